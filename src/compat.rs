@@ -1,4 +1,5 @@
-//! The paths and names of released versions. Existing programs keep compiling, and stored data keeps opening.
+//! Preserves the paths and names used by released versions, so that existing programs still compile and stored data
+//! still loads.
 
 pub use scenarios::{registry, schema};
 

@@ -54,7 +54,8 @@ pub fn findings(loaded: &ValidScenario, found: &Exploration) -> Vec<Finding> {
     findings
 }
 
-/// Formats the warning for a stale regression run: it passes, but the bug may still exist.
+/// Formats the warning for a stale regression run: a saved run that now passes, although that does not show that its
+/// bug is fixed.
 pub fn stale_warning(name: &str, reason: &[String]) -> String {
     format!(
         "{name} passes and proves nothing: {}; hunt for it again, or remove its capsule",

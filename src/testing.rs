@@ -148,7 +148,8 @@ fn only_seed() -> Option<u64> {
 /// Maximum number of failing seeds listed.
 const SEEDS_SHOWN: usize = 10;
 
-/// Maximum number of witness lines shown. The last lines are kept, because they contain the conclusion.
+/// Maximum number of lines shown from a violation's explanation. The last lines are kept, because they contain the
+/// conclusion.
 const STORY_LINES: usize = 15;
 
 /// Formats a test failure: the failing seeds on one line, then the first one in detail.
@@ -203,7 +204,8 @@ fn describe_checks(outcome: &Outcome) -> String {
     text
 }
 
-/// Formats the time and node of a check's failure, from the witness's last reply or else from the property violation.
+/// Formats the time and node of a check's failure. They come from the last reply in the check's witness (the operations
+/// that show the failure), or else from the run's property violation.
 fn failure_location(outcome: &Outcome, check: &CheckResult) -> String {
     let Verdict::Fail(witness) = &check.verdict else { return String::new() };
     let record = &outcome.record;

@@ -1,8 +1,10 @@
 //! Golden fingerprints: every library scenario must produce exactly the recorded run and verdict on three seeds.
-//! SQUALL_UPDATE_GOLDEN=1 regenerates all files, and SQUALL_UPDATE_GOLDEN=raft/healthy only that scenario's. State the
-//! reason in the commit. SQUALL_GOLDEN=raft/ runs only scenarios with that prefix.
+//! SQUALL_UPDATE_GOLDEN=1 regenerates all golden files, and SQUALL_UPDATE_GOLDEN=raft/healthy only that scenario's
+//! file. If you regenerate a file, say why in the commit message. SQUALL_GOLDEN=raft/ runs only scenarios with that
+//! prefix.
 //!
-//! A debug build checks the first seed; `cargo test --release --test all golden` checks all three. The gate runs both.
+//! A debug build checks the first seed; `cargo test --release --test all golden` checks all three. The project's gate
+//! (its full set of checks) runs both.
 
 use std::fmt::Write as _;
 use std::path::PathBuf;

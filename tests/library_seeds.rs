@@ -30,7 +30,7 @@ fn check(budget: u64, bounds: RangeInclusive<u64>, jobs: usize) {
     let names = scenarios::format::library::names();
     for name in &names {
         let loaded = scenarios::load(name, &[]).unwrap_or_else(|error| panic!("{error}"));
-        // Every node costs at least an event, even where the golden file covers only the start of the run.
+        // Add one event per node, because for a huge cluster the golden file counts only the start of the run.
         let cost = events(name) + u64::from(loaded.scenario.cluster.nodes);
         let count = (budget / cost).clamp(*bounds.start(), *bounds.end());
         let (seeds, stop) = (Seeds::all(FIRST_SEED..FIRST_SEED + count), AtomicBool::new(false));

@@ -1,6 +1,7 @@
 //! Tests that a model's choice of names and messages affects no metric, diagnosis or colour.
 //!
-//! One small replicated log comes in several wordings. Its bug is that a leader commits an entry without a quorum.
+//! The tests run one small replicated log under several wordings (sets of names for its roles, messages and marks). The
+//! log has a bug: a leader commits an entry without a quorum.
 
 use std::ops::ControlFlow;
 
@@ -40,9 +41,9 @@ const SCENARIO: &str = r#"(
 )"#;
 
 struct Wording {
-    /// The leader, the candidate and the follower.
+    /// The names of the leader, candidate and follower roles, in that order.
     roles: [&'static str; 3],
-    /// The kinds of `Message`, in its order.
+    /// The kind name of each `Message` variant, in declaration order.
     kinds: [&'static str; 3],
     election_mark: &'static str,
     violation: fn(Peer, Peer, usize) -> String,
@@ -54,7 +55,7 @@ const USUAL: Wording = Wording {
     election_mark: "election started",
     violation: |node, other, index| format!("{node} and {other} differ in entry {index}"),
 };
-/// Every name has another conventional meaning, or none.
+/// A wording in which each name would by convention mean something else, or nothing.
 const RENAMED: Wording = Wording {
     roles: ["standby", "idle", "master"],
     kinds: ["plea", "nod", "decree"],
@@ -158,7 +159,7 @@ impl<const IS_RENAMED: bool> Node for Server<IS_RENAMED> {
     }
 }
 
-/// All nodes commit the same entry at an index.
+/// Checks that all nodes commit the same entry at each index.
 #[derive(Default)]
 struct Agreement<const IS_DECLARED: bool> {
     first: Vec<(u64, Peer)>,
@@ -246,11 +247,11 @@ fn terminology(wording: &Wording) -> Terminology {
 #[derive(Debug, PartialEq)]
 struct Results {
     metrics: Metrics,
-    /// The steps of the diagnosis, with the usual names of roles.
+    /// The steps of the diagnosis, with role names translated back to those of `USUAL`.
     diagnosis: Vec<(u64, String)>,
-    /// The fills of the timeline's shapes.
+    /// The fill colours of the shapes in the timeline chart.
     fills: Vec<String>,
-    /// The data by which the player colours and highlights.
+    /// The data that determines the player's colours and highlights.
     player: Json,
 }
 
@@ -274,7 +275,7 @@ fn results(loaded: &ValidScenario, wording: &Wording) -> Results {
         [Finding { check: failed.name.clone(), verdict: failed.verdict.clone(), detail: String::new() }];
     let shown = Run { findings: &findings, ..Run::of(&outcome.record) };
     let timeline = reports::charts::timeline::timeline(&shown);
-    // The number of labels, and of the white plates behind them, depends on the length of their texts.
+    // Ignore labels and their white backgrounds, because their number depends on the length of the labels' texts.
     let shapes = timeline.split('<').filter(|element| !element.starts_with("text"));
     let fills = shapes.filter_map(|shape| shape.split_once(" fill=\"")?.1.split('"').next());
     let fills = fills.filter(|fill| !fill.eq_ignore_ascii_case("#ffffff")).map(String::from).collect();

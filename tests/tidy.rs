@@ -203,7 +203,8 @@ fn there_is_one_clippy_file_and_no_glob_import() {
             let code = line.trim();
             let is_glob =
                 (code.starts_with("use ") || code.starts_with("pub use ")) && code.ends_with("::*;");
-            // Released names and the alias crate `checks` are re-exported as a whole.
+            // Glob re-exports are allowed only for the `compat` module's released names and for the alias crate
+            // `checks`.
             if is_glob && !code.contains("crate::compat::") && code != "pub use squall_checks::*;" {
                 complaints.push(format!("{}:{}: a glob import", shown(&path), number + 1));
             }
@@ -305,8 +306,8 @@ fn every_test_file_runs() {
     none(forgotten);
 }
 
-/// `squall new --crate` writes the `store` example. A package cannot include another package's files, so the binary
-/// embeds a copy from `template/`.
+/// `squall new --crate` writes a copy of the `store` example. A package cannot include another package's files, so the
+/// binary embeds the copy in `template/`, which must match the example.
 #[test]
 fn the_template_of_a_crate_is_the_example() {
     for file in ["src/lib.rs", "src/main.rs", "tests/failover.rs", "failover.ron"] {

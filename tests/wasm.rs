@@ -1,10 +1,10 @@
-//! Tests that the player's wasm32 engine, run with Node.js, produces the golden fingerprints. Skipped with a message if
-//! `cargo xtask engine` has not compiled it from these sources or Node.js is missing.
+//! Tests that the player's wasm32 engine, run with Node.js, produces the golden fingerprints. The test is skipped with
+//! a message if Node.js is missing, or if `cargo xtask engine` has not built the engine from the current sources.
 
 use std::path::PathBuf;
 use std::process::Command;
 
-/// Maximum events per golden run; longer runs are too slow on WebAssembly.
+/// Scenarios whose golden run has more events than this are skipped, because they are too slow on WebAssembly.
 const EVENTS_MAX: u64 = 100_000;
 
 /// Prints the fingerprint of each scenario named, with seed 1: `node … ENGINE NAME…`.

@@ -63,7 +63,7 @@ pub struct Compare {
     /// Comma-separated engines to measure
     #[arg(long, value_delimiter = ',', value_parser = PossibleValuesParser::new(ENGINES))]
     pub engines: Vec<String>,
-    /// Includes sizes at which other simulators need gigabytes or minutes
+    /// Also measures the sizes at which other simulators need gigabytes of memory or minutes of time
     #[arg(long)]
     pub full: bool,
     /// Also writes the results as JSON after each round

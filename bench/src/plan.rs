@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 /// A workload at a size.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Case {
-    /// `H`, `P`, `P-link`, `S`, `S*` (on all cores) or `R`.
+    /// The workload's name: `H` (timers), `P` (messages), `P-link` (P with one random stream per link), `S` (many short
+    /// runs), `S*` (S on all cores) or `R` (Raft).
     pub workload: &'static str,
     /// Pending timers for H, nodes for P and S, keys for R.
     pub size: u32,
@@ -56,7 +57,7 @@ pub struct Engine {
     pub name: &'static str,
     /// The worker command. The workload, size and time budget are appended.
     pub command: Vec<String>,
-    /// Supported workloads, each with its maximum size by default and with `--full`.
+    /// Supported workloads, as (name, maximum size by default, maximum size with `--full`).
     pub workloads: &'static [(&'static str, u32, u32)],
     /// True for a bare event loop, which marks the speed limit and is not a competitor.
     pub bare: bool,

@@ -106,7 +106,8 @@ fn rate(workload: &str, rate: f64) -> String {
     if matches!(workload, "H" | "P" | "P-link") { format!("{:.3}", rate / 1e6) } else { format!("{rate:.0}") }
 }
 
-/// Renders the results table, including Squall's ratios to the fastest other engines and the engines left out.
+/// Renders the results table, with Squall's speed relative to the fastest other engines. Then lists the simulators that
+/// could not be built and the measurements that failed.
 #[must_use]
 pub fn table(report: &Report) -> String {
     let (rows, mut text) = (&report.rows, String::new());
@@ -142,7 +143,8 @@ pub fn table(report: &Report) -> String {
 pub struct Ratio {
     pub workload: &'static str,
     pub size: u32,
-    /// The kind of baseline: `best peer`, `best bare loop`, or `speed of one core` for the all-cores workload.
+    /// What Squall is compared with: `best peer` (the fastest other simulator), `best bare loop`, or
+    /// `speed of one core` (Squall itself, for the all-cores workload).
     pub beside: &'static str,
     /// The baseline engine's name.
     pub engine: &'static str,

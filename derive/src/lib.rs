@@ -66,7 +66,8 @@ fn implementation(input: &DeriveInput) -> Result<TokenStream> {
     })
 }
 
-/// Generates the `Shape` of a struct or enum. The description is behind a function because types can be recursive.
+/// Generates the `Shape` of a struct or enum. The shape holds a function that returns the description, because types
+/// can be recursive.
 fn named(Notes { name, text, .. }: &Notes, is_enum: bool, members: &[TokenStream]) -> TokenStream {
     quote! {
         sim_core::types::describe::Shape::Named(|| const { sim_core::types::describe::Description::new(#name, #text, #is_enum, &[#(#members),*]) })
@@ -145,7 +146,7 @@ impl Notes {
         Ok(Notes { name, text: lines.join(" "), has_default, is_skipped, is_remote })
     }
 
-    /// Makes this the standard name, and turns serde's name into an alias.
+    /// Makes `name` the standard name, and turns serde's name into an alias.
     fn prefer_name(&mut self, name: String) {
         if name != self.name {
             let alias = std::mem::replace(&mut self.name, name);
@@ -160,7 +161,8 @@ impl Notes {
     }
 }
 
-/// The sentence that lists aliases in a comment. `sim_core::types::describe` reads them from it.
+/// Returns the sentence that lists `aliases` in a description. `sim_core::types::describe` parses the aliases from that
+/// sentence.
 fn also_accepted(aliases: &[String]) -> String {
     format!("Also accepted: `{}`.", aliases.join("`, `"))
 }

@@ -8,7 +8,7 @@ use crate::table::{Row, TableError, error_at, rows, separator};
 /// The arrival times read from a table, in row order.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ArrivalTimes {
-    /// Seconds, 0 or more.
+    /// The arrival times in seconds. None is negative.
     pub values: Vec<f64>,
     /// The header of the time column, if the table has one.
     pub heading: Option<String>,
@@ -158,8 +158,8 @@ fn is_almost_number(cell: &str) -> bool {
         && cell.chars().filter(|c| c.is_alphabetic()).count() <= 2
 }
 
-/// Resolves rows such as `0,25` or `1,200.5` by the header: one number under a one-column header, two cells under a
-/// wider header. Without a header they are ambiguous, which is an error.
+/// Uses the header to interpret rows such as `0,25` or `1,200.5`. Such a row is one number if the header has one
+/// column, and two cells if it has more. Without a header the row is ambiguous, which is an error.
 fn join_decimal_commas(rows: &mut [Row], names: &[String], lines: &[&str]) -> Result<(), TableError> {
     let whole = |row: &Row| lines.get(row.line - 1).map_or("", |line| line.trim()).to_owned();
     let is_number = |row: &Row| {

@@ -1,4 +1,5 @@
-//! The paths and names of released versions. Existing programs keep compiling, and stored data keeps opening.
+//! Keeps the paths and names from released versions available, so that existing programs still compile and stored data
+//! still opens.
 
 pub use crate::abridge::truncate_middle as clipped;
 pub use crate::arrival_times::{ArrivalTimes as Seconds, parse_arrival_times as seconds};

@@ -12,7 +12,7 @@ pub fn lookalike(c: char) -> Option<String> {
         '\u{2010}'..='\u{2015}' | '\u{2212}' => replace("a typographic dash", "-"),
         '…' => replace("an ellipsis", ".."),
         '、' => replace("an ideographic comma", ","),
-        // The full-width forms are in the order of ASCII.
+        // Unicode lists the full-width forms in ASCII order, so a fixed offset converts them.
         '\u{ff01}'..='\u{ff5e}' => {
             replace("a full-width character", &char::from_u32(u32::from(c) - 0xfee0)?.to_string())
         }

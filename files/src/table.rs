@@ -55,8 +55,8 @@ fn is_date(line: &str) -> bool {
     start.is_some_and(|start| start[..4].iter().all(u8::is_ascii_digit) && matches!(start[4], b'-' | b'/'))
 }
 
-/// Returns the character after the timestamp that starts `line`. Skips a decimal comma if another delimiter follows its
-/// digits.
+/// Returns the character after the timestamp that starts `line`. A comma followed by digits and another delimiter
+/// counts as part of the timestamp (its fractional seconds).
 fn char_after_date(line: &str) -> Option<char> {
     let rest = line.trim_start_matches(|c: char| c.is_ascii_digit() || "-/: TtZz.+UGMC".contains(c));
     let decimals = rest.strip_prefix(',').map(|rest| rest.trim_start_matches(|c: char| c.is_ascii_digit()));

@@ -26,8 +26,8 @@ fn study(backoff: Backoff) -> (f64, f64) {
 
 #[test]
 fn jitter_does_what_the_study_says() {
-    // The study counts attempts from 1 and waits base·2ⁿ, so its base of 5 ms is a first wait of 10 ms; decorrelated
-    // jitter starts from the base itself.
+    // The study waits base·2ⁿ with n counted from 1, so its base of 5 ms gives a first wait of 10 ms. Only decorrelated
+    // jitter starts from 5 ms.
     let exponential =
         |jitter| Backoff::Exponential { base: SimDuration::ms(10), cap: SimDuration::ms(2000), jitter };
     let decorrelated = Backoff::Exponential {

@@ -18,8 +18,8 @@ enum Due {
     Begin(u64, u64),
 }
 
-/// Starts `calls` (ms, key) with a common `deadline` and returns the event log. Each attempt uses the next item of
-/// `script`; the last item repeats.
+/// Starts `calls`, each given as (start time in ms, key), with a common `deadline`, and returns the event log. Each
+/// attempt gets the next callee response in `script`; the last response repeats.
 fn play(layers: &[Layer], calls: &[(u64, u64)], deadline: Time, script: &str) -> String {
     let script: Vec<&str> = script.split_whitespace().collect();
     let (mut stack, mut rng, mut acts) = (Stack::new(layers), Rng::from_key(1), PolicyActions::default());

@@ -1,5 +1,5 @@
-//! Tests that every mark in a model's source is declared in its vocabulary. Otherwise a scenario that waits for the
-//! mark would be rejected.
+//! Tests that every mark (named event) that a model's source reports is declared in the model's vocabulary. Otherwise a
+//! scenario that waits for the mark would be rejected.
 
 use std::path::{Path, PathBuf};
 

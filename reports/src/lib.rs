@@ -19,7 +19,7 @@ pub mod draw;
 #[doc(hidden)]
 pub mod pages;
 
-// Reports of a run or an exploration.
+// Input types for the report of one run, or of an exploration (one scenario run with many seeds).
 pub use crate::data::{Distributions, Failure, Finding, MetricOverSeeds, Run};
 pub use crate::pages::atomic_write::ReportError;
 #[cfg(feature = "pictures")]

@@ -15,7 +15,8 @@ use reports::{Distributions, Failure, Finding, MetricOverSeeds, ReportError, Run
 use sim_core::records::recording::Recording;
 use sim_core::{Peer, SimDuration, Time, Violation};
 
-/// Closes an attribute, opens an element, and has an entity, a control character and a bidirectional override.
+/// Text that breaks markup unless escaped: it closes an attribute, opens an element, and contains an entity, a control
+/// character and a bidirectional override.
 const HOSTILE: &str = "\"><evil>&evil;\u{1}\u{202e}";
 const ESCAPED: &str = "&quot;&gt;&lt;evil&gt;&amp;evil;\u{fffd}\u{fffd}";
 

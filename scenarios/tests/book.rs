@@ -133,12 +133,13 @@ fn the_page_on_checkers_shows_what_they_say() {
     }
 }
 
-/// Returns the error that a change suggested in a header comment causes, if any.
+/// Tries a change that the header comment of scenario `name` suggests. Returns the error if the change is rejected.
 fn refused(name: &str, action: &Action) -> Option<String> {
     let takes =
         |name: &str, overrides: &[String]| load(name, overrides).err().map(|reason| reason.to_string());
     match action {
-        // A comparison's overrides go to its candidates.
+        // `name` is a comparison, not a scenario. Its overrides apply to the scenarios that it compares, so skip them
+        // here.
         Action::Set(_) if library::text(name).is_none() => None,
         Action::Set(overrides) => takes(name, overrides),
         Action::Other(_) | Action::None => None,
@@ -251,7 +252,7 @@ fn the_pages_of_the_library_have_no_broken_link() {
             let name = path.file_name().expect("a name").to_string_lossy().into_owned();
             let source = fs::read_to_string(&path).expect("text");
             let text = site::convert(&format!("book/src/{name}"), &source);
-            // The generated vocabulary replaces the chapter of that name.
+            // Add the book's chapter only if no generated page has the same name.
             pages.entry(name).or_insert(text);
         }
     }

@@ -69,7 +69,7 @@ fn a_leak_from_run_to_run_is_caught_and_named() {
     assert!(found.first.as_deref().is_some_and(|first| first.contains("n0 gets a message")), "{found}");
 }
 
-/// Golden fingerprints compare whole runs; here the start of each is compared event by event.
+/// Checks the start of each library run event by event. The golden fingerprint tests cover whole runs.
 #[test]
 fn the_library_is_deterministic() {
     for name in scenarios::format::library::names() {

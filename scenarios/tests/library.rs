@@ -29,8 +29,9 @@ fn every_scenario_goes_as_it_says() {
     assert!(complaints.is_empty(), "{}", complaints.join("\n"));
 }
 
-/// Returns the problems with the scenario's default seed, which `squall run` uses. These are a missing expected
-/// violation, a check that does not pass, or a missing mark that a check or the header comment names.
+/// Returns what goes wrong on the scenario's default seed, which `squall run` uses. Reports an expected violation that
+/// does not occur, a check that should pass but does not, and any mark that a check or the header comment names but the
+/// run never records.
 fn unshown(loaded: &ValidScenario, found: &Exploration) -> Vec<String> {
     let (seed, scenario) = (loaded.seed(), &loaded.scenario);
     let known = found.runs.iter().find(|run| run.seed == seed).and_then(|run| run.result.clone().ok());

@@ -95,7 +95,8 @@ fn outage_recovery_and_availability_agree_at_any_rate() {
                     "{setup:?} at {rate}/s: {resolution}: {found:?}"
                 );
             }
-            // Each end of the outage can change the outcome of one operation, and retries one more.
+            // Allow three operations to differ: one at the start of the outage, one at its end, and one because of
+            // retries.
             let tolerance = 3.0 / found["operations"];
             assert!(
                 (found["availability"] - dense["availability"]).abs() <= tolerance,
@@ -136,7 +137,8 @@ fn a_healthy_run_has_no_outage_failover_loss_or_failure() {
     for setup in SYSTEMS {
         for (seed, rate, start) in [(1, 0.2, "5s"), (2, 20.0, "5s"), (3, 20.0, "0s")] {
             let start = format!("clients[0].start={start}");
-            // The run ends just after an invocation. Clients that start at once retry until there is a leader.
+            // The run ends just after an operation is invoked. Clients that start at time 0 must retry until a leader
+            // is elected.
             let retry = r#"clients[0].retry=(timeout: "500ms", attempts: 200, backoff: Fixed("20ms"))"#;
             let found = outcome(&system(setup, rate, &[&start, retry, "run.duration=20000100us"]), seed);
             assert_harmless(setup.0, &found);
@@ -230,7 +232,7 @@ fn a_limit_on_outages_holds_at_a_low_rate() {
     // No request is sent during these three seconds.
     assert_eq!(judged("3s", 1_000).verdict(), "unknown");
     assert_eq!(judged("3s", 30_000).verdict(), "pass");
-    // One request fails, which does not show whether the server was down for 1 s or for 9.
+    // Only one request fails. That does not show whether the server was down for 1 s or for 9 s.
     assert_eq!(judged("5s", 6_000).verdict(), "unknown");
 }
 

@@ -31,8 +31,8 @@ fn the_crash_and_the_deployment_have_their_shares() {
     let loaded = ValidScenario::parse("inline", SHOP, &[]).unwrap_or_else(|reason| panic!("{reason}"));
     let outcome = run(&loaded, 1, &RunOptions::default());
     let [item] = &objectives(&loaded.scenario, &outcome.record)[..] else { panic!("one objective") };
-    // The budget is 200 failures per 1,000 requests, and the run covers half the period. The deployment causes 100
-    // failures and the crash 50.
+    // The run makes 1,000 requests in half a period, so the budget for a whole period is 400 failures. The deployment
+    // causes 100 failures and the crash 50.
     let found: Vec<(&str, u64)> =
         item.account.causes.iter().map(|item| (item.name.as_deref().unwrap_or(""), item.missed)).collect();
     let [("deployment of web", replaced), ("Crash of db0", crashed)] = found[..] else { panic!("{found:?}") };

@@ -305,7 +305,7 @@ fn uses(name: &str, set: &[String]) -> BTreeSet<String> {
 /// Maximum number of scenarios listed per policy.
 const NAMED: usize = 3;
 
-/// A policy under the name that files use: `Abandoned::Continue` for `Abandoned::GoesOn`.
+/// Returns a policy's name as scenario files spell it: `Abandoned::Continue` for the Rust variant `Abandoned::GoesOn`.
 fn standard_name(policy: &str) -> String {
     let Some((of, variant)) = policy.split_once("::") else { return policy.to_string() };
     let types = scenarios::catalog::types_in(&[scenarios::Scenario::SHAPE]);

@@ -198,8 +198,8 @@ fn a_leaders_lease_is_seen_by_its_own_clock_and_by_true_time() {
     assert!(last < ends && last > ends - 0.05, "the last of {} at {last}, the end at {ends}", reads.len());
 }
 
-/// An override may make an expected violation disappear, but must not cause other failures. An overridden `expect` is
-/// applied strictly.
+/// With overrides, a run counts as expected even if the expected violation disappears, but not if another check fails.
+/// If `expect` itself is overridden, the run must match it exactly.
 #[test]
 fn a_cure_is_no_surprise() {
     let judge = |set: &[&str]| {

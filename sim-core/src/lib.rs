@@ -87,7 +87,7 @@ pub mod records;
 #[doc(hidden)]
 pub mod types;
 
-// Writing a node.
+// Types for implementing a node.
 pub use crate::nodes::payload::PayloadItem;
 pub use crate::nodes::test_harness::{Effects, NodeHarness};
 pub use crate::nodes::{Context, Node, Reply, Request, RequestId, Token, Vocabulary};

@@ -152,7 +152,7 @@ fn gates_hold_back_what_is_too_much() {
     assert!((19..=20).contains(&slow(
         "[Concurrency((rule: Vegas(alpha: 3, beta: 6), initial: 2, most: 2)), Timeout(\"2s\")]"
     )));
-    // Five more calls may queue for the slot.
+    // With `waiting: 5`, up to five calls queue for the slot.
     let waiting = slow("[Bulkhead((places: 1, waiting: 5)), Timeout(\"2s\")]");
     assert!((14..=16).contains(&waiting), "and those that wait when nobody asks any more: {waiting}");
 }

@@ -289,8 +289,8 @@ impl Node for OneSlow {
     }
 }
 
-/// Runs a client with `guards`. Returns the latencies in ms (highest first), the number of attempts and the number of
-/// rejected calls.
+/// Runs a client with `guards`. Returns the latencies of successful operations in ms (highest first), the total number
+/// of attempts and the number of failed operations.
 fn with_guards(guards: Vec<sim_core::policy::Guard>) -> (Vec<u64>, u32, u64) {
     let link = config(2, SimDuration::ZERO).network.link;
     let mut group =

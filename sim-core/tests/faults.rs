@@ -372,7 +372,8 @@ fn faults_wait_for_messages_and_for_events_in_order() {
     };
     let (mark, sends) =
         (TriggerCondition::Mark("third beat".into()), TriggerCondition::Sends("message".into()));
-    // A node emits the mark after sending its third heartbeat, so the next message comes from another node.
+    // A node emits the mark after sending its third heartbeat, so the first message sent after the mark is another
+    // node's.
     assert_eq!(times_of(in_order(&[mark.clone(), sends.clone()])), [Time(300_000_000)]);
     assert_eq!(times_of(in_order(&[mark.clone(), mark.clone(), mark, sends])), [Time(400_000_000)]);
     assert_eq!(times_of(in_order(&[TriggerCondition::Crashes, TriggerCondition::Boots])), []);

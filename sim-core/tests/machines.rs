@@ -44,8 +44,9 @@ fn mean_ms(config: WorldConfig<Config>) -> f64 {
 
 #[test]
 fn queues_are_as_long_as_theory_says() {
-    // M/M/1 at 70%: 10 / (1 − 0.7) = 33.3 ms. M/D/1: 10 + 10·0.7/(2·0.3) = 21.7 ms. M/M/4 at 80%:
-    // 10 + Erlang C .5964 · 10 / (4·0.2) = 17.5 ms. 28,000 and more requests each.
+    // Mean latencies from queueing theory. M/M/1 at 70% load: 10 / (1 − 0.7) = 33.3 ms. M/D/1: 10 + 10·0.7/(2·0.3) =
+    // 21.7 ms. M/M/4 at 80% load, where Erlang C gives a 0.5964 chance of waiting: 10 + 0.5964 · 10 / (4·0.2) = 17.5
+    // ms. Each run has at least 28,000 requests.
     let close = |measured: f64, theory: f64| {
         assert!((measured / theory - 1.0).abs() < 0.06, "{measured} ms against {theory} ms");
     };

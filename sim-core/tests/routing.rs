@@ -51,7 +51,7 @@ impl Node for Server {
     }
 }
 
-/// The nodes that each operation was sent to, ordered by first attempt.
+/// For each operation, the nodes that its attempts went to. Operations are in the order of their first attempts.
 #[derive(Default)]
 struct Paths {
     positions: BTreeMap<(u32, u32), usize>,

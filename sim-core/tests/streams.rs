@@ -184,7 +184,8 @@ impl Observer<Beater> for Order {
     }
 }
 
-/// Timeouts of identical clients normally share an ordered list. With random tie-breaking, their order must still vary.
+/// The timeouts of identically configured clients normally share one ordered list. With random tie-breaking,
+/// simultaneous timeouts must still fire in varying order.
 #[test]
 fn a_tie_break_explores_the_orders_of_time_outs() {
     let order = |tie_break| {

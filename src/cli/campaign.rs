@@ -1,5 +1,5 @@
-//! Helpers shared by `explore`, `compare`, `sweep`, `advise` and `metastable`: the `--out` folder, resuming from stored
-//! runs, and reporting panics.
+//! Helpers for the commands that run a campaign (a batch of many runs): `explore`, `compare`, `sweep`, `advise` and
+//! `metastable`. The helpers open the `--out` folder, resume from stored runs and report panics.
 
 use std::ops::Range;
 use std::path::Path;
@@ -33,11 +33,11 @@ pub fn folder(out: Option<&Path>) -> Result<Option<Folder>, CliError> {
     out.map(|dir| lock_folder(dir, Folder::open)?).transpose()
 }
 
-/// Opens the `--out` folder for a command that also prints its result. If the folder cannot be written, returns `None`
-/// and defers the error. Callers must write only to the returned folder.
+/// Opens the `--out` folder for a command that also prints its result. If the folder cannot be written, returns `None`,
+/// and the error is reported after the result. Callers must write only to the returned folder.
 ///
-/// A shard's only output is files, so for a shard the error is immediate. A shard also waits for the lock, because a
-/// cluster may restart it while its previous process is still exiting.
+/// A shard's only output is files, so a shard gets that error at once. A shard also waits for the lock, because a
+/// cluster may restart the shard while its previous process is still exiting.
 ///
 /// # Errors
 /// Fails if another process is writing to the folder, probably for the same job.
@@ -73,7 +73,8 @@ fn lock_folder(
 }
 
 /// Creates a campaign that resumes from the runs stored in the folder. `mine` returns true for the scenario hashes of
-/// this campaign. If the folder's log is unusable, a shard fails and any other campaign runs in memory.
+/// this campaign. If the folder's run log is unusable, returns an error for a shard; any other campaign continues
+/// without storing its runs.
 pub fn open<'a>(
     (folder, shard): (Option<&'a Folder>, Option<SeedShard>),
     log: &'static str,
@@ -98,8 +99,8 @@ pub fn open<'a>(
     Ok(campaign)
 }
 
-/// Closes a campaign and writes its result into the folder. Returns the folder's path if everything was written, and
-/// defers the error otherwise.
+/// Closes a campaign and writes its result into the folder. Returns the folder's path if everything was written. A
+/// write error is kept and reported when the command ends.
 pub fn finish<'a>(
     campaign: &mut Campaign,
     folder: Option<&'a Folder>,

@@ -1,6 +1,6 @@
-//! Detects nondeterminism by rerunning each failure that a command finds, and one seed of any custom model.
+//! Detects nondeterminism by repeating runs: each failing run that a command finds, and one seed of any custom model.
 //!
-//! On a mismatch, these functions print a report and return exit code 3.
+//! If a repeated run differs, these functions print a report and return exit code 3.
 
 use std::process::ExitCode;
 
@@ -27,7 +27,7 @@ pub fn check_sample<'a>(
     report(chosen.try_for_each(|loaded| determinism::sample(loaded, seed)))
 }
 
-/// Reruns each capsule and checks that it gives the same result.
+/// Reruns each capsule (a saved scenario and seed) and checks that the run gives the stored result.
 pub fn confirm<'a>(capsules: impl IntoIterator<Item = &'a Capsule>) -> Option<ExitCode> {
     report(capsules.into_iter().try_for_each(determinism::confirm))
 }
@@ -46,8 +46,8 @@ pub fn report(result: Result<(), Nondeterminism>) -> Option<ExitCode> {
     Some(ExitCode::from(3))
 }
 
-/// Handles a command that needs a failing run but got none, for the reason `reason`. If this same build stored the run as
-/// failing, reports nondeterminism instead.
+/// Handles a command that needs a failing run but got none. Normally returns `reason` as an error. If `args` names a
+/// capsule of a custom model that this build saved, and the run no longer matches it, reports nondeterminism instead.
 pub fn no_failure(args: &ScenarioArgs, seed: u64, reason: &str) -> Result<ExitCode, CliError> {
     let stored = crate::commands::replay::load_run(&args.scenario, &args.set).ok().filter(|capsule| {
         let is_own = capsule.build.is_none() && !registry::is_built_in(&capsule.loaded.scenario.model);

@@ -17,7 +17,7 @@ pub enum MemoryPressure {
     Enough,
     /// Memory is low, so a run must be stopped.
     Scarce,
-    /// Memory is nearly exhausted, so the process must exit. Contains the bytes in use and the limit.
+    /// Memory is nearly exhausted, so the process must exit. The fields are the bytes in use and the limit in bytes.
     Gone(f64, f64),
 }
 
@@ -35,16 +35,16 @@ struct MemoryLimit {
     last_used: f64,
 }
 
-/// Thresholds for address space (`ADDRESSES`) and resident memory (`MEMORY`). The former are lower because a growing
-/// `Vec` reserves twice its size at once, while only written pages become resident.
+/// Fractions of the address space limit at which to stop a run and at which to exit. They are lower than those for
+/// resident memory, because a growing `Vec` reserves twice its size at once, while only written pages become resident.
 const ADDRESSES: [f64; 2] = [0.6, 0.9];
 const MEMORY: [f64; 2] = [0.85, 0.95];
 
 impl MemoryGauge {
     /// Reads the memory limits of the process, its cgroup and the machine.
     ///
-    /// `proc(5)`: `limits` is in bytes, `meminfo` and `status` in kB. Linux's `cgroup-v2.rst`: `memory.max` is in
-    /// bytes, or `max`.
+    /// According to `proc(5)`, `/proc/self/limits` is in bytes, while `/proc/meminfo` and `/proc/self/status` are in
+    /// kB. According to Linux's `cgroup-v2.rst`, `memory.max` holds a number of bytes or the word `max`.
     pub fn new() -> MemoryGauge {
         let read = |path: &str| read_to_string(path).unwrap_or_default();
         let addresses = number_after(&read("/proc/self/limits"), "Max address space");

@@ -67,7 +67,7 @@ pub enum Command {
     Advise(AdviseArgs),
     /// Sweep a scenario's parameter space: best point, Pareto front, sensitivity
     Sweep(SweepArgs),
-    /// Find the smallest trigger that a scenario does not recover from, and the loads at which that can happen
+    /// Find the smallest disturbance that a scenario does not recover from, and the loads at which that can happen
     Metastable(MetastableArgs),
     /// Check recorded histories: Jepsen EDN, JSON lines, Porcupine logs
     Check(CheckArgs),

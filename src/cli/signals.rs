@@ -1,5 +1,5 @@
-//! Handles Ctrl-C and SIGTERM, which schedulers send to end a job. The first signal stops gracefully with the results
-//! so far; the second exits immediately.
+//! Handles Ctrl-C, and the SIGTERM with which a scheduler ends a job. The first signal stops the command gracefully
+//! with the results so far; the second exits immediately.
 
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -33,8 +33,8 @@ pub fn stopped_code() -> ExitCode {
     ExitCode::from(1)
 }
 
-/// Returns a shard's exit code. A failed check counts as success, so that the scheduler does not retry the shard. An
-/// interrupted shard fails, so that it is retried.
+/// Returns a shard's exit code. A shard with a failed check exits successfully, so that the scheduler does not retry
+/// it. An interrupted shard exits with an error, so that the scheduler retries it.
 pub fn shard_code(stopped: bool) -> ExitCode {
     if stopped { stopped_code() } else { ExitCode::SUCCESS }
 }

@@ -65,7 +65,7 @@ pub fn advise(args: &AdviseArgs) -> Result<ExitCode, CliError> {
     say!("squall: up to {count} candidates with seeds {} to {until}", args.seeds.from);
     let (stopping, meter) = (on_ctrl_c()?, ProgressMeter::new("runs"));
     let folder = campaign::folder_or_defer(args.out.as_deref(), None)?;
-    // Accept all stored runs, because the candidates needed are not known in advance.
+    // Treat every stored run as part of this campaign, because the candidates needed are not known in advance.
     let mut runs = campaign::open((folder.as_ref(), None), LOG, (args.jobs, &meter, stopping), |_| true)?;
     let (study, advice, worlds) = meter.follow(|| study.run(&mut runs));
     let verifications: Vec<Verification> =
@@ -91,8 +91,8 @@ pub fn advise(args: &AdviseArgs) -> Result<ExitCode, CliError> {
     Ok(if advice.stopped { signals::stopped_code() } else { code() })
 }
 
-/// File name of the run log in the `--out` folder. It is separate because these runs take measurements that other
-/// commands do not.
+/// File name of the run log in the `--out` folder. `advise` has its own log because its runs take measurements that
+/// other commands' runs do not.
 const LOG: &str = "advise.jsonl";
 
 /// Appends a checksum comment to a scenario file, so that later edits can be detected.
@@ -103,8 +103,8 @@ fn with_checksum(text: &str) -> String {
     )
 }
 
-/// Writes a scenario file, unless the user has edited the existing file. That case is reported as an error after the
-/// result.
+/// Writes a scenario file. If the user has edited the existing file, leaves it alone and reports an error after the
+/// command's result.
 fn write_unless_edited(folder: &Folder, name: &str, text: &str) -> Result<(), CliError> {
     if let Some(found) = folder.read(name)? {
         let found = String::from_utf8_lossy(&found);

@@ -104,11 +104,13 @@ fn runs(share: f64, of: u64) -> String {
     format!("{} of {of}", (share * of as f64).round())
 }
 
-/// Maximum number of decisive nodes, links, clients and faults listed.
+/// Maximum number of nodes, links, clients and faults listed as deciding the failure (see `DECISIVE_MAX_RATE`).
 const SHOWN: usize = 5;
-/// Minimum rise in the failure rate for a single moment to count as the point of no return.
+/// A moment counts as the point of no return only if the share of reruns that fail rises by at least this much at that
+/// moment.
 const MIN_RATE_JUMP: f64 = 0.25;
-/// A node, link, client or fault is decisive if reseeding it alone leaves at most this fraction of runs failing.
+/// A node, link, client or fault counts as decisive if, when only its random draws are changed, at most this fraction
+/// of the runs still fail.
 const DECISIVE_MAX_RATE: f64 = 0.75;
 
 /// Formats the steps that led to a failure, which are known without extra runs. With fewer than three steps, also
@@ -132,7 +134,8 @@ fn format_steps(failed: &CheckResult, story: &Explanation, again: &str) -> Strin
     text
 }
 
-/// Formats when the failure became inevitable, and whose random draws decided it.
+/// Formats the time at which the failure became inevitable, and the nodes, links, clients or faults whose random draws
+/// decided it.
 fn decision(diagnosis: &Diagnosis) -> String {
     let other = runs(diagnosis.chance, FUTURES);
     let Some(decided) = &diagnosis.decided else {

@@ -138,8 +138,8 @@ fn failures_to_list(result: &Exploration) -> Vec<&SeedRun> {
 fn undecided(result: &Exploration) -> String {
     let mut checks: BTreeMap<&str, (u64, &str)> = BTreeMap::new();
     for summary in result.runs.iter().filter_map(|run| run.result.as_ref().ok()) {
-        // Skip limits, which are listed separately, and `sometimes` checks, which matter only if no run reached the
-        // mark.
+        // Skip the resource limit check, which is listed separately. Also skip `sometimes` checks, which need just one
+        // of the runs to reach their mark.
         let open = summary.failed.iter().filter(|check| !check.is_fail());
         for check in
             open.filter(|check| check.name != CHECK && CheckSpec::sometimes_mark(&check.name).is_none())

@@ -82,7 +82,7 @@ fn write(folder: &Folder, merged: &Merged) -> Result<(), CliError> {
         MergedResult::Exploration(loaded, found) => explore::write_result(folder, loaded, found),
         MergedResult::Comparison(_, found, _) => compare::write_result(folder, found, false),
         MergedResult::Sweep(plan, found, _) => sweep::write_result(folder, plan, found),
-        // `hunt::print_merged` writes a hunt's files, because it prints their names.
+        // Nothing to write for a hunt. `hunt::print_merged` writes those files, because it also prints their names.
         MergedResult::Hunt(..) => Ok(()),
     }
 }

@@ -1,5 +1,5 @@
-//! `squall metastable`: finds the smallest trigger from which a scenario does not recover, and the loads at which such
-//! a trigger exists.
+//! `squall metastable`: finds the smallest trigger (a temporary disturbance, such as a fault) from which a scenario
+//! does not recover, and the loads at which such a trigger exists.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -47,8 +47,8 @@ pub struct MetastableArgs {
     /// Relative precision of each threshold
     #[arg(long, value_name = "SHARE", default_value = "5%")]
     pub tolerance: Ratio,
-    /// Number of seeds per point, starting at 1, or a range A..B that excludes B. A trigger counts if half of the runs
-    /// do not recover, or if any run does not and no trigger reaches half
+    /// Number of seeds per point, starting at 1, or a range A..B that excludes B. The scenario counts as stuck after a
+    /// trigger if half of the runs do not recover. If no trigger reaches half, one such run is enough
     #[arg(long, value_name = "N|A..B", default_value = "3", value_parser = seeds)]
     pub seeds: Seeds,
     /// Number of parallel runs [default: number of processors]
@@ -90,7 +90,8 @@ pub fn metastable(args: &MetastableArgs) -> Result<ExitCode, CliError> {
     let stopping = on_ctrl_c()?;
     let folder = campaign::folder_or_defer(args.out.as_deref(), None)?;
     let meter = ProgressMeter::new("runs");
-    // Accept all stored runs, because the scenarios that the search needs are not known in advance.
+    // Treat every stored run as part of this campaign, because the scenarios that the search needs are not known in
+    // advance.
     let mut campaign =
         campaign::open((folder.as_ref(), None), WORLDS, (args.jobs, &meter, stopping), |_| true)?;
     let mut search = Search::new(&setup, &mut campaign);

@@ -73,7 +73,8 @@ fn temp_dir_for(scenario: &str, seed: u64) -> PathBuf {
 /// Opens `page` in the default browser. Returns false if no browser could be launched.
 fn open_in_browser(page: &Path) -> bool {
     let has_display = || ["DISPLAY", "WAYLAND_DISPLAY"].iter().any(|name| std::env::var_os(name).is_some());
-    // Without a display, a launcher may start a text browser in this terminal.
+    // On systems other than macOS and Windows, require a display. Without one, the launcher might start a text browser
+    // in this terminal.
     let has_desktop = cfg!(any(target_os = "macos", windows)) || has_display();
     has_desktop && open::that_detached(page).is_ok()
 }

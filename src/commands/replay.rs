@@ -71,7 +71,8 @@ pub fn replay(args: &ReplayArgs) -> Result<ExitCode, CliError> {
     }
     let asks_for_run = is_run && (!has_campaign || args.set.is_empty());
     let stored = dir.filter(|_| asks_for_run).map(|dir| stored_run(dir, &args.set)).transpose()?;
-    // A folder may hold both a single run and a campaign. Any seed other than the single run's refers to the campaign.
+    // A folder can hold both a single run and a campaign (the many runs of a command such as `explore`). If `--seed` is
+    // not the single run's seed, replay from the campaign.
     let is_kept = |own: &Capsule| !has_campaign || args.seed.is_none_or(|seed| seed == own.seed);
     let stored = stored.filter(is_kept);
     let is_run = stored.is_some();
@@ -127,7 +128,7 @@ pub fn replay(args: &ReplayArgs) -> Result<ExitCode, CliError> {
     }
 }
 
-/// Prints the failed checks, and a notice if the capsule's own check passes in this run.
+/// Prints the failed checks. Also prints a notice if the check that the capsule recorded as failing passes in this run.
 fn print_checks(capsule: &Capsule, outcome: &Outcome) {
     let ended = |check: &&CheckResult| check.verdict.is_fail() || check.name == CHECK;
     for check in outcome.checks.iter().filter(ended) {
@@ -141,8 +142,8 @@ fn print_checks(capsule: &Capsule, outcome: &Outcome) {
     }
 }
 
-/// Compares a run with its stored fingerprint and results, and prints any differences. Returns true if they match, or
-/// if only another build's measurements differ.
+/// Compares a run with its stored fingerprint and results, and prints any differences. Returns true if everything
+/// matches. Also returns true if another build stored the run and only verdicts or metrics differ, not the fingerprint.
 fn matches_stored(capsule: &Capsule, outcome: &Outcome, dir: Option<&Path>) -> Result<bool, CliError> {
     let Some(expected) = capsule.fingerprint else { return Ok(true) };
     let got = outcome.record.fingerprint;

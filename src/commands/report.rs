@@ -22,7 +22,7 @@ pub struct ReportArgs {
 
 /// Runs `squall report`.
 pub fn report(args: &ReportArgs) -> Result<ExitCode, CliError> {
-    // Lock only an existing directory. Otherwise, reading the record reports the error.
+    // Lock the directory only if it exists. If it is missing, reading the record reports that error.
     let _folder = args.dir.is_dir().then(|| campaign::folder(Some(&args.dir))).transpose()?;
     let mut written = out_dir::regenerate_report(&args.dir)?;
     if args.slides {

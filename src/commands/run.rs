@@ -87,7 +87,7 @@ pub fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     let wall = started.elapsed().as_secs_f64();
     let simulated = outcome.record.ended.as_secs_f64();
     let pace = simulated / wall.max(1e-9);
-    // A run stopped by the wall clock reports no events, because its progress depends on the machine.
+    // A run stopped by `--max-time` has an event count of 0, because how far it got depends on the machine.
     if outcome.record.events > 0 {
         say!(
             "squall: {simulated:.1} s simulated in {wall:.3} s ({pace:.0} times real time), including checks"
@@ -142,7 +142,8 @@ fn document(loaded: &ValidScenario, outcome: &Outcome) -> serde_json::Value {
     document
 }
 
-/// Returns the run's external stop conditions: `--max-time`, and Ctrl-C if `--out` can store the partial run.
+/// Returns the external conditions that stop the run early: `--max-time` and, if `--out` is set to store the partial
+/// run, Ctrl-C.
 fn stop_conditions(args: &RunArgs) -> Result<StopConditions, CliError> {
     let stop = match args.out {
         Some(_) => Some(on_ctrl_c_with("writing the run so far")?),

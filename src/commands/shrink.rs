@@ -48,8 +48,8 @@ pub struct ShrinkArgs {
     pub jobs: usize,
 }
 
-/// Typical fraction of the total time elapsed at the start of each shrink step, for estimating the time left. 0 means
-/// that it varies too much.
+/// For each shrink step, the fraction of the total time that has typically elapsed when the step starts. Used to
+/// estimate the time left. 0 if the fraction varies too much.
 const ELAPSED_AT_STEP: [f64; STEPS.len()] = [0.0, 0.0, 0.0, 0.65, 0.9];
 
 /// Runs `squall shrink`.

@@ -31,8 +31,8 @@ pub struct SweepArgs {
     /// The scenario to run.
     #[command(flatten)]
     pub scenario: ScenarioArgs,
-    /// Field to vary, with a range, as in path=5ms..50ms, or a list of values. Append :7 for seven levels, or :log for
-    /// a logarithmic scale
+    /// Field to vary, with a range, as in path=5ms..50ms, or a list of values. Append :7 to a range for seven values,
+    /// or :log for a logarithmic scale
     #[arg(long, value_name = "PATH=LOW..HIGH|V1,V2,…", required = true, add = crate::cli::complete::fields())]
     pub vary: Vec<Parameter>,
     /// Number of points in a Latin hypercube [default: the full grid]
@@ -41,7 +41,8 @@ pub struct SweepArgs {
     /// Random seed for sampling the Latin hypercube
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub design_seed: u64,
-    /// Additional metrics to report. least:NAME and most:NAME mean --minimize and --maximize, if neither is given
+    /// Additional metrics to report. Without --minimize or --maximize, least:NAME also minimizes that metric and
+    /// most:NAME maximizes it
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     pub metric: Vec<String>,
     /// Metric to minimize
@@ -53,7 +54,8 @@ pub struct SweepArgs {
     /// Bound that the mean of a metric must meet, as in latency_ms_p99<200 or availability>=99.9%; repeatable
     #[arg(long = "require", value_name = "METRIC<BOUND", add = crate::cli::complete::metrics())]
     pub require: Vec<Requirement>,
-    /// Two metrics for a Pareto front; write least:NAME or most:NAME for a metric without a known direction
+    /// Two metrics for a Pareto front; write least:NAME (lower is better) or most:NAME (higher is better) if squall
+    /// does not know which is better
     #[arg(long, value_name = "NAME,NAME", value_delimiter = ',', num_args = 1)]
     pub pareto: Vec<String>,
     /// After each round, drop the worse half of the points and double the seeds, until one point is left
@@ -209,7 +211,7 @@ pub fn print(plan: &Plan, result: &Sweep, json: bool) -> Result<(), CliError> {
 /// Maximum number of points listed. The rest are only counted.
 const POINTS_SHOWN: usize = 40;
 
-/// A row for each of the first points: its runs, its metrics, and remarks.
+/// Formats a table of the first `POINTS_SHOWN` points, with each point's runs, metrics and remarks.
 fn point_table(plan: &Plan, result: &Sweep) -> String {
     let metrics = plan.metrics();
     let columns = [vec![Left(0), Right(7)], vec![Right(26); metrics.len()], vec![Left(0)]].concat();

@@ -1,5 +1,5 @@
-//! Collects errors from writing output files. The command still prints its result, then these errors, and exits with
-//! code 2.
+//! Collects errors from writing output files, so that they do not stop the command. The command prints its result first
+//! and these errors after it, and exits with code 2.
 
 use std::sync::{Mutex, PoisonError};
 

@@ -51,8 +51,9 @@ struct StoredCheck {
     detail: String,
 }
 
-/// Writes a run's record, charts and player to `dir`. Returns the paths, `report.html` first. The player's recording
-/// starts at `from`, or at an automatically chosen time.
+/// Writes a run's record, charts and player (the page that steps through the run) to `dir`. Returns the paths,
+/// `report.html` first. The player's recording starts at `from`, or at an automatically chosen time if `from` is
+/// `None`.
 pub fn write_run(
     loaded: &ValidScenario,
     outcome: Outcome,
@@ -77,7 +78,8 @@ fn write_recorded(
     atomic_write::make_dir(dir)?;
     let cut = outcome.checks.iter().find(|check| check.name == CHECK).map(|check| check.detail.clone());
     let replay = command("replay", &loaded.name, &loaded.overrides, outcome.record.seed);
-    // Leave this unknown if the expectation concerns most runs, because one run cannot decide that.
+    // `as_expected` stays unknown if the scenario's expectation is about most runs, because a single run cannot decide
+    // that.
     let as_expected = Some(outcome.as_expected).filter(|_| outcome.rare_pass_note(loaded).is_none());
     let checks = outcome.checks.into_iter();
     let stored = StoredRun {

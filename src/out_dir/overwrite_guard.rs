@@ -1,7 +1,7 @@
-//! Prevents squall from overwriting files in an `--out` folder that it did not write.
+//! Prevents squall from overwriting a file in an `--out` folder unless squall wrote that file.
 //!
-//! Squall recognizes its files by a signature near their start, which every released version has written. It does not
-//! detect edits to its own files, and overwrites them.
+//! Squall recognizes its files by a signature, a fixed piece of text near the start that every released version has
+//! written. It does not detect edits to its own files, and overwrites them.
 
 use std::fs::File;
 use std::io::Read;
@@ -53,8 +53,8 @@ const TABLES: [(&str, &str); 4] = [
 /// Signature of the `objective*.csv` files, of which a run may have several.
 const OBJECTIVE_SIGNATURE: &str = "from_s,operations,missed";
 
-/// Returns the signature expected in squall's file `name`. Returns `None` if squall writes no such file or identifies
-/// it another way.
+/// Returns the signature that the file `name` contains if squall wrote it. Returns `None` if squall writes no file of
+/// that name, or recognizes the file in another way.
 fn signature(name: &str) -> Option<&'static str> {
     match name {
         PAGE => Some("· Squall</title>"),
@@ -67,7 +67,7 @@ fn signature(name: &str) -> Option<&'static str> {
     }
 }
 
-/// Returns true if `signature` occurs near the start of the file. Also true for an empty or unreadable file, which is
+/// Returns true if `mark` occurs near the start of the file. Also true for an empty or unreadable file, which is
 /// treated as safe to overwrite.
 pub fn has_signature(path: &Path, mark: &str) -> bool {
     let mut head = Vec::new();

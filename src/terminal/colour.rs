@@ -23,7 +23,7 @@ pub fn verdict_word(word: &str, is_coloured: bool) -> String {
     format!("{style}{}{style:#}", word.to_uppercase())
 }
 
-/// Makes control characters visible, except those that colour a verdict.
+/// Makes control characters visible, except in the escape sequences that colour a verdict.
 pub fn visible_with_verdicts(text: &str) -> String {
     VERDICTS.iter().fold(visible(text).into_owned(), |text, (word, _)| {
         let coloured = verdict_word(word, true);

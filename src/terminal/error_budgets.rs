@@ -1,4 +1,5 @@
-//! Prints error budgets: which causes consumed them, and the burn rate over time.
+//! Prints error budgets (the share of operations that may miss an objective): which causes consumed each budget, and
+//! its burn rate over time.
 
 use std::fmt::Write as _;
 
@@ -14,7 +15,7 @@ use crate::terminal::table::Table;
 
 /// Maximum number of causes listed. The rest are summed on one line.
 const CAUSES_SHOWN: usize = 6;
-/// Maximum number of miss reasons listed per cause.
+/// Maximum number of reasons for missing the objective that are listed per cause.
 const REASONS_SHOWN: usize = 3;
 
 /// Formats the error budgets of a run's objectives. Empty if there are no objectives or no budget was spent.

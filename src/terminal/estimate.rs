@@ -1,4 +1,4 @@
-//! Estimates the cost of a run or campaign from its first part, for progress messages.
+//! Estimates the total cost of a run or campaign by extrapolating from the work done so far, for progress messages.
 
 use sim_core::types::number::{rough_bytes, rough_count, rough_duration};
 

@@ -1,5 +1,5 @@
-//! Reports a campaign's progress on standard error: a cost estimate and, on a terminal, finished runs, rate and time
-//! left. If memory runs low, it stops the run that uses the most.
+//! Reports the progress of a campaign on standard error. Prints a cost estimate and, on a terminal, also the number of
+//! finished runs, their rate and the time left. If memory runs low, stops the run that uses the most memory.
 
 use std::io::IsTerminal;
 use std::sync::atomic::{AtomicU64, Ordering};

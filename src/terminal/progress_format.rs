@@ -14,7 +14,7 @@ pub fn now() -> Instant {
     Instant::now()
 }
 
-/// Replaces the progress line. A terminal that rejects the write does not stop the command.
+/// Replaces the progress line. Ignores write errors.
 pub fn show(line: &str) {
     let _ = write!(std::io::stderr(), "\r\u{1b}[K{line}");
 }

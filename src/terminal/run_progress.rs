@@ -33,7 +33,8 @@ impl StopConditions {
     }
 }
 
-/// Calls `work` with a progress handle, while another thread reports progress and enforces `ends`.
+/// Calls `work` with a progress handle. Meanwhile, another thread reports progress and stops the run if one of the
+/// `StopConditions` is met.
 pub fn with_progress<T>(
     loaded: &ValidScenario,
     ends: StopConditions,

@@ -1,4 +1,5 @@
-//! The tables of a graph of services in a run's summary: RED, USE, edges and the critical path.
+//! Formats the summary tables for a run of a service graph: rate, errors and duration (RED); utilization, saturation
+//! and errors (USE); the calls between services; and the critical path.
 
 use checks::metric::services::{EDGE_PREFIXES, GraphStats, SERVICE_MEASURES, graph_stats};
 use scenarios::Outcome;

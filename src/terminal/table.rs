@@ -5,7 +5,8 @@ use scenarios::format::escape::visible;
 
 /// Spaces between two columns.
 const GAP: u16 = 2;
-/// Longer cells are truncated in the middle, because comfy-table counts widths in 16 bits.
+/// Maximum length of a cell in characters. Longer cells are truncated in the middle, because comfy-table counts widths
+/// in 16 bits.
 const CELL_CHARS_MAX: usize = 10_000;
 
 /// A column's alignment and minimum width.
@@ -23,7 +24,7 @@ pub struct Table {
 }
 
 impl Table {
-    /// An empty table. If a row has more cells than `columns`, the last column repeats.
+    /// Creates an empty table. Cells beyond the end of `columns` use the alignment and width of the last column.
     pub fn new(indent: u16, columns: &[Column]) -> Table {
         let mut cells = comfy_table::Table::new();
         cells.load_style(presets::NOTHING);
@@ -32,7 +33,8 @@ impl Table {
 
     /// Appends a row. It may have fewer cells than other rows.
     pub fn row(&mut self, cells: impl IntoIterator<Item = impl AsRef<str>>) {
-        // `terminal::print` restores the colours of verdicts. Their codes are equally long, so columns stay aligned.
+        // `visible` also escapes the colour codes of verdicts, and `terminal::print` restores them. All verdicts' codes
+        // are equally long, so columns stay aligned.
         let shown = |cell: &str| visible(&files::truncate_middle(cell, CELL_CHARS_MAX)).into_owned();
         self.cells.add_row(cells.into_iter().map(|cell| shown(cell.as_ref())).collect::<Vec<String>>());
     }

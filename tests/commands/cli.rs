@@ -283,7 +283,8 @@ fn a_reader_that_goes_away_is_no_fault() {
     assert_eq!(code(&output), 0, "{}", err(&output));
 }
 
-/// Covers wrong letter case, group names, partial names, and metric directions in commands that take them as options.
+/// Covers names in the wrong letter case, group names, partial names, and `least:` or `most:` prefixes in commands that
+/// have options for a metric's direction.
 #[test]
 fn names_are_understood_or_the_nearest_is_named() {
     let sweep = [

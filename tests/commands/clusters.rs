@@ -9,7 +9,7 @@ use std::process::{Command, Output};
 
 use crate::common::{code, err, folder, json, squall};
 
-/// A fake `sbatch` that runs every task, and the second one twice.
+/// A fake `sbatch` that runs every task of the array, and runs the second task twice.
 const SBATCH: &str = r#"#!/bin/sh
 last=$(sed -n 's/^#SBATCH --array=0-//p' slurm.sh)
 (for task in $(seq 0 "$last") 1; do
@@ -121,7 +121,7 @@ fn enough_failures_end_a_job() {
     assert!(code(&cluster) == 1 && text.contains("stopped early"), "{text}");
 }
 
-/// HyperQueue's `JobDef` has `array: Option<ArrayDef>`, a table, and `ArrayDef` has a list `request`.
+/// The job file must match HyperQueue's `JobDef`, in which `array` is a single table and `array.request` is a list.
 #[test]
 fn hyperqueue_gets_one_array() {
     let home = folder("cluster-hyperqueue");

@@ -1,5 +1,6 @@
-//! Tests of checks and metrics on runs with little evidence: no evidence is not a pass, and data loss is detected from
-//! replica state. Also tests the validation that rejects meaningless scenarios.
+//! Tests of checks and metrics on runs that give them little to judge. A check with nothing to judge must not pass, and
+//! data loss must be detected from the replicas' state even if no client reads. Also tests that validation rejects
+//! meaningless scenarios.
 
 use checks::metric::services::graph_stats;
 use scenarios::load;

@@ -184,7 +184,7 @@ fn times(format: &str, text: &str) -> Vec<f64> {
     }
 }
 
-/// One fault spans the start of the window, and one its end.
+/// One fault is active at `--from`, and another at `--until`.
 #[test]
 fn every_format_keeps_to_from_and_until() {
     let faults = "faults=[(when: At(\"1s\"), target: One, fault: Pause, lasts: Fixed(\"810ms\")), \
@@ -249,7 +249,8 @@ fn exports_stream() {
         let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).expect("a peak");
         peak.trim_end_matches("kB").trim().parse::<u64>().expect("a number")
     };
-    // The history export is the baseline, because it needs only the record. The other documents are 2 to 35 MB.
+    // The `jepsen` export is the baseline for memory use, because it needs only the record. The other formats produce
+    // documents of 2 to 35 MB.
     let record = peak_kb("jepsen");
     for format in ["perfetto", "otlp", "shiviz", "csv"] {
         let peak = peak_kb(format);

@@ -52,8 +52,8 @@ fn what_fails_its_own_checks_may_still_be_better() {
     assert_eq!(code(&gated("2ms,1ms", &["latency_ms_p50<=+5%"], &broken)), 0);
 }
 
-/// Any candidate passes against a baseline with no successful operations. A candidate with none fails against a working
-/// baseline.
+/// If the baseline has no successful operations, every candidate passes the gate. If only the candidate has none, it
+/// fails the gate.
 #[test]
 fn whoever_answers_at_all_passes() {
     for (losses, expected, says) in

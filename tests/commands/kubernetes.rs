@@ -9,7 +9,7 @@ use std::process::{Command, Output, Stdio};
 use crate::common::{code, err, folder, out};
 
 /// A fake `kubectl` that logs its arguments and runs jobs immediately. If the file `stuck` exists, a job stays pending
-/// until its pods have been listed.
+/// until someone lists the job's pods.
 const KUBECTL: &str = r#"#!/bin/sh
 PATH=/usr/bin:/bin
 home=$(dirname "$KUBECONFIG")

@@ -47,7 +47,7 @@ fn a_test_keeps_its_failure_and_runs_it_first() {
     let first = format!("{}:1", text(&beside));
     assert!(found.contains(&format!("kept:             {first}")), "{found}");
     let kept = std::fs::read_to_string(&beside).expect("the file");
-    // The saved run reproduces the failure with no other seeds, and is not saved twice.
+    // Even when no seeds are run, the saved run reproduces the failure. The failure is not saved a second time.
     let again = fails(|| drop(check::<Solo>(&text(&path), &[], 0)));
     assert!(again.contains(&format!("a kept run still fails: {first}")), "{again}");
     assert_eq!(std::fs::read_to_string(&beside).expect("the file"), kept);

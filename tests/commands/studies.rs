@@ -81,8 +81,8 @@ const METASTABLE: &[&str] = &[
     "50%",
 ];
 
-/// Resuming from a log truncated in its third line, as after a kill, gives identical files. So does running with one
-/// job.
+/// Resuming from a log that was cut off in its third line, as after a kill, gives the same files as an uninterrupted
+/// command. So does running with `--jobs 1`.
 #[test]
 fn what_was_interrupted_gives_the_same_bytes() {
     for (name, log, arguments) in [

@@ -1,8 +1,9 @@
-//! Every numeric setting of every model at its minimum and its maximum: the run ends with a result, a message or a
-//! limit.
+//! Tests every numeric setting of every model at its minimum and its maximum. Each run must end with a result, an error
+//! message or a reported limit.
 //!
-//! The settings come from the types, so they include those that no library scenario sets, optional ones, and those of
-//! variants that no scenario uses. `odd_values` samples only the fields that a scenario's text has.
+//! The settings are taken from the models' types, so the tests also cover settings that no library scenario sets,
+//! optional settings, and enum variants that no scenario uses. In contrast, `odd_values` samples only the fields that
+//! appear in a scenario's text.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -41,7 +42,8 @@ fn is_leaf(shape: Shape) -> bool {
     matches!(shape, Shape::Plain(..)) || shape.to_string() == "Distribution"
 }
 
-/// A setting with an extreme value: `Type.field=value`, and the text of the value that contains it.
+/// A setting with an extreme value: a label of the form `Type.field=value`, and the RON text of the enclosing value
+/// with that setting in it.
 type Variation = (String, String);
 
 /// Returns the RON text of an ordinary value of `shape`, and its variations with extreme values. `owner` names the
@@ -116,7 +118,8 @@ fn fields(members: &[Member], owner: &str, outer: &mut Vec<&'static str>) -> (St
 /// A field of a struct or tuple: its label, whether it is optional, and its ordinary and extreme texts.
 type Part = (String, bool, (String, Vec<Variation>));
 
-/// Returns the required fields in parentheses, plus one variation for each extreme value of each field.
+/// Returns the RON text of a struct or tuple with ordinary values in its required fields, plus one variation of that
+/// text for each extreme value of each field.
 fn bracketed(parts: &[Part]) -> (String, Vec<Variation>) {
     let with = |varied: Option<(usize, &str)>| {
         let text = |(index, (label, is_optional, (ordinary, _))): (usize, &Part)| match varied {
@@ -132,8 +135,8 @@ fn bracketed(parts: &[Part]) -> (String, Vec<Variation>) {
     (with(None), all)
 }
 
-/// One test case per model setting and extreme value. The flag is true if the scenario already sets it, so the other
-/// settings fit and the run uses the value.
+/// Collects one test case per model setting and extreme value. It prefers a scenario that already has the setting
+/// (`true` in `found`), because there the other settings fit and the run really uses the value.
 #[derive(Default)]
 struct Cases {
     found: BTreeMap<(&'static str, String), (bool, Case)>,
@@ -235,7 +238,8 @@ fn too_many_sentinels_are_refused_with_the_range() {
 
 #[test]
 fn no_extreme_setting_of_a_sample_panics() {
-    // Counts overflow most often, so the sample includes all their maximum values.
+    // Integer counts are the most likely settings to overflow, so besides every tenth case, sample every case with
+    // `u32::MAX`.
     let is_sampled = |(index, (_, set)): &(usize, Case)| index % 10 == 0 || set.contains("4294967295");
     let sample: Vec<Case> =
         cases().into_iter().enumerate().filter(is_sampled).map(|(_, case)| case).collect();

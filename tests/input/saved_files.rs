@@ -1,5 +1,5 @@
-//! Tests of input files saved by Windows, spreadsheets, editors and scripts. Each must give the same result or a
-//! message that names the cause.
+//! Tests of input files as saved by Windows, spreadsheets, editors and scripts. Each file must give the same result as
+//! its plain version, or an error message that names the cause.
 
 use std::path::Path;
 

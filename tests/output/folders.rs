@@ -154,7 +154,7 @@ fn merging_keeps_what_was_there() {
     assert!(before.iter().all(|line| after.contains(line)));
 }
 
-/// A foreign or unreadable file must not be treated as an empty log.
+/// A file that Squall did not write, or cannot read, must not be treated as an empty log.
 #[test]
 fn other_peoples_files_stay() {
     for (number, (log, arguments)) in ALL.iter().enumerate() {
@@ -175,7 +175,7 @@ fn other_peoples_files_stay() {
     let output = into(&["run", "solo/restart", "--set", SHORT], &dir);
     assert!(code(&output) == 2 && err(&output).contains("did not write this file"), "{}", err(&output));
     assert_eq!(lines(&dir.join("history.edn")), ["my notes"]);
-    // Foreign files are also protected in a folder whose other files Squall regenerates.
+    // A file that Squall did not write is also protected when the folder's other files are Squall's own.
     let dir = folder("stranger-beside");
     for foreign in
         ["latency.svg", "history.jsonl", "hops.svg", "report.html", "services.csv", "objective-2.csv"]
@@ -223,7 +223,8 @@ fn a_stopped_command_ends_at_once_with_one() {
     }
 }
 
-/// `squall run … | true`: the files and the exit code are the same as with a reader.
+/// If the reader of standard output exits early, as in `squall run … | true`, the files and the exit code do not
+/// change.
 #[cfg(unix)]
 #[test]
 fn a_reader_that_has_gone_changes_neither_files_nor_exit_code() {

@@ -172,7 +172,8 @@ fn panics_are_grouped_by_source_line() {
     let project = Project::new("TwoLines");
     let found = project.json(1, &[&HUNT[..], &["--out", "found"]].concat());
     assert_eq!(panics(&found), [line_of("an even node"), line_of("an odd node")]);
-    // Shrinking must preserve the panic's location, although a single node would panic on the other line.
+    // Shrinking must preserve the panic's location, even though shrinking to a single node would move the panic to the
+    // other line.
     for failure in found["failures"].as_array().expect("a list") {
         let small = project.squall(0, &["shrink", failure["file"].as_str().expect("a file")]).0;
         assert_has(&small, &[&format!("panic: {}: ", failure["anomaly"].as_str().expect("a line"))]);

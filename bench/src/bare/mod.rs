@@ -1,5 +1,5 @@
-//! A bare event loop, used as the practical speed limit. It has a slab of events, a queue and one random number
-//! generator, but no network, tie-breaking or fingerprint.
+//! A minimal event loop whose speed is the practical upper limit for a simulator. It has a slab of events, a queue and
+//! one random number generator. It does not model a network, randomize simultaneous events or hash the run.
 
 pub mod queues;
 

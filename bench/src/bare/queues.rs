@@ -36,7 +36,8 @@ impl Queue for Heap {
     }
 }
 
-/// A monotone radix heap over bits.
+/// A radix heap, which groups entries by the highest bit in which their time differs from the last time popped. New
+/// entries must not be earlier than that time.
 #[derive(Debug)]
 pub struct Radix {
     front: Vec<Entry>,

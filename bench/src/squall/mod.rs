@@ -75,8 +75,8 @@ impl Node for Passer {
     fn on_timer(&mut self, (): (), _: &mut Context<'_, u32, ()>) {}
 }
 
-/// Returns the link for workloads P and S. Loss and duplication are too rare to occur, but still cost a random draw per
-/// message.
+/// Returns the link settings for workloads P and S. Loss and duplication are so unlikely that they never occur in
+/// practice, but each message still pays for the random draw.
 #[must_use]
 pub fn link() -> LinkConfig {
     let rare = Ratio::new(1e-12).expect("a ratio");

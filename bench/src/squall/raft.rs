@@ -1,6 +1,6 @@
-//! Workload R: the library scenario `raft/healthy`, run as `squall explore` runs it. It has five servers with disks, 50
-//! ms heartbeats and 1,000 operations per second. It includes invariant checks at every step, the linearizability check
-//! and metrics.
+//! Workload R: the built-in scenario `raft/healthy`, run the same way as by `squall explore`. The scenario has five
+//! servers with disks, 50 ms heartbeats and 1,000 operations per second. The measured time includes invariant checks at
+//! every step, the linearizability check and metrics.
 
 use std::time::Instant;
 
@@ -9,7 +9,7 @@ use scenarios::{RunOptions, ValidScenario};
 
 use crate::worker::{Measured, cpu_s};
 
-/// Loads `raft/healthy` with `keys` keys. With 100 keys it keeps the library's 10 clients; otherwise 50 clients share
+/// Loads `raft/healthy` with `keys` keys. With 100 keys, the scenario's 10 clients are kept. Otherwise 50 clients share
 /// the same total rate.
 ///
 /// # Errors

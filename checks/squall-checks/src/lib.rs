@@ -20,14 +20,14 @@ pub mod query;
 pub mod stats;
 pub mod verdict;
 
-// Writing a check or a metric.
+// Types for writing a custom check or metric.
 pub use crate::metric::{MetricDescriptor, MetricSet, Metrics, Phases};
 pub use crate::properties::custom::{Check, Finished};
 
-// Linearizability of a custom object.
+// Types and a function for checking the linearizability of a custom object.
 pub use crate::consistency::linearizability::{Object, Options, check_object};
 
-// History files.
+// Reading and writing of history files.
 pub use crate::histories::{
     Format, FormatError, ParsedHistory, ReadOptions, read_file, read_history, write_jepsen_edn,
 };

@@ -54,7 +54,7 @@ pub fn unknown(reason: impl Into<String>) -> DetailedVerdict {
     (Verdict::Unknown(reason.clone()), reason)
 }
 
-/// Start of the reason for an unknown verdict whose run or history has no evidence either way.
+/// Prefix of the reason of a verdict that is unknown because the run or history has no evidence either way.
 const NOTHING_TO_CHECK: &str = "nothing to check: ";
 
 /// Returns the reason for a verdict that is unknown because evidence is missing.

@@ -139,7 +139,7 @@ fn keys_are_not_taken_for_values() {
     let late = edn(&["0 invoke write 5", "0 ok write 5", "0 invoke read [1 nil]"]);
     let output = read(late.as_bytes(), &ReadOptions::default()).expect_err("a mixture");
     assert!(output.contains("test:3: this value is a pair [key value], but"), "{output}");
-    // A register of pairs.
+    // If every value is a pair, the pairs are the values of one register, not `[key value]`.
     let plain = edn(&["0 invoke write [1 5]", "0 ok write [1 5]", "0 invoke read nil", "0 ok read [1 5]"]);
     assert_eq!(ask(&plain, "register", true).0, "pass");
 }

@@ -9,8 +9,9 @@ use sim_core::{
     Value,
 };
 
-/// Builds a 100 ms run. An append is (value, key, start, end, outcome), where the outcome is `+`, `-` or `?`. An effect
-/// is (value, time). Values are appended and handled in time order.
+/// Builds the record of a short run. An append is (value, key, start, end, outcome), where the outcome is `+`
+/// (succeeded), `-` (failed) or `?` (unknown). An effect is (value, time). Values are appended and handled in time
+/// order.
 fn run(appends: &[(i64, u64, u64, u64, char)], effects: &[(i64, u64)]) -> Record {
     let mut record = Record { ended: Time(100), ..Record::default() };
     let nodes = ["billing0", "billing1"].map(|name| NodeInfo { name: name.into(), place: String::new() });

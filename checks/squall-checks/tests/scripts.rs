@@ -144,7 +144,7 @@ fn with(events: &[(&str, &str)]) -> String {
 fn an_index_that_counts_by_client_is_no_order() {
     let events = ["0 invoke write 1", "0 ok write 1", "1 invoke read nil", "1 ok read 0"];
     let logged = |fields: [&str; 4]| with(&[0, 1, 2, 3].map(|event| (events[event], fields[event])));
-    // The lines and the times agree, and the read came too late to see 0.
+    // Line order and timestamps agree: the read came too late to see 0.
     let (verdict, output) = ask(
         &logged([":index 0 :time 1", ":index 1 :time 2", ":index 0 :time 3", ":index 1 :time 4"]),
         "register",
@@ -180,7 +180,8 @@ fn an_index_that_counts_by_client_is_no_order() {
     assert!(verdict == "pass" && output.contains("events are in the order of the lines"), "{output}");
 }
 
-/// Checks staleness with the bound `age`. Returns the verdict, and the detected time unit with the printed result.
+/// Checks staleness with the bound `age`. Returns the verdict, and a text with the detected time unit and the printed
+/// result.
 fn staleness(text: &str, age: SimDuration) -> (String, String) {
     let bounds = Bounds { age: Some(age), ..Bounds::default() };
     let question =
@@ -241,8 +242,8 @@ fn clients_without_a_process_are_told_apart_by_their_nodes() {
     };
     let (verdict, output) = ask(&logged("node", 1), "sequential", false);
     assert!(verdict == "pass" && output.contains("no field `process`; using `node` instead"), "{output}");
-    // Nodes cannot stand for clients if an operation completes on a different node. An unknown field name does not
-    // identify clients either.
+    // The `node` field cannot identify clients if an operation completes on a different node. Neither can a field with
+    // an unknown name.
     for (field, third, others) in [("node", 0, ""), ("who", 1, ", whatever their `who`")] {
         let (verdict, output) = ask(&logged(field, third), "sequential", false);
         let note = format!("all count as one client{others};");

@@ -34,13 +34,13 @@ pub struct View {
 }
 
 type Values = BTreeMap<Option<Key>, Value>;
-/// An epoch, and a number of writes.
+/// A version of the data: (epoch, number of writes).
 type Version = (u64, u64);
 
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Data {
     values: Values,
-    /// Each client process's last write, used to deduplicate retries.
+    /// The sequence number of each client process's last write, used to deduplicate retries.
     done: BTreeMap<u32, u32>,
 }
 
@@ -62,8 +62,8 @@ pub struct Replica {
     data: Data,
     /// Values that the backup has acknowledged. Reads are served from these.
     settled: Values,
-    /// Writes awaiting the backup: the write count it must acknowledge, the request, and the update (`None` for a
-    /// retry).
+    /// Writes that wait for the backup's acknowledgement. Each has the number of writes that the backup must confirm,
+    /// the client's request, and the key and value to store (`None` for a retry).
     waiting: VecDeque<(u64, RequestId, Option<(Option<Key>, Value)>)>,
     synced: u64,
     /// When the monitor last heard from each node.

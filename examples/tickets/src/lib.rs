@@ -1,4 +1,5 @@
-//! A machine that issues the tickets 1, 2, 3 … Its backup replicates the last number and takes over after a timeout.
+//! A machine that issues the tickets 1, 2, 3 … A backup keeps a copy of the last number issued and takes over after a
+//! timeout.
 
 mod numbered;
 

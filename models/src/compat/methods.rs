@@ -1,4 +1,4 @@
-//! Released names of methods. Each one calls the method under its standard name.
+//! Methods under the names that they had in released versions. Each one calls the same method under its current name.
 
 #[cfg(feature = "stores")]
 impl crate::stores::chain::message::ChainConfiguration {

@@ -1,4 +1,5 @@
-//! The paths and names of released versions. Existing programs keep compiling, and stored data keeps opening.
+//! Keeps the paths and names from released versions available, so that existing programs still compile and stored data
+//! still opens.
 
 mod methods;
 pub(crate) mod views;

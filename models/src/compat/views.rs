@@ -5,7 +5,7 @@ use sim_core::records::recording::StateSnapshot;
 
 use crate::interface::{Model, NodeState, ObservedAt, StateView};
 
-/// Fills a view from the deprecated methods.
+/// Fills `view` by calling the model's deprecated methods.
 #[expect(deprecated, reason = "models in other crates implement them")]
 pub(crate) fn inspect<M: Model>(state: NodeState<'_, M>, view: &mut StateView<'_>) {
     match state {
@@ -26,7 +26,7 @@ pub(crate) fn inspect<M: Model>(state: NodeState<'_, M>, view: &mut StateView<'_
     }
 }
 
-/// The text and the JSON that a model's `inspect` sets.
+/// Calls the model's `inspect` and returns the text and JSON that it set explicitly.
 pub(crate) fn explicit<M: Model>(
     state: NodeState<'_, M>,
     moment: Option<&ObservedAt>,
@@ -37,7 +37,8 @@ pub(crate) fn explicit<M: Model>(
     view.into_explicit()
 }
 
-/// Implements the deprecated methods for their callers in other crates. The model must implement `inspect`.
+/// Implements the deprecated view methods in terms of `inspect`, for callers in other crates. The model must implement
+/// `inspect`.
 macro_rules! deprecated_views {
     () => {
         fn view(node: &Self::Node, moment: &$crate::interface::ObservedAt) -> String {

@@ -1,10 +1,10 @@
 //! Contention for one row under optimistic concurrency: the experiment behind "Exponential Backoff And Jitter"
 //! (Brooker, AWS Architecture Blog, 2015; its simulator is public).
 //!
-//! Node 0 holds a row with a version. Every other node reads the row, writes it back with the version it read, and
-//! retries after a backoff until its write is accepted. Then it stops. The marks `write` and `accepted` count attempted
-//! and accepted writes; `done us` measures the time of each accepted one. The nodes generate the load themselves,
-//! without clients.
+//! Node 0 holds a row with a version. Every other node reads the version and sends it back with a write, which node 0
+//! accepts only if the version is unchanged. A writer retries after a backoff, and stops once its write is accepted.
+//! The marks (event counters) `write` and `accepted` count attempted and accepted writes; `done us` measures the time
+//! of each accepted one. The nodes generate the load themselves, without clients.
 
 use serde::{Deserialize, Serialize};
 use sim_core::clients::retry::Backoff;

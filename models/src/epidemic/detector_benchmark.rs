@@ -138,8 +138,8 @@ impl DetectorNode {
         ctx.arm(Timer::Deadline(back as u32), after);
     }
 
-    /// Arms the timer for the next multiple of the interval. Half an interval of slack allows for a clock that is
-    /// slightly early.
+    /// Arms the timer for the next multiple of the interval. Skips a multiple that is at most half an interval away, so
+    /// that a timer that fires slightly early does not cause two heartbeats.
     fn arm_beat(&self, ctx: &mut Ctx<'_>) {
         let interval = self.shared.settings.interval.0;
         let next = ((ctx.now().0 + interval / 2) / interval + 1) * interval;
@@ -172,7 +172,7 @@ impl Model for Detectors {
         Ok(())
     }
 
-    /// Memory for one detector per watched node.
+    /// Estimates the memory for one detector per watched node.
     fn memory(&self, cluster: &Cluster) -> u64 {
         u64::from(cluster.nodes) * u64::from(self.watchers) * 128
     }

@@ -65,8 +65,8 @@ pub trait Model:
 
     // Names and state
 
-    /// The roles, marks and message kinds that the nodes use. Scenarios refer to these names in fault triggers and
-    /// targets. `None` if they are not all known in advance.
+    /// The names that the nodes use for roles, marks (counted events) and message kinds. Scenarios refer to these names
+    /// in fault triggers and targets. `None` if they are not all known in advance.
     const WORDS: Option<Vocabulary> = <Self::Node as Node>::WORDS;
 
     /// Declares the classes of the model's roles and the labels of its messages. Default: names have their conventional
@@ -76,8 +76,8 @@ pub trait Model:
         Terminology::new()
     }
 
-    /// Shows a node's state in the protocol's own terms, for the player, `diagnose` and `replay --at`. The first two
-    /// call it after every step, so add only a few fields. Default: nothing.
+    /// Shows a node's state in the protocol's own terms, for the player, `diagnose` and `replay --at`. The player and
+    /// `diagnose` call this after every step, so add only a few fields. Default: shows nothing.
     fn inspect(state: NodeState<'_, Self>, view: &mut StateView<'_>) {
         crate::compat::views::inspect(state, view);
     }
@@ -143,8 +143,8 @@ pub trait Model:
         0
     }
 
-    /// Returns whether an operation takes simulated time even when links and CPUs have no delay. If not, a client
-    /// without think time would keep the run at one instant forever.
+    /// Returns whether an operation takes simulated time even when links and CPUs have no delay. If not, a client that
+    /// never pauses between operations would keep the run at one instant forever.
     fn time_passes(&self, delays: &Delays) -> bool {
         delays.syncs || delays.waits
     }
@@ -154,12 +154,12 @@ pub trait Model:
     /// Whether clients may choose a consistency level for each request ([`sim_core::ConsistencyLevel`]).
     const LEVELS: bool = false;
 
-    /// Whether replies contain values that checks can verify. A service graph, for example, reports only the outcome of
-    /// each call.
+    /// Whether replies contain values that checks can verify. False for a service graph, for example, which reports
+    /// only the outcome of each call.
     const VALUES: bool = true;
 
-    /// Returns whether nodes support this kind of call. If clients issue an unsupported call, the run's `workload`
-    /// check is unknown and the run does not pass. Default: all calls.
+    /// Returns whether nodes support this kind of call. If clients issue an unsupported call, the result of the run's
+    /// `workload` check is "unknown" and the run does not pass. Default: all calls are supported.
     fn offers(&self, call: &Call) -> bool {
         let _ = call;
         true
@@ -206,8 +206,9 @@ pub trait Model:
         None
     }
 
-    /// Returns every object that the system stores, with the values of its versions. An omitted object is stored
-    /// nowhere. A model with [`Model::replicas`] returns the state that its replicas will converge to.
+    /// Returns every object that the system stores, with the values of its versions. An object that is missing from the
+    /// result counts as stored on no node. A model with [`Model::replicas`] returns the state that its replicas will
+    /// converge to.
     #[must_use]
     fn held<'n>(nodes: impl Iterator<Item = (Peer, &'n Self::Node)>) -> Option<Contents>
     where
@@ -259,7 +260,8 @@ pub trait Model:
     // Speed
 
     /// An event loop specialised for this model's node type, for models whose speed is critical. The function must not
-    /// be generic, so that it is compiled in the model's crate. Other models share one type-erased loop.
+    /// be generic, so that it is compiled in the model's crate. With `None`, the model runs on a shared, type-erased
+    /// loop.
     const FAST: Option<Loop<Self>> = None;
 
     // Deprecated
@@ -351,7 +353,8 @@ pub struct Replicas {
 pub struct ReplicaState {
     /// Number of objects for which this replica lacks an update.
     pub behind: u64,
-    /// Largest number of versions that this replica stores for one object. More than one means that there are siblings.
+    /// Largest number of versions that this replica stores for one object. More than one means that the object has
+    /// concurrent versions (siblings).
     pub versions: u64,
 }
 

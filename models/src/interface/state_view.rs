@@ -18,10 +18,11 @@ pub enum NodeState<'a, M: Model> {
     Down(&'a M, &'a Disk),
 }
 
-/// A node's state for people and programs.
+/// A description of a node's state, as named fields, text and JSON.
 ///
 /// A model adds fields with the methods of [`StateSnapshot`]. The player and `diagnose` follow the fields from step to
-/// step, and `replay --at` derives its text and JSON from them. A model may replace those two with longer versions.
+/// step, and `replay --at` generates text and JSON from the fields. A model can set its own, longer text and JSON
+/// instead.
 #[derive(Debug)]
 pub struct StateView<'a> {
     fields: &'a mut StateSnapshot,
@@ -32,7 +33,7 @@ pub struct StateView<'a> {
 }
 
 impl<'a> StateView<'a> {
-    /// A view that collects only fields, cheaply enough to follow every step.
+    /// Creates a view that collects only fields, and no text or JSON. It is cheap enough to fill after every step.
     #[must_use]
     pub fn brief(fields: &'a mut StateSnapshot) -> StateView<'a> {
         StateView { fields, is_full: false, moment: None, text: String::new(), json: None }
@@ -44,21 +45,23 @@ impl<'a> StateView<'a> {
         StateView { is_full: true, moment, ..StateView::brief(fields) }
     }
 
-    /// The time and the node's clock, in a full view of a node that is up.
+    /// Returns the time of inspection and the node's clock. `None` if the node is down, or if the view collects only
+    /// fields.
     #[must_use]
     pub fn moment(&self) -> Option<&'a ObservedAt> {
         self.moment
     }
 
-    /// Replaces the text derived from the fields. Only a full view calls `text`. Setting the text disables the derived
-    /// JSON.
+    /// Sets the text, which is otherwise generated from the fields. After that, no JSON is generated from the fields
+    /// either. Does nothing unless the view was created with `StateView::full`.
     pub fn text(&mut self, text: impl FnOnce() -> String) {
         if self.is_full {
             self.text = text();
         }
     }
 
-    /// Replaces the derived JSON. Only a full view calls `json`.
+    /// Sets the JSON, which is otherwise generated from the fields. Does nothing unless the view was created with
+    /// `StateView::full`.
     pub fn json(&mut self, json: impl FnOnce() -> Value) {
         if self.is_full {
             self.json = Some(json());
@@ -70,7 +73,8 @@ impl<'a> StateView<'a> {
         (self.text, self.json) = (stored.text, Some(stored.json));
     }
 
-    /// The text and the JSON. They are empty and `None` if the model shows nothing.
+    /// Returns the text and the JSON, generating them from the fields if the model set no text. If the model shows
+    /// nothing, the text is empty and the JSON is `None`.
     #[must_use]
     pub fn finish(self) -> (String, Option<Value>) {
         if !self.text.is_empty() {
@@ -85,7 +89,7 @@ impl<'a> StateView<'a> {
         (text, self.json.or((!object.is_empty()).then_some(Value::Object(object))))
     }
 
-    /// The text and the JSON that the model set itself.
+    /// Returns the text and the JSON that the model set, without generating any from the fields.
     pub(crate) fn into_explicit(self) -> (String, Option<Value>) {
         (self.text, self.json)
     }

@@ -19,14 +19,14 @@ pub struct Agreement {
 }
 
 impl Agreement {
-    /// The two nodes and the index of the last disagreement, for [`sim_core::Observer::involved`].
+    /// Returns the two nodes and the log position of the last disagreement, for [`sim_core::Observer::involved`].
     #[must_use]
     pub fn involved(&self) -> Option<Involved> {
         self.involved.clone()
     }
 
     /// Checks the values that `node` has learned since the previous call, up to position `last`. `value` returns the
-    /// value at a position, or `None` if the node has discarded it. The last argument describes a value for the
+    /// value at a position, or `None` if the node has discarded that value. `describe` formats a value for the
     /// violation message, such as `write x1 5 in instance 7`.
     pub fn compare<V: Hash>(
         &mut self,
@@ -36,7 +36,7 @@ impl Agreement {
         describe: impl Fn(u64, V) -> String,
     ) -> ControlFlow<Violation> {
         let compared = self.compared.insert(node, last).unwrap_or(0);
-        // If the last position went backwards, the node has restarted: check it again from the start.
+        // If the last position went backwards, the node has restarted: check its log again from the start.
         let first = if last < compared { 1 } else { compared + 1 };
         for position in first..=last {
             let Some(value) = value(position) else { continue };

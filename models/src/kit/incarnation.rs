@@ -10,9 +10,9 @@ use sim_core::Rng;
 /// An offset in a node's random stream beyond anything that the node will ever draw.
 const PEEK_OFFSET: u64 = 1 << 48;
 
-/// Returns the first ID for this boot. It is random in 0..2⁶², so the ranges of two boots almost certainly do not
-/// overlap. Call it once per boot. It does not advance `rng`, so the node must also draw a value, or its next boot gets
-/// the same ID.
+/// Returns the first ID for this boot. The ID is random in 0..2⁶², so the ranges of two boots almost certainly do not
+/// overlap. Call this function once per boot. It does not advance `rng`, so the node must also draw a random value;
+/// otherwise its next boot gets the same ID.
 #[must_use]
 pub(crate) fn initial_id(rng: &Rng) -> u64 {
     rng.peek(PEEK_OFFSET) >> 2

@@ -75,15 +75,15 @@ impl KvStore {
         !matches!(call, Call::Acquire | Call::Release | Call::Invoke { .. })
     }
 
-    /// Returns the cached result of a write if it is the latest write of `process`.
+    /// Returns the cached result of write `serial` of `process`, or `None` unless that is the process's latest write.
     #[must_use]
     pub fn cached_result(&self, process: u32, serial: u32) -> Option<Answer> {
         let session = self.sessions.get(u64::from(process));
         session.filter(|session| session.serial == serial).map(|session| session.answer.to_answer())
     }
 
-    /// Applies a command and returns its result if `asked` is set. Returns `None` for a write older than its session's
-    /// latest, because its client has moved on.
+    /// Applies a command. Returns its result only if `asked` is set. Skips a write that is older than its session's
+    /// latest write, and returns `None` for it, because the client has moved on.
     pub fn apply(&mut self, command: &Command, asked: bool) -> Option<Answer> {
         let operation = &command.operation;
         if operation.call.is_read_only() {

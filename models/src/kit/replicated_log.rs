@@ -1,7 +1,7 @@
 //! A log that one primary writes and replicas copy. Primary-backup, chain replication and Zab use it.
 //!
-//! An epoch begins with each new primary, as PostgreSQL's timelines do. Only one primary writes entries of an epoch, so
-//! two logs that have an entry of one epoch at one index are equal up to there.
+//! An epoch begins with each new primary, as PostgreSQL's timelines do. Only one primary writes the entries of an
+//! epoch. So if two logs have entries with the same epoch at the same index, the logs are equal up to that index.
 
 use std::fmt;
 use std::sync::Arc;

@@ -5,7 +5,8 @@ use std::collections::VecDeque;
 
 use crate::kit::wal::Lsn;
 
-/// Items that wait for the write-ahead log, oldest first. Each has the ticket that must be durable before its release.
+/// Items that wait for the write-ahead log, oldest first. Each has a ticket: the log position that must be durable
+/// before the item is released.
 #[derive(Debug)]
 pub(crate) struct SyncQueue<T> {
     /// Tickets never decrease, so no item waits behind one that needs a later sync.
@@ -30,7 +31,8 @@ impl<T> SyncQueue<T> {
         self.items.pop_front_if(|(ticket, _)| *ticket <= durable).map(|(_, item)| item)
     }
 
-    /// Drops the newest item if the caller is about to push one that supersedes it.
+    /// Drops the newest item if `is_superseded` returns true for it. Call this before pushing an item that may replace
+    /// it.
     #[inline]
     pub(crate) fn drop_last_if(&mut self, is_superseded: impl FnOnce(Lsn, &T) -> bool) {
         self.items.pop_back_if(|(ticket, item)| is_superseded(*ticket, item));

@@ -34,7 +34,7 @@ pub enum Tie {
     No,
     /// The first copy; the second has not been sent yet.
     Open,
-    /// The other copy's node and attempt ID.
+    /// The copy is tied to another copy, given as (node, attempt ID).
     To(Peer, u64),
 }
 
@@ -49,8 +49,8 @@ impl Hash for Tie {
     }
 }
 
-/// Name of the method to call; `None` for the callee's default steps. It is a name rather than an index because the
-/// callee may run a different version.
+/// Name of the method to call; `None` for the callee's default steps. Methods go by name because the callee may run a
+/// different version, in which their indexes differ.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Route(pub Option<&'static str>);
 
@@ -148,7 +148,7 @@ pub enum Message {
         /// Whether the instance is healthy.
         ok: bool,
     },
-    /// The caller's notice to the first copy of a tied request that a second copy was sent.
+    /// The caller's notice, sent to the node that has the first copy of a tied request, that a second copy was sent.
     Twin {
         /// Index of the caller's outgoing edge.
         edge: u16,
@@ -260,7 +260,8 @@ impl Message {
 }
 
 impl Debug for Message {
-    /// Formats the message on one line, such as `call #0.7 for key 3`. The number matches a reply to its call.
+    /// Formats the message on one line, such as `call #0.7 for key 3`. A call and its reply show the same number after
+    /// `#`.
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let number = |attempt: &u64| format!("#{}.{}", attempt & u64::from(u32::MAX), attempt >> 32);
         match self {

@@ -2,8 +2,8 @@
 //! for its workers, and traffic on its edges.
 //!
 //! Readers of the run's record rely on these names: `requests`, `errors`, `latency p50 us`, `latency p99 us`,
-//! `utilisation %`, `queue`, `turned away`, `taken back`. For an edge, the name is `calls`, `attempts`, `failures`,
-//! `degraded`, `breaker` or `hosts open`, followed by `a→b`.
+//! `utilisation %`, `queue`, `turned away` (rejected), `taken back` (cancelled). For the edge from `a` to `b`, the name
+//! is `calls`, `attempts`, `failures`, `lesser` (degraded), `breaker` or `hosts open`, followed by `a→b`.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -34,7 +34,7 @@ pub(super) struct RequestMetrics {
     /// Requests cancelled by their caller or by a tied copy that started first. They count as neither successes nor
     /// failures.
     pub(super) cancelled: u64,
-    /// Whether metrics are disabled, so that latencies need not be stored.
+    /// Whether metrics are disabled. If so, latencies are not stored.
     pub(super) silent: bool,
     latencies_us: Vec<u64>,
 }
@@ -81,7 +81,7 @@ pub(super) struct WorkerMetrics {
     busy: u32,
     since: Time,
     last_report: Time,
-    /// Busy worker-nanoseconds; `u128` fits a million workers over years.
+    /// Busy time summed over all workers, in nanoseconds. `u128` fits a million workers over years.
     busy_ns: u128,
     queue_max: u32,
 }
@@ -100,8 +100,8 @@ impl WorkerMetrics {
     pub(super) fn record_queue(&mut self, waiting: u32) {
         self.queue_max = self.queue_max.max(waiting);
     }
-    /// Emits the metrics since the previous report and resets them. The period exceeds one window if the process was
-    /// paused.
+    /// Emits the metrics since the previous report and resets them. If the process was paused, they cover more than one
+    /// window.
     pub(super) fn emit(
         &mut self,
         workers: u32,

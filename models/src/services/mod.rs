@@ -138,7 +138,8 @@ impl Model for Service {
 
     fn backlog<'n>(nodes: impl Iterator<Item = (Peer, &'n ServiceNode)>) -> Option<Vec<(Peer, i64)>> {
         let held: Vec<(Peer, u64)> = nodes.filter_map(|(peer, node)| Some((peer, node.backlog()?))).collect();
-        // Queued messages and deferred writes have no client value, so report 0 for each.
+        // The backlog lists each item by a client's value. Queued messages and deferred writes have none, so report 0
+        // for each.
         let jobs = held.iter().flat_map(|(peer, count)| (0..*count).map(|_| (*peer, 0)));
         (!held.is_empty()).then(|| jobs.collect())
     }

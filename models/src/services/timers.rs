@@ -1,5 +1,5 @@
-//! Per-node timers, multiplexed over one engine timer with a heap, so that the engine's cost is independent of their
-//! number.
+//! A node's timers, kept in a heap. Only the earliest is set as an engine timer, so the engine's cost does not depend
+//! on the number of timers.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -96,8 +96,8 @@ impl Timers {
         self.heap.pop().map(|Reverse((_, _, wake))| wake)
     }
 
-    /// Returns the time to set the engine's timer to, or `None` if it needs no change. First drops leading timers for
-    /// which `dead` returns true.
+    /// Returns the time to set the engine's timer to, or `None` if it needs no change. First discards the earliest
+    /// timers for as long as `dead` returns true for them.
     pub(crate) fn rearm_time(&mut self, dead: impl Fn(&Wake) -> bool) -> Option<Time> {
         while let Some(Reverse((_, _, wake))) = self.heap.peek()
             && dead(wake)

@@ -1,4 +1,5 @@
-//! The vocabulary of the service model: the roles, marks and message kinds that its nodes use.
+//! The vocabulary of the service model: the names of its node roles, marks (named events in a run's record) and message
+//! kinds.
 
 use sim_core::nodes::node_enum::{count, join};
 

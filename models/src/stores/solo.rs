@@ -27,7 +27,7 @@ pub struct Solo {
 /// The server, or a node that redirects to it.
 pub struct SoloNode {
     map: BTreeMap<Option<Key>, Value>,
-    /// Latest reply to each process, so that a retry is not applied twice.
+    /// Number of each client process's latest request, and the reply to it, so that a retry is not applied twice.
     sessions: BTreeMap<u32, (u32, Reply)>,
     /// The write-ahead log, with the replies that await a sync. Present only with `durable`.
     journal: Option<Journal<(RequestId, Reply)>>,
@@ -90,7 +90,8 @@ impl Node for SoloNode {
 }
 
 impl SoloNode {
-    /// Applies an operation. Returns the reply, and the value if one was written; `None` for an unsupported operation.
+    /// Applies an operation, and returns the reply with the written value, if any. Returns `None` if the operation is
+    /// unsupported.
     fn apply(&mut self, operation: &Operation) -> Option<(Reply, Option<Value>)> {
         let present = self.map.get(&operation.key).cloned().unwrap_or_default();
         let (reply, written) = match &operation.call {

@@ -58,9 +58,9 @@ pub fn clients(count: u32, rate: f64) -> ClientConfig {
     }
 }
 
-/// Returns a LAN cluster with disks and ten clients. A run has 8 s of faults, 4 s of recovery and 2 s that are checked.
-/// Admin actions delayed by faults run during recovery. Each leader removal or transfer costs an election, which adds
-/// up to about 3 s.
+/// Returns a LAN cluster with disks and ten clients. A run has 8 s of faults, 4 s of recovery, then 2 s in which the
+/// cluster must be healthy. Recovery leaves time for admin actions that faults delayed: each leader removal or transfer
+/// costs an election, about 3 s in total.
 pub fn cluster(raft: Raft, nodes: u32, seed: u64, faults: Vec<FaultLine>) -> Config {
     let cluster = Cluster {
         nodes,
@@ -192,8 +192,8 @@ impl Sum {
     }
 
     /// Asserts that, after recovery, elections happen only when an admin action moves the leadership, and operations
-    /// fail only around those elections. A leader rejects requests during a transfer, and five attempts 20 ms apart can
-    /// run out before the next leader is elected.
+    /// fail only around those elections. They can fail then because a leader rejects requests during a transfer, and a
+    /// client can use up its five attempts, 20 ms apart, before the next leader is elected.
     fn settled(&mut self, seed: u64, record: &Record, settled: Time) {
         let planned =
             record.marks.contains_key("membership changed") || record.marks.contains_key("transfer started");
@@ -211,7 +211,7 @@ impl Sum {
         }
     }
 
-    /// Asserts that each of `marks` occurred in at least one run.
+    /// Asserts that each of `marks` (named events that the model reports) occurred in at least one run.
     pub fn says(&self, marks: &[&str]) {
         for mark in marks {
             assert!(self.marks.get(*mark).is_some_and(|count| *count > 0), "{mark} never happened: {self:?}");

@@ -7,12 +7,14 @@
 //! | `beat n1` | fires n1's heartbeat timer |
 //! | `write n1 x5 7`, `add n1 x5 1`, `read n1 x5` | sends a client request to n1 |
 //! | `retry n1` | resends the latest request to n1 |
-//! | `deliver`, `deliver n1 n2 [kind]` | delivers messages until none remain; delivers those in flight from n1 to n2 |
+//! | `deliver` | delivers messages until none remain |
+//! | `deliver n1 n2 [kind]` | delivers the messages in flight from n1 to n2 |
 //! | `drop`, `drop n1 n2` | drops messages in flight |
 //! | `again n1 n2 [kind]` | redelivers the last message delivered from n1 to n2 |
 //! | `crash n1`, `boot n1` | cuts n1's power; restarts it |
-//! | `tear n1 5`, `rot n1 5` | while n1 is down: appends 5 bytes of a partial record to its log; flips a bit 5 from the end |
-//! | `hold n1`, `sync n1` | holds back n1's syncs; completes the held syncs |
+//! | `tear n1 5` | while n1 is down, appends 5 bytes of a partial record to its log |
+//! | `rot n1 5` | while n1 is down, flips a bit 5 bytes from the end of its log |
+//! | `hold n1`, `sync n1` | holds back n1's disk syncs; completes the held syncs |
 //! | `wait 300ms` | advances all clocks |
 //! | `show`, `view n1` | prints one line per server; prints n1 in full |
 

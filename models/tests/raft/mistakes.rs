@@ -1,5 +1,5 @@
-//! Tests that random faults expose each deliberate Raft bug through the property it violates. Bugs that are too rare
-//! for this have scripts: `figure_8_by_counting`, `forgotten_vote`, `early_change`.
+//! Tests that random faults expose each deliberate Raft bug through the property it violates. Bugs that random faults
+//! rarely trigger are tested by scripts instead: `figure_8_by_counting`, `forgotten_vote`, `early_change`.
 
 use models::Raft;
 use models::consensus::raft::Bug;

@@ -51,8 +51,8 @@ fn line(at_ms: u64, action: Action) -> Admin {
     Admin { at: SimDuration::ms(at_ms), action, by: None }
 }
 
-/// Returns a run in which three voters out of seven servers grow to five, shrink, are replaced and transfer leadership
-/// under faults (dissertation §3.10, §4).
+/// Returns the configuration of a run with seven servers, three of them voters at first. Under faults, admin actions
+/// add, remove and replace voters and transfer the leadership (dissertation §3.10, §4).
 fn grow_and_shrink(seed: u64) -> Config {
     let raft = Raft {
         voters: Some(3),

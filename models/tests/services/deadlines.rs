@@ -71,7 +71,8 @@ fn each_call_tells_what_is_left() {
             all[0]
         })
     };
-    // 1 s minus a 100 ms margin minus 10 ms of latency to the users' node. Each service then subtracts its own work.
+    // The first deadline is 1 s, minus a 100 ms margin, minus 10 ms of latency to the users' node. Each service then
+    // subtracts the time of its own work.
     assert_eq!(deadlines(Some(100), "[]"), [Some(890), Some(840), Some(770)]);
     // A short timeout tightens the deadline; a long one does not extend it.
     assert_eq!(deadlines(Some(100), "[Timeout(\"200ms\")]"), [Some(890), Some(840), Some(200)]);
@@ -101,7 +102,8 @@ fn what_is_too_late_is_not_done_three_services_further_on() {
 
 #[test]
 fn a_call_ends_with_the_deadline_and_no_other_follows() {
-    // The first call takes 1 s, but the client waits only 0.3 s. A second call would follow.
+    // The call to `orders` takes 1 s, but the client waits only 0.3 s. Without the deadline, a call to `db` would
+    // follow.
     let graph = |front: &str, orders: &str| {
         chain(
             &format!(

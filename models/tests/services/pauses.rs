@@ -10,7 +10,7 @@ use sim_core::{Distribution, Node, Observer, Peer, Record, SimDuration, Step, Ti
 
 use crate::services::{Run, even, mark};
 
-/// The messages and marks of node 1, with their times.
+/// The messages that node 1 sent and the named events (marks) that it reported, with their times.
 #[derive(Default)]
 struct Said(Vec<(Time, &'static str)>);
 

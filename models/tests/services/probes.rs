@@ -99,7 +99,8 @@ fn other_probes_wait_for_the_startup_probe() {
 
 #[test]
 fn a_busy_instance_fails_a_probe_that_needs_a_worker() {
-    // The worker is busy from the first call on. Probes at 10, 20, 30 and 40 s; all but the first fail after a second.
+    // The worker is busy from the first call on. Probes run at 10, 20, 30 and 40 s, and all but the first time out
+    // after a second.
     let busy = "workers: 1, steps: [Work(Fixed(\"1000s\"))], liveness: (check: Worker";
     check(
         &format!("{busy})"),

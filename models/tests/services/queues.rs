@@ -41,7 +41,7 @@ fn the_wait_of_several_workers_is_erlangs() {
 
 #[test]
 fn a_bounded_queue_loses_what_m_m_1_k_says() {
-    // K includes the request in service.
+    // K, the capacity of an M/M/1/K queue, includes the request in service, so `room: 9` gives K = 10.
     for (load, expected) in [(0.8, 0.02349), (1.2, 0.19259)] {
         let record = run(load, 400_000, &one(1, EXPONENTIAL, "room: 9"));
         let (ok, failed, _) = record.history.counts();
@@ -55,7 +55,8 @@ fn the_wait_grows_with_the_variance_of_the_work() {
     let times = [
         ("Fixed(\"1s\")", 2.0),
         (EXPONENTIAL, 4.0),
-        // Two exponentials of balanced means with a squared coefficient of variation of 4.
+        // A mix of two exponential distributions that contribute equally to the mean, with a squared coefficient of
+        // variation of 4.
         (
             "Mixture([(0.887298, Exponential(mean: \"563.5083ms\")), (0.112702, Exponential(mean: \"4436.4917ms\"))])",
             10.0,
@@ -123,12 +124,12 @@ fn two_choices_are_as_good_as_mitzenmacher_says() {
     // At load 0.95, warm-up takes longer (1/(1 − ρ)² service times) and runs vary more. Eight runs of 3,000 s range
     // from 3.37 to 3.45, with mean 3.400 ± 0.02. The remaining difference comes from the finite number of servers.
     for (choice, load, expected, seconds, seeds) in [
-        // Σ ρ^(2ⁱ − 2).
+        // The expected mean response time is Σ ρ^(2ⁱ − 2) over i ≥ 1, at load ρ.
         ("PowerOfTwo", 0.5, 1.2657, 400, 1),
         ("PowerOfTwo", 0.7, 1.6145, 700, 1),
         ("PowerOfTwo", 0.9, 2.6141, 700, 1),
         ("PowerOfTwo", 0.95, 3.3830, 1500, 4),
-        // Σ ρ^((dⁱ − d)/(d − 1)) for d = 3.
+        // The expected mean response time is Σ ρ^((dⁱ − d)/(d − 1)) over i ≥ 1, with d = 3 choices.
         ("BestOf(3)", 0.9, 2.0279, 700, 1),
     ] {
         let graph = format!(

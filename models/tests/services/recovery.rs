@@ -36,7 +36,7 @@ fn a_breaker_closes_when_most_of_its_probes_succeed() {
     };
     let rate = call("Rate(share: \"50%\", window: 100, least: 100)");
     assert!(answered(&rate, db, &[cut], 35, 60) > 0.75);
-    // Ten consecutive successes have a probability of about 1 in 9.
+    // Closing this breaker takes ten successful probes in a row. With 20% of calls failing, the chance is about 1 in 9.
     assert!(answered(&call("Consecutive(10)"), db, &[cut], 35, 60) < 0.75);
 }
 
@@ -59,7 +59,8 @@ fn ejected_instances_are_used_when_too_few_are_left() {
     };
     assert!(answered(&call(""), db, &[cut], 23, 49) > 0.99);
     assert!(answered(&call("panic_threshold: 0, "), db, &[cut], 23, 49) < 0.01);
-    // The same is true without health checks, even if a single failure ejects an instance.
+    // Without health checks, too, ejected instances are used when too few are left, even if a single failure ejects an
+    // instance.
     let app =
         "\"app\": (instances: 2, workers: 12, steps: [Work(Exponential(mean: \"50ms\")), Fail(\"0.2%\")])";
     let call = "(to: \"app\", policies: [Timeout(\"5s\")], balancer: (outliers: (failures: 1, eject_for: \"10s\", at_most: \"100%\")))";

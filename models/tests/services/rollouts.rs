@@ -64,7 +64,8 @@ fn check(settings: &str, expected: (&str, i32)) -> Record {
 
 #[test]
 fn a_rolling_update_keeps_within_its_limits_and_loses_no_request() {
-    // New instances are ready after 5 s. One stops and two start, then two and two, then the last one stops.
+    // New instances are ready after 5 s. At 20 s, one old instance stops and two new ones start. At 25 s, two more stop
+    // and two start. At 30 s, the last old one stops.
     let record = check("rollout: (from: \"20s\")", ("20 rollout begins, 30 rollout ends", 3));
     assert!((success(&record, 0, 190) - 1.0).abs() < 1e-9);
     let surge = "rollout: (from: \"20s\", strategy: Rolling(max_surge: 4, max_unavailable: 0))";
@@ -139,7 +140,8 @@ fn a_budget_holds_back_evictions() {
 fn a_leak_restarts_the_new_version_again_and_again() {
     let leak = "rollout: (from: \"20s\", version: (leak: 500))";
     let (_, record) = run(&format!("{QUICK}, {leak}"), 50.0);
-    // 50/s from about 40 s on, so 500 for each instance every 40 s.
+    // An instance runs out of memory after 500 calls. From about 40 s on, the four share 50 calls per second, so each
+    // is killed about every 40 s.
     let killed = mark(&record, "out of memory");
     assert!((8..=16).contains(&killed), "{killed}");
 }

@@ -35,7 +35,7 @@ const STEADY: &str = "min: 2, max: 20, start: Fixed(\"20s\"), rule: Target([Cpu(
 #[test]
 fn a_steady_load_settles_where_the_formula_says() {
     let record = record(even(100.0), 600, "instances: 4, workers: 2", STEADY, &[]);
-    // 4 · 62.5% / 50% = 5 instances, which meets the target.
+    // Four instances run at 62.5% CPU, so the 50% target needs 4 · 62.5% / 50% = 5 instances.
     let found: Vec<i64> = decisions(&record).into_iter().map(|decision| decision.1).collect();
     assert_eq!(found, [4, 5]);
     assert_eq!((record.marks["scaled up"], record.marks["instance ready"]), (1, 1));
@@ -45,7 +45,7 @@ fn a_steady_load_settles_where_the_formula_says() {
 #[test]
 fn it_shrinks_five_minutes_after_the_load_without_losing_a_call() {
     let record = record(even(40.0), 900, "instances: 10, workers: 2", STEADY, &[]);
-    // Two busy cores of 20: 10 · 10% / 50% = 2.
+    // Ten instances run at 10% CPU (2 of 20 cores busy), so the 50% target needs 10 · 10% / 50% = 2 instances.
     let found = decisions(&record);
     assert_eq!(found.iter().map(|decision| decision.1).collect::<Vec<_>>(), [10, 2]);
     assert!((300..=345).contains(&found[1].0), "{found:?}");

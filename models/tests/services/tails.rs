@@ -89,8 +89,8 @@ fn a_loser_keeps_its_connection_and_one_that_is_late_does_not() {
         );
         let latency = Distribution::Fixed(SimDuration::ms(1));
         let record = Run { latency, drain: 5, ..Run::new(poisson(100.0), 65) }.record(&graph);
-        // Each attempt, client request and new connection takes two messages. Subtract the first two to count
-        // connections.
+        // Each attempt, client request and new connection takes two messages. Subtract the messages of attempts and
+        // client requests to count the connections.
         let attempts = total(&record, "attempts users→s", 0, 65) as u64;
         record.network.sent / 2 - attempts - record.history.entries.len() as u64
     };
@@ -121,8 +121,9 @@ fn at_a_fan_out_of_two_thousand_one_request_in_six_meets_the_slowest_of_ten_thou
         (leaves - expected).abs() < 3.0 * libm::sqrt(expected),
         "{leaves} slow leaves, {expected} expected"
     );
-    // Use the number of slow leaf calls as a control variate. Spread at random over n requests, they affect a share of
-    // 1 − (1 − 1/n)^leaves. With 6,000 requests, this cuts the standard error from 0.005 to 0.0016.
+    // Correct for chance in the number of slow leaf calls (a control variate). If `leaves` slow calls fall at random on
+    // n requests, a share of 1 − (1 − 1/n)^leaves is slow. With 6,000 requests, this correction cuts the standard error
+    // from 0.005 to 0.0016.
     let met = |leaves: f64| 1.0 - libm::pow(1.0 - 1.0 / all, leaves);
     let share = slow / all - met(leaves) + met(expected);
     println!("{} of {all} slow, {leaves} leaves ({expected}): {share}", slow / all);

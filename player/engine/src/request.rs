@@ -12,7 +12,8 @@ use serde_json::{Value, json};
 use sim_core::SimDuration;
 use sim_core::Time;
 
-/// Placeholder file name for a pasted capsule. The capsule contains the scenario's real name.
+/// Placeholder file name for a pasted capsule (a self-contained description of a run). The capsule contains the
+/// scenario's real name.
 const PASTED: &str = "scenario.ron";
 
 #[derive(Deserialize)]

@@ -41,7 +41,8 @@ fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/corpora")
 }
 
-/// Totals for one kind of history: the number of files, and milliseconds for parsing, checking and Porcupine.
+/// Totals for one kind of history: the number of files, and the milliseconds taken by parsing, by Squall's checker and
+/// by the Porcupine checker.
 #[derive(Default)]
 struct Sum {
     files: usize,

@@ -12,7 +12,7 @@ use crate::millis;
 use crate::objects::{lose, object};
 use crate::transactions::{bank, lists, long_fork, registers, set_full, settled};
 
-/// Labels for the expected complexity of a checker.
+/// Label for a checker whose time is expected to grow linearly with the history's length.
 const LINEAR: &str = "n";
 const SORTING: &str = "n log n";
 const TO_1_5: &str = "n^1.5";

@@ -198,7 +198,7 @@ pub(crate) fn misread(history: &mut History) {
     }
 }
 
-/// Gives `lost` in every thousand operations an unknown outcome.
+/// Gives an unknown outcome to `lost` out of every thousand operations.
 pub(crate) fn lose(history: &mut History, lost: u64) {
     let mut draws = Draws(7);
     for entry in &mut history.entries {

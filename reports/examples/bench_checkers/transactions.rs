@@ -1,4 +1,5 @@
-//! Generates transaction histories for lists, registers and the single-invariant workloads.
+//! Generates transaction histories for lists, for registers, and for workloads that check one invariant, such as bank
+//! transfers.
 
 use sim_core::{Answer, Call, Entry, History, Key, MicroOp, Operation, Outcome, Reason, Time, Value};
 

@@ -1,6 +1,6 @@
 //! Draws a violation's dependency cycle: transactions in a ring, with the reason why each must precede the next.
 //!
-//! Used for transaction anomalies, which are proved by a dependency cycle instead of an order in time.
+//! Used for transaction anomalies, where the evidence is a dependency cycle, not the timing of operations.
 
 use checks::verdict::Witness;
 use sim_core::Call;
@@ -15,10 +15,11 @@ use crate::draw::text::{fit, wrap};
 
 /// Width and height of a transaction's box, in pixels.
 const BOX: (f64, f64) = (300.0, 108.0);
-/// Longer cycles are described only in text.
+/// Maximum number of transactions in a drawn cycle. Longer cycles are described only in text.
 const CYCLE_MAX: usize = 8;
 
-/// Draws the witness's dependency cycle. Returns `None` if there is no cycle of transactions, or if it is too long.
+/// Draws the dependency cycle in `witness`, the evidence of a violation. Returns `None` if there is no cycle of
+/// transactions, or if the cycle is too long.
 #[must_use]
 pub fn cycle_graph(check: &str, witness: &Witness, case: &ViolationContext<'_>) -> Option<String> {
     let edges = shortest_cycle(witness)?;
@@ -78,7 +79,7 @@ fn ring_layout(count: usize, top: f64) -> Vec<Rect> {
         2 => vec![at(left, row(0) + 30.0), at(right, row(0) + 30.0)],
         3 => vec![at(left, row(0)), at(right, row(0)), at(middle, row(1))],
         _ => {
-            // Down the right side and up the left.
+            // Place the first half of the boxes down the right column, and the rest up the left column.
             let down = count.div_ceil(2);
             let right_side = (0..down).map(|i| at(right, row(i)));
             let left_side = (0..count - down).rev().map(|i| at(left, row(i)));

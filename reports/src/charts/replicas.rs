@@ -1,5 +1,5 @@
-//! Charts replica divergence over time: how many objects are stale on each replica, and the most siblings it stores for
-//! one object.
+//! Charts replica divergence over time. For each replica, one chart shows how many objects are stale, and another the
+//! largest number of siblings (concurrent versions) of one object.
 //!
 //! Requires replica sampling, which the `ReplicasConverge` check enables.
 

@@ -59,8 +59,9 @@ pub fn draw_role_counts(
     chart.y_axis(canvas);
 }
 
-/// Hatches a band for the nodes that a partition isolates, and labels it below any overlapping `labels`. Returns the
-/// new label's x range, if it fits.
+/// Draws a hatched band for the nodes that a partition isolates, and labels it. `labels` has the x ranges of earlier
+/// labels; the new label goes below any that it overlaps. Returns the new label's x range, or `None` if it does not
+/// fit.
 fn draw_cut(
     canvas: &mut Canvas,
     lanes: &Lanes,

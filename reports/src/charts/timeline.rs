@@ -96,8 +96,9 @@ fn lane_height(lanes: usize) -> f64 {
     }
 }
 
-/// Selects the nodes that get a lane, and returns a caption that describes the selection. In a large cluster, prefers
-/// leaders, then nodes with the most changes, then low indexes. Selects none if no node in a large cluster changed.
+/// Selects the nodes that get a lane, and returns them with a caption that describes the selection. In a large cluster,
+/// prefers leaders, then nodes whose role or state changed most often, then low indexes. Selects none if no node in a
+/// large cluster changed.
 fn select_lanes(lanes: &Lanes, roles: &Roles) -> (Vec<usize>, &'static str) {
     let mut order: Vec<usize> = (0..lanes.lanes.len()).collect();
     if order.len() > LANES_MAX {

@@ -1,5 +1,5 @@
-//! Draws the witness of a violation as a space-time diagram: a row per process, a bar per operation, an arrow per
-//! dependency, and the explanation below.
+//! Draws the witness of a violation (the operations that prove it) as a space-time diagram: a row per process, a bar
+//! per operation, an arrow per dependency, and the explanation below.
 //!
 //! Time is in order but not to scale, so that a 1 ms operation and a 10 s gap both fit.
 
@@ -21,7 +21,7 @@ use crate::draw::text::{fit, wrap};
 
 /// X coordinate at which the time axis starts.
 const LEFT: f64 = 128.0;
-/// Heights in pixels of an operation's bar (`BAR_HEIGHT`) and of the space above it for arrows (`ARROW_SPACE`).
+/// Height of an operation's bar, in pixels.
 const BAR_HEIGHT: f64 = 32.0;
 const ARROW_SPACE: f64 = 42.0;
 /// Minimum horizontal gap between two events, in pixels.
@@ -98,7 +98,8 @@ fn lay_out(ops: &[WitnessOperation<'_>], width: f64) -> (Spans, f64) {
     for (i, op) in ops.iter().enumerate() {
         events.push((op.entry.invoked, op.entry.invoked_index, i, false));
         if op.entry.completed != Time::NEVER {
-            // In an external history an operation may complete before its invocation, so clamp the completion.
+            // In a history read from a file, an operation's completion time may be earlier than its invocation time.
+            // Treat it as no earlier than the invocation.
             let (began, index) = (op.entry.invoked, op.entry.invoked_index);
             let ended = (op.entry.completed, op.entry.completed_index).max((began, index));
             events.push((ended.0, ended.1, i, true));
@@ -271,8 +272,9 @@ struct Router<'a> {
 }
 
 impl Router<'_> {
-    /// Routes an arrow from bar `a` to bar `b`. `follows` is true if `b` starts after `a` ends. `fan`, `starts` and
-    /// `lands` offset arrows that share both bars, the source or the target.
+    /// Routes an arrow from bar `a` to bar `b`. `follows` is true if `b` starts after `a` ends. Three offsets keep
+    /// arrows apart: `fan` for arrows between the same two bars, `starts` for those from the same bar, and `lands` for
+    /// those to the same bar.
     fn route(&mut self, a: Rect, b: Rect, follows: bool, (fan, starts, lands): (f64, f64, f64)) -> Arrow {
         let shared = (a.x.max(b.x), a.right().min(b.right()));
         let (x1, x2) = if follows || shared.0 > shared.1 {

@@ -1,4 +1,4 @@
-//! Released names of methods. Each one calls the method under its standard name.
+//! Method names from released versions, kept for compatibility. Each forwards to the method's current name.
 
 impl crate::draw::canvas::Canvas {
     #[doc(hidden)]

@@ -1,4 +1,4 @@
-//! The paths and names of released versions. Existing programs keep compiling, and stored data keeps opening.
+//! Paths and names from released versions, kept so that existing programs still compile and stored data still loads.
 
 pub(crate) mod escape;
 mod methods;

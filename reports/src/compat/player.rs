@@ -1,4 +1,5 @@
-//! Functions that show a recording without annotations, and so use the conventional meaning of its texts.
+//! Player functions that take no `Annotations`. They build default annotations with `Annotations::conventional`, from
+//! the names and texts in the run.
 
 #[cfg(feature = "pictures")]
 use std::path::{Path, PathBuf};

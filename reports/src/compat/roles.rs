@@ -1,4 +1,5 @@
-//! Functions that know a role only by its name, and so use its conventional class.
+//! Functions that take only a role's name. They classify the role (leader, candidate and so on) by the default names in
+//! `Roles::default()`.
 
 use sim_core::records::terminology::Roles;
 
@@ -68,8 +69,8 @@ pub(crate) mod pictures {
             self.painter(&Roles::default()).segments(lane)
         }
 
-        /// Draws a lane's bars. `rect` gives their vertical position, and the chart's time axis their horizontal
-        /// position.
+        /// Draws a lane's bars. Their vertical position comes from `rect`, and their horizontal position from the
+        /// chart's time axis.
         pub fn bars(&self, canvas: &mut Canvas, lane: &Lane, segments: &[Segment], rect: Rect) {
             self.painter(&Roles::default()).bars(canvas, lane, segments, rect);
         }

@@ -1,5 +1,6 @@
 //! Derives node states for gossip and membership protocols that report no roles: whether a node has heard a rumor, or
-//! is suspected by a peer. The states come from existing measures, so they add no cost to runs with millions of nodes.
+//! is suspected by a peer. The states come from measurements that the run records anyway, so they add no cost to runs
+//! with millions of nodes.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;

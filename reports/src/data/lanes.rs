@@ -171,8 +171,8 @@ impl Cursor {
         let segment =
             Segment { from: self.since, to, running: self.running, role: self.role, epoch: self.epoch };
         self.since = to;
-        // A down node's role can change to show how its peers see it. That must not split its downtime into several
-        // segments.
+        // A down node's role can still change, to show how its peers see it, for example as suspected. Such a change
+        // must not split the downtime into several segments.
         let down = matches!(segment.running, ProcessState::Down | ProcessState::Halted);
         let same = |last: &Segment| {
             last.running == segment.running

@@ -51,7 +51,7 @@ pub struct Run<'a> {
     pub about: &'a str,
     /// Whether the verdicts match the scenario's expectation; `None` if unknown.
     pub as_expected: Option<bool>,
-    /// Lay out charts for slides: at half the width, so that text appears twice as large on screen.
+    /// Whether to lay out charts for slides: at half the width, so that text appears twice as large on screen.
     pub is_slide: bool,
 }
 

@@ -18,8 +18,8 @@ pub struct Bins {
 }
 
 impl Bins {
-    /// Bins operations by completion time. Picks a round bin width (1, 2 or 5 times a power of ten) that stays within
-    /// the given number of bins.
+    /// Bins operations by completion time. Picks a round bin width (1, 2 or 5 times a power of ten) that gives at most
+    /// `max_bins` bins.
     #[must_use]
     pub fn by_completion(record: &Record, end_ns: u64, max_bins: usize) -> Bins {
         let rough = end_ns.div_ceil(max_bins.max(1) as u64).max(1);

@@ -1,4 +1,5 @@
-//! Input data for the report of a metastability search.
+//! Input data for the report of a metastability search: a search for the shortest temporary disturbance (trigger) from
+//! which a system does not recover.
 
 use crate::draw::number::duration;
 use crate::pages::table::Table;
@@ -30,7 +31,8 @@ pub struct Stability {
 pub struct LoadPoint {
     /// The load value, in scenario file syntax.
     pub label: String,
-    /// `stable`, `vulnerable` or `overloaded`.
+    /// How the system behaves at this load: `stable` (recovers from every trigger tested), `vulnerable` (does not
+    /// recover from some) or `overloaded` (unhealthy even without a trigger).
     pub region: String,
     /// The threshold for each trigger size.
     pub sizes: Vec<TriggerThreshold>,

@@ -10,7 +10,7 @@ pub struct Sweep {
     pub parameters: Vec<Parameter>,
     /// True if the points form a full grid.
     pub grid: bool,
-    /// Metric names, with the objective first.
+    /// Metric names. The first is the objective: the metric that the sweep optimizes.
     pub metrics: Vec<String>,
     pub points: Vec<Point>,
     /// Index of the best point in `points`.
@@ -56,7 +56,8 @@ pub struct Sensitivity {
     pub metric: String,
     /// Fraction of the variance that the linear regression explains.
     pub r_squared: Option<f64>,
-    /// For each parameter: the standardized regression coefficient and the first-order effect.
+    /// For each parameter: the standardized regression coefficient, and the first-order effect (the share of the
+    /// variance that the parameter explains alone).
     pub parameters: Vec<(Option<f64>, Option<f64>)>,
 }
 

@@ -49,7 +49,7 @@ pub fn format_entry(entry: &Entry, case: &ViolationContext<'_>) -> String {
     }
 }
 
-/// Like [`format_entry`], but shows a transaction as its steps alone.
+/// Like `format_entry`, but for a transaction shows only its steps.
 #[cfg(feature = "pictures")]
 pub(crate) fn format_transaction(entry: &Entry, case: &ViolationContext<'_>) -> String {
     match (&entry.outcome, &entry.operation.call) {
@@ -63,7 +63,8 @@ fn format_steps(steps: &[MicroOp], case: &ViolationContext<'_>) -> String {
     steps.iter().map(|step| case.step(step)).collect::<Vec<_>>().join(" ")
 }
 
-/// Appends an operation's result to `request`, unless the result is a transaction's steps or says nothing.
+/// Appends an operation's result to `request`. Omits a result that is a list of transaction steps or that adds no
+/// information.
 fn with_outcome(request: String, entry: &Entry) -> String {
     match &entry.outcome {
         Outcome::Ok(Answer::Txn(_)) => request,

@@ -127,18 +127,19 @@ impl Axis {
         let ticks: Vec<(f64, String)> =
             all.filter(|(p, _)| shown(*p)).map(|(p, text)| (p, text.to_string())).collect();
         let last = ticks.last().map_or(0.9, |(p, _)| *p);
-        // Leave a margin above the last tick and the curve's last step, where the curve continues to the maximum.
+        // Extend the axis past both the last tick and the curve's last step, to leave room for the curve's rise to the
+        // maximum sample.
         let last_step = 1.0 - 1.0 / samples.clamp(1, 1_000_000) as f64;
         let to = 1.0 - (1.0 - last.max(last_step)) * 0.6;
         Axis { scale: Scale::Nines, from: 0.0, to, ticks, title: title.to_string() }
     }
 
-    /// From 0 to `to`, without ticks.
+    /// Creates an axis from 0 to `to`, without ticks.
     pub(crate) fn unlabelled(to: f64) -> Axis {
         Axis { scale: Scale::Linear, from: 0.0, to, ticks: Vec::new(), title: String::new() }
     }
 
-    /// One unit for each category, with its label in the middle. Category n spans n to n + 1.
+    /// Creates an axis with one unit for each category, labeled in the middle. Category n spans n to n + 1.
     pub(crate) fn categories(labels: impl Iterator<Item = String>) -> Axis {
         let ticks: Vec<(f64, String)> =
             labels.enumerate().map(|(index, label)| (index as f64 + 0.5, label)).collect();

@@ -1,5 +1,5 @@
-//! A chart's frame: a rectangle with two axes. plotters draws its grid, ticks, labels and titles; `series.rs` has the
-//! data.
+//! A chart's frame: a rectangle with two axes. The `plotters` crate draws the grid, ticks, labels and titles;
+//! `series.rs` draws the data.
 
 use plotters::chart::ChartBuilder;
 use plotters::drawing::{DrawingAreaErrorKind, IntoDrawingArea};
@@ -13,7 +13,7 @@ use crate::draw::style::{Color, GRID, INK, LABEL, MUTED, SMALL};
 
 /// Height below a chart for tick labels and the axis title, in pixels.
 const X_AXIS_HEIGHT: f64 = 46.0;
-/// Width left of the tick labels for their margins and the axis title, in pixels.
+/// Width in pixels reserved to the left of the y axis's tick labels, for the axis title and margins.
 const Y_TITLE_WIDTH: f64 = 28.8;
 
 /// A rectangular plot area on the canvas, with its axes.
@@ -35,7 +35,8 @@ pub struct Stroke {
     pub dash: &'static str,
 }
 
-/// The part of plotters' mesh that one call draws. The grid lies under the series, and the axes over them.
+/// Which part of the frame one plotters call draws. The parts are separate so that the grid lies under the data, and
+/// the axes over it.
 #[derive(Clone, Copy, PartialEq)]
 enum MeshPart {
     Grid,
@@ -89,7 +90,7 @@ impl Chart {
             MeshPart::YAxis => (units(widest + Y_TITLE_WIDTH), 0, TRANSPARENT, 15.0),
         };
         let grid_color = if part == MeshPart::Grid { rgb(GRID).to_rgba() } else { TRANSPARENT };
-        // plotters ends its coordinates one unit before the edge of an area.
+        // Add one unit to each dimension, because plotters' coordinate range stops one unit short of an area's edge.
         let size = (left + units(self.rect.w) + 1, units(self.rect.h) + 1 + below);
         let sheet = CanvasBackend::new(canvas, self.rect.bottom() + X_AXIS_HEIGHT, "").into_drawing_area();
         let area = sheet.shrink((units(self.rect.x) - left, units(self.rect.y)), size);
@@ -111,7 +112,8 @@ impl Chart {
     }
 }
 
-/// Empties each tick label that would come closer than `gap` to the one before it. plotters prints every label.
+/// Blanks each tick label that would come closer than `gap` to the one before it. plotters would otherwise print
+/// overlapping labels.
 fn blank_overlapping(axis: &mut Axis, length: f64, extent: impl Fn(&str) -> f64, gap: f64) {
     let mut free_from = f64::MIN;
     for index in 0..axis.ticks.len() {
@@ -125,7 +127,7 @@ fn blank_overlapping(axis: &mut Axis, length: f64, extent: impl Fn(&str) -> f64,
     }
 }
 
-/// Pixels in plotters' units.
+/// Converts pixels to plotters' integer units.
 pub(crate) fn units(pixels: f64) -> i32 {
     (pixels * UNITS_PER_PIXEL).round() as i32
 }

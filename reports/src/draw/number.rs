@@ -1,4 +1,5 @@
-//! Metric values with their units, and SVG coordinates. The plain number formats are in [`sim_core::types::number`].
+//! Formats metric values with their units, and SVG coordinates. The plain number formats are in
+//! [`sim_core::types::number`].
 
 pub use sim_core::types::number::{duration, fixed, instant, moment, percent, short, whole};
 

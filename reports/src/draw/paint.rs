@@ -35,8 +35,8 @@ impl Color {
     }
 }
 
-/// Converts a finished SVG to the dark theme by rewriting its color attributes. Text content is unaffected, because its
-/// quotes are escaped and cannot match `="#`.
+/// Converts a finished SVG to the dark theme by rewriting its color attributes, which it finds by searching for `="#`.
+/// Visible text cannot match that pattern, because quotes in text are escaped.
 #[must_use]
 pub fn to_dark_theme(svg: &str) -> String {
     let mut turned = String::with_capacity(svg.len());
@@ -177,7 +177,7 @@ pub struct Type {
     pub color: Color,
     pub bold: bool,
     pub anchor: Anchor,
-    /// Outline the text in the background color, to keep it legible on top of lines.
+    /// Whether to outline the text in the background color, to keep it legible on top of lines.
     pub halo: bool,
 }
 

@@ -16,7 +16,7 @@ use crate::draw::style::Color;
 /// plotters coordinate units per pixel.
 pub const UNITS_PER_PIXEL: f64 = 10.0;
 
-/// Height of a capital letter, and depth of a descender, as shares of the font size.
+/// Height of a capital letter, as a fraction of the font size.
 const CAP_HEIGHT: f64 = 0.72;
 const DESCENT: f64 = 0.25;
 
@@ -25,7 +25,8 @@ pub struct CanvasBackend<'a> {
     canvas: &'a mut Canvas,
     height: f64,
     dash: &'static str,
-    /// Replaces plotters' styles, which have no hatches and cannot both fill and outline a shape.
+    /// If set, used for every shape instead of plotters' style, which has no hatches and cannot both fill and outline a
+    /// shape.
     paint: Option<Paint>,
 }
 

@@ -1,4 +1,4 @@
-//! The data of a chart as plotters' elements: lines, areas, bars, markers and error bars.
+//! Draws a chart's data with plotters: lines, areas, bars, markers and error bars.
 //!
 //! Positions are in the chart's coordinates, and sizes in pixels.
 
@@ -32,12 +32,12 @@ impl Chart {
         self.draw(canvas, &PathElement::new(points, BLACK), paint);
     }
 
-    /// A line across the chart at the height `y`.
+    /// Draws a horizontal line across the chart at `y`.
     pub(crate) fn horizontal_rule(&self, canvas: &mut Canvas, y: f64, paint: Paint) {
         self.line(canvas, [(self.x.from, y), (self.x.to, y)], paint);
     }
 
-    /// A line up the chart at `x`.
+    /// Draws a vertical line across the chart at `x`.
     pub(crate) fn vertical_rule(&self, canvas: &mut Canvas, x: f64, paint: Paint) {
         self.line(canvas, [(x, self.y.from), (x, self.y.to)], paint);
     }
@@ -53,7 +53,7 @@ impl Chart {
         self.draw(canvas, &Rectangle::new(corners, BLACK), paint);
     }
 
-    /// Columns of equal width over a linear x axis, one for each count. A count above zero is always visible.
+    /// Draws columns of equal width over a linear x axis, one for each count. A count above zero is always visible.
     pub(crate) fn histogram(&self, canvas: &mut Canvas, counts: &[usize], paint: Paint) {
         const WIDTH_MAX: f64 = 44.0;
         let (x_pixel, y_pixel) = self.pixel_size();
@@ -85,7 +85,8 @@ impl Chart {
         self.draw(canvas, &TriangleMarker::new(center, units(radius), BLACK), paint);
     }
 
-    /// A horizontal interval with caps, and a dot at `middle`. `size` is the length of a cap and the dot's diameter.
+    /// Draws a horizontal error bar with end caps, and a dot at `middle`. `size` is both the length of a cap and the
+    /// dot's diameter.
     pub(crate) fn x_error_bar(
         &self,
         canvas: &mut Canvas,
@@ -114,7 +115,8 @@ impl Chart {
         ((self.x.to - self.x.from) / self.rect.w, (self.y.to - self.y.from) / self.rect.h)
     }
 
-    /// A chart with the same x axis, from `top` down by `height` pixels. Its y axis goes from 0 to `y_max`.
+    /// Returns a chart with the same x axis that starts at y = `top` and is `height` pixels tall. Its y axis goes from
+    /// 0 to `y_max`.
     pub(crate) fn strip(&self, top: f64, height: f64, y_max: f64) -> Chart {
         Chart { rect: Rect { y: top, h: height, ..self.rect }, x: self.x.clone(), y: Axis::unlabelled(y_max) }
     }

@@ -112,7 +112,7 @@ pub fn in_epoch(word: &str, epoch: u64) -> String {
 pub const PAUSED: Fill = Fill::Hatched(Hatch::Cross, Color(0x6b7480), Color(0xe3e7eb));
 /// Fill for nodes isolated by a partition.
 pub const CUT_OFF: Fill = Fill::Hatched(Hatch::Falling, Color(0xd9c56a), Color(0xfbf5d3));
-/// Background for time under a fault, including the majority side of a partition.
+/// Background color for times at which a fault is active. It is also used for the majority side of a partition.
 pub const UNDER_FAULT: Color = Color(0xfbf7df);
 
 /// An operation's outcome, without its value or reason.

@@ -1,4 +1,5 @@
-//! The fleet report: an HTML summary of the runs and failures of cluster jobs, by day and by commit.
+//! The fleet report: an HTML summary of the runs and failures of simulation jobs on a compute cluster, by day and by
+//! commit.
 
 use maud::{Markup, html};
 

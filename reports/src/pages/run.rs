@@ -50,7 +50,7 @@ fn summary_html(run: &Run<'_>) -> Markup {
 }
 
 pub(crate) fn page_with_player(player: &str, run: &Run<'_>, pictures: &[Picture]) -> String {
-    // The `player` module builds both as markup, and its public functions return them as text.
+    // The `player` module has already escaped both strings, so they must not be escaped again.
     let (head, player) = (PreEscaped(player::head()), PreEscaped(player.to_string()));
     html_document(&run_name(run.record), head, player, html! { div id="report" { (report(run, pictures)) } })
 }
@@ -137,7 +137,7 @@ pub(crate) fn replay_command(command: &str) -> Markup {
     html! { @if !command.is_empty() { p { "Reproduce: " code { (command) } } } }
 }
 
-/// Embeds each chart as a `<figure>`, together with the version of the same name in `narrow`, if any.
+/// Embeds each chart as a `<figure>`. If `narrow` has a narrow-screen version under the same name, embeds that too.
 pub(crate) fn figures<'a>(pictures: impl IntoIterator<Item = &'a Picture>, narrow: &[Picture]) -> Markup {
     html! {
         @for (name, svg) in pictures {
@@ -249,7 +249,7 @@ fn checks(run: &Run<'_>) -> Markup {
     html! { section { h2 { "Checks" } ul { (items) } } }
 }
 
-/// A violation's headline, its steps, and the operations that show it.
+/// Renders a violation's headline, the steps of its explanation, and the operations that prove it.
 fn witness_story(witness: &Witness, case: &ViolationContext<'_>) -> Markup {
     let (exhibits, more) = witness_operations(witness, case);
     html! {

@@ -55,7 +55,8 @@ fn txn(steps: Vec<MicroOp>) -> Call {
     Call::Txn(steps)
 }
 
-/// Builds a record with a G-single anomaly: a transaction sees only one of another's two appends.
+/// Builds a record with a G-single anomaly (read skew): a transaction sees only one of another transaction's two
+/// appends.
 pub fn g_single() -> Record {
     let (x, y) = (Key(1), Key(2));
     let list = |items: &[i64]| Some(Value::List(items.iter().map(|i| Value::Int(*i)).collect()));

@@ -1,7 +1,8 @@
-//! Generates the book's library pages, group pages and their table of contents.
+//! Generates the book's pages for the scenario library: one per file, one per group of files, and their table of
+//! contents.
 //!
-//! Groups follow the order of the links in `library.md`, and a group's files follow the links in its note. Unlinked
-//! entries come last, sorted by name.
+//! Groups appear in the order in which `library.md` links to them. A group's files appear in the order in which the
+//! group's hand-written note links to them. Unlinked entries come last, sorted by name.
 
 use std::collections::BTreeMap;
 

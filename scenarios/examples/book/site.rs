@@ -8,9 +8,9 @@ use super::links::{resolve, targets};
 /// A line `<!-- site: TEXT -->` is invisible on GitHub, and becomes `TEXT` on the site.
 const SITE_ONLY: &str = "<!-- site: ";
 
-/// Converts the text of `source`, a path from the repository's root.
+/// Converts `text`, the contents of the file `source`, for the site. `source` is relative to the repository's root.
 ///
-/// The site has no page for most files outside the book. A link to one of them becomes plain text.
+/// The site has no page for most files outside the book. A link to such a file becomes plain text.
 pub fn convert(source: &str, text: &str) -> String {
     let depth = site_path(source).map_or(0, |page| page.matches('/').count());
     let mut converted = String::new();

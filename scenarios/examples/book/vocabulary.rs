@@ -13,7 +13,7 @@ use sim_core::{Describe as _, Fault};
 
 use super::fields::{cell, table};
 
-/// JSON objects whose keys are names of metrics, marks, candidates or checks.
+/// Names of the JSON objects whose keys are not fixed fields, but names of metrics, marks, candidates or checks.
 const KEYED: [&str; 6] = ["metrics", "marks", "candidates", "differences", "sensitivity", "shares"];
 
 /// Renders the vocabulary page.

@@ -12,11 +12,12 @@ use scenarios::runner::{attempt, panics};
 use scenarios::studies::hunt::{Strategy, find, judges};
 use scenarios::{Bug, Capsule, CheckResult, ValidScenario};
 
-/// Number of extra seeds on which a fix must not fail. A fix also shifts timing, so one seed could avoid an unrelated
-/// failure by chance.
+/// Number of extra seeds that must not fail once a fix is applied. A fix also shifts timing, so a single seed could
+/// pass by chance.
 const OTHER_SEEDS: u64 = 3;
 
-/// Extra overrides for hunts whose bug needs a rare event.
+/// Extra setting overrides, by scenario name, for bugs that a hunt (an automatic search for a failing run) finds only
+/// after a rare event.
 const SETTINGS: [(&str, &[&str]); 1] = [(
     "raft/early-change",
     // Each server changes the membership as soon as it becomes leader.
@@ -43,7 +44,7 @@ pub struct Find {
     pub capsule: Capsule,
     /// The run's number in the hunt, or its seed.
     pub run: u64,
-    /// The hunt strategy that found the run, or `None` if it needs the scenario's own faults.
+    /// The hunt strategy that found the run, or `None` if the run was found with the scenario's own fault plan.
     pub strategy: Option<Strategy>,
 }
 
@@ -65,8 +66,8 @@ impl fmt::Display for Rejection {
     }
 }
 
-/// Hunts for the bug in scenario `name` for up to `runs` runs, without its fault plan. If that fails, tries seeds with
-/// the plan.
+/// Searches for the bug in scenario `name`. First tries up to `runs` runs with generated faults instead of the
+/// scenario's fault plan. If none shows the bug, tries seeds with that plan.
 pub fn search(name: &str, runs: u64) -> Search {
     let original = load(name, &[]).expect("a scenario of the library");
     let Expect::Violates { check, .. } = &original.scenario.expect else {
@@ -106,10 +107,10 @@ pub fn search(name: &str, runs: u64) -> Search {
     Search { find: hunted.or_else(|| (1..=SEEDS_MAX).find_map(with_own_faults)), rejected }
 }
 
-/// Checks that the documented fix of scenario `name` makes a failing run pass.
+/// Checks that the documented fix of scenario `name` makes the failing run in `capsule` pass.
 ///
-/// With the fix, the capsule's check must pass; an unknown verdict is not enough. No safety check may fail with the
-/// capsule's seed or the next few.
+/// With the fix, the check that failed must pass; an unknown verdict is not enough. Also, no safety check may fail with
+/// the capsule's seed or the next `OTHER_SEEDS` seeds.
 pub fn cures(name: &str, capsule: &Capsule) -> Result<(), Rejection> {
     let fixed = fixed(name, &capsule.loaded).map_err(Rejection::NoVerdict)?;
     for seed in capsule.seed..=capsule.seed + OTHER_SEEDS {
@@ -132,8 +133,8 @@ pub fn cures(name: &str, capsule: &Capsule) -> Result<(), Rejection> {
     Ok(())
 }
 
-/// Applies the fix of library scenario `name` to `loaded`. The fix is the `Change next:` item that starts with "the
-/// fix".
+/// Applies the fix of library scenario `name` to `loaded`. The fix is the item that starts with "the fix" under
+/// `Change next:` in the scenario's header comment.
 pub fn fixed(name: &str, loaded: &ValidScenario) -> Result<ValidScenario, String> {
     let comment = Header::of_library(name);
     let mut fixes = comment.changes.iter().filter(|change| change.effect.starts_with("the fix. "));

@@ -1,5 +1,5 @@
 //! Coverage report for a model family's random scenarios: which faults and pairs of faults were active, and which marks
-//! never occurred.
+//! (named events that the model reports) never occurred.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;

@@ -1,4 +1,4 @@
-//! Generates the faults of a random scenario that must pass.
+//! Generates the faults for a random scenario. The model is expected to survive all of them.
 
 use std::fmt::Write;
 

@@ -30,8 +30,8 @@ pub const FAMILIES: &[&str] = &[
     "tx",
 ];
 
-/// Number of families whose random key interleaves the seed with the family's index. Later families use separate key
-/// ranges, so adding one changes no existing scenario.
+/// The first this many families use the random key `seed * FIRST + index`, where `index` is the family's position in
+/// `FAMILIES`. Later families use `seed ^ (index << 56)`, so adding one changes no existing scenario.
 const FIRST: u64 = 4;
 
 struct Draw(Rng);
@@ -110,8 +110,8 @@ fn raft(draw: &mut Draw) -> Parts {
         write!(model, "{field}: {}, ", draw.chance(usual)).expect("a string");
     }
     let reads = draw.one(&["Log", "ReadIndex", "Follower", "Lease(drift_ppm: 100000)"]);
-    // Reads that bypass the log wait for an entry from the leader's own term, and the last clients only read
-    // (dissertation §6.4).
+    // Reads that bypass the log wait for an entry from the leader's own term (dissertation §6.4). The last clients only
+    // read, so such reads need the leader's no-op entry.
     let no_op = draw.chance(0.9) || reads != "Log";
     write!(model, "no_op: {no_op}, ").expect("a string");
     let lease = reads.starts_with("Lease");
@@ -184,7 +184,8 @@ fn quorum(draw: &mut Draw) -> Parts {
         checks: if strict {
             "Linearizable, Fresh, Live(\"99%\")"
         } else if model.contains("Vectors") {
-            // Concurrent writes through the same coordinator look ordered, so the earlier one is lost.
+            // No `Fresh` check: with version vectors, concurrent writes through the same coordinator look ordered, so
+            // the earlier one is lost.
             "Agrees(\"3s\"), Live(\"99%\")"
         } else {
             "Fresh, Agrees(\"3s\"), Live(\"99%\")"
@@ -357,8 +358,9 @@ fn log(draw: &mut Draw) -> Parts {
     }
 }
 
-/// Draws consumer group settings. Every record must take effect, and exactly once if transactions copy it to a second
-/// topic. The second topic's group tracks its effects only in memory, so it is never crashed.
+/// Draws consumer group settings. Every record must take effect at least once, or exactly once if transactions copy it
+/// to a second topic. The group that consumes the second topic tracks its effects only in memory, so no fault crashes
+/// that group.
 fn groups(draw: &mut Draw) -> Parts {
     let (brokers, partitions, members) = (draw.between(3, 4), draw.between(1, 4), draw.between(1, 3));
     let assignor = draw.one(&["Range", "CooperativeSticky"]);

@@ -1,9 +1,9 @@
 //! Tests that the run log survives a power loss after any operation, on a simulated disk with the ordering rules of
 //! ext4 and XFS.
 //!
-//! Unsynced data may be lost in part or whole, or read as zeros. Directory changes are journalled in order, so any
-//! suffix of them may be lost. A name may survive without the contents written before it. By default ext4 flushes a
-//! file before renaming it over another, but XFS does not. The simulation uses the weaker rule of the two.
+//! Unsynced data may be lost in part or whole, or read as zeros. Directory changes are journalled in order, so a power
+//! loss may undo any number of the latest ones. A file's name may survive although its contents do not. By default ext4
+//! flushes a file before renaming it over another, but XFS does not. The simulation follows XFS.
 
 use std::collections::BTreeMap;
 use std::io;

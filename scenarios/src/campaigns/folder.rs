@@ -1,5 +1,5 @@
-//! The output folder given by `--out`. A lock admits one writing process at a time, files are replaced atomically, and
-//! an unreadable file is an error rather than empty.
+//! The output folder given by `--out`. A lock admits one writing process at a time, and files are replaced atomically.
+//! A file that cannot be read is reported as an error, never treated as empty.
 
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io;

@@ -1,8 +1,8 @@
-//! The log of finished runs in an output folder. A campaign reads it at the start, appends to it as runs finish, and
-//! sorts it at the end.
+//! The log of finished runs in an output folder. A campaign (a batch of runs over many seeds) reads it at the start,
+//! appends to it as runs finish, and sorts it at the end.
 //!
-//! A kill loses at most the line being written. A power loss loses the runs that finished since the last sync,
-//! typically one second's worth. Lost runs are simply run again.
+//! Killing the process loses at most the line being written. A power loss loses the runs that finished since the last
+//! sync, typically one second's worth. Lost runs are simply run again.
 
 use std::io;
 use std::sync::{Mutex, PoisonError};

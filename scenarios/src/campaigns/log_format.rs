@@ -151,8 +151,9 @@ fn begins_a_line(text: &[u8]) -> bool {
     text[..both] == BEGIN[..both]
 }
 
-/// Returns the log in canonical order: foreign lines in their original order, then this build's runs sorted by scenario
-/// and seed, without duplicates. The bytes are then the same however often the campaign was interrupted.
+/// Returns the log in canonical order. Lines that are not this build's runs come first, in their original order. This
+/// build's runs follow, sorted by scenario and seed, without duplicates. The bytes are then the same however often the
+/// campaign was interrupted.
 pub(super) fn canonicalize(text: &[u8]) -> Vec<u8> {
     let (mut all, mut current) = (Vec::with_capacity(text.len()), BTreeMap::new());
     for (range, head) in heads(text) {

@@ -1,5 +1,5 @@
-//! The manifest of an output folder: the commands and the full scenario texts, including arrival times, needed to
-//! reproduce its runs. Reproducing needs neither the original files nor the build's scenario library.
+//! The manifest of an output folder: the commands and the full scenario texts needed to reproduce its runs. The texts
+//! include any request arrival times, so reproducing needs neither the original files nor the build's scenario library.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -91,7 +91,7 @@ struct OutputDir<'a> {
 
 impl<'a> Campaign<'a> {
     /// Creates a campaign without an output folder. `jobs` is the number of parallel runs, or 0 for one per CPU.
-    /// Setting `stop` ends the campaign early, with the runs finished so far.
+    /// Setting `stop` ends the campaign early; it then returns the runs finished so far.
     #[must_use]
     pub fn new(jobs: usize, progress: &'a dyn Progress, stop: &'a AtomicBool) -> Campaign<'a> {
         Campaign { jobs, progress, stop, out: None }
@@ -125,8 +125,8 @@ impl<'a> Campaign<'a> {
         self.stop.load(Ordering::Relaxed)
     }
 
-    /// Runs each scenario with each seed, reusing logged runs. Returns the results sorted by seed, then by the index
-    /// paired with each scenario. If the campaign is stopped, the results are partial.
+    /// Runs each scenario with each seed, reusing logged runs. `scenarios` pairs each scenario with an index; the
+    /// results are sorted by seed, then by that index. If the campaign is stopped, the results are partial.
     pub fn run<T: Summarize>(
         &mut self,
         scenarios: &[(usize, &ValidScenario)],

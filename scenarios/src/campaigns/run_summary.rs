@@ -9,14 +9,14 @@ use super::Summarize;
 use crate::format::limits::CHECK;
 use crate::runner::Outcome;
 
-/// Prefix of the metrics that count marks.
+/// Prefix of the metrics that count marks (named events that a model reports).
 pub const MARK_PREFIX: &str = "mark_";
 
 /// Identifies a run by seed and candidate. Sorts by seed first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct RunKey {
     pub seed: u64,
-    /// Index of the candidate in the plan.
+    /// Index of the candidate: one side of a comparison, or one point of a sweep.
     pub candidate: usize,
 }
 

@@ -1,4 +1,5 @@
-//! Tests of every alias that the types of files declare. The files under test are generated from those types.
+//! Tests every alias (alternative name) of a field or variant in the input file formats. The test inputs are generated
+//! from the formats' type descriptions.
 
 use sim_core::Describe as _;
 use sim_core::types::describe::{Description, Member, Shape};
@@ -11,15 +12,15 @@ use crate::format::validated::ValidScenario;
 use crate::studies::advise::requirements_file::Requirements;
 use crate::studies::compare;
 
-/// Stands for the name under test in a [`Site`].
+/// Placeholder for the name under test, in the text and path of a `Site`.
 const NAME: &str = "@";
 
-/// A field or variant with an alias, in the smallest value that contains it.
+/// A field or variant that has an alias, together with the smallest RON value that contains it.
 struct Site {
     member: Member,
-    /// The value, with [`NAME`] for the member's name.
+    /// The value as RON text, with the placeholder `NAME` instead of the field's or variant's name.
     text: String,
-    /// The path to the member, with [`NAME`] likewise.
+    /// The path to the field or variant, with the placeholder `NAME` instead of its name.
     path: String,
 }
 
@@ -33,7 +34,7 @@ impl Site {
     }
 }
 
-/// The smallest value of a shape.
+/// Returns the smallest value of the type that `shape` describes, as RON text.
 fn sample(shape: Shape) -> String {
     match shape {
         Shape::Plain("SimDuration", _) => "1s".into(),
@@ -54,7 +55,7 @@ fn sample(shape: Shape) -> String {
     }
 }
 
-/// A tuple of samples, except for one part: (index, text).
+/// Returns a RON tuple of sample values. If `given` is `(index, text)`, the element at `index` is `text` instead.
 fn tuple(parts: &[Shape], given: Option<(usize, &str)>) -> String {
     let part = |(index, shape): (usize, &Shape)| match given {
         Some((wanted, text)) if wanted == index => text.to_string(),
@@ -63,7 +64,8 @@ fn tuple(parts: &[Shape], given: Option<(usize, &str)>) -> String {
     format!("({})", parts.iter().enumerate().map(part).collect::<Vec<_>>().join(", "))
 }
 
-/// A record of the required fields. `given` stands in place of the field `replaced`.
+/// Returns a RON struct with a sample value for each required field. The text `given` replaces the field named
+/// `replaced`.
 fn record(fields: &[Member], replaced: &str, given: &str) -> String {
     let required = fields.iter().filter(|field| !field.is_optional() && field.name != replaced);
     let others: String = required.map(|field| format!("{}: {}, ", field.name, sample(field.shape))).collect();
@@ -78,7 +80,8 @@ fn variant(name: &str, shape: Shape, content: &str) -> String {
     }
 }
 
-/// One site for each member with an alias that values of a shape can hold, except in the types of `visited`.
+/// Returns a `Site` for each field or variant with an alias that can occur in a value of type `shape`. Skips the types
+/// in `visited`.
 fn sites(shape: Shape, visited: &mut Vec<Description>) -> Vec<Site> {
     let mut nested = |shape, step: &str, wrap: &dyn Fn(&str) -> String| -> Vec<Site> {
         sites(shape, visited).into_iter().map(|site| site.inside(step, wrap)).collect()
@@ -122,7 +125,7 @@ fn member_sites(members: &[Member], is_enum: bool, visited: &mut Vec<Description
     found
 }
 
-/// Each alias in a type of file, with its site.
+/// Returns each alias in the file format `file`, with the `Site` at which it occurs.
 fn aliases(file: Shape) -> Vec<(&'static str, Site)> {
     let copy = |site: &Site| Site { text: site.text.clone(), path: site.path[1..].to_string(), ..*site };
     let all = sites(file, &mut Vec::new());

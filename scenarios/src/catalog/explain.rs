@@ -58,7 +58,7 @@ pub fn explain(name: &str) -> Result<String, Vec<String>> {
     if !sections.is_empty() {
         return Ok(sections.join("\n\n"));
     }
-    // Results use a check's alias, in lower case.
+    // Results name a check by its alias in lower case, so look up aliases too.
     let checks = CheckSpec::SHAPE.members();
     if let Some(check) =
         checks.iter().find(|check| check.aliases().any(|alias| normalize(alias) == normalize(name)))
@@ -127,7 +127,7 @@ fn at_path(path: &str) -> Vec<String> {
     [line].into_iter().chain(field.shape.description().as_ref().map(describe)).collect()
 }
 
-/// Rewrites a path with standard names. Listings write `[]` for any list item.
+/// Replaces each alias in a path with the standard name. Keeps `[]`, which listings use for any list item.
 fn standard(path: &str) -> String {
     if path.contains("[]") {
         return field_paths::standard(&path.replace("[]", "[0]")).replace("[0]", "[]");

@@ -58,8 +58,8 @@ pub fn of_scenario(
 }
 
 /// Returns the fields that any scenario may have, from the schema alone. Covers every model, and enum variants one
-/// level deep. Index `[0]` stands for any list item. `value` is empty, and `default` is an empty string for optional
-/// fields.
+/// level deep. Index `[0]` stands for any list item. In each result, `value` is empty, and `default` is an empty string
+/// if the field is optional.
 #[must_use]
 pub fn of_any(prefix: &str) -> Vec<FieldPath> {
     let mut found = Vec::new();
@@ -69,7 +69,8 @@ pub fn of_any(prefix: &str) -> Vec<FieldPath> {
     found
 }
 
-/// A path of a scenario with the standard name of each field and variant: `faults[0].duration` for `faults[0].lasts`.
+/// Replaces each alias in a scenario path with the standard name of its field or variant: `faults[0].lasts` becomes
+/// `faults[0].duration`.
 #[must_use]
 pub fn standard(path: &str) -> String {
     standard_path(path, None, Scenario::SHAPE)
@@ -78,7 +79,8 @@ pub fn standard(path: &str) -> String {
 /// Maximum nesting depth of the paths listed from the schema alone.
 const DEPTH_MAX: usize = 5;
 
-/// Collects the fields of a type. `children` lists the enclosing types, so that recursive types terminate.
+/// Collects the fields of a type into `found`. `inside` lists the enclosing types, so that the walk stops at a
+/// recursive type.
 fn schema_fields(of: Shape, path: &str, inside: &mut Vec<Description>, found: &mut Vec<FieldPath>) {
     let Some(described) = of.description() else { return };
     if inside.iter().any(|outer| outer.is_same(&described)) || inside.len() > DEPTH_MAX {

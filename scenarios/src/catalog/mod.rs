@@ -129,7 +129,7 @@ fn variants(of: Shape) -> Vec<Item> {
         .collect()
 }
 
-/// Returns each model's vocabulary (roles, marks and message kinds), if it declares one.
+/// Returns the vocabulary (roles, marks and message kinds) of each model that declares one.
 pub fn words() -> impl Iterator<Item = (&'static str, Vocabulary)> {
     models().iter().filter_map(|model| Some((model.name, model.words?)))
 }

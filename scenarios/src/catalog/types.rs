@@ -30,8 +30,8 @@ fn collect_types(shape: Shape, found: &mut Vec<Description>) {
     }
 }
 
-/// Returns a suffix such as ` (of Raft)` that names the type's model, if another type has the same name. Otherwise
-/// returns an empty string.
+/// Returns a suffix such as ` (of Raft)` that names the model to which `ty` belongs, if another type has the same name.
+/// Otherwise returns an empty string.
 #[must_use]
 pub fn model_suffix(ty: &Description) -> String {
     if types_in(&[Scenario::SHAPE]).iter().all(|other| other.name != ty.name || other.is_same(ty)) {

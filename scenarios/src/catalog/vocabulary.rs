@@ -24,7 +24,7 @@ pub(super) fn explain_vocabulary(name: &str) -> Vec<String> {
     all.into_iter().flatten().chain(labels(name)).collect()
 }
 
-/// A sentence for each labelled message whose kind or label is `name`.
+/// Returns a sentence for each labelled message whose kind or label is `name`.
 fn labels(name: &str) -> Vec<String> {
     let mut sentences = Vec::new();
     for model in models().iter() {

@@ -1,4 +1,5 @@
-//! Size fields of outside models that declare none with `#[describe(size)]`.
+//! Guesses which fields are sizes, such as node counts, for models from other crates that mark no field with
+//! `#[describe(size)]`.
 
 use sim_core::types::describe::{Description, Member, Shape};
 
@@ -6,13 +7,15 @@ use crate::format::schema::{ModelSpec, registry};
 
 const USUAL_SIZES: &[&str] = &["instances", "workers", "nodes", "concurrency", "places", "copies", "n"];
 
-/// Names of the fields that count as sizes without a declaration.
+/// Returns the field names to treat as sizes in `model`. The list is empty if the model is built in or declares its own
+/// size fields.
 pub(crate) fn implied_sizes(model: &ModelSpec) -> &'static [&'static str] {
     let outside = registry::models().find(model.name()).filter(|_| !registry::is_built_in(model));
     if outside.is_some_and(|entry| !declares_size(entry.shape, &mut Vec::new())) { USUAL_SIZES } else { &[] }
 }
 
-/// `seen` ends the search in a type that contains itself.
+/// Returns whether `shape` or a type nested in it declares a size field. `seen` lists the types already visited, so
+/// that the search stops at a recursive type.
 fn declares_size(shape: Shape, seen: &mut Vec<Description>) -> bool {
     match shape.item() {
         Shape::Map([_, value]) => return declares_size(*value, seen),

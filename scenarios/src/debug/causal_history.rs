@@ -14,8 +14,8 @@ const FAULTS_MAX: usize = 6;
 
 /// Returns the trace lines that caused `line`, oldest first, with their ids from the full trace.
 ///
-/// If `line` is `None`, returns the causes of a failed check: of the reported operation, the operations it contradicts,
-/// and the latest faults before it.
+/// If `line` is `None`, explains a failed check instead. It then returns the causes of the reported operation, of the
+/// operations that it contradicts, and of the latest faults before it.
 ///
 /// # Errors
 /// The line does not exist, or no check failed.
@@ -74,8 +74,8 @@ pub fn past(loaded: &ValidScenario, seed: u64, line: Option<u64>) -> Result<Vec<
     Ok(lines)
 }
 
-/// Returns a function that, if several nodes are leader at a given line, lists the lines at which each became leader.
-/// An explanation must mention them all.
+/// Returns a function from a trace line to the lines at which the leaders of that moment became leader. The function's
+/// result is empty unless there are several leaders, in which case an explanation must mention them all.
 fn concurrent_leaders(
     record: &Record,
     terminology: &Terminology,

@@ -59,10 +59,11 @@ pub struct Diagnosis {
 pub enum FaultRole {
     /// The run still fails without the fault.
     None,
-    /// The run passes without the fault. Contains the first event leading to the failure that no longer occurs.
+    /// The run passes without the fault. Contains the first of the events leading to the failure that does not occur
+    /// without the fault.
     Needed(Option<TraceLine>),
-    /// This seed passes without the fault, but the given number of [`FUTURES`] other seeds still fail. The fault only
-    /// changes which seeds fail.
+    /// This seed passes without the fault, but other seeds still fail, so the fault only changes which seeds fail.
+    /// Contains the number that fail, out of `FUTURES` other seeds.
     Luck(u64),
 }
 
@@ -125,7 +126,8 @@ pub fn diagnose(
     };
     let proven = judge.failure_time(scenario).unwrap_or(outcome.record.ended);
     let decided = (chance < CERTAIN_FAILURE_RATE).then(|| {
-        // Bisect for the instant at which the failure probability passes the midpoint between its base rate and 1.
+        // Bisect for the instant at which the probability of failure is halfway between `chance`, the rate over all
+        // seeds, and 1.
         let midway = f64::midpoint(chance, 1.0);
         let (mut open, mut closed) = ((Time::ZERO, chance), (proven, 1.0));
         for _ in 0..BISECTION_STEPS {
@@ -204,7 +206,8 @@ fn first_missing(story: &[TraceLine], other: &[TraceLine]) -> Option<TraceLine> 
     for line in other {
         *counts.entry(event(line)).or_default() += 1;
     }
-    // Other kinds of event are uninformative, or just happen at a different time.
+    // Compare only messages, status changes, marks and drops. Other events are uninformative, or just happen at a
+    // different time.
     let relevant = story.iter().filter(|line| matches!(line.what, "message" | "status" | "mark" | "drop"));
     let mut lacks = relevant.filter(|line| match counts.get_mut(&event(line)) {
         Some(left) if *left > 0 => {
@@ -259,7 +262,8 @@ fn active_entities(loaded: &ValidScenario, seed: u64, from: Time, until: Time) -
     actors.chain(injected.into_iter().map(Entity::Fault)).chain(links).take(ENTITIES_MAX).collect()
 }
 
-/// Returns the first pair of trace lines at which two runs diverge. `other` is `one` with the reseed `change`.
+/// Returns the first pair of trace lines at which two runs diverge. Scenario `other` must be scenario `one` plus the
+/// reseeding `change`.
 fn first_divergence(
     one: &ValidScenario,
     other: &ValidScenario,
@@ -275,7 +279,7 @@ fn first_divergence(
     events(one).zip(events(other)).find(|pair| !same(pair))
 }
 
-/// Returns a run's trace lines up to `until`, except those that inject a fault or an intervention of this kind.
+/// Returns a run's trace lines up to `until`, except those that inject a fault or scheduled change named `kind`.
 fn lines_without(kind: &str, loaded: &ValidScenario, seed: u64, until: Time) -> Vec<TraceLine> {
     let (scenario, model) = (&loaded.scenario, loaded.scenario.model.get());
     let (mut lines, mut injected) = (Vec::new(), InjectedKinds(Vec::new()));

@@ -40,7 +40,7 @@ pub struct InspectedNode {
     /// If the node is down, when and how it went down.
     pub down: Option<(Time, ProcessEvent)>,
     /// Human-readable state: in-memory state while the node is up, disk contents while it is down. Empty if the model
-    /// has no view.
+    /// does not describe its nodes.
     pub view: String,
     /// In-memory state as JSON, while the node is up.
     pub json: Option<Value>,

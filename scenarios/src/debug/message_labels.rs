@@ -13,8 +13,9 @@ use sim_core::{Fingerprint, Observer, SimEvent, Time, Violation};
 use crate::format::validated::ValidScenario;
 use crate::runner::driver::drive_until_panic;
 
-/// Puts the model's label before the text of each line in which a message arrives or is lost. It omits a label that
-/// differs from the message's kind only in case. Lines do not have the kind as data, so this repeats the run.
+/// Prefixes each line in which a message arrives or is lost with the model's label for that kind of message. Skips
+/// labels that differ from the kind's name only in case. Trace lines do not store the kind, so this repeats the run to
+/// find it.
 pub fn label_messages(loaded: &ValidScenario, seed: u64, lines: &mut [TraceLine]) {
     let model = loaded.scenario.model.get();
     let terminology = model.terminology();
@@ -34,7 +35,8 @@ pub fn label_messages(loaded: &ValidScenario, seed: u64, lines: &mut [TraceLine]
     }
 }
 
-/// Collects the message kinds of some lines. It follows the trace, which has numbered the current line.
+/// An observer that collects the message kind of each line in `kinds`. It must run after the `Trace` observer, which
+/// sets `latest_line`.
 struct Kinds<'a> {
     latest_line: &'a Cell<u64>,
     kinds: BTreeMap<u64, Option<&'static str>>,

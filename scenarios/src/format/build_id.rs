@@ -16,7 +16,7 @@ const SOURCE_ID: &str = concat!(env!("CARGO_PKG_VERSION"), "+", env!("SQUALL_SOU
 /// Returns the build ID stored in run logs and shards.
 ///
 /// The version is not enough, because two builds of one version may differ in a model. A program with custom models is
-/// identified by a hash of its executable, because their sources are unknown here.
+/// identified by a hash of its executable, because the sources of those models are unknown here.
 #[must_use]
 pub fn build() -> &'static str {
     static OWN: LazyLock<String> = LazyLock::new(|| match env::current_exe().and_then(fs::read) {

@@ -42,7 +42,7 @@ struct Envelope {
     _scenario: serde::de::IgnoredAny,
 }
 
-/// The part of a capsule in which names can have aliases.
+/// Schema of the part of a capsule whose field and variant names can have aliases.
 const SHAPE: Shape =
     Shape::Fields(&[Member { name: "scenario", text: "", shape: Scenario::SHAPE, has_default: false }]);
 
@@ -138,7 +138,8 @@ impl Capsule {
     }
 }
 
-/// Splits a text into capsules. Returns each with its leading comment, and the number of lines before it.
+/// Splits a text into capsules. Returns each capsule's text, including its leading comment, and the number of lines
+/// before that text.
 fn split_capsules(text: &str) -> Vec<(&str, usize)> {
     let (mut parts, mut start, mut end, mut is_open) = (Vec::new(), (0, 0), 0, false);
     for (number, line) in text.split_inclusive('\n').enumerate() {

@@ -47,7 +47,7 @@ fn printable(c: char) -> char {
         // Unicode's Control Pictures block has the same order as the control characters.
         '\0'..='\u{1f}' => char::from_u32(0x2400 + c as u32).unwrap_or('\u{fffd}'),
         '\u{7f}' => '\u{2421}',
-        // C1 controls, which start escape sequences on some terminals, and bidirectional formatting characters.
+        // Replace C1 controls, which start escape sequences on some terminals, and bidirectional formatting characters.
         '\u{80}'..='\u{9f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => '\u{fffd}',
         c => c,
     }

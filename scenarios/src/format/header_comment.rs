@@ -1,6 +1,6 @@
 //! Parses a scenario file's header comment into sections: description, `Source:`, `Look for:` and `Change next:`.
 //!
-//! Library files must have every section except `Source:`, which cites real-world bugs. Users' files may be free-form.
+//! In library files, only `Source:`, which cites real-world bugs, is optional. Users' files need no sections.
 //! Unrecognized text becomes part of the description.
 
 use crate::format::build_id::program;
@@ -29,7 +29,7 @@ pub struct Suggestion {
     pub effect: String,
 }
 
-/// The action of a `Change next:` item, parsed from the code spans before its colon.
+/// The action of a `Change next:` item, parsed from the text in backticks before the item's colon.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Overrides for this scenario, each `path=value`.

@@ -12,11 +12,11 @@ pub use sim_core::engine::limits::ProgressHandle;
 /// Name of the check result that reports a limit.
 pub const CHECK: &str = "limit";
 
-/// Base limit on events at a single simulated instant, and the extra allowance per node and client.
+/// Base limit on events at a single simulated instant. The limit grows with the number of nodes and clients.
 const PER_INSTANT_BASE: u64 = 1_000_000;
 const PER_INSTANT_PER_PEER: u64 = 100;
-/// Extra events allowed at one instant per pair of nodes, and the cap on their total. With zero latency, every node can
-/// message every other node at the same instant.
+/// Extra events allowed at one instant per pair of nodes. With zero latency, every node can message every other node at
+/// the same instant.
 const PER_INSTANT_PER_PAIR: u64 = 4;
 const PER_INSTANT_PAIRS_MAX: u64 = 100_000_000;
 /// Default memory limit, in bytes.
@@ -37,7 +37,7 @@ pub fn of(scenario: &Scenario) -> Limits {
     }
 }
 
-/// Describes where and why a run was interrupted, and how to stop a run at the same event.
+/// Describes where and why a run was interrupted, and how to stop another run at the same event.
 pub(crate) fn interruption_note(scenario: &Scenario, record: &Record, events: u64) -> String {
     let reason = match record.violation.as_ref().and_then(Limit::of) {
         Some(Limit::Machine) => "before the machine ran out of memory",
@@ -57,7 +57,7 @@ pub(crate) fn as_event_limit(mut record: Record) -> Record {
 }
 
 /// Returns the record to report for a run that hit a limit. If wall-clock time or the machine's memory stopped the run,
-/// the result is not reproducible, so only identifying fields are kept.
+/// the result is not reproducible, so only the scenario, seed, nodes and clients are kept.
 pub(crate) fn reproducible_record(mut record: Record) -> Record {
     let reason = record.violation.take().as_ref().and_then(Limit::of);
     if !matches!(reason, Some(Limit::Stopped | Limit::Machine)) {

@@ -23,7 +23,7 @@ use crate::format::schema::{CheckSpec, Expect, Scenario};
 use crate::format::syntax::nearest;
 use crate::format::unsupported_calls;
 
-/// Number of configurations after which the linearizability search gives up. Amounts to a few seconds.
+/// Number of search states after which the linearizability check gives up. Exploring that many takes a few seconds.
 const CONFIGURATIONS_MAX: u64 = 5_000_000;
 
 /// The result of one check on one run.
@@ -231,7 +231,8 @@ fn search_options(record: &Record) -> linearizability::Options {
     linearizability::Options { configurations_max: CONFIGURATIONS_MAX, names, ..Default::default() }
 }
 
-/// Lists the keys whose operations are not linearizable, if there are several. The witness shows only one key.
+/// Lists the keys whose operations are not linearizable, if there are several. The check's own result shows only one
+/// key.
 pub(crate) fn violated_keys(clients: &[ClientConfig], record: &Record) -> Option<String> {
     let (object, options) = (object_model(clients).ok()?, search_options(record));
     keys::violated(&record.history, &options.names, |part| {
@@ -315,8 +316,8 @@ pub(crate) fn worst_verdict(checks: &[CheckResult]) -> &'static str {
 
 /// Returns whether a run's verdicts match the scenario's expectation.
 ///
-/// A check that is expected to fail on only some seeds may pass or fail. If it is allowed to always pass and does pass,
-/// `Reaches` checks may fail, since the run need not reach the bug.
+/// A check that is expected to fail on only some seeds matches with either a pass or a failure. If its minimum failure
+/// share is 0% and it passes, failed `Reaches` checks are accepted too, since the run need not reach the bug.
 pub(crate) fn as_expected<'s>(
     specs: impl Iterator<Item = &'s CheckSpec>,
     expect: &Expect,
@@ -338,7 +339,7 @@ pub(crate) fn as_expected<'s>(
         },
         (_, Verdict::Pass) => true,
         (_, Verdict::Unknown(_)) => {
-            // A model without invariants does not make the run unexpected.
+            // An inconclusive `Sometimes` check is acceptable, as is `Invariants` for a model that has none.
             matches!(spec, CheckSpec::Sometimes(_) | CheckSpec::Invariants)
                 || stopped_by_expectation(expect, checks)
         }

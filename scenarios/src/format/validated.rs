@@ -158,7 +158,8 @@ pub(crate) fn format_range(min: Ratio, max: Ratio) -> String {
     if min == max { min.to_string() } else { format!("{min} to {max}") }
 }
 
-/// Hashes the settings that affect a run's behavior. Excludes the expectation, and limits, which only cut a run short.
+/// Hashes the settings that affect a run's behavior. Excludes the expectation, and also the limits, because limits only
+/// cut a run short.
 fn behaviour_hash(mut scenario: Scenario) -> String {
     (scenario.run.limits, scenario.expect) = (LimitsSpec::default(), Expect::default());
     scenario.hash()
@@ -276,7 +277,7 @@ fn read(
     let mut scenario = with_model_size(document.read::<Scenario>()?);
     fit_cluster(&mut scenario, name, text, overrides);
     if overrides.iter().any(|line| line.trim_start().starts_with("checks")) {
-        // An overriding check replaces a `shows` check with the same name.
+        // A check added by an override replaces the `shows` check with the same name.
         let names: Vec<String> = scenario.checks.iter().map(CheckSpec::name).collect();
         scenario.shows.retain(|check| !names.contains(&check.name()));
     }
@@ -291,8 +292,9 @@ pub(crate) fn with_model_size(mut scenario: Scenario) -> Scenario {
     scenario
 }
 
-/// Resizes the cluster when overrides change the size of a service graph. Applies only if the sizes matched before and
-/// no override sets the node count. An oversized graph is left for validation to reject.
+/// Resizes the cluster when overrides change the number of nodes that a service graph needs. Applies only if the
+/// cluster had exactly that number before and no override sets the node count. An oversized graph is left for
+/// validation to reject.
 fn fit_cluster(scenario: &mut Scenario, name: &str, text: &str, overrides: &[String]) {
     let nodes = |scenario: &Scenario| scenario.model.get().size().unwrap_or(scenario.cluster.nodes);
     let wanted = nodes(scenario);
@@ -355,7 +357,7 @@ impl Scenario {
         standard_text(&self.serialized(), Scenario::SHAPE)
     }
 
-    /// The scenario as RON, with the names that serde writes.
+    /// Returns the scenario as RON with serde's field names, some of which are aliases of the standard names.
     fn serialized(&self) -> String {
         let style = ron::ser::PrettyConfig::new().indentor("    ");
         // Serialization cannot fail: a scenario has no unusual map keys and no byte strings.

@@ -331,7 +331,8 @@ fn validate_run(scenario: &Scenario) -> Result<(), ConfigError> {
     Ok(())
 }
 
-/// Validates a check's bounds and metric name. The error has a message and the names to suggest.
+/// Validates a check's bounds and metric name. The error is a message and the valid names for a "did you mean"
+/// suggestion.
 fn validate_bounds(check: &CheckSpec) -> Result<(), (String, Vec<String>)> {
     let plain = |message: &str| Err((message.to_string(), Vec::new()));
     match check {

@@ -1,5 +1,6 @@
-//! Samples replica state during a run and records whether the replicas agree. Results go into the record's per-node
-//! measures `replica_behind` and `replica_versions`, its measure `replicas_unsettled`, and its list of agreed values.
+//! Samples replica state during a run and records whether the replicas agree. Results go into the run's record: the
+//! per-node measures `replica_behind` and `replica_versions`, the measure `replicas_unsettled`, and the list of values
+//! on which all replicas agreed.
 //!
 //! Sampling happens between events and does not affect the run. It is slow, so replicas are compared only at the end
 //! unless a check needs more. Later writes can hide a lost write, so a run with faults also samples the stored objects
@@ -26,7 +27,8 @@ const SAMPLES_MAX: u64 = 100_000;
 
 /// Number of samples taken to detect lost writes while faults are injected.
 const LOSS_SAMPLES: u64 = 32;
-/// Lost-write sampling may store one object per this many events, which keeps its cost a fraction of the run's.
+/// Sampling for lost writes stores at most one object per this many events, so that it costs only a fraction of the
+/// run.
 const EVENTS_PER_OBJECT: u64 = 20;
 
 /// Samples the nodes' state during a run and accumulates the results for the record.
@@ -152,8 +154,8 @@ impl ReplicaSampler {
         self.closed.extend(before.into_values());
     }
 
-    /// Adds the complete samples to the agreed values. A key that clients wrote but that no replica stored is recorded
-    /// as empty.
+    /// Adds the samples that captured every object to the list of agreed values. A key that clients wrote but that no
+    /// replica stored is recorded as empty.
     fn add_complete(&mut self, record: &Record) {
         if self.complete.is_empty() {
             return;
@@ -199,9 +201,9 @@ impl ReplicaSampler {
     }
 }
 
-/// Returns the times at which to sample for lost writes, latest first. Samples are evenly spaced during faults, taken
-/// when faults heal, and then at doubling intervals. The times do not depend on the recovery period, so a longer run
-/// takes every sample that a shorter run takes.
+/// Returns the times at which to sample for lost writes, latest first. Samples are evenly spaced during the fault
+/// phase. One is taken when faults heal, and the rest follow at doubling intervals. The times do not depend on the
+/// recovery period, so a longer run takes every sample that a shorter run takes.
 fn loss_sample_times(scenario: &Scenario) -> Vec<Time> {
     let schedule = scenario.run.schedule();
     let mut looks = vec![schedule.heal_at];
@@ -219,13 +221,13 @@ fn loss_sample_times(scenario: &Scenario) -> Vec<Time> {
     looks.into_iter().rev().map(|at| Time::ZERO + at).collect()
 }
 
-/// Collects the state that `look` requests from all live nodes.
+/// Collects the state that `look` requests from all nodes that are up.
 pub(crate) fn holdings<M: Model>(states: States<'_, M::Node>, at: Time, look: SampleKind) -> ClusterSample {
     let nodes: Vec<(Peer, &M::Node)> = states.live().collect();
     let all_up = nodes.len() == states.len();
     let replicas = if M::REPLICATED && look != SampleKind::Held { M::replicas(&nodes, at) } else { None };
-    // Skip the stored objects if a replica is down, since it may store anything, or if the replicas agree, since that
-    // already gives the full state.
+    // Skip the stored objects if a replica is down, because its contents are unknown. Also skip them if the replicas
+    // agree, because `replicas` then has the full state.
     let is_unsettled = replicas.as_ref().is_none_or(|found| found.unsettled > 0);
     let needs_held = look != SampleKind::Replicas && (!M::REPLICATED || all_up && is_unsettled);
     ClusterSample {

@@ -227,7 +227,7 @@ impl FinalState {
     }
 }
 
-/// Finishes the run and returns its record, including the model's and cluster's cost and any lost writes.
+/// Finishes the run and returns its record, including any lost writes and the costs of the model and the cluster.
 fn record<N: EngineNode>(
     scenario: &Scenario,
     world: World<N>,

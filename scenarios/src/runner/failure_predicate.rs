@@ -20,8 +20,8 @@ use crate::runner::{Outcome, attempt, run_with_message_log};
 pub(crate) struct FailureSignature {
     /// Name of the failing check.
     pub(crate) check: String,
-    /// The kind of violation, such as an invariant's name, a lost effect or a panic's source line. `None` for
-    /// linearizability, where any anomaly counts as the same failure.
+    /// The kind of violation, such as an invariant's name or a panic's source line. `None` for linearizability, where
+    /// any anomaly counts as the same failure.
     anomaly: Option<String>,
 }
 
@@ -39,7 +39,7 @@ impl FailureSignature {
     }
 }
 
-/// Event budget for a search over other random draws. Amounts to a few seconds.
+/// Total number of events to spend on retrying a scenario with other random draws. That many take a few seconds.
 const SEARCH_EVENTS: u64 = 4_000_000;
 /// Event count above which a run is considered long, taking a sizable fraction of a second.
 const LONG_EVENTS: u64 = 50_000;
@@ -132,7 +132,7 @@ impl<'a> FailureOracle<'a> {
         ))
     }
 
-    /// Returns how many runs fit in the event budget for a search over random draws, between 1 and `max_runs`.
+    /// Returns how many runs fit in `SEARCH_EVENTS`, clamped between 1 and `max_runs`.
     pub(crate) fn run_budget(&self, max_runs: u64) -> u64 {
         (SEARCH_EVENTS / self.size.max(1)).clamp(1, max_runs)
     }
@@ -173,7 +173,7 @@ impl<'a> FailureOracle<'a> {
         run_with_message_log(&ValidScenario::bare(scenario.clone()), self.seed)
     }
 
-    /// Returns the history indexes of the operations in the failure's witness.
+    /// Returns the history indexes of the operations that demonstrate the failure (its witness).
     pub(crate) fn witness_entries(&self, scenario: &Scenario) -> Vec<usize> {
         let checks = self.outcome(scenario, self.seed).checks;
         match checks.into_iter().find(|check| FailureSignature::of(check).as_ref() == Some(&self.target)) {

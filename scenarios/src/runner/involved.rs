@@ -1,4 +1,4 @@
-//! The nodes and log entries that the violation of a model's invariant is about.
+//! Finds the nodes and log entries involved in a violation of a model's invariant.
 
 use sim_core::Involved;
 

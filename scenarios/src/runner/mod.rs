@@ -110,7 +110,8 @@ impl Outcome {
         run_checks::worst_verdict(&self.checks)
     }
 
-    /// Returns the `invoked_index` of the last operation in a failed check's witness.
+    /// Returns the `invoked_index` of the offending operation, which is the last of the operations that demonstrate a
+    /// failed check.
     #[must_use]
     pub fn blamed(&self) -> Option<u64> {
         self.witness_operations().last()
@@ -270,8 +271,8 @@ pub fn attempt(loaded: &ValidScenario, seed: u64) -> Outcome {
 
 /// Calls `run` and converts a panic into a failed outcome.
 ///
-/// A second run finds the panic's node and time, so runs without a panic pay nothing. The panic counts even if it
-/// occurred in a check or the second run does not reproduce it.
+/// After a panic, a second run finds its node and time, so that normal runs need not track them. The outcome is a
+/// failure even if the panic occurred in a check or the second run does not reproduce it.
 fn or_panic(loaded: &ValidScenario, seed: u64, run: impl FnOnce() -> Outcome) -> Outcome {
     catch(run).unwrap_or_else(|panic| {
         let record = catch(|| until_panic(loaded, seed)).unwrap_or_default();
@@ -339,7 +340,7 @@ fn record(loaded: &ValidScenario, seed: u64, pulse: Option<&Arc<ProgressHandle>>
     }
     let record = catch(whole).unwrap_or_else(|panic| {
         let record = until_panic(loaded, seed);
-        // The panic counts even if the second run does not repeat it.
+        // Report the panic even if the second run does not repeat it.
         let repeated = Panic::of(&record).and(record.violation.clone());
         let violation = repeated.unwrap_or_else(|| panic.violation(record.ended, Peer::node(0)));
         Record { violation: Some(violation), ..record }

@@ -20,7 +20,7 @@ pub struct Objective {
     /// Start time and fraction of budget spent for each complete period. Empty unless the run spans at least two
     /// periods.
     pub periods: Vec<(Time, f64)>,
-    /// Burn rate in each of sixty windows of the run.
+    /// Rate at which the budget was spent in each of sixty time windows of the run.
     pub stretches: Vec<BurnWindow>,
 }
 

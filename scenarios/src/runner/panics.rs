@@ -1,7 +1,7 @@
 //! Converts panics into results. A caught panic fails the check [`CHECK`] and records its source line.
 //!
-//! The source line is only available to a panic hook. The first catch installs a hook, which forwards all other panics
-//! to the previous hook.
+//! The source line is only available to a panic hook, so the first call of `catch` installs one. The hook forwards
+//! panics outside `catch` to the previous hook.
 
 use std::cell::Cell;
 use std::panic::{self, AssertUnwindSafe};
@@ -14,7 +14,7 @@ use sim_core::{Peer, Record, Time, Violation};
 use crate::format::escape::{panic_message, shortened};
 use crate::format::run_checks::CheckResult;
 
-/// The name of the check that a panic fails. Its anomaly is the source line: `src/main.rs:14`.
+/// The name of the check that a panic fails. The failure's `anomaly` is the source line, such as `src/main.rs:14`.
 pub const CHECK: &str = "panic";
 
 /// Prefix of the violation's property name when a panic ends a run. The source line follows it.
@@ -68,7 +68,8 @@ pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Result<T, Panic> {
 
 fn install_hook() {
     static INSTALLED: Once = Once::new();
-    // If panics abort, as in the player, the message must still reach the previous hook.
+    // If panics abort, as in the player, they cannot be caught. Install no hook, so that the existing hook still gets
+    // the message.
     if !cfg!(panic = "unwind") {
         return;
     }

@@ -106,8 +106,8 @@ fn traced(
     with_scenario_id(loaded, drive(scenario, model, seed, until, Some(&mut trace)))
 }
 
-/// Number of lines to print from the start and from the end of a long causal chain. The end gets more, because it
-/// contains the conclusion.
+/// Number of lines to print from the start and from the end of a long causal chain. More are printed from the end,
+/// because it shows the outcome.
 const CHAIN_ENDS: (usize, usize) = (5, 45);
 
 /// Formats a causal chain as numbered lines. Folds repeating cycles, such as a timer that rearms itself, into a repeat

@@ -156,8 +156,8 @@ impl Exploration {
         self.runs.iter().filter(|run| run.is_failure()).count() as u64
     }
 
-    /// Returns the number of distinct behaviors seen, as identified by marks, and the estimated probability that the
-    /// next seed shows a new behavior.
+    /// Returns the number of distinct behaviors seen, and the estimated probability that the next seed shows a new one.
+    /// A behavior is a mark together with its count in a run, bucketed by power of two.
     #[must_use]
     pub fn behaviours(&self) -> (usize, f64) {
         crate::studies::hunt::mark_coverage(self.summaries().map(|(_, summary)| &summary.marks))
@@ -279,7 +279,7 @@ impl Exploration {
             let fails = |summary: &SeedSummary| summary.failed.iter().any(|c| c.name == name && c.is_fail());
             self.summaries().filter(|(_, summary)| fails(summary)).count() as u64
         };
-        // If a fix removed the expected violation, the marks that lead up to it need not occur either.
+        // If a fix removed the expected violation, it is acceptable for the marks that led up to it to be missing too.
         let is_cured = matches!(&expect, Expect::Violates { check, share } if share.0.get() == 0.0 && failures(check) == 0);
         let mut shares = IndexMap::new();
         for check in scenario.all_checks() {
@@ -407,7 +407,7 @@ mod tests {
         assert_eq!(failure["replay"], "squall replay solo/restart --seed 3");
     }
 
-    /// The seed range is far too large to fit in memory as a list.
+    /// The seed range is far too large to fit in memory, so this also tests that it is never collected into a list.
     #[test]
     fn what_is_finished_is_kept_when_it_is_stopped() {
         struct After(AtomicBool, AtomicU64);

@@ -40,8 +40,8 @@ pub struct Cause {
 }
 
 impl RunFindings {
-    /// Reads the logs in `dir`. Runs of comparisons and sweeps are only counted, because their failures belong to those
-    /// results.
+    /// Reads the logs in `dir`. Runs of comparisons and sweeps count toward `runs`, but their failures are ignored,
+    /// because those commands report them.
     ///
     /// # Errors
     /// A file is unreadable, or this build cannot load a logged scenario.

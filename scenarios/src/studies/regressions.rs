@@ -63,7 +63,7 @@ impl Capsule {
         self.rerun().err()
     }
 
-    /// Replays the capsule. If it does not fail, returns any reasons why the pass is inconclusive.
+    /// Replays the capsule. Returns `Err` if the run fails, and otherwise any reasons why the pass is inconclusive.
     fn rerun(&self) -> Result<Vec<String>, Failure> {
         let outcome = attempt(&self.loaded, self.seed);
         if outcome.checks.iter().any(|check| check.name == panics::CHECK) {
@@ -106,8 +106,8 @@ impl Failing {
         outcome.checks.iter().filter(is_own).find(|check| check.verdict.is_fail())
     }
 
-    /// Returns the failed check, or the panic as a failed check. A panic requires a rerun, because [`Failure`] does not
-    /// store its source line.
+    /// Returns the failed check, or the panic as a failed check. For a panic, repeats the run, because [`Failure`] does
+    /// not store the panic's source line.
     #[must_use]
     pub fn result(&self) -> Option<CheckResult> {
         let Failure::Panic = self.failure else { return self.check().cloned() };
@@ -169,8 +169,8 @@ impl Regressions {
         self.runs.is_empty()
     }
 
-    /// Returns the comma-separated model settings that changed since any run was saved. Such a change may be the fix,
-    /// or may only have shifted the random draws.
+    /// Returns the comma-separated model settings that differ between `loaded` and any saved run. Such a change may be
+    /// the fix, or may only have shifted the random draws.
     #[must_use]
     pub fn changed_settings(&self, loaded: &ValidScenario) -> String {
         let now = settings(&loaded.scenario);

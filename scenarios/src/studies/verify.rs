@@ -32,8 +32,8 @@ pub struct Difference {
     pub build: Option<String>,
 }
 
-/// Builds a capsule for one run in an output directory, with its logged fingerprint. If the directory has several
-/// scenarios, the overrides in `set` select one.
+/// Builds a capsule (a file that replays one run) for a run logged in an output directory. The capsule holds the
+/// fingerprint from the log. If the directory has several scenarios, the overrides in `set` select one.
 ///
 /// # Errors
 /// `set` does not match exactly one scenario.
@@ -46,7 +46,8 @@ pub fn capsule(folder: &Folder, seed: u64, set: &[String]) -> Result<Capsule, Sc
         logs.push(Lines::parse(folder.read(name)?.unwrap_or_default(), Builds::All));
     }
     if matching.windows(2).all(|pair| pair[0].1.has_same_arguments(pair[1].1)) {
-        // Editing a file between two explorations logs two scenarios. Pick the one that ran last.
+        // If a scenario file was edited between two explorations, the log has both versions. Pick the one that ran
+        // last.
         matching.sort_by_key(|(hash, _)| logs.iter().filter_map(|log| log.offset_of(hash, seed)).max());
         matching.drain(..matching.len().saturating_sub(1));
     }
@@ -119,8 +120,8 @@ pub fn repeat(folder: &Folder, campaign: &mut Campaign) -> Result<VerifyResult, 
     Ok(found)
 }
 
-/// Like [`repeat`], but separately returns the runs whose events are identical and whose measurements differ only
-/// because another build logged them.
+/// Like [`repeat`], but does not count a run as a difference if another build logged it and its fingerprint is
+/// unchanged. Such runs differ only in their measurements, and are returned in a separate list.
 ///
 /// # Errors
 /// See [`repeat`].
@@ -218,8 +219,8 @@ fn seed_ranges(seeds: impl Iterator<Item = u64>) -> Vec<std::ops::Range<u64>> {
     all
 }
 
-/// Describes the first value in `then` that differs in `now`. Ignores fields that only `now` has, which a newer build
-/// may have added.
+/// Describes the first value that differs between the logged result `then` and the rerun's result `now`. Ignores fields
+/// that only `now` has, which a newer build may have added.
 fn difference(path: &str, then: &Value, now: &Value) -> Option<String> {
     let Value::Object(fields) = then else {
         return (then != now).then(|| format!("{path} was {then}, is {now}"));

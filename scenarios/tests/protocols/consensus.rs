@@ -11,7 +11,7 @@ fn outcome(name: &str, set: &[&str], seed: u64) -> Outcome {
     run(&loaded, seed, &RunOptions::default())
 }
 
-/// Van Renesse and Schneider, OSDI'04, section 5: t = 3, without contention.
+/// Checks the latencies of a chain of three servers without contention (van Renesse and Schneider, OSDI'04, section 5).
 #[test]
 fn a_chain_takes_94_ms_for_an_update_and_7_ms_for_a_query() {
     for seed in 1..=3 {

@@ -37,7 +37,7 @@ fn every_kind_of_database_answers_reads_and_writes() {
 
 #[test]
 fn a_failover_takes_as_long_behind_a_service_as_alone() {
-    // A lease of 12 s that was renewed up to 3 s ago.
+    // The outage lasts until the 12 s lease expires. The lease was last renewed up to 3 s before the fault.
     let lease = with(&[]).metrics["outage_ms_longest"];
     assert!((9_000.0..12_500.0).contains(&lease), "{lease} ms");
     let vote = with(&["model.Service.stores.orders.model=Raft()", "faults[0].target=Role(\"leader\")"]);

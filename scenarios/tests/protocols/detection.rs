@@ -23,7 +23,7 @@ fn nfd_s(loss: f64, delay: f64, shift: f64) -> [f64; 3] {
     let missing = |age: f64| if age <= 0.0 { 1.0 } else { loss + (1.0 - loss) * libm::exp(-age / delay) };
     let more = shift.ceil() as i32;
     let suspects = |x: f64| (0..=more).map(|j| missing(shift + x - f64::from(j))).product::<f64>();
-    // Probability that trust changes to suspicion at a freshness point.
+    // Probability that the detector starts to suspect at a freshness point, the time by which a heartbeat is due.
     let change = (1.0 - missing(shift + 1.0)) * suspects(0.0);
     let steps = 100_000;
     let mean = (0..steps).map(|i| suspects((f64::from(i) + 0.5) / f64::from(steps))).sum::<f64>();
@@ -65,9 +65,9 @@ fn a_perfect_detector_has_an_accuracy_of_one() {
     assert!(values("detector/chen", &set, 1, "mistake_recurrence_ms").is_empty());
 }
 
-/// Checks the number of periods until a dead member is first probed, with synchronised periods (SWIM §3.1) and with
-/// random offsets. The tolerance is three standard errors. The references' 0.95 to 1.0 correspond to the exact 0.953
-/// and 0.996.
+/// Checks the mean number of periods until a dead member is first probed, with synchronised periods (SWIM §3.1) and
+/// with random offsets. The tolerance is three standard errors. For random offsets, the references give 0.95 to 1.0
+/// periods; the exact values are 0.953 and 0.996.
 #[test]
 fn swims_first_probe() {
     for (nodes, seeds) in [(10, 2000), (100, 600)] {

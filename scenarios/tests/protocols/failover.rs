@@ -75,8 +75,8 @@ fn each_mistake_is_found_and_its_fix_holds() {
     }
 }
 
-/// Returns a scenario with three databases and `faults` injected into the primary from 20 s to 65 s. With one attempt,
-/// readers stay with an unresponsive node.
+/// Returns a scenario with three databases and `faults` injected into the primary from 20 s to 65 s. `attempts` is the
+/// readers' limit per operation; with 1, they do not retry on another node.
 fn cluster(model: &str, attempts: u32, faults: &[&str], checks: &str) -> ValidScenario {
     let line =
         |fault| format!(r#"(when: At("20s"), target: Role("primary"), fault: {fault}, lasts: "45s"), "#);

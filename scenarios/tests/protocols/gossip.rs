@@ -26,7 +26,8 @@ fn close(what: &str, ours: f64, theirs: f64, share: f64) {
 /// time.
 const ROUNDS: &str = "run.duration=\"50s\"";
 
-/// A row of one of the paper's tables: k, residue, traffic, mean round and last round.
+/// A row of one of the paper's tables: k, residue (share of nodes never reached), traffic (messages per node), and the
+/// mean and last round in which a node hears the rumor.
 type Row = (u32, f64, f64, f64, f64);
 
 /// Asserts that the results match a row of the paper, within the tolerances from the references. The last round may
@@ -43,7 +44,8 @@ fn row_holds(name: &str, interest: &str, seeds: u64, (k, residue, traffic, _, la
     ours
 }
 
-/// Table 2 of the paper: push, blind, coin.
+/// Reproduces table 2 of the paper: nodes push the rumor, and stop with probability 1/k after each send ("blind,
+/// coin").
 #[test]
 fn blind_coins_push() {
     let table = [
@@ -59,7 +61,8 @@ fn blind_coins_push() {
     }
 }
 
-/// Table 1 of the paper: push, feedback, counter.
+/// Reproduces table 1 of the paper: nodes push the rumor, and stop after k sends to nodes that already knew it
+/// ("feedback, counter").
 #[test]
 fn feedback_counters_push() {
     let table = [
@@ -77,9 +80,11 @@ fn feedback_counters_push() {
     }
 }
 
-/// Table 3 of the paper: pull, feedback, and a counter that resets after a useful cycle. For k = 3 the residue is four
-/// in a million, so sixty runs miss at most about one node. With a tiny residue, the mean round is that of plain pull,
-/// which is known exactly.
+/// Reproduces table 3 of the paper: nodes pull the rumor, and a node stops spreading it after k consecutive cycles in
+/// which no requester needed it.
+///
+/// For k = 3, four nodes in a million are never reached, so sixty runs miss at most about one node. When so few are
+/// missed, the mean round equals that of pull without stopping, which is known exactly.
 #[test]
 fn feedback_counters_pull() {
     let [_, exact] = pull_rounds(1000);
@@ -87,7 +92,7 @@ fn feedback_counters_pull() {
         let seeds = if row.1 < 0.01 { 150 } else { 60 };
         let interest = format!("Counter(k: {}, resets: true)", row.0);
         let ours = row_holds("gossip/demers-table-3", &interest, seeds, row);
-        // Pull starts with a random wait whose standard deviation is 1.33 rounds.
+        // Pull first waits until some node polls the rumor's origin. That wait has a standard deviation of 1.33 rounds.
         let error = 3.0 * 1.33 / (seeds as f64).sqrt();
         assert!(
             row.0 == 1 || (ours[3] - exact).abs() < 0.05 + error,
@@ -139,8 +144,8 @@ fn plain_push(k: u32, seed: u64) -> [f64; 4] {
     [1.0 - count / NODES as f64, f64::from(sent) / NODES as f64, those.iter().sum::<f64>() / count, last]
 }
 
-/// The engine must match the plain loop. Both differ from the paper's mean round for push (t_ave, 12.1 here) by one to
-/// three rounds, but agree with its residue, traffic and last round.
+/// The engine must match `plain_push`. Both agree with the paper's residue, traffic and last round. Both differ by one
+/// to three rounds from the paper's mean round (t_ave, 12.1 for this row).
 #[test]
 fn a_plain_loop_comes_to_the_same() {
     let seeds = 300;
@@ -164,9 +169,9 @@ fn a_plain_loop_comes_to_the_same() {
 /// Checks the rounds needed to reach all nodes, by cluster size. The tolerance is 0.3 plus three standard errors of the
 /// mean over seeds.
 ///
-/// Pull varies most, with a standard deviation of 1.33 rounds at every size, because it waits until some node polls the
-/// origin. Its exact mean is known, since each cycle is one binomial draw. At 10,000 nodes that mean is 17.50, at the
-/// edge of the published 17.8 ± 0.3, so the test checks both.
+/// Pull varies most, because nothing spreads until some node polls the origin: its standard deviation is 1.33 rounds at
+/// every size. The exact mean for pull is known, since each cycle is one binomial draw. At 10,000 nodes that mean is
+/// 17.50, at the edge of the published 17.8 ± 0.3, so the test compares with both the exact and the published value.
 #[test]
 fn rounds_until_all_have_heard() {
     let table =
@@ -199,8 +204,9 @@ fn rounds_until_all_have_heard() {
     }
 }
 
-/// Returns the mean cycles of synchronous pull until all n nodes have heard, and until an average node has. Samples the
-/// Markov chain directly: with i informed nodes, a cycle informs Binomial(n-i, i/(n-1)) more.
+/// For synchronous pull, returns the mean number of cycles until all n nodes have heard the rumor, and until an average
+/// node has heard it. Samples the Markov chain directly: with i informed nodes, a cycle informs Binomial(n-i, i/(n-1))
+/// more.
 fn pull_rounds(nodes: u32) -> [f64; 2] {
     let (mut rng, samples) = (sim_core::Rng::from_key(1), 4_000_000 / u64::from(nodes));
     let (mut rounds, mut waits) = (0u64, 0u64);

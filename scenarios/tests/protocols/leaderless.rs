@@ -25,8 +25,8 @@ fn passes(loaded: &ValidScenario, seeds: std::ops::RangeInclusive<u64>) {
     }
 }
 
-/// Returns a scenario in which n1 restarts every 50 ms while its clock is frozen. It must not reuse operation or update
-/// IDs.
+/// Returns a scenario in which n1 restarts every 50 ms while its clock is frozen. Even so, n1 must not reuse operation
+/// or update IDs.
 fn frozen(model: &str, mix: &str, checks: &str) -> ValidScenario {
     parse(&format!(
         "(about: \"A clock stands still while its node restarts\", model: {model}, cluster: (nodes: 3),
@@ -142,8 +142,8 @@ fn a_replica_counts_once_what_its_client_adds_again() {
     );
 }
 
-/// Keys are deleted while n2 is down for a long time, and n1 learns of it late. The tombstone grace period must start
-/// at the deletion.
+/// Keys are deleted while n1 is cut off briefly and n2 for a long time. The tombstone grace period must count from the
+/// deletion, not from when n1 learns of it.
 #[test]
 fn grace_runs_from_the_deletion_on() {
     let away = parse(
@@ -213,7 +213,8 @@ fn links_that_deliver_twice_cost_a_constant_factor() {
     assert!(complaints.is_empty(), "{complaints:#?}");
 }
 
-/// Most members restart at once and never learn that the others consider them dead.
+/// Most members restart at once and never learn that the others consider them dead, so the check fails. It passes if
+/// members rejoin or sync periodically.
 #[test]
 fn memberships_that_come_to_be_right_are_told_from_those_that_do_not() {
     let verdicts = |set: &[&str]| {

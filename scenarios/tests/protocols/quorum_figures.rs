@@ -101,9 +101,9 @@ fn k_staleness_of_partial_quorums() {
     }
 }
 
-/// Expected results: R, W, read latency, write latency, visibility time and share immediately consistent. Each pair is
-/// a value and its relative tolerance. Values come from the paper's table and a 150,000-trial Monte Carlo simulation of
-/// its model.
+/// One row of expected results: R, W, read latency, write latency, visibility time, and the share of reads that are
+/// consistent immediately after a write. Each pair is a value and its relative tolerance. Values come from the paper's
+/// table and a 150,000-trial Monte Carlo simulation of its model.
 type Row = (u32, u32, (f64, f64), (f64, f64), (f64, f64), f64);
 
 fn fit(name: &str, seeds: u64, rows: &[Row]) {

@@ -101,9 +101,9 @@ fn downtime_after_a_leader_crash_is_that_of_figure_16() {
                 complaints.push(format!("{min}-{max} ms: {found:.0}, published {published:.0}"));
             }
         }
-        // The paper ran 1,000 trials per row, so ten exceed its p99. Compare that share, within three standard errors,
-        // instead of the percentile itself. The p99 falls between successive split votes, where a few trials shift it
-        // by 100 ms.
+        // The paper ran 1,000 trials per row, so 1% of them (ten) exceed its p99. Check that the same share of our runs
+        // exceeds it, within three standard errors. Comparing the p99 directly is unreliable: each split vote adds a
+        // timeout, so a few trials can shift it by 100 ms.
         let above = gaps.iter().filter(|gap| **gap > published[2]).count() as f64 / gaps.len() as f64;
         if (1_000.0 * above - 10.0).abs() > 3.0 * (1_000.0 * above * (1.0 - above)).sqrt() {
             complaints.push(format!("{min}-{max} ms: {above:.3} take longer than {}", published[2]));

@@ -116,7 +116,8 @@ fn every_kind_of_crdt_agrees_along_a_tree() {
 
 #[test]
 fn a_session_that_brings_its_context_makes_no_siblings() {
-    // One client writes one key through varying coordinators. It has seen every version, so no siblings arise.
+    // One client writes one key through varying coordinators. The client has seen every version, so no concurrent
+    // versions (siblings) arise.
     let one = [
         "model.Quorum.versions=Dotted",
         "clients[0].count=1",
@@ -152,7 +153,7 @@ fn abd_without_its_write_back_is_not_linearizable() {
 
 #[test]
 fn a_join_survives_the_loss_of_what_it_moves() {
-    // Key transfer messages are lost too, and must be retransmitted until they arrive.
+    // The links also lose the messages that move keys between nodes, so those must be retransmitted until they arrive.
     let lossy = [
         "network.link.loss=10%",
         "clients[0].retry.attempts=8",
@@ -243,7 +244,7 @@ fn each_anomaly_is_found_by_its_name_and_sound_settings_have_none() {
     assert_eq!(failures("quorum/lost-updates", &["model.Quorum.versions=Dotted"], "updates", 6), 0);
     assert_eq!(failures("quorum/lost-updates", &["model.Quorum.versions=Vectors"], "updates", 6), 6);
     assert_eq!(failures("quorum/lost-updates", &["model.Quorum.versions=Numbered"], "updates", 6), 6);
-    // A store with siblings is durable but not linearizable.
+    // A store that keeps concurrent versions (siblings) is durable but not linearizable.
     let asked = ["checks=[Durable(\"1s\"),Linearizable]", "expect=Holds"];
     assert_eq!(detail_of("quorum/siblings", &asked, "durable", 1), "no lost or resurrected writes");
     let siblings = detail_of("quorum/siblings", &asked, "linearizable", 1);

@@ -1,5 +1,5 @@
-//! Tests of custom operations from another crate. The model lends out a key and issues tickets, checked by the built-in
-//! lock checker and by a custom object. A fault is triggered by one client operation.
+//! Tests of custom operations from another crate. The model lends out a key, which the built-in lock checker verifies,
+//! and issues tickets, which a custom sequential specification verifies. One client operation triggers a fault.
 
 use checks::verdict::{self, DetailedVerdict};
 use checks::{Check, Finished, Object, Options, check_object};

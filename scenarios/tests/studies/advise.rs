@@ -40,8 +40,8 @@ fn what_is_wrong_is_shown_in_place_with_the_nearest_name() {
     }
 }
 
-/// Returns the advice for made-up metrics of the named three-node architectures. All other candidates miss every
-/// requirement.
+/// Returns the advice that results from made-up metrics: `figures` gives them for the named three-node architectures.
+/// All other candidates miss every requirement.
 fn answered(study: &Study, figures: &[(&str, f64, f64, f64)]) -> Advice {
     let mut worlds = RunTable::default();
     for (candidate, (architecture, nodes)) in study.designs.iter().enumerate() {
@@ -129,7 +129,8 @@ fn simulated_candidates_show_what_their_protocols_promise() {
     for ((name, text), item) in files.iter().skip(1).zip(&advice.evidence) {
         let loaded = ValidScenario::parse(name, text, &[]).unwrap_or_else(|reason| panic!("{reason}"));
         let is_good = run(&loaded, 1, &RunOptions::default()).as_expected;
-        // A passing run does not prove a consistency guarantee, so the advice may still list it as missing.
+        // A passing run does not prove a consistency guarantee, so the advice may still list consistency as an unmet
+        // requirement.
         let is_lucky = item.misses.iter().all(|(subject, ..)| *subject == Subject::Consistency);
         assert!(if is_good { is_lucky } else { !item.misses.is_empty() }, "{name}: {item:?}");
     }

@@ -70,7 +70,8 @@ fn each_strategy_gives_the_same_hunt_again() {
     }
 }
 
-/// Applying the setting changes that a hunt reports to the original scenario must reproduce the capsule's run.
+/// A hunt reports which settings it changed. Applying those changes to the original scenario must reproduce the failing
+/// run that the hunt saved.
 #[test]
 fn the_changed_settings_repeat_a_failure() {
     let loaded = load("quorum/r1w1-stale", &["run.duration=500ms".into()]).expect("a scenario");

@@ -52,11 +52,11 @@ fn every_fix_passes_on_the_seeds_of_its_mistake() {
 /// Number of runs per hunt in the test below. `cargo run --release --example scoreboard` runs the full hunts.
 const RUNS: u64 = 6;
 
-/// Bugs whose hunts also find failures that the fix does not address. The book's scoreboard explains each.
+/// Bugs for which a hunt also finds failures that the bug's fix does not address. The book's scoreboard explains each.
 const OTHER_FAILURES: [&str; 2] = ["log/min-isr", "log/retries-out-of-order"];
 
-/// Every bug must have a failing capsule that passes with its fix. A fixed model may fail under random faults only for
-/// a known reason.
+/// For every bug, a hunt must find a failing run that passes once the fix is applied. Any failure that remains with the
+/// fix must have a known reason.
 #[test]
 fn every_bug_is_cured_by_its_fix_on_the_capsule_of_a_hunt() {
     let searches: Vec<(&str, Search)> =

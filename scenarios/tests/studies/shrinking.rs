@@ -46,7 +46,8 @@ fn a_bug_becomes_a_story_of_a_few_lines() {
 #[test]
 fn a_run_that_ends_with_its_story_goes_on_no_longer() {
     let small = shrunk("raft/wan-elections");
-    // Simplified settings may add a few events. Without `stop`, there would be a hundred times as many.
+    // Shrinking may add a few events by simplifying settings. If the shrunk run did not end early through `stop`, it
+    // would have a hundred times as many.
     assert!(small.after.events <= 4 * small.before.events, "{:?}", small.after);
 }
 
@@ -109,7 +110,7 @@ fn the_instant_and_the_link_that_decided_are_found() {
     let found = diagnose(&loaded, seed, None, &|_, _| {}, &GO_ON).expect("it fails");
     assert!(found.chance > 0.0 && found.chance < 0.9, "{}", found.chance);
     let decided = found.decided.expect("luck decides");
-    // The write is sent at 1 s, which decides the outcome.
+    // The write is sent at 1 s, and the latency drawn then decides the outcome.
     let second = 1_000_000_000;
     assert!(decided.open.0 <= second && decided.closed.0 >= second, "{decided:?}");
     assert!(decided.closed.since(decided.open).0 < second / 2, "{decided:?}");

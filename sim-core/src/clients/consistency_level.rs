@@ -73,8 +73,8 @@ impl ConsistencyLevels {
         Ok(())
     }
 
-    /// Picks an operation's level by weight. This is the operation's last random draw, so adding levels changes no
-    /// other draw.
+    /// Picks an operation's level by weight. This is the operation's last random draw, so configuring levels does not
+    /// change its other draws.
     pub(crate) fn draw(&self, call: &Call, rng: &mut Rng) -> Option<ConsistencyLevel> {
         let list = if call.is_read_only() { &self.reads } else { &self.writes };
         let total: f64 = list.iter().map(|(_, weight)| weight).sum();

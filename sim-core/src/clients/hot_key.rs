@@ -13,9 +13,9 @@ pub(crate) struct HotKey {
     /// The hot operation kind and key of each client group.
     targets: Vec<KindAndKey>,
     rng_key: u64,
-    /// For each group, true if its workload can produce anything other than the hot operation.
+    /// For each client group, true if its workload can generate an operation that differs from the hot kind and key.
     has_others: Vec<bool>,
-    /// True once the fault has affected an operation in a group whose workload has other operations.
+    /// True once the fault has affected an operation in a group for which `has_others` is true.
     has_applied: AtomicBool,
 }
 
@@ -44,13 +44,15 @@ impl Clients {
         self.skews.retain(|skew| skew.fault != fault);
     }
 
-    /// Returns the hot kind and key if the most recent hot-key fault selects this operation.
+    /// Returns the hot kind and key to use for this operation, or `None` if the most recent hot-key fault leaves it
+    /// alone.
     #[cold]
     pub(crate) fn skewed(&self, group: usize, client: usize, number: u64) -> Option<KindAndKey> {
         let skew = self.skews.last()?;
         let mut rng = Rng::from_key(folded_multiply(skew.rng_key, folded_multiply(client as u64, number)));
         let applies = rng.chance(skew.share);
-        // The most recent fault also suspends earlier ones, which counts as an effect.
+        // The most recent fault hides earlier hot-key faults, so it has an effect even on operations that it does not
+        // select.
         if skew.has_others[group] && (applies || self.skews.len() > 1) {
             skew.has_applied.store(true, Ordering::Relaxed);
         }

@@ -110,7 +110,8 @@ impl Load {
                 let amount = if *arrivals == Arrivals::Even { 1.0 } else { -libm::log(u) };
                 super::rate_curve::time_for(points, *repeats, since_start, amount)
             }
-            // The loader turns `ReplayCsv` into `Replay` or rejects it. `session` schedules scripted operations.
+            // Neither case arrives here: the loader turns `ReplayCsv` into `Replay` or rejects it, and `session`
+            // schedules scripted operations.
             Load::ReplayCsv(_) | Load::Script(_) => SimDuration::FOREVER,
             Load::Replay(instants) => {
                 rng.bits();

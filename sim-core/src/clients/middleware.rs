@@ -1,5 +1,5 @@
-//! State for clients that use policy layers (timeouts, retries, hedging), and the layer tokens of each operation.
-//! `engine/clients/middleware.rs` executes the actions that the layers request.
+//! State for clients with a policy stack: nested layers, such as timeouts, retries and hedging, that each operation
+//! passes through. `engine/clients/middleware.rs` executes the actions that the layers request.
 
 use crate::policy::{Layer, PolicyActions, Stack, Token};
 use crate::types::value::{Call, Key};
@@ -18,19 +18,19 @@ impl Layers {
     }
 }
 
-/// The tokens that identify one operation and its attempts in the client's policy stack.
+/// The handles (tokens) by which the client's policy stack identifies one operation and each of its attempts.
 #[derive(Default)]
 pub(crate) struct OperationTokens {
     /// Token of the whole operation.
     pub(crate) root: Option<Token>,
     /// Token of each attempt, with the attempt's number.
     attempts: Vec<(u32, Token)>,
-    /// Number of events of this operation that the layers have handled.
+    /// Number of times that the layers have been called for this operation. Each call gets its own random numbers.
     pub(crate) events_handled: u32,
 }
 
 impl OperationTokens {
-    /// Registers an attempt that was sent, and removes attempts that the layers have dropped.
+    /// Registers an attempt that was sent, and forgets the attempts that the layers no longer wait for.
     pub(crate) fn sent(&mut self, number: u32, token: Token, stack: &Stack) {
         self.attempts.retain(|(_, token)| stack.is_live(*token));
         self.attempts.push((number, token));

@@ -1,9 +1,10 @@
 //! Simulated clients, which invoke operations, retry them and record the history. Models only reply to requests, so all
 //! models are tested with the same clients.
 //!
-//! If an attempt may have taken effect without a reply, the operation's outcome is unknown, and it stays concurrent
-//! with everything until the run ends. As in Jepsen, a new process then replaces the old one. A late reply to an
-//! earlier attempt still completes the operation.
+//! If an attempt gets no reply but may have taken effect, the operation's outcome is unknown. Checkers then treat the
+//! operation as still in progress until the run ends. Each operation belongs to a process, a logical thread of a
+//! client. As in Jepsen, a process is replaced after an unknown outcome. A late reply to an earlier attempt still
+//! completes a pending operation.
 //!
 //! [`workload`] defines the operations, [`load`] their arrival times, [`script`] hand-written sequences, and [`retry`]
 //! timeouts and retries. `session` has the state of a client, `operation` the state of an operation, `route` chooses
@@ -124,8 +125,8 @@ impl ClientConfig {
 #[serde(deny_unknown_fields)]
 pub enum Routing {
     /// Stay with the node that last replied or that a redirect named. After a timeout, rejection or connection reset,
-    /// switch to another random node when retrying or giving up. Concurrent operations share this choice, so one
-    /// operation's retry can switch back to a failed node.
+    /// switch to another random node, whether the operation is retried or abandoned. A client's concurrent operations
+    /// share its current node, so one operation's retry can move the client back to a failed node.
     #[default]
     Sticky,
     /// A random node for each attempt. A redirect applies only to its own operation.

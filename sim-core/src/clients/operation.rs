@@ -22,12 +22,13 @@ pub(crate) struct Op {
     pub(crate) redirects: u32,
     /// Bit set of the attempts that may have taken effect. Bit 127 covers attempt 127 and all later attempts.
     in_doubt: u128,
-    /// Number of the latest attempt that was sent while no earlier attempt could have taken effect.
+    /// Number of the latest clean attempt: one that was sent while no earlier attempt could have taken effect.
     last_clean_attempt: u32,
     pub(crate) wait: SimDuration,
     /// Time at which the latest attempt was sent.
     pub(crate) sent_at: Time,
-    /// Number of the attempt that started the current group of hedged requests. `began_at` is its send time.
+    /// Number of the attempt that started the current hedge group: one request and the copies sent while waiting for
+    /// its reply.
     pub(crate) copies_from: u32,
     pub(crate) began_at: Time,
     /// Destination of the latest attempt.

@@ -15,7 +15,8 @@ pub(crate) struct Router {
     reads_from: Peer,
 }
 
-/// The two random draws of a routing decision. Both are always drawn, so the routing mode does not shift later draws.
+/// The two random numbers for one routing decision. Both are drawn even if unused, so changing the routing mode does
+/// not change later draws.
 #[derive(Clone, Copy)]
 pub(crate) struct RouteDraws {
     any: u32,
@@ -76,7 +77,8 @@ impl Router {
         }
     }
 
-    /// Switches a sticky client to another node after an operation gave up on the client's current node.
+    /// Switches a sticky client to another node if the operation that it has just abandoned was sent to its current
+    /// node.
     pub(crate) fn fail_over(&mut self, op: &Op, draws: RouteDraws) {
         if self.is_sticky() {
             let chosen = self.alternative(op, draws);
@@ -124,8 +126,8 @@ impl Router {
         Peer::node(draws.other + u32::from(draws.other >= current.index() as u32))
     }
 
-    /// Returns the first node from `start` on that has not received the latest attempt. If all have, avoids only the
-    /// most recent destination.
+    /// Returns the first node, going round from `start`, that has received neither the latest attempt nor a hedged copy
+    /// of it. If every node has, returns `start`, or the next node if `start` was the latest destination.
     fn untried(&self, op: &Op, start: Peer) -> Peer {
         let round = std::iter::successors(Some(start), |node| Some(self.next_node(*node)));
         let fallback = if start == op.target { self.next_node(start) } else { start };

@@ -26,8 +26,8 @@ pub struct Scripted {
     /// Value that the operation writes, appends, inserts or adds. Default: drawn from `workload`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub value: Option<i64>,
-    /// Use the random draws of the client's n-th operation, from 0. Default: this operation's index among the client's
-    /// operations.
+    /// Draw the omitted fields with the random numbers of the client's n-th operation, counting from 0. Default: this
+    /// operation's index among the client's operations.
     #[serde(default, skip_serializing_if = "Option::is_none", alias = "rng_index")]
     #[describe(prefer_alias)]
     pub draws: Option<u64>,

@@ -1,4 +1,5 @@
-//! State of all clients in a run: their logical processes and pending operations.
+//! State of all clients in a run: their processes and pending operations. A process is a logical thread of a client
+//! that runs one operation at a time.
 
 use std::collections::BTreeMap;
 
@@ -48,9 +49,9 @@ struct Group {
 /// integers, and all other groups the positive ones.
 #[derive(Clone, Copy)]
 struct UniqueValues {
-    /// Number of clients that share this range of integers.
+    /// Number of clients that draw values of the same sign as this group.
     count: i64,
-    /// Number of clients in earlier groups that use the other range.
+    /// Number of clients in earlier groups whose values have the opposite sign.
     others: i64,
     is_apart: bool,
 }
@@ -91,7 +92,7 @@ pub(crate) struct Client {
     processes: Vec<Process>,
     /// Indexes of idle processes in `processes`.
     idle: Vec<u32>,
-    /// For each key, the history index of the operation through which the client last saw its value. Tracked only if
+    /// For each key, the history index of the operation in which the client last saw that key's value. Tracked only if
     /// the workload needs it.
     last_seen: IntIndex,
     /// Like `last_seen`, for a model with a single object and no keys.
@@ -108,7 +109,7 @@ pub(crate) struct Client {
 struct Process {
     serial: u32,
     op: Option<Op>,
-    /// Tokens to send with the next request for each key.
+    /// For each key, the token from the latest reply, which the process sends back with its next request for that key.
     tokens: BTreeMap<Option<Key>, Token>,
 }
 
@@ -348,7 +349,8 @@ impl Clients {
         &mut self.groups[group].timeouts
     }
 
-    /// Pops a group's expired timeout. Returns the attempt that timed out, and the next timeout that is not stale.
+    /// Removes a client group's expired timeout. Returns the attempt that timed out, and the next timeout whose attempt
+    /// the client still waits for.
     pub(crate) fn pop_timeout(&mut self, group: usize) -> (Option<Attempt>, Option<PendingTimeout>) {
         let mut timeouts = std::mem::take(&mut self.groups[group].timeouts);
         let due = timeouts.pop_expired(|attempt| self.is_waited_for(attempt));
@@ -521,7 +523,8 @@ impl Clients {
         Some(to)
     }
 
-    /// Notifies the router that an operation ended without a reply. Uses the random draws that a retry would have used.
+    /// Tells the router that an operation ended without a reply, so a sticky client can switch nodes. Picks the node
+    /// with the random draws that a retry would have used.
     #[inline(never)]
     pub(crate) fn fail_over(&mut self, client: usize, process: u32, serial: u32) {
         let Some(op) = self.op_of(client, process, serial).filter(|op| op.attempt > 0) else { return };

@@ -14,7 +14,8 @@ use crate::types::time::Time;
 pub(crate) struct PendingTimeout {
     pub(crate) at: Time,
     pub(crate) client: u32,
-    /// Sequence number among the client's event queue entries.
+    /// Sequence number among the events that this client has scheduled. It orders timeouts that expire at the same
+    /// time.
     pub(crate) seq: u32,
     /// The attempt that this timeout applies to.
     pub(crate) attempt: Attempt,
@@ -39,7 +40,7 @@ pub(crate) struct Attempt {
     pub(crate) number: u32,
 }
 
-/// The slot in which a new timeout was stored, which determines whether the caller must schedule it.
+/// Where `TimeoutList::add` put a new timeout. This tells the caller whether to put the timeout on the event queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TimeoutSlot {
     /// At the head of the list. The caller must put it on the event queue.
@@ -67,8 +68,8 @@ impl TimeoutList {
         slot
     }
 
-    /// Removes the expired head of the list and returns its attempt. Also drops stale timeouts, for which `matters` is
-    /// false, and returns the new head for the caller to schedule.
+    /// Removes the expired head of the list, and drops the following timeouts for which `matters` is false. Returns the
+    /// expired attempt, and the new head for the caller to schedule.
     pub(crate) fn pop_expired(
         &mut self,
         mut matters: impl FnMut(Attempt) -> bool,
@@ -100,8 +101,9 @@ mod tests {
         }
     }
 
-    /// Runs timeouts through an event queue and returns those that fired for a live attempt. With `all`, every timeout
-    /// gets a queue entry. Even-numbered attempts complete after `over_after`.
+    /// Simulates timeouts on an event queue, and returns those that fire while their attempt is still pending. `asked`
+    /// gives each attempt's start and timeout. Even-numbered attempts complete after `over_after`, and the others never
+    /// do. With `all`, every timeout gets its own queue entry.
     fn heard(asked: &[(u64, u64)], over_after: u64, all: bool) -> Vec<(Time, u32)> {
         let (mut patience, mut queue, mut heard) = (TimeoutList::default(), BTreeMap::new(), Vec::new());
         let mut asked = asked.to_vec();
@@ -142,7 +144,7 @@ mod tests {
     }
 
     proptest::proptest! {
-        /// The reference puts all timeouts on the queue.
+        /// Compares with a simple implementation that puts every timeout on the event queue.
         #[test]
         fn what_matters_is_heard_as_if_all_were_on_the_queue(
             asked in proptest::collection::vec((0u64..60, proptest::sample::select(vec![20u64, 20, 20, 5, 30])), 0..40),

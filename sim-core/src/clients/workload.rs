@@ -1,7 +1,7 @@
 //! Workloads: the operation kinds, keys and values that clients generate. [`super::load`] defines the arrival times.
 //!
-//! A client's n-th operation is drawn from the n-th block of that client's random stream. The draws are therefore
-//! independent of earlier replies and of other clients.
+//! Each operation has its own random generator, derived from the client and the operation's number. The draws are
+//! therefore independent of earlier replies and of other clients.
 
 use serde::{Deserialize, Serialize};
 
@@ -26,7 +26,7 @@ pub struct WorkloadConfig {
     /// Key distribution. Default: `Uniform`.
     #[serde(default, rename = "key_distribution", alias = "popularity")]
     pub popularity: KeyDistribution,
-    /// How written values are chosen. Default: `UniqueValues`.
+    /// How written values are chosen. Default: `Unique`.
     #[serde(default)]
     pub values: Values,
     /// Size of a written value in bytes, for bandwidth and byte counts. Default: 0.
@@ -109,8 +109,8 @@ impl OperationKind {
         OperationKind::Lock,
     ];
 
-    /// Builds a call of this kind, using `value` and the list position where needed. A compare-and-set expects nil, and
-    /// a transaction writes to key 0.
+    /// Builds a call of this kind, using `value` and the list position where needed. A compare-and-set built here
+    /// expects nil, and a transaction writes to key 0.
     #[inline(always)]
     #[must_use]
     pub fn call(self, value: Value, position: u16) -> Call {
@@ -148,7 +148,8 @@ pub enum Values {
     /// Random numbers from 0 to n − 1, as in Jepsen's register tests. A compare-and-set then often finds the value that
     /// it expects.
     Below(u32),
-    /// Unique negative values. Adding such a group does not change the `UniqueValues` values of other clients.
+    /// Unique negative values. Adding a client group with this setting does not change the values of groups that use
+    /// `Unique`.
     #[serde(alias = "UniqueNegative")]
     #[describe(prefer_alias)]
     Apart,

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 /// Keys at or above this value never go into the dense array.
 const MAX_DENSE_LEN: u64 = 1 << 16;
-/// The dense array may cover keys below `MIN_DENSE_LEN`, plus `DENSE_PER_ENTRY` more for each entry in the map.
+/// The dense array may always grow to this length. Each entry in the map allows `DENSE_PER_ENTRY` more slots.
 const MIN_DENSE_LEN: u64 = 1024;
 const DENSE_PER_ENTRY: u64 = 32;
 /// Sentinel index for an absent key.
@@ -57,7 +57,7 @@ impl IntIndex {
     #[inline]
     pub fn set(&mut self, key: u64, position: u32) {
         match self.small.get_mut(index(key)) {
-            // Branch-free, so the CPU need not wait for the old value to load.
+            // Update `len` without a branch, so the CPU need not wait for the old value to load.
             Some(old) => {
                 self.len += u64::from(*old == ABSENT);
                 *old = position;

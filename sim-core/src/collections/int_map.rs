@@ -1,5 +1,5 @@
-//! An insertion-ordered map with `u64` keys, optimized for small keys. State machines use it for the lookup that every
-//! command needs.
+//! An insertion-ordered map with `u64` keys, optimized for small keys. Replicated state machines use it to look up the
+//! key of each command.
 
 use crate::collections::int_index::IntIndex;
 

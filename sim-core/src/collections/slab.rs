@@ -16,7 +16,7 @@ enum Slot<T> {
     Free(u32),
 }
 
-/// Maximum number of slots. It leaves four bits of a `u32` free for an event kind.
+/// Maximum number of slots. A slot number then fits in 28 bits, which leaves four bits of a `u32` for an event kind.
 pub(crate) const MAX_SLOTS: usize = 1 << 28;
 
 /// Marks the end of the free list.
@@ -29,8 +29,8 @@ impl<T> Default for Slab<T> {
 }
 
 impl<T> Slab<T> {
-    /// Stores a value and returns its slot. The closure builds the value in place, which avoids a copy that would stall
-    /// the CPU (store forwarding).
+    /// Stores a value and returns its slot. Taking a closure lets the value be built in place; copying a freshly
+    /// written value would stall the CPU.
     #[inline(always)]
     pub(crate) fn insert(&mut self, value: impl FnOnce() -> T) -> u32 {
         let slot = self.free;

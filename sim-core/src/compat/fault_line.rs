@@ -1,4 +1,5 @@
-//! `FaultLine`, and the setters for the settings that it lacks. [`FaultSpec`] replaces both.
+//! `FaultLine`, kept for compatibility, and `World` methods that set the fault settings that `FaultLine` has no fields
+//! for. [`FaultSpec`] replaces both.
 
 use serde::{Deserialize, Serialize};
 
@@ -31,8 +32,9 @@ pub struct FaultLine {
     /// testing). Default: 100%.
     #[serde(default = "always", alias = "probability")]
     pub swarm: Ratio,
-    /// Minimum number of nodes to keep running; crashes, restarts and pauses skip targets to respect it. Faults that
-    /// destroy disk data leave this many nodes with an intact copy: never damaged, or caught up since. Default: 0.
+    /// Minimum number of nodes to keep running. Crashes, restarts and pauses skip any target that would leave fewer.
+    /// Faults that destroy disk data leave this many nodes with an intact copy, meaning one that was never damaged or
+    /// has caught up since. Default: 0.
     #[serde(default, rename = "min_running", alias = "keep_up")]
     pub keep_up: u32,
 }

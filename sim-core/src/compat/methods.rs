@@ -1,4 +1,4 @@
-//! Released names of methods. Each one calls the method under its standard name.
+//! Method names from earlier releases, kept for compatibility. Each forwards to the method with the current name.
 
 impl crate::engine::World<crate::nodes::erased::AnyNode> {
     #[doc(hidden)]

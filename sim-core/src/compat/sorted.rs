@@ -4,6 +4,6 @@ pub use std::collections::btree_map::{Entry, Iter, IterMut, OccupiedEntry, Vacan
 pub use std::collections::btree_set::{IntoIter as IntoItems, Iter as Items};
 pub use std::collections::{BTreeMap as SortedMap, BTreeSet as SortedSet};
 
-/// An iterator over a list of lists. No function returns it.
+/// An iterator type that exists only for compatibility. No function returns it.
 #[derive(Clone, Debug)]
 pub struct Walk<C, I>(C, std::marker::PhantomData<I>);

@@ -1,4 +1,5 @@
-//! Application of interventions to a run: message overrides, early timers, early ends of faults and reseeding.
+//! Applies interventions to a run: overrides the delivery of single messages, fires timers early, ends faults early and
+//! switches random seeds.
 
 use std::ops::ControlFlow;
 
@@ -16,13 +17,14 @@ use crate::records::{Injection, Record};
 use crate::types::peer::Peer;
 use crate::types::time::Time;
 
-/// A scheduled reseeding of an entity.
+/// A scheduled switch of a node, link, client or fault to another random seed.
 #[derive(Clone, Debug)]
 pub(super) struct Reseed {
     entity: Entity,
     from: Time,
     seed: u64,
-    /// Line number of this intervention in the record. Interventions are numbered after the entries of the fault plan.
+    /// Number that identifies this intervention among the record's faults. The entries of the fault plan are numbered
+    /// first, then the interventions.
     line: usize,
 }
 
@@ -31,7 +33,7 @@ pub(super) struct Reseed {
 pub(super) struct EarlyTimeout {
     node: Peer,
     at: Time,
-    /// Line number of this intervention in the record, as in [`Reseed`].
+    /// Number that identifies this intervention among the record's faults, as in [`Reseed`].
     line: usize,
 }
 
@@ -149,7 +151,7 @@ impl<N: EngineNode> World<N> {
         flow
     }
 
-    /// Switches an entity to another seed for the rest of the run.
+    /// Switches a node, link, client or fault to another random seed for the rest of the run.
     #[cold]
     #[inline(never)]
     pub(super) fn reseed<O: Observer<N>>(&mut self, tie: u64, index: u32, observer: &mut O) -> Flow {
@@ -193,7 +195,7 @@ impl<N: EngineNode> World<N> {
         self.notify_before(observer, &SimEvent::Injected(&self.record.faults[self.record.faults.len() - 1]))
     }
 
-    /// Reseeds the generators stored in the node's slot: those of its protocol and its CPU.
+    /// Reseeds the two random generators that the node's slot holds: the protocol's and the CPU model's.
     fn reseed_node(&mut self, node: Peer, other: &Streams) {
         let slot = &mut self.slots[node.index()];
         slot.rng = other.of(Purpose::Node, node);

@@ -11,7 +11,7 @@ use crate::nodes::Effect;
 use crate::nodes::dispatch::EngineNode;
 use crate::types::peer::Peer;
 
-/// The sequence numbers of a node and of the engine at one point: how many events each had scheduled.
+/// How many events one node and the engine had each scheduled at some moment, in that order.
 #[derive(Clone, Copy)]
 pub(super) struct SeqCheckpoint(u32, u32);
 
@@ -35,7 +35,7 @@ impl<N: EngineNode> World<N> {
         SeqCheckpoint(self.slots[node.index()].seq, self.engine_seq)
     }
 
-    /// Reports to the observer every event that the node or the engine has scheduled since `seq_checkpoint`.
+    /// Reports to the observer every event that the node or the engine has scheduled since the checkpoint `before`.
     #[inline]
     pub(super) fn link_since<O: Observer<N>>(&self, node: Peer, before: SeqCheckpoint, observer: &mut O) {
         if O::ACTIVE && self.reports_links {

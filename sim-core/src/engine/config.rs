@@ -30,7 +30,8 @@ pub struct WorldConfig<C> {
     pub faults: Vec<FaultLine>,
     /// Times at which faults heal, clients stop and the run ends.
     pub schedule: Schedule,
-    /// Seed that shuffles the order of simultaneous events. `None`: events run in the order of their sources.
+    /// Seed that shuffles the order of simultaneous events. With `None`, they are ordered by the node or client that
+    /// scheduled them.
     pub tie_break: Option<u64>,
 }
 
@@ -165,7 +166,7 @@ impl<C> WorldConfig<C> {
         self.layout().validate(&self.fault_plan(faults))
     }
 
-    /// The configuration's own faults, followed by `more`.
+    /// Returns this configuration's faults, followed by `more`.
     pub(super) fn fault_plan(&self, more: &[FaultSpec]) -> Vec<FaultSpec> {
         self.faults.iter().cloned().map(FaultSpec::from).chain(more.iter().cloned()).collect()
     }

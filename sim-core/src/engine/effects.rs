@@ -38,15 +38,16 @@ impl<N: EngineNode> World<N> {
         self.apply_reversed(node, observer)
     }
 
-    /// Executes a step's effects unobserved after an observer has stopped the run, so the record still has the whole
-    /// step.
+    /// Executes a handler's effects without notifying observers. Used when an observer has stopped the run at this
+    /// handler, so that the record still includes the effects.
     #[cold]
     pub(super) fn apply_unobserved(&mut self, node: Peer, violation: Violation) -> Flow {
         let _ = self.apply_effects(node, &mut ());
         ControlFlow::Break(violation)
     }
 
-    /// Executes a reversed effect buffer by popping from its end.
+    /// Executes the buffered effects, last one first. The caller must have reversed the buffer, so they run in the
+    /// order emitted.
     pub(super) fn apply_reversed<O: Observer<N>>(&mut self, node: Peer, observer: &mut O) -> Flow {
         let mut halted = None;
         while !self.effects.is_empty() {
@@ -55,7 +56,8 @@ impl<N: EngineNode> World<N> {
                 halted = Some(*reason);
                 self.effects.pop();
             } else if let ControlFlow::Break(violation) = self.apply_last_effect(node, observer) {
-                // An observer can stop the run at a dropped message. Finish the step's remaining effects unobserved.
+                // An observer can stop the run when it sees a dropped message. Execute the handler's remaining effects
+                // without the observer.
                 let _ = self.apply_reversed(node, &mut ());
                 return ControlFlow::Break(violation);
             }
@@ -186,7 +188,8 @@ impl<N: EngineNode> World<N> {
         self.schedule_delivery(fate, (from, to), message, observer)
     }
 
-    /// Sends a message over the links of `from`, with `name` as its apparent sender.
+    /// Sends a message over the links of node `from`. The receiver sees `name` as the sender, which differs if the
+    /// sender is forged.
     pub(super) fn send_as<O: Observer<N>>(
         &mut self,
         (from, name): (Peer, Peer),
@@ -299,7 +302,8 @@ impl<N: EngineNode> World<N> {
     fn sync(&mut self, node: Peer, sync: crate::env::disk::SyncId) {
         let rest = &mut self.cold_slots[node.index()];
         let config = &self.groups[usize::from(rest.group)].disk;
-        // A node's n-th sync, counted across restarts, uses the n-th block of its disk's random stream.
+        // The random draws for a sync depend only on the node and on how many syncs it has made, counted across
+        // restarts.
         let mut rng = self.streams.block(Purpose::Disk, u64::from(node.raw()), u64::from(rest.syncs_ever));
         rest.syncs_ever = rest.syncs_ever.wrapping_add(1);
         let base = config.sync.sample(&mut rng);

@@ -1,11 +1,11 @@
-//! Pending events, and how a queue entry encodes its source, target and kind.
+//! Pending events, and how a queue entry encodes an event's source (who scheduled it), target and kind.
 //!
 //! The leading bits of an entry's `slot` give its kind. The meaning of the remaining bits depends on the kind:
 //!
 //! | bits | kind | remaining bits | `target` |
 //! |---|---|---|---|
 //! | `10` | message | slab slot | receiver |
-//! | `01` | timer | arming number | node |
+//! | `01` | timer | id assigned when the timer was set | node |
 //! | `110` | sync | failure flag, and the low 28 bits of the sync ID | the node's boot count |
 //! | `1110` | request | slab slot | receiving node |
 //! | `1111` | reply | slab slot | |
@@ -26,11 +26,11 @@ use crate::types::time::Time;
 pub(super) const MESSAGE: u32 = 0b10 << 30;
 /// Tag of a queue entry that fires a timer at the entry's target.
 pub(super) const TIMER: u32 = 0b01 << 30;
-/// Tag of a queue entry that completes a disk sync at the entry's source.
+/// Tag of a queue entry that completes a disk sync at the node that scheduled the entry.
 const SYNC: u32 = 0b110 << 29;
 /// Tag of a queue entry that delivers a client request to the entry's target.
 const REQUEST: u32 = 0b1110 << 28;
-/// Tag of a queue entry that delivers a reply from the entry's source.
+/// Tag of a queue entry that delivers a reply from the node that scheduled the entry.
 const REPLY: u32 = 0b1111 << 28;
 
 /// Flag bit that marks a sync as failing.
@@ -124,7 +124,7 @@ pub(super) enum Event {
 }
 
 impl<N: EngineNode> World<N> {
-    /// Schedules an event with sequence number `seq` of its source.
+    /// Schedules an event on behalf of `source`. `seq` numbers it among the events that `source` has scheduled.
     #[inline(always)]
     pub(super) fn schedule(&mut self, at: Time, source: Peer, seq: u32, event: impl FnOnce() -> Event) {
         if at != Time::NEVER {
@@ -133,20 +133,21 @@ impl<N: EngineNode> World<N> {
         }
     }
 
-    /// Encodes `what` and schedules it with sequence number `seq` of its source.
+    /// Encodes `what` and schedules it on behalf of `source`. `seq` numbers it among the events that `source` has
+    /// scheduled.
     #[inline(always)]
     fn schedule_entry(&mut self, at: Time, source: Peer, seq: u32, what: DecodedEntry, target: u32) {
         self.enqueue_other(at, source, seq, what.encode(), target);
     }
 
-    /// Enqueues any entry other than a message or a timer. All such entries share this function, because inlining it
-    /// everywhere would overflow the instruction cache.
+    /// Enqueues any entry other than a message or a timer. These entries share one copy of `enqueue`, because inlining
+    /// it at every call site would overflow the instruction cache.
     #[inline(never)]
     fn enqueue_other(&mut self, at: Time, source: Peer, seq: u32, slot: u32, target: u32) {
         self.enqueue(at, source, seq, slot, target);
     }
 
-    /// Pushes a queue entry with sequence number `seq` of its source.
+    /// Pushes a queue entry on behalf of `source`. `seq` numbers it among the events that `source` has scheduled.
     #[inline(always)]
     fn enqueue(&mut self, at: Time, source: Peer, seq: u32, slot: u32, target: u32) {
         let tie = self.tie_key(source, seq);
@@ -166,8 +167,8 @@ impl<N: EngineNode> World<N> {
         self.tie_key(node, self.slots[node.index()].seq)
     }
 
-    /// Returns a node's pending sync completions (if `of_syncs`) or task completions, in time order. Scans the whole
-    /// queue.
+    /// Returns a node's pending completions in time order: those of disk syncs if `of_syncs` is true, and otherwise
+    /// those of CPU tasks. Scans the whole queue.
     #[cold]
     pub(super) fn pending_completions(&self, node: Peer, of_syncs: bool) -> Vec<Entry> {
         let boot = self.cold_slots[node.index()].boot;
@@ -241,7 +242,7 @@ impl<N: EngineNode> World<N> {
         }
     }
 
-    /// Schedules the arrival of a request, with sequence number `seq` of its client.
+    /// Schedules the arrival of a request. `seq` numbers it among the events that `client` has scheduled.
     #[inline(always)]
     pub(super) fn schedule_request(&mut self, at: Time, (client, seq): (Peer, u32), to: Peer, slot: u32) {
         if at != Time::NEVER {

@@ -2,8 +2,8 @@
 //! threads.
 //!
 //! The event loop counts down to the next check of all limits, so a run without limits pays one comparison per
-//! iteration. The checks are deterministic. Only a stop through the [`ProgressHandle`] can end the same run at a
-//! different event.
+//! iteration. The checks are deterministic: a repeated run reaches a limit at the same event. Only a stop through the
+//! [`ProgressHandle`] depends on real time.
 
 use std::mem::size_of;
 use std::ops::ControlFlow;
@@ -69,15 +69,15 @@ pub struct ProgressHandle {
 pub(super) struct LimitChecker {
     limits: Limits,
     progress: Option<Arc<ProgressHandle>>,
-    /// Event loop iterations so far, and iterations until the next check.
+    /// Number of event loop iterations so far.
     turns: u64,
     step: u64,
-    /// Simulated time of the last check, and the iterations since the first check at that time.
+    /// Simulated time of the last check.
     instant: Time,
     at_once: u64,
     /// Number of pending events and queued tasks at the first check at `instant`.
     backlog: u64,
-    /// Memory use at the first check, in bytes. Disk usage is cached below, because it is measured less often.
+    /// Memory use at the first check, in bytes. The memory limit applies to growth beyond this.
     base: Option<u64>,
     disks: u64,
     next_disk_check: u64,
@@ -86,7 +86,7 @@ pub(super) struct LimitChecker {
 impl Limit {
     const ALL: [Limit; 5] = [Limit::Events, Limit::AtOnce, Limit::Memory, Limit::Stopped, Limit::Machine];
 
-    /// Returns the property name of the violation that records this limit.
+    /// Returns the name under which the record reports reaching this limit as a violation.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -175,7 +175,7 @@ impl LimitChecker {
 
 impl<N: EngineNode> World<N> {
     /// Sets the run's limits. Call this before or between calls to [`World::run`]. A run that reaches a limit ends with
-    /// a violation that [`Limit::of`] recognizes. Other threads can follow its progress through `progress`.
+    /// a violation that [`Limit::of`] recognizes. Other threads can follow or stop the run through `pulse`.
     pub fn limit(&mut self, limits: Limits, pulse: Option<Arc<ProgressHandle>>) {
         let step = CHECK_INTERVAL.min(limits.events).max(1);
         self.limit_checker = Some(Box::new(LimitChecker {

@@ -73,7 +73,7 @@ pub struct World<N: EngineNode> {
     prefetch_enabled: bool,
     /// Whether to report causal links to observers.
     reports_links: bool,
-    /// An observer has ended the run without a violation.
+    /// True once an observer has ended the run without a violation.
     is_stopped: bool,
     engine_seq: u32,
     record: Record,
@@ -291,8 +291,9 @@ impl<N: EngineNode> World<N> {
     /// Processes all events due at or before `until`. Call it again with a later time to continue.
     ///
     /// # Errors
-    /// Breaks with the violation that an observer reported. The simulation stops in that state, and the record includes
-    /// the violation. It also breaks after a normal `observer::stop`, but then the record has no violation.
+    /// Returns `Break` with the violation that an observer reported. The simulation stops in that state, and the record
+    /// includes the violation. Also returns `Break` after a normal `observer::stop`, but then the record has no
+    /// violation.
     pub fn run<O: Observer<N>>(&mut self, until: Time, observer: &mut O) -> Flow {
         if let Some(violation) = &self.record.violation {
             return ControlFlow::Break(violation.clone());

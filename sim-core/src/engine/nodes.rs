@@ -17,7 +17,8 @@ use crate::records::{ProcessChange, ProcessEvent};
 use crate::types::peer::Peer;
 use crate::types::time::SimDuration;
 
-/// First block of a disk's random stream that decides which syncs falsely report success.
+/// A disk has a numbered series of random generators (blocks). Those from this number up decide which syncs falsely
+/// report success.
 const FALSE_SYNC_BLOCKS: u64 = 1 << 61;
 
 impl<N: EngineNode> World<N> {
@@ -55,7 +56,8 @@ impl<N: EngineNode> World<N> {
         slot.timers.clear();
         let rest = &mut self.cold_slots[node.index()];
         (rest.role, rest.epoch) = ("", 0);
-        // In a disk's random stream, syncs use blocks upward from 0 and crashes use blocks downward from the last.
+        // Pick this crash's random generator (block). Syncs number theirs up from 0 and crashes down from `u64::MAX`,
+        // so the two never share one.
         let block = u64::MAX - u64::from(rest.boot);
         let mut tears = self.streams.block(Purpose::Disk, u64::from(node.raw()), block);
         if let Some(disk) = &mut rest.disk {
@@ -218,7 +220,7 @@ impl<N: EngineNode> World<N> {
         }
     }
 
-    /// Returns whether the task is a request whose deadline has passed, and counts such requests under a mark.
+    /// Returns whether the task is a request whose deadline has passed. If so, counts the mark `too late to begin`.
     fn is_too_late(&mut self, task: &Task<N>) -> bool {
         let Task::Input(NodeInput::Request(request)) = task else { return false };
         let late = request.deadline.is_some_and(|deadline| deadline <= self.now);
@@ -289,8 +291,8 @@ impl<N: EngineNode> World<N> {
         }
     }
 
-    /// Submits a task to the node's CPU. The task runs immediately, occupies a worker for its service time, or joins
-    /// the queue.
+    /// Submits a task to the node's CPU. Without a CPU model, the task runs immediately. Otherwise it starts on a free
+    /// worker, or waits in the inbox. A full inbox refuses messages and requests.
     #[inline(never)]
     pub(super) fn submit_task<O: Observer<N>>(
         &mut self,

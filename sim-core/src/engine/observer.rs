@@ -78,17 +78,17 @@ pub struct Step<'a, N: EngineNode> {
 
 /// A causal link between observed events. Reported only after [`World::enable_causal_links`] has been called.
 ///
-/// [`World::enable_causal_links`]: crate::engine::World::tell_links
+/// [`World::enable_causal_links`]: crate::engine::World::enable_causal_links
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CausalLink {
-    /// The engine is executing the next effect of the latest step.
+    /// The engine is executing the next effect that the latest handler emitted.
     Effect,
     /// The last reported event, or the effect being executed, has scheduled a future event with this id.
     SetsOut(u64),
     /// The scheduled event with this id is being processed. It is the cause of the next reported event.
     Arrives(u64),
-    /// The time at which the arriving event left the event queue. It may then wait for a CPU, and be reported as
-    /// arriving again.
+    /// The time at which the event of the preceding `Arrives` left the event queue. If that event then waits for a CPU,
+    /// `Arrives` is reported for it again later.
     Reached(Time),
 }
 
@@ -123,8 +123,8 @@ pub trait Observer<N: EngineNode> {
         let _ = link;
     }
 
-    /// The nodes and log entries of the violation that this observer returned last. `diagnose` and the player follow
-    /// them. With `None`, they follow those that the violation's detail names.
+    /// Returns the nodes and log entries involved in this observer's latest violation. `diagnose` and the player trace
+    /// them. With `None`, those tools trace the nodes and entries that the violation's text names.
     fn involved(&self) -> Option<Involved> {
         None
     }

@@ -16,7 +16,8 @@ pub(super) const PREFETCH_MIN_NODES: usize = 4096;
 const AHEAD: usize = 16;
 
 impl<N: EngineNode> World<N> {
-    /// Prefetches the first events after the queue has refilled its sorted run.
+    /// Prefetches the data of the next `AHEAD` events. Call after the queue has refilled its sorted list of earliest
+    /// entries.
     pub(super) fn prefetch_first(&self) {
         if self.prefetch_enabled {
             self.queue.upcoming().iter().take(AHEAD).for_each(|entry| self.prefetch(entry));

@@ -11,8 +11,8 @@ use crate::types::time::Time;
 /// Maximum length of the timer list. Up to this length, a linear search is as fast as an index.
 const MAX_LIST_LEN: usize = 64;
 
-/// Arming numbers, which identify each time a timer is set, wrap at this value to fit in a queue entry beside its kind
-/// tag.
+/// Each time a timer is set, it gets a new id, its arming number. These numbers wrap at this value, so they fit in a
+/// queue entry beside the entry's kind tag.
 const ARMING_MODULUS: u32 = 1 << 30;
 
 /// Returns the arming number that follows `arming`, wrapping around.

@@ -11,7 +11,7 @@ const BILLION: i128 = 1_000_000_000;
 /// The drift at or below which the clock stands still.
 pub const FROZEN_PPB: i64 = -1_000_000_000;
 
-/// Upper limit on the drift that faults can cause, alone or combined.
+/// Upper limit on a clock's drift under faults, in parts per billion, whether one fault or several cause it.
 pub(crate) const MAX_DRIFT_PPB: i64 = 1_000_000_000_000;
 
 /// A node's clock, as a piecewise linear function of true time. Only the current segment is stored.

@@ -109,8 +109,8 @@ impl ProcessorConfig {
 pub(crate) enum Task<N: EngineNode> {
     /// An input to handle.
     Input(NodeInput<N>),
-    /// A timer, by the id it was set with. Its value, and whether it is still pending, are looked up when the task is
-    /// served.
+    /// A timer, identified by the id that it got when it was set. Only when the task is served does the engine look up
+    /// the timer's value and check that it is still pending.
     Timer(u32),
 }
 
@@ -142,7 +142,8 @@ pub(crate) struct Processor<N: EngineNode> {
     pub(crate) paused_at: Time,
     /// Active slowdown faults.
     pub(crate) slow: Vec<CpuSlowdown>,
-    /// Running tasks that a fault has slowed or paused, each with its duration without the fault.
+    /// Running tasks that a fault has slowed or paused: (progress, tie-break key of the completion event, duration
+    /// without the fault).
     pub(crate) slowed: Vec<(InProgress, u64, SimDuration)>,
     pub(crate) inbox: VecDeque<QueuedTask<N>>,
     /// Tasks that finished their service time during a pause. Their handlers run when the node resumes.
@@ -179,8 +180,8 @@ impl<N: EngineNode> Processor<N> {
         usage::count(self.usage.as_deref(), kind);
     }
 
-    /// Returns true if the CPU model exists only for a fault and is idle. Work then runs at once, without deadline
-    /// checks, as it did before the fault.
+    /// Returns true if this CPU model was created only to apply a fault, and is now idle. The engine then bypasses it:
+    /// work runs at once and without deadline checks, as before the fault.
     #[inline]
     pub(crate) fn is_bypassed(&self) -> bool {
         self.is_for_faults
@@ -209,7 +210,8 @@ impl<N: EngineNode> Processor<N> {
         distribution.sample(&mut self.rng)
     }
 
-    /// Returns the refusals for the senders of queued messages, for when the process crashes but its machine stays up.
+    /// Returns a "connection refused" reply (see `Node::refusal`) and its recipient for each queued message that has
+    /// one. Used when the process crashes but its machine stays up.
     pub(crate) fn refusals(&self) -> impl Iterator<Item = (Peer, N::Message)> {
         self.served.iter().chain(&self.inbox).filter_map(|(_, task)| match task {
             Task::Input(NodeInput::Message { from, message }) => {
@@ -230,7 +232,7 @@ impl<N: EngineNode> Processor<N> {
 }
 
 impl<N: EngineNode> Task<N> {
-    /// Returns true if a full inbox may reject the task.
+    /// Returns true if the task is a message or a request, which a full inbox rejects.
     pub(crate) fn is_droppable(&self) -> bool {
         matches!(self, Task::Input(NodeInput::Message { .. } | NodeInput::Request(_)))
     }

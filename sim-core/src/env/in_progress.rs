@@ -3,8 +3,8 @@
 
 use crate::types::time::{SimDuration, Time};
 
-/// The latest time that can be scheduled. It is later than any run, but unlike `Time::NEVER` the event can still be
-/// moved earlier.
+/// The latest time that can be scheduled. No run reaches it. Unlike an event at `Time::NEVER`, an event at this time
+/// can still be moved earlier.
 pub(crate) const LATEST_TIME: Time = Time(u64::MAX - 1);
 
 /// Work in progress, whose completion is on the event queue.
@@ -21,13 +21,13 @@ pub(crate) struct InProgress {
 }
 
 impl InProgress {
-    /// Creates work that runs from `begun` to `done` under the faults with ids up to `newest_fault`.
+    /// Creates work that runs from `begun` to `done` under the faults with ids up to `newest`.
     pub(crate) fn new(begun: Time, done: Time, newest: u32) -> InProgress {
         InProgress { begun, done, remaining: 1.0, newest_fault: newest }
     }
 
     /// Reschedules the remaining work for a new speed, at which the entire work would take `whole`. The remainder
-    /// starts at the later of `now` and `free`.
+    /// starts at `now`, or at `free` if earlier work occupies the device until then.
     pub(crate) fn reschedule(&mut self, now: Time, free: Time, whole: SimDuration) {
         if self.done <= now {
             return;

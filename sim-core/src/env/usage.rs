@@ -16,7 +16,7 @@ pub(crate) enum Activity {
     Timer,
     /// A handler called `Context::unusual`.
     Unusual,
-    /// A handler started self-scheduled work with a non-zero duration.
+    /// A handler started work with a non-zero duration that the node schedules itself, outside the engine's CPU model.
     OwnWork,
     /// Work had to wait for the end of a pause.
     Waiting,

@@ -1,7 +1,8 @@
 //! Interventions: targeted edits to a run, such as dropping one message, firing a timer early or reseeding one node.
 //!
-//! An intervention identifies its target by a local count, such as the n-th `append` from n0 to n2, so it survives
-//! unrelated edits to the scenario. [`World::change`](crate::World::change) applies interventions.
+//! An intervention identifies a message by its count on one link, such as the n-th `append` from n0 to n2. Unrelated
+//! edits to the scenario therefore do not change its target. [`World::change`](crate::World::change) applies
+//! interventions.
 
 use std::fmt;
 
@@ -100,13 +101,14 @@ pub enum Change {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Entity {
-    /// A node: election timeouts, gossip targets, service times, sync times.
+    /// A node. Its stream decides election timeouts, gossip targets, service times and sync times.
     Node(String),
-    /// A directed link, by sender and receiver: latency and loss of its messages.
+    /// A directed link, by sender and receiver. Its stream decides the latency and loss of messages.
     Link(String, String),
-    /// A client: operations, arrival times and retries.
+    /// A client. Its stream decides operations, arrival times and retries.
     Client(String),
-    /// A fault, by its `id` or, if it has none, its index from 0: times, targets and durations.
+    /// A fault, by its `id` or, if it has none, its index from 0. Its stream decides the fault's times, targets and
+    /// durations.
     Fault(u32),
     /// All nodes, links, clients and faults.
     All,

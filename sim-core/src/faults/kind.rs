@@ -32,8 +32,8 @@ pub enum Fault {
     Partition {
         /// How the nodes are split into groups that cannot reach each other.
         shape: PartitionShape,
-        /// Also cut off clients. `Halves` and `Minority` cut them off from the smaller side, `Groups` from the first
-        /// group, and all other shapes from the targets. Default: false.
+        /// Also cut off clients. With `Halves` and `Minority`, clients cannot reach the smaller side. With `Groups`,
+        /// they cannot reach the first group. With all other shapes, they cannot reach the targets. Default: false.
         #[serde(default)]
         clients: bool,
         /// Share of messages blocked. Default: 100%.
@@ -96,8 +96,8 @@ pub enum Fault {
     /// Lost writes: when the fault ends, this share of disk sectors reverts to its contents from when the fault began.
     /// The process reads the stale data at its next boot. Requires `duration`.
     Stale(Ratio),
-    /// A hot key: this share of client operations uses the same kind and key. Both are drawn from each group's workload
-    /// when the fault starts. Requires `target: Clients`.
+    /// A hot key: this share of client operations uses one operation kind and one key. Each client group draws that
+    /// kind and key from its workload when the fault starts. Requires `target: Clients`.
     HotKey(Ratio),
     /// With this probability, the targets take legal but rare code paths, such as a small batch, an early timeout or an
     /// extra retry (like FoundationDB's BUGGIFY). A correct system tolerates this. Each path taken is recorded as a
@@ -123,7 +123,7 @@ pub enum Fault {
 #[serde(deny_unknown_fields)]
 #[serde(rename = "Lie")]
 pub enum ByzantineMode {
-    /// Replace the message with one of the node's last 64 messages, whichever node that was sent to.
+    /// Replace the message with one of the last 64 messages that the node sent, to any receiver.
     Replay,
     /// Claim that the message comes from a random node.
     Forge,
@@ -160,8 +160,8 @@ pub enum PartitionShape {
     Shatter,
     /// Two random halves. With an odd number of nodes, one half is larger by one.
     Halves,
-    /// The largest possible minority, including the targets, is cut off from the rest. If there are too many targets,
-    /// only the first ones are included.
+    /// The largest possible minority, including the targets, is cut off from the rest. If the targets are more than a
+    /// minority, only the first ones are cut off.
     Minority,
     /// Two halves that cannot reach each other, with the first target as a bridge that reaches both.
     Bridge,
@@ -226,7 +226,7 @@ impl Fault {
         Fault::Partition { shape, clients: false, share: Ratio::ONE, only: None }
     }
 
-    /// Returns true if the fault has no duration.
+    /// Returns true if the fault happens at one instant and so takes no duration.
     #[must_use]
     pub fn is_momentary(&self) -> bool {
         matches!(self, Fault::Restart | Fault::BitFlips(_) | Fault::Truncate(_) | Fault::Misdirect(_))
@@ -300,7 +300,7 @@ impl Fault {
         }
     }
 
-    /// Returns true if the fault has no effect without a target.
+    /// Returns true if the fault needs at least one target to have any effect.
     pub(crate) fn needs_targets(&self) -> bool {
         let whole = [PartitionShape::Halves, PartitionShape::MajoritiesRing, PartitionShape::Minority];
         !matches!(self, Fault::Partition { shape, .. } if whole.contains(shape) || matches!(shape, PartitionShape::Groups(_)))
@@ -342,8 +342,8 @@ impl Fault {
         ("Lie", "the target lies to other nodes: Replay old messages, Forge the sender, or Equivocate"),
     ];
 
-    /// For each fault: its name, other tools whose documentation lists it, and the test that shows it starting and
-    /// ending.
+    /// One row per fault: its name, the other testing tools that document such a fault, and our test that shows the
+    /// fault starting and ending.
     pub const ORIGINS: &'static [(&'static str, &'static str, &'static str)] = &[
         ("Crash", "Jepsen, VOPR, FoundationDB, Chaos Mesh, turmoil", "a_crash_loses_memory_and_ends"),
         ("Restart", "Jepsen, VOPR, FoundationDB, moonpool", "a_dead_lifes_timers_do_not_fire_in_the_next"),

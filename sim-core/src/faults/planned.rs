@@ -1,4 +1,4 @@
-//! A fault as scenario files write it. It converts into a [`FaultSpec`] when a run starts.
+//! A fault as written in a scenario file. It is converted into a [`FaultSpec`] when a run starts.
 
 use serde::{Deserialize, Serialize};
 
@@ -31,12 +31,13 @@ pub struct PlannedFault {
     #[serde(default = "always", alias = "probability")]
     #[describe(prefer_alias)]
     pub swarm: Ratio,
-    /// Minimum number of nodes to keep running; crashes, restarts and pauses skip targets to respect it. Faults that
-    /// destroy disk data leave this many nodes with an intact copy: never damaged, or caught up since. Default: 0.
+    /// Minimum number of nodes to keep running. Crashes, restarts and pauses skip any target that would leave fewer.
+    /// Faults that destroy disk data leave this many nodes with an intact copy, meaning one that was never damaged or
+    /// has caught up since. Default: 0.
     #[serde(default, rename = "min_running", alias = "keep_up")]
     pub keep_up: u32,
-    /// Minimum time since the last fault of the plan ended. An injection that would come earlier, or during another
-    /// fault, is skipped. Default: 0.
+    /// Time for which no fault of the plan must have been active before an injection. An injection that would come
+    /// earlier, or during another fault, is skipped. With 0, nothing is skipped. Default: 0.
     #[serde(default, skip_serializing_if = "is_zero", rename = "quiet_period", alias = "calm")]
     pub calm: SimDuration,
     /// Id that selects this fault's random stream. Set it to keep the fault's times, targets and durations when other

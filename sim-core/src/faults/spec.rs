@@ -24,18 +24,20 @@ pub struct FaultSpec {
     pub until: Option<TriggerCondition>,
     /// Probability that a run includes this fault (swarm testing). Default: 100%.
     pub probability: Ratio,
-    /// Minimum number of nodes that stay running, or that keep an intact copy of the data. Default: 0.
+    /// Minimum number of nodes that this fault leaves running or, if it destroys disk data, leaves with an intact copy.
+    /// Default: 0.
     pub min_running: u32,
-    /// Skip an injection unless no fault has been active for this long. Default: 0.
+    /// Time for which no fault must have been active before an injection. An injection that would come earlier is
+    /// skipped. Default: 0.
     pub quiet_period: SimDuration,
-    /// Key of the fault's random stream. A fault with an `id` keeps its draws when others are added or removed.
-    /// Default: its index in the plan.
+    /// Number that selects the fault's random stream. A fault with an `id` keeps its draws when other faults are added
+    /// or removed. Default: the fault's index in the plan.
     pub id: Option<u32>,
 }
 
 /// An invalid setting of a fault.
 pub(crate) struct InvalidFault {
-    /// The last segment of the setting's path in a configuration.
+    /// Name of the invalid field, without the path to the fault.
     pub(crate) field: &'static str,
     pub(crate) message: String,
 }

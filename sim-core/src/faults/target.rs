@@ -35,7 +35,7 @@ pub enum Target {
     Cause,
     /// The running node with the most up-to-date data. Requires a model that reports its nodes' progress.
     Latest,
-    /// The next node at each injection, round-robin by index.
+    /// One node per injection, taking the nodes in turn by index.
     InTurn,
     /// All clients.
     Clients,

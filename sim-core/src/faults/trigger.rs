@@ -15,7 +15,7 @@ pub enum Trigger {
     At(SimDuration),
     /// Repeatedly, with a random gap before each injection.
     Every {
-        /// Time before each injection.
+        /// Time from the previous injection, or from `from`, to the next injection.
         gap: Distribution,
         /// Time at which the first gap starts. Default: 0.
         #[serde(default)]
@@ -92,8 +92,8 @@ pub enum TriggerCondition {
     Boots,
     /// A node goes down.
     Crashes,
-    /// This client starts a new operation: `Invokes("c0")` for the first client. The target `Cause` is the node that
-    /// receives it. With `skip: 4`, the fault waits for the client's fifth operation.
+    /// The named client starts a new operation: `Invokes("c0")` for the first client. The target `Cause` is the node
+    /// that receives the operation. With `skip: 4`, the fault waits for the client's fifth operation.
     #[serde(alias = "Invokes")]
     #[describe(prefer_alias)]
     Asks(String),

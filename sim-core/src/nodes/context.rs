@@ -110,8 +110,8 @@ impl<M, T> Context<'_, M, T> {
         }
         self.effects.push(effect());
     }
-    /// Runs a handler of a node embedded in this one, with `me` as its identity. The handler's effects are collected in
-    /// `effects`; forward them to the engine with [`Context::pass`].
+    /// Runs a handler of an inner node that this node embeds, with `me` as the inner node's identity. The handler's
+    /// effects are collected in `effects`; forward them to the engine with [`Context::pass`].
     pub fn host<M2, T2, R>(
         &mut self,
         me: Peer,
@@ -143,8 +143,8 @@ impl<M, T> Context<'_, M, T> {
     pub fn me(&self) -> Peer {
         self.me
     }
-    /// Returns the node's incarnation number: 1 at first boot, plus 1 for each later boot. It survives disk loss, like
-    /// a new node id assigned by an operator.
+    /// Returns the node's incarnation number: 1 at the first boot, 2 at the second, and so on. The count survives disk
+    /// loss, as if an operator assigned the node a new id at each boot.
     #[must_use]
     pub fn life(&self) -> u32 {
         self.life
@@ -169,8 +169,8 @@ impl<M, T> Context<'_, M, T> {
     pub fn uncertainty(&self) -> SimDuration {
         self.uncertainty
     }
-    /// Returns true if the current request may be a duplicate: the client sent an earlier attempt and had not seen it
-    /// rejected. Always false outside [`Node::on_request`](crate::nodes::Node::on_request).
+    /// Returns true if the current request may be a duplicate, because the client sent an earlier attempt that may have
+    /// taken effect. Always false outside [`Node::on_request`](crate::nodes::Node::on_request).
     #[must_use]
     pub fn may_repeat(&self) -> bool {
         self.may_repeat
@@ -181,7 +181,8 @@ impl<M, T> Context<'_, M, T> {
         self.rng
     }
     /// Returns true if the node should take a legal but rare path here, such as a small batch, an early timeout or an
-    /// extra retry (FoundationDB's BUGGIFY). This happens only under the `Unusual` fault, and records the mark `name`.
+    /// extra retry (FoundationDB's BUGGIFY). Returns true only under the `Unusual` fault, and then records the mark
+    /// `name`.
     #[inline]
     pub fn unusual(&mut self, name: &'static str) -> bool {
         !self.buggify.is_empty() && self.draw_unusual(name)
@@ -236,9 +237,9 @@ impl<M, T> Context<'_, M, T> {
     pub fn append(&mut self, file: FileId, bytes: &[u8]) {
         self.disk().append(file, bytes);
     }
-    /// Appends `len` bytes that `owed` generates lazily, so a log that is never read is never serialized. A read, or
-    /// any other write to the file, materializes them. Use one `owed` per file, and a new one after a truncation or
-    /// restart.
+    /// Appends `len` bytes that `owed` generates only when needed, so a log that is never read is never serialized.
+    /// They are generated at the next read of the file, or at any other kind of write to it. Use one `owed` per file,
+    /// and a new one after a truncation or restart.
     ///
     /// # Panics
     /// The next access to the file panics if `owed` does not generate exactly `len` bytes.
@@ -301,9 +302,9 @@ impl<M, T> Context<'_, M, T> {
         }
         apply_slowdown(self.slow, work)
     }
-    /// Starts work that the node schedules itself and that takes `cost` without faults. It finishes at
-    /// [`ScheduledWork::done`], on the node's clock. If [`ScheduledWork::is_slowed`], keep the result and pass it to
-    /// [`Context::speed_up_work`] in [`Node::on_faster`](crate::nodes::Node::on_faster).
+    /// Starts work that the node schedules itself and that takes `cost` without faults. The work finishes at
+    /// [`ScheduledWork::done`], on the node's clock. If [`ScheduledWork::is_slowed`] is true, keep the returned value
+    /// and pass it to [`Context::speed_up_work`] in [`Node::on_faster`](crate::nodes::Node::on_faster).
     #[must_use]
     pub fn begin(&self, cost: SimDuration) -> ScheduledWork {
         let newest = self.slow.last().map_or(0, |(id, ..)| *id);
@@ -312,7 +313,8 @@ impl<M, T> Context<'_, M, T> {
             cost,
         }
     }
-    /// Wraps work that the node has already started and that finishes at `done` on its clock.
+    /// Returns a `ScheduledWork` for work that the node has already started and that finishes at `done` on the node's
+    /// clock.
     #[must_use]
     pub fn work_due_at(&self, done: Time) -> ScheduledWork {
         ScheduledWork { work: InProgress::new(self.now(), done, 0), cost: done.since(self.now) }

@@ -1,8 +1,8 @@
 //! The engine's interface to nodes, independent of their protocol.
 //!
-//! Every [`Node`] implements it, which compiles a `World` for that node type.
-//! [`AnyNode`](crate::nodes::erased::AnyNode) also implements it, so all protocols can share one compiled `World`.
-//! Protocols implement [`Node`], never this trait.
+//! Every [`Node`] implements `EngineNode`, so a `World` can be compiled for that node type.
+//! [`AnyNode`](crate::nodes::erased::AnyNode) also implements `EngineNode`, so all protocols can instead share one
+//! compiled `World`. Protocols implement [`Node`], never `EngineNode` directly.
 
 use std::fmt::Debug;
 use std::hash::Hash;

@@ -1,7 +1,7 @@
 //! Type-erased nodes, messages and timers, so the engine is compiled once instead of once per protocol.
 //!
-//! Messages and timers are boxed, so these runs allocate. Their events, random draws and fingerprint are identical to
-//! those of a statically typed `World`.
+//! Messages and timers are boxed, so a type-erased run allocates for each. Its events, random draws and fingerprint are
+//! identical to those of a statically typed `World`.
 
 use std::any::Any;
 use std::fmt;

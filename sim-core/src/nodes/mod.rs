@@ -1,8 +1,8 @@
 //! The `Node` trait, which protocols implement: a state machine whose handlers receive inputs and emit effects.
 //!
-//! Handlers do no I/O, return no `Result` and cannot see true time. They use the [`Context`] for the node's clock, its
-//! random stream and its effects. First boots and restarts use the same function, given the configuration and the
-//! synced disk contents. There are no threads or futures; to wait, a node sets a timer.
+//! Handlers do no I/O, return no `Result` and cannot see true time. They use the [`Context`] to read the node's clock,
+//! draw random numbers and emit effects. The first boot and every restart call `Node::boot`, which sees only the
+//! configuration and the synced disk contents. There are no threads or futures; to wait, a node sets a timer.
 
 pub(crate) mod context;
 pub mod dispatch;
@@ -93,8 +93,9 @@ pub trait Node: Sized {
         let _ = ctx;
     }
 
-    /// Called when a CPU slowdown begins during self-scheduled work, or when the node resumes from a pause of length
-    /// `stood`. See [`Context::begin`] and [`Context::delay_work`].
+    /// Called when a CPU slowdown begins during work that the node schedules itself, or when the node resumes from a
+    /// pause. `paused_for` is the length of the pause, and zero for a slowdown. See [`Context::begin`] and
+    /// [`Context::delay_work`].
     fn on_slower(&mut self, paused_for: SimDuration, ctx: &mut Context<'_, Self::Message, Self::Timer>) {
         let _ = (paused_for, ctx);
     }
@@ -138,7 +139,8 @@ pub trait Node: Sized {
         "message"
     }
 
-    /// Reports the client values and log positions in a message, so `diagnose` can trace them between nodes.
+    /// Calls `emit` for each client value and log position that a message contains, so `diagnose` can trace them from
+    /// node to node.
     fn carries(message: &Self::Message, emit: &mut dyn FnMut(PayloadItem<'_>)) {
         let _ = (message, emit);
     }

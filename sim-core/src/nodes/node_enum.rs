@@ -139,7 +139,8 @@ macro_rules! node_kinds {
                 $(if !$crate::nodes::node_enum::is_default(<$node as $crate::nodes::Node>::MESSAGE_KINDS) {
                     return <$node as $crate::nodes::Node>::message_kind(message);
                 })+
-                // A node type may override `message_kind` without setting `MESSAGE_KINDS`.
+                // No node type sets `MESSAGE_KINDS`, but one might still override `message_kind`. Use the first name
+                // that is not the default.
                 let names = [$(<$node as $crate::nodes::Node>::message_kind(message)),+];
                 names.into_iter().find(|name| *name != "message").unwrap_or("message")
             }
@@ -180,7 +181,7 @@ pub const fn defined(lists: &[&'static [&'static str]]) -> &'static [&'static st
     lists[i]
 }
 
-/// Returns true if every node type declares its roles, marks and message kinds.
+/// Returns true if every node type has a `Vocabulary`, which lists its roles, marks and message kinds.
 #[must_use]
 pub const fn are_known(kinds: &[Option<Vocabulary>]) -> bool {
     let mut i = 0;

@@ -12,9 +12,10 @@ use crate::types::value::{Operation, Value};
 /// Identifies one attempt of one client operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RequestId {
-    /// The client that sent the request and receives the reply.
+    /// The client that sent the request. The reply goes to this client.
     pub client: Peer,
-    /// The logical process of the operation. A process runs one operation at a time, so it serves as a session id.
+    /// The client process that issued the operation. A process runs one operation at a time, so this number also serves
+    /// as a session id.
     pub process: u32,
     /// The operation's sequence number within its process, from 1. The same for all attempts of the operation.
     pub serial: u32,
@@ -31,14 +32,17 @@ pub struct Request {
     pub operation: Operation,
     /// The consistency level, if the client sets one.
     pub level: Option<ConsistencyLevel>,
-    /// The token from this session's latest reply for the same key: Dynamo's context (§4.4).
+    /// The token from this session's latest reply for the same key. It plays the role of the version context in the
+    /// Dynamo paper (§4.4).
     pub token: Option<Token>,
-    /// Time after which the client no longer needs a reply, if its policies propagate deadlines. A node's CPU skips
-    /// expired requests. In transit this is true time; the handler receives it converted to its node's monotonic clock.
+    /// Time after which the client no longer needs a reply. `None` unless the client's policies propagate deadlines. A
+    /// node's CPU skips expired requests. In transit, the deadline is in true simulated time; the handler receives it
+    /// as a reading of the node's monotonic clock.
     pub deadline: Option<Time>,
 }
 
-/// Opaque bytes that a node attaches to a reply. The session sends them back with its next request for the same key.
+/// Opaque bytes that a node attaches to a reply. The client sends them back with the same session's next request for
+/// that key.
 pub type Token = Arc<[u8]>;
 
 impl Hash for Request {
@@ -63,7 +67,7 @@ impl Hash for Request {
 pub enum Reply {
     /// The operation succeeded with this result.
     Done(Answer),
-    /// This attempt had no effect and never will. The client should try another node, which may be named.
+    /// This attempt had no effect and never will. The client should try another node: the given one, if there is one.
     Redirect(Option<Peer>),
     /// This attempt had no effect and never will, because the node is overloaded, shutting down or does not support the
     /// call.

@@ -74,7 +74,8 @@ impl<N: Node> NodeHarness<N> {
         self.handle(|node, context| node.on_timer(timer, context))
     }
 
-    /// Delivers a client request. Any attempt after the first counts as a possible duplicate.
+    /// Delivers a client request. If it is not the first attempt, the handler's context marks it as a possible
+    /// duplicate.
     pub fn request(&mut self, request: Request) -> Effects<N> {
         self.handle(|node, context| {
             context.may_repeat = request.id.attempt > 1;

@@ -1,11 +1,11 @@
-//! Circuit breakers. After too many failures, a breaker blocks all calls for a while, then lets a few probes decide
-//! whether to close.
+//! Circuit breakers. After too many failures, a breaker blocks all calls for a while. It then lets a few trial calls
+//! (probes) through, and closes if they go well.
 //!
 //! The states are closed, open and half-open (Nygard, "Release It!", ch. 5). A breaker that counts consecutive failures
 //! reopens at the first failed probe. A rate-based breaker evaluates the failure rate and the slow-call rate of its
 //! probes separately, as Resilience4j does. A breaker protects one host or one service. Replies to calls sent before
-//! the last state change are ignored, so a late reply is never mistaken for a probe's. The Resilience4j variant counts
-//! them, like the library.
+//! the last state change are ignored, so a late reply is never mistaken for a probe's. The exception is the
+//! Resilience4j variant, which counts late replies as that library does.
 
 use std::collections::VecDeque;
 
@@ -328,8 +328,8 @@ impl Breaker {
         }
     }
 
-    /// Releases the probe slot of a call admitted at `began` that the caller abandoned, so its outcome will never be
-    /// known.
+    /// Frees the probe slot of a call that was admitted at `began` and then abandoned. Such a call never reports an
+    /// outcome.
     pub fn forget(&mut self, began: Time) {
         if let State::HalfOpen { sent, .. } = &mut self.state
             && (began >= self.since || self.rules.counts_late_replies)
@@ -390,8 +390,9 @@ mod tests {
     use crate::types::time::{SimDuration, Time};
     use crate::types::units::Ratio;
 
-    /// Runs a script: `+` is a success, `-` a failure, `~` a slow success (each if the breaker admits it), and `.` a
-    /// pause of one second. Compares the state after each step: `c`, `o` or `h`.
+    /// Runs `script` on a breaker, one character per step: `+` is a success, `-` a failure, `~` a slow success and `.`
+    /// a pause of one second. A call happens only if the breaker admits it. `expected` has the state after each step:
+    /// `c` (closed), `o` (open) or `h` (half-open).
     fn check(trips: TripCondition, script: &str, expected: &str) {
         let mut breaker = Breaker::new(BreakerConfig { trips, open_for: SimDuration::secs(2), probes: 2 });
         let mut now = Time::ZERO;
@@ -490,9 +491,9 @@ mod tests {
         check(slow, "-~+", "ccc");
     }
 
-    /// Replays a recorded run of the library. Each line has the time in ms, an event, its duration in ms, and the
-    /// library's state afterwards. Events are `in` or `out` for an admitted or rejected call, and `+` or `-` for the
-    /// end of a call.
+    /// Replays a run recorded from Resilience4j. Each line has the time in ms, an event, the call's duration in ms, and
+    /// the library's breaker state afterwards. The events are `in` (call admitted), `out` (call rejected), `+` (call
+    /// succeeded) and `-` (call failed).
     fn replay(config: &str, recorded: &str) {
         let config: Resilience4j = ron::from_str(config).expect("a breaker");
         let (mut breaker, mut lines) = (Breaker::resilience4j(config), 0);

@@ -42,7 +42,8 @@ pub enum BudgetConfig {
         no_retry_increment: u32,
     },
     /// gRPC retry throttling: a failure costs one token, and a success adds `token_ratio`. Retries stop while at most
-    /// half of `max_tokens` is left. In the long run, that happens at a failure rate of ratio / (1 + ratio).
+    /// half of `max_tokens` is left. In the long run, they stop when the failure rate exceeds `token_ratio` / (1 +
+    /// `token_ratio`).
     Grpc {
         /// Capacity in tokens. The budget starts full.
         max_tokens: f64,
@@ -166,7 +167,8 @@ impl RetryBudget {
         self.ended_after(ok, LastRetry::None);
     }
 
-    /// Records the outcome of an attempt. `last` determines the refund of the AWS SDK budget.
+    /// Records the outcome of an attempt. `last` is the cause of the call's latest retry; on success, the AWS SDK
+    /// budget refunds that retry's cost.
     pub fn ended_after(&mut self, ok: bool, last: LastRetry) {
         self.failures += f64::from(u8::from(!ok));
         self.tokens = match self.config {
@@ -235,7 +237,7 @@ mod tests {
     use super::{BudgetConfig, LastRetry, RetryBudget};
     use crate::types::time::{SimDuration, Time};
 
-    /// Returns the share of retries that the budget allows at a steady rate of `failures_in_1000`.
+    /// Returns the share of requested retries that the budget allows when `failures_in_1000` of every 1,000 calls fail.
     fn allows(config: BudgetConfig, failures_in_1000: u32) -> f64 {
         let (mut budget, mut allowed, mut asked) = (RetryBudget::new(config), 0.0, 0.0);
         for call in 0..200_000_u32 {
@@ -255,7 +257,7 @@ mod tests {
 
     #[test]
     fn grpc_throttling_engages_at_ratio_over_one_plus_ratio() {
-        // ratio 0.1: 1/11, or 9.09%.
+        // With a `token_ratio` of 0.1, retries stop at a failure rate of 1/11, or 9.09%.
         let config = BudgetConfig::Grpc { max_tokens: 10.0, token_ratio: 0.1 };
         assert_eq!(allows(config, 88), 1.0);
         assert_eq!(allows(config, 94), 0.0);
@@ -272,7 +274,8 @@ mod tests {
     #[test]
     fn a_window_has_a_floor_and_forgets() {
         let budget = |share, floor| BudgetConfig::Window { ttl: SimDuration::secs(10), share, floor };
-        // A thousand calls a second, half of them fail: a fifth of the calls may be retries, or ten a second.
+        // 500 of 1,000 calls per second fail. A share of 0.2 allows 200 retries per second (40% of the failures); a
+        // floor of 10 allows 2%.
         assert!((allows(budget(0.2, 0.0), 500) - 0.4).abs() < 0.01);
         assert!((allows(budget(0.0, 10.0), 500) - 0.02).abs() < 0.002);
         // Deposits expire after ten seconds, however large they are.
@@ -288,8 +291,9 @@ mod tests {
         assert_eq!((allows(config, 90), allows(config, 110)), (1.0, 0.0));
     }
 
-    /// A recorded run of botocore. Each line has the outcomes that the attempts of a call would have (S success, F
-    /// failure, T timeout), the outcomes of the attempts made, and the quota afterwards.
+    /// Replays a run recorded from botocore. Each line describes one call: the outcomes prepared for its attempts (S
+    /// success, F failure, T timeout), the outcomes of the attempts that botocore actually made, and the remaining
+    /// quota.
     #[test]
     fn the_aws_sdks_quota_moves_as_botocores_does() {
         let config: BudgetConfig = ron::from_str("AwsSdk(initial_capacity: 100)").expect("a budget");

@@ -20,7 +20,8 @@ impl Coalesce {
     pub fn complete(&mut self, key: u64) -> Vec<u32> {
         self.flights.remove(&key).unwrap_or_default()
     }
-    /// Removes a caller. If it was the leader and others are waiting, returns the new leader.
+    /// Removes a caller. If that caller was the leader and others are waiting, returns the new leader, which must send
+    /// the call.
     pub fn leave(&mut self, key: u64, caller: u32) -> Option<u32> {
         let flight = self.flights.get_mut(&key)?;
         let index = flight.iter().position(|member| *member == caller)?;

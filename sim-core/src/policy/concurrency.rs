@@ -32,8 +32,8 @@ pub struct LimitConfig {
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Rule {
-    /// Additive increase, multiplicative decrease (AIMD). The limit grows by 1 per window of successes, and shrinks
-    /// after a failure or a slow call.
+    /// Additive increase, multiplicative decrease (AIMD). Each success adds 1/limit, so a limit of n grows by about 1
+    /// after n successes. The limit shrinks after a failure or a slow call.
     Aimd {
         /// Factor of each decrease, from 0.1 to 0.999; typically 0.9.
         #[serde(alias = "backoff_ratio")]
@@ -184,7 +184,7 @@ impl Limit {
     pub fn in_flight(&self) -> u32 {
         self.in_flight
     }
-    /// Admits a call if the limit allows it.
+    /// Admits a call and returns true, unless the limit has been reached.
     pub fn enter(&mut self) -> bool {
         let free = self.in_flight < self.limit();
         self.in_flight += u32::from(free);
@@ -270,8 +270,9 @@ mod tests {
         }
     }
 
-    /// Replays a recorded run of the library. Each line has the number of equal calls, their latency in µs, the calls
-    /// in flight as a percentage of the limit, whether the calls were dropped, and the library's estimate afterwards.
+    /// Replays a run recorded from Netflix's concurrency-limits. Each line describes a batch of identical calls: their
+    /// number, their latency in µs, the calls in flight as a percentage of the limit, whether the calls were dropped,
+    /// and the library's estimate of the limit afterwards.
     fn replay(config: &str, recorded: &str) {
         let config: ConcurrencyLimits = ron::from_str(config).expect("a limit");
         let mut limit = Limit::of_library(&config);

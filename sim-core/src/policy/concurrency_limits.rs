@@ -218,10 +218,11 @@ pub(super) struct Vegas {
     pub(super) smoothing: f64,
     pub(super) max: f64,
     pub(super) probe_multiplier: f64,
-    /// Minimum latency since the last probe, in nanoseconds. 0 before the first call.
+    /// Minimum latency since the last probe (the periodic reset of this minimum), in nanoseconds. 0 before the first
+    /// call.
     pub(super) min_rtt_ns: f64,
     pub(super) since_probe: f64,
-    /// Pseudo-random factor on the probe interval, from 0.5 to 1.
+    /// Pseudo-random factor, from 0.5 to 1, that scales the interval between resets of `min_rtt_ns`.
     pub(super) jitter: f64,
 }
 

@@ -19,8 +19,8 @@ pub struct HedgeConfig {
     #[serde(default = "one")]
     #[describe(size)]
     pub copies: u32,
-    /// Use tied requests: the copy that starts executing first cancels the other, if that is still queued. Requires
-    /// `copies: 1`. Default: false.
+    /// Use tied requests: whichever of the two requests starts executing first cancels the other, if the other is still
+    /// queued. Requires `copies: 1`. Default: false.
     #[serde(default)]
     pub tied: bool,
 }

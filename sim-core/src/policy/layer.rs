@@ -17,12 +17,13 @@ use super::throttle::ThrottleConfig;
 use crate::types::describe::Describe;
 use crate::types::time::SimDuration;
 
-/// A caller's resilience policy. Policies are listed outermost first. A `Timeout` before a `Retry` limits the whole
-/// call; after it, each attempt. A `Breaker` before a `Retry` counts calls; after it, attempts.
+/// A caller's resilience policy. Policies are listed outermost first. A `Timeout` listed before a `Retry` limits the
+/// whole call; one listed after the `Retry` limits each attempt. Likewise, a `Breaker` before a `Retry` counts whole
+/// calls, and one after the `Retry` counts attempts.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Layer {
-    /// Time limit for everything inside this layer.
+    /// Time limit for a call's passage through all later layers, including the wait for the reply.
     Timeout(SimDuration),
     /// Deadline propagation: each request carries its deadline to the callee. The deadline is the earliest of the
     /// enclosing timeouts and the caller's own deadline, minus `margin`. No request is sent after the deadline. Without
@@ -59,7 +60,7 @@ pub enum Layer {
     LeakyBucket(LeakyBucketConfig),
     /// Request coalescing: concurrent calls for the same key share one reply. For clients, only reads coalesce.
     Coalesce,
-    /// Fallback: a degraded reply replaces a failure, such as a default or a stale value. Only for calls between
+    /// Fallback: replaces a failure with a degraded reply, such as a default or a stale value. Only for calls between
     /// services.
     Fallback,
 }
@@ -94,7 +95,8 @@ impl Layer {
 /// Maximum number of layers in a list.
 const LAYERS_MAX: usize = 100;
 
-/// Validates policy layers for use by clients. `one_at_a_time` is true for closed-loop clients.
+/// Validates policy layers for use by clients. `one_at_a_time` is true for closed-loop clients, which wait for each
+/// operation to end before starting the next.
 ///
 /// # Errors
 /// Returns the index of the first invalid layer and the reason.

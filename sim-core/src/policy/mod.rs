@@ -1,9 +1,9 @@
 //! Caller-side resilience policies, one per file. Each is a small state machine that receives events and decides
 //! whether a call may proceed.
 //!
-//! A [`Stack`] runs a list of [`Layer`]s, outermost first. Clients and calls between a model's nodes use the same
-//! stacks. [`Guard`]s are a shorter syntax for clients that use the plain `retry` settings. Policies do not wait or set
-//! timers; their caller does. Server-side policies are in the `models` crate.
+//! A [`Stack`] runs a list of [`Layer`]s, outermost first. Both clients and nodes that call other nodes use stacks. A
+//! client that is configured with `retry` instead of a list of layers adds policies as [`Guard`]s. Policies do not wait
+//! or set timers; their caller does. Server-side policies are in the `models` crate.
 
 pub mod breaker;
 pub mod bucket;
@@ -171,8 +171,9 @@ impl Guards {
         }
     }
 
-    /// Returns true if every guard admits the attempt. `first` marks an operation's first attempt, and `in_flight` is
-    /// the client's number of pending operations. Always consumes one random draw per throttle.
+    /// Returns true if every guard admits the attempt. `first` is true for an operation's first attempt, and
+    /// `in_flight` is the client's number of pending operations. Draws one random number per throttle, even if an
+    /// earlier guard has rejected the attempt.
     pub fn admit(&mut self, first: bool, in_flight: u32, now: Time, rng: &mut Rng) -> bool {
         let mut admitted = true;
         let mut passed = 0;

@@ -5,7 +5,7 @@
 pub enum Outcome {
     /// The callee completed the call.
     Ok,
-    /// A fallback replied.
+    /// A `Fallback` layer replaced a failure with a substitute reply, such as a default value.
     Degraded,
     /// The callee failed; a retry may succeed.
     Failed,

@@ -1,5 +1,5 @@
-//! Settings of the retry layer: maximum attempts, backoff and budget. It shares [`Backoff`] with the plain client retry
-//! settings. [`Outcome`](super::Outcome) defines which failures are retryable.
+//! Settings of the retry layer: maximum attempts, backoff and budget. A client's `retry` setting uses the same
+//! [`Backoff`] type. [`Outcome`](super::Outcome) defines which failures are retryable.
 
 use serde::{Deserialize, Serialize};
 

@@ -28,7 +28,7 @@ const SLOTS: usize = 12;
 pub struct Throttle {
     config: ThrottleConfig,
     slots: [(u64, u64); SLOTS],
-    /// Number of the newest slot, counted from the start of the run.
+    /// Number of the window's newest bucket, counted from the start of the run.
     newest: u64,
     requests: u64,
     accepts: u64,

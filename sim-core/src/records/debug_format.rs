@@ -1,8 +1,8 @@
 //! Human-readable formatting of values, made by parsing their `Debug` output and removing the Rust syntax.
 //!
 //! [`humanize`] prints messages, timers and replies. With a derived `Debug`, `Tree { depth: 0, home: None }` becomes
-//! "tree: depth 0". For better text, implement `Debug` by hand. Output that starts in lower case is left unchanged, as
-//! with Raft's messages.
+//! "tree: depth 0". For better text, implement `Debug` by hand, as Raft's messages do. Output that starts in lower case
+//! is left unchanged.
 
 use std::fmt::{self, Debug, Write};
 

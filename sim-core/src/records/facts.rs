@@ -1,7 +1,7 @@
 //! Facts about a whole run: the group of each node, and the cost.
 //!
-//! Programs build a [`Record`] by literal, so it cannot gain fields. Reserved entries of [`Record::measures`] hold
-//! these facts instead, and only this module knows their encoding.
+//! Other crates build a [`Record`] with a struct literal, so a new field would break them. Reserved entries of
+//! [`Record::measures`] hold these facts instead, and only this module knows their encoding.
 
 use crate::compat::groups::guess_group;
 use crate::records::{Measure, Record};
@@ -16,9 +16,9 @@ impl Record {
     #[doc(hidden)]
     pub const COST_KEY: &'static str = "cost_billionths";
 
-    /// The name of a node's [group](crate::engine::NodeGroup): `db1` for the node `db10`, if the configuration says so.
-    /// Empty for a client, and in clusters too large to name. A record that lacks the groups falls back on the nodes'
-    /// names.
+    /// Returns the name of a node's [group](crate::engine::NodeGroup) as configured: `db10` can be node 10 of `db` or
+    /// node 0 of `db1`. Empty for a client, and in clusters so large that nodes have no names. If the record does not
+    /// store the groups, the group is guessed from the nodes' names.
     #[must_use]
     pub fn group_of(&self, node: Peer) -> &str {
         let Some(info) = self.nodes.get(node.index()).filter(|_| !node.is_client()) else { return "" };
@@ -29,8 +29,8 @@ impl Record {
         recorded.unwrap_or_else(|| guess_group(&self.nodes, node.index()))
     }
 
-    /// Stores the group of each node, by index. A node's name begins with that of its group, so the first node of each
-    /// group and the length of that prefix suffice.
+    /// Stores `groups`, the group name of each node in index order. A node's name begins with its group's name, so only
+    /// the first node of each group and the length of the group's name are stored.
     pub(crate) fn set_groups(&mut self, groups: &[String]) {
         let starts = (0..groups.len()).filter(|&index| index == 0 || groups[index] != groups[index - 1]);
         let start = |index: usize| Measure {

@@ -18,8 +18,8 @@ pub enum Outcome {
     Ok(Answer),
     /// The operation definitely did not take effect. Jepsen's `:fail`.
     Failed(Reason),
-    /// The operation may have taken effect, or may still do so. It stays concurrent until the end of the run. Jepsen's
-    /// `:info`.
+    /// The operation may have taken effect, or may still do so. Checkers treat it as concurrent with every later
+    /// operation. Jepsen's `:info`.
     Unknown(Reason),
 }
 
@@ -70,7 +70,7 @@ pub struct Entry {
     pub completed: Time,
     /// Position of the completion, counted like `invoked_index`. `u64::MAX` if there is none.
     pub completed_index: u64,
-    /// Whether the operation succeeded, failed or has an unknown outcome.
+    /// The operation's result if it succeeded, or the reason why it failed or has an unknown outcome.
     pub outcome: Outcome,
     /// Number of attempts sent. 0 in an imported history.
     pub attempts: u32,
@@ -98,8 +98,8 @@ impl Outcome {
 }
 
 impl Entry {
-    /// Creates a pending entry with a placeholder read. [`Entry::set_operation`] fills in the real operation
-    /// afterwards, which avoids moving it.
+    /// Creates the entry of a pending operation, with a read as a placeholder for the operation.
+    /// [`Entry::set_operation`] later writes the real operation in place, which saves a move.
     #[inline(always)]
     pub(crate) fn pending(process: u32, invoked: Time, invoked_index: u64) -> Entry {
         Entry {

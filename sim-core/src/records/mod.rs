@@ -43,7 +43,7 @@ pub struct Record {
     pub clients: Vec<String>,
     /// All client operations.
     pub history: History,
-    /// Number of occurrences of each mark.
+    /// Number of occurrences of each mark (a named event that a node or a policy reports).
     pub marks: IndexMap<String, u64>,
     /// All changes of a node's role or epoch, in order.
     pub statuses: Vec<StatusChange>,
@@ -51,12 +51,13 @@ pub struct Record {
     pub lives: Vec<ProcessChange>,
     /// All injected faults, in order.
     pub faults: Vec<Injection>,
-    /// The node groups of each partition.
+    /// For each network partition, the groups into which it split the nodes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub parted: Vec<PartitionGroups>,
     /// Message counts by delivery outcome.
     pub network: NetworkCounts,
-    /// The numbers that nodes recorded, by name. Reserved entries hold [`Record::cost`] and [`Record::group_of`].
+    /// The metric samples that nodes recorded, by metric name. A few reserved names hold the data behind
+    /// [`Record::cost`] and [`Record::group_of`].
     pub measures: IndexMap<String, Vec<Measure>>,
     /// The intervals in which all replicas of an object agreed. Empty unless the run sampled its replicas.
     #[serde(default)]
@@ -128,14 +129,14 @@ pub struct Injection {
     pub targets: Vec<Peer>,
     /// Human-readable details, such as `n0 n1 | n2 n3 n4` for a partition.
     pub detail: String,
-    /// The entry of the fault plan that caused this injection.
+    /// Index of the entry in the fault plan (the configured list of faults) that caused this injection.
     pub line: usize,
 }
 
 /// The groups into which a partition split the nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PartitionGroups {
-    /// Index of the partition in `Record::faults`.
+    /// Index of the partition's injection in `Record::faults`.
     pub fault: usize,
     /// Groups whose members can still reach each other. A node that reaches several groups is in none of them.
     pub groups: Vec<Vec<Peer>>,
@@ -213,7 +214,8 @@ pub struct Measure {
 pub struct ConvergedInterval {
     /// The object's key. `None` for a model with a single object.
     pub key: Option<Key>,
-    /// The agreed value, or several for siblings. `Nil` for a deleted object. Empty if no replica had the object.
+    /// The value that the replicas agreed on, or several values if they all hold the same concurrent versions
+    /// (siblings). `Nil` for a deleted object. Empty if no replica had the object.
     pub values: Vec<Value>,
     /// Time of the first sample in the interval.
     pub from: Time,

@@ -66,7 +66,7 @@ pub struct Description {
 /// A struct field or an enum variant.
 #[derive(Clone, Copy, Debug)]
 pub struct Member {
-    /// Its standard name in files. See also [`Member::aliases`].
+    /// The member's standard name in scenario files. See also [`Member::aliases`].
     pub name: &'static str,
     /// The member's doc comment.
     pub text: &'static str,
@@ -94,7 +94,8 @@ impl Description {
         aliases_in(self.text).next()
     }
 
-    /// Returns true if both describe the same type. Names alone are ambiguous: several models have a type `Reads`.
+    /// Returns true if `self` and `other` describe the same type. Names alone are ambiguous: several models have a type
+    /// `Reads`.
     #[must_use]
     pub fn is_same(&self, other: &Description) -> bool {
         let name = |member: &Member| member.name;
@@ -111,12 +112,12 @@ impl Member {
         members.iter().find(|member| member.name == name).or_else(by_alias).copied()
     }
 
-    /// Further names that files accept for it.
+    /// Returns the other names that scenario files may use for this member.
     pub fn aliases(&self) -> impl Iterator<Item = &'static str> + use<> {
         aliases_in(self.text)
     }
 
-    /// Whether this is its standard name or one of its aliases.
+    /// Returns true if `name` is the member's standard name or one of its aliases.
     #[must_use]
     pub fn is_named(&self, name: &str) -> bool {
         self.name == name || self.aliases().any(|alias| alias == name)
@@ -135,8 +136,8 @@ impl Member {
     }
 }
 
-/// The aliases that the derive macro lists at the end of a comment. They have no field, because other crates build
-/// [`Member`] and [`Description`] by literals.
+/// Parses the aliases that the derive macro appends to a doc comment. Aliases are kept there because a new field would
+/// break other crates, which build [`Member`] and [`Description`] with struct literals.
 fn aliases_in(text: &'static str) -> impl Iterator<Item = &'static str> {
     let list = text.rsplit_once("Also accepted: `").and_then(|(_, rest)| rest.split_once("`."));
     list.into_iter().flat_map(|(list, _)| list.split("`, `"))

@@ -136,7 +136,7 @@ pub fn number(value: f64) -> String {
     if value.is_finite() { format!("{sign}{}", fixed(value.abs(), decimals)) } else { value.to_string() }
 }
 
-/// A number for a sentence that JSON documents include. It has no separators: `1200`, `12.35`, `0.9877`.
+/// Formats a number for a sentence in a JSON document, without thousands separators: `1200`, `12.35`, `0.9877`.
 #[must_use]
 pub fn ungrouped(value: f64) -> String {
     let decimals = match value.abs() {

@@ -1,4 +1,5 @@
-//! Selects the model to check a file against: from `--model`, or inferred from the Jepsen store and the operations.
+//! Selects the model to check a history against: the one given with `--model`, or one inferred from the history's
+//! operations and its store (the directory in which Jepsen saved the test).
 
 use checks::ParsedHistory;
 use checks::histories::FileDetails;
@@ -50,8 +51,9 @@ impl ModelChoice {
         Ok(ModelChoice { model: model.to_owned(), question, inferred: None })
     }
 
-    /// Infers the model. Prefers the store's model if it supports the history's operations, and otherwise infers it
-    /// from the operations. Model-specific options narrow the choice.
+    /// Infers the model. Uses a model that the Jepsen store suggests if that model supports the history's operations;
+    /// otherwise chooses one from the operations themselves. Options that only some models take, such as `--total`,
+    /// narrow the choice.
     pub fn infer(
         foreign: &ParsedHistory,
         spelling: impl FnOnce() -> FileDetails,
@@ -124,8 +126,8 @@ fn bounds(args: &CheckArgs) -> Bounds {
 fn with_stored_options(model: &str, store: &Store, args: &CheckArgs) -> (CheckArgs, Vec<String>) {
     let (mut args, mut options) = (args.clone(), Vec::new());
     let is_transactional = ["list-append", "rw-register"].contains(&model.trim_start_matches("txn-"));
-    // Leave strict serializability implicit: it is the default, and naming it would start an extra search that Elle
-    // does not run.
+    // Do not copy strict serializability from the store. It is the default anyway, and naming it would start an extra
+    // search that Elle (Jepsen's transaction checker) does not run.
     let is_weaker = !store.consistency.is_empty() && store.consistency != ["strict-serializable"];
     if is_transactional && is_weaker && args.consistency.is_empty() && args.anomalies.is_empty() {
         args.consistency.clone_from(&store.consistency);

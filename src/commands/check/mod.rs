@@ -87,7 +87,8 @@ pub struct CheckArgs {
     /// staleness: maximum age of a stale read, such as 100ms
     #[arg(long, value_name = "DURATION")]
     pub age: Option<SimDuration>,
-    /// Stop the search for an object after N configurations; its verdict is then `unknown`
+    /// Stop the search for a valid order of an object's operations after N configurations (search states); the object's
+    /// verdict is then `unknown`
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     pub configurations: Option<u64>,
     /// Write a diagram of each violation to DIR
@@ -259,7 +260,8 @@ pub fn run(args: &CheckArgs) -> Result<ExitCode, CliError> {
     Ok(ExitCode::from(if unreadable { 2 } else { u8::from(violated || open) }))
 }
 
-/// Parses and checks one file. Prints the summary and the verdict before searching for a witness.
+/// Parses and checks one file. Prints the summary and the verdict first, then searches for a witness (the operations
+/// that demonstrate a violation).
 #[expect(clippy::disallowed_methods, reason = "the time spent goes to standard error only")]
 fn check_file(
     file: &Path,
@@ -324,8 +326,8 @@ fn check_file(
     Ok(Outcome { foreign: reading.foreign, choice, answer, understood, lines: lines.unwrap_or_default() })
 }
 
-/// If the check failed and `--out` is set, writes the violation's diagrams and returns their paths. Files with the same
-/// name get a numeric suffix.
+/// If the check failed and `--out` is set, writes the violation's diagrams and returns their paths. The diagrams are
+/// named after the history file, with a numeric suffix if an earlier history had the same name.
 fn draw(
     file: &Path,
     outcome: &Outcome,

@@ -1,7 +1,7 @@
-//! Reads a test's settings from the store directory that Jepsen or Maelstrom wrote around a history.
+//! Reads a test's settings from its store, the directory in which Jepsen or Maelstrom saved the history.
 //!
-//! A store is `store/NAME/TIME/`. Its jepsen.log begins with the test's options, one top-level key per line. Keys in
-//! its results.edn identify the checker. Squall does not read the binary test.jepsen.
+//! A store's path is `store/NAME/TIME/`. Its jepsen.log begins with the test's options, one top-level key per line. The
+//! keys in results.edn identify the checker. Squall does not read the binary test.jepsen.
 
 use std::fs::File;
 use std::io::Read as _;

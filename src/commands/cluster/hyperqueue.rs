@@ -1,8 +1,8 @@
 //! HyperQueue: a task array in a job definition file,
 //! <https://it4innovations.github.io/hyperqueue/stable/jobs/jobfile/>.
 //!
-//! No test runs `hq`. The file follows `JobDef` in `client/commands/submit/defs.rs` of HyperQueue 0.26, and the
-//! commands follow `client/commands/job.rs` and `client/output/quiet.rs`.
+//! No test runs `hq`, so this module is based on the source of HyperQueue 0.26. The job file follows `JobDef` in
+//! `client/commands/submit/defs.rs`, and the commands follow `client/commands/job.rs` and `client/output/quiet.rs`.
 
 use std::path::Path;
 

@@ -1,5 +1,5 @@
-//! A cluster job's folder: the generated scripts, which are readable and can be committed, and the job's state in
-//! `job.json`.
+//! The files in a cluster job's folder: the generated scripts, and `job.json` with the job's state. The scripts are
+//! meant to be readable, and can be kept in version control.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -117,7 +117,8 @@ impl<'a> Job<'a> {
     ) -> Result<Job<'a>, CliError> {
         let home =
             std::env::current_dir().map_err(|error| cli_error(format!("the current directory: {error}")))?;
-        // Except in a hunt, `--shard 0/1` runs the whole command and leaves no shard to merge.
+        // Every command but `hunt` needs at least two shards, because `--shard 0/1` runs the whole command and leaves
+        // no shard to merge.
         let shards_min = if name == "hunt" { 1 } else { 2 };
         Ok(Job {
             args,
@@ -157,7 +158,8 @@ impl<'a> Job<'a> {
             self.command_line(),
             self.engine.submit_command(self.args)
         );
-        // `quoted` escapes all line breaks but these, which end a comment in YAML.
+        // `quoted` escapes every line break except U+2028 and U+2029. Replace those two, because they would end a YAML
+        // comment.
         heading.replace(['\u{2028}', '\u{2029}'], " ")
     }
 
@@ -179,8 +181,8 @@ exec {program} {name} --shard "$shard/{shards}" --out {there}/shards/"$shard"{jo
         )
     }
 
-    /// Returns the paths from the job's folder to the working directory, and back. They are relative if the folder is
-    /// inside the working directory, so that a repository can be moved with the job in it.
+    /// Returns two paths: from the job's folder to the working directory, and the reverse. Both are relative if the
+    /// folder is inside the working directory, so that a repository can be moved with the job in it.
     pub fn paths(&self) -> (String, String) {
         let (dir, home) = (absolute(&self.dir), absolute(&self.work_dir));
         let Ok(below) = dir.strip_prefix(&home) else {
@@ -195,8 +197,8 @@ exec {program} {name} --shard "$shard/{shards}" --out {there}/shards/"$shard"{jo
         }
     }
 
-    /// Returns the command with which workers start this program: its bare name on Kubernetes or if `PATH` resolves to
-    /// this executable, otherwise its full path.
+    /// Returns the command with which workers start this program. That is the program's bare name on Kubernetes, or if
+    /// `PATH` resolves the name to this executable. Otherwise it is the executable's full path.
     fn program(&self) -> String {
         let Ok(exe) = std::env::current_exe() else { return program().into() };
         let paths = std::env::var_os("PATH").unwrap_or_default();

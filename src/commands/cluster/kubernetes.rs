@@ -1,7 +1,8 @@
 //! Kubernetes: an indexed job, <https://kubernetes.io/docs/concepts/workloads/controllers/job/>.
 //!
-//! The API server names each job (`generateName`), so a submission never touches an existing job. Every command names
-//! the context and the namespace of the submission, so a later `kubectl config use-context` cannot redirect it.
+//! The API server names each job (`generateName`), so a submission never touches an existing job. Every `kubectl`
+//! command names the context and namespace to which the job was submitted, so a later `kubectl config use-context`
+//! cannot send commands to another cluster.
 
 use std::fmt;
 use std::io::{self, IsTerminal};
@@ -42,7 +43,7 @@ pub struct KubernetesArgs {
     pub volume: String,
 }
 
-/// A kubectl context and namespace. `None` means kubectl's default.
+/// A kubectl context and namespace. A field that is `None` uses kubectl's default.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Target {
     context: Option<String>,

@@ -1,8 +1,8 @@
 //! `squall cluster`: splits a command into shards and runs them through a job scheduler.
 //!
-//! All coordination goes through one shared folder, which holds the job's files (`job`), each shard's output and the
-//! result. The scheduler starts shards, and restarts them if a machine dies. Progress is read from the folder alone
-//! (`watch`).
+//! All coordination goes through one shared folder, which holds the job's files (see the `job` module), each shard's
+//! output and the result. The scheduler starts shards, and restarts them if a machine dies. The `watch` module reads
+//! progress from the folder alone.
 
 pub(crate) mod arguments;
 mod engine;
@@ -120,7 +120,7 @@ struct CommandPlan {
     manifest: Option<Manifest>,
 }
 
-/// Parses and plans the command as its shards will, so that errors are reported before submission.
+/// Parses the command and plans its runs just as each shard will later, so that errors are reported before submission.
 fn plan_command(name: &str, words: &[String]) -> Result<CommandPlan, CliError> {
     let jobs = if name == "hunt" { None } else { Some("--jobs=1") };
     let prefix = ["squall", name, "--shard=0/1", "--out=shard"].into_iter().chain(jobs);

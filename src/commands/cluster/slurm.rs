@@ -97,7 +97,8 @@ pub fn is_active(id: &str) -> Result<bool, CliError> {
     Ok(!tasks(id)?.is_empty())
 }
 
-/// Returns the job's pending tasks by reason. Empty if any task is running, because the others are then just queued.
+/// Returns the job's pending tasks by reason. Empty if any task is running, because the pending ones are then only
+/// waiting their turn.
 pub fn pending(id: &str) -> Result<Pending, CliError> {
     let (tasks, mut pending) = (tasks(id)?, Pending::new());
     if tasks.iter().all(|(state, _)| state == "PENDING") {

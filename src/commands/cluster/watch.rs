@@ -28,7 +28,7 @@ pub enum WatchResult {
 
 /// Interval between polls of the shards' folders.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// Interval between scheduler queries. It also delays the first query, because a new job may not be listed yet.
+/// Interval between scheduler queries. The first query also waits this long, because a new job may not be listed yet.
 const QUERY_INTERVAL: Duration = Duration::from_secs(5);
 /// Interval between progress messages when standard error is not a terminal.
 const LOG_INTERVAL: Duration = Duration::from_secs(60);
@@ -165,7 +165,7 @@ fn unfinished(job: &Job<'_>, missing: &[u64], hint: &str) -> CliError {
     ))
 }
 
-/// Tails a shard's run log.
+/// A reader that follows a shard's run log as the log grows.
 struct Log {
     dir: PathBuf,
     offset: u64,
@@ -177,7 +177,8 @@ impl Log {
         Log { dir, offset: 0, runs: 0 }
     }
 
-    /// Reads new complete lines, counts them as runs, and adds their failure causes to `failures`.
+    /// Reads the complete lines added since the last poll. Each line is one finished run. Adds the causes of the failed
+    /// runs to `failures`.
     fn poll(&mut self, failures: &mut BTreeSet<String>) {
         let opened = [RUNS, WORLDS].iter().find_map(|name| File::open(self.dir.join(name)).ok());
         let mut text = Vec::new();

@@ -50,8 +50,8 @@ pub struct CompareArgs {
     /// Create a candidate for each value of a field; repeat for a grid over several fields
     #[arg(long, value_name = "PATH=V1,V2,…", add = crate::cli::complete::fields())]
     pub vary: Vec<Vary>,
-    /// Metrics to compare; write least:NAME or most:NAME for a metric without a known direction [default: the
-    /// comparison's, else all]
+    /// Metrics to compare; write least:NAME (lower is better) or most:NAME (higher is better) if squall does not know
+    /// which is better [default: the comparison's, else all]
     #[arg(long, value_name = "NAME", value_delimiter = ',', add = crate::cli::complete::metrics())]
     pub metric: Vec<String>,
     /// Bound that the recommended candidate must meet, as in availability>=99.9%; repeatable. The first --metric ranks
@@ -68,8 +68,8 @@ pub struct CompareArgs {
     /// Baseline candidate, by its label or its position from 1 [default: the comparison's, else the first]
     #[arg(long, value_name = "LABEL|N")]
     pub baseline: Option<String>,
-    /// Number of seeds, starting at 1, or a range A..B that excludes B. With --precision: the seeds of the first stage
-    /// [default: the comparison's, else 100]
+    /// Number of seeds, starting at 1, or a range A..B that excludes B. With --precision: the seeds to run before more
+    /// are added [default: the comparison's, else 100]
     #[arg(long, value_name = "N|A..B", value_parser = seeds)]
     pub seeds: Option<Seeds>,
     /// Add seeds until every confidence interval is at most ±SHARE of the baseline's mean, as in 2%; 0% adds none
@@ -229,7 +229,7 @@ fn plan(args: &CompareArgs) -> Result<Plan, CliError> {
 
 /// Default number of seeds.
 const DEFAULT_SEEDS: u64 = 100;
-/// Minimum number of seeds in the first stage with `--precision`.
+/// With `--precision`, the minimum number of seeds to run before deciding how many more are needed.
 const FIRST_STAGE_MIN: u64 = 40;
 
 /// Parses the `--metric` arguments, rejecting empty and duplicate names.

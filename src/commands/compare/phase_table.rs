@@ -1,5 +1,5 @@
-//! Builds the table that `compare` prints and charts for replicated stores: availability, staleness and latency before,
-//! during and after a fault. It quantifies the CAP and PACELC trade-offs.
+//! Builds the phase table that `compare` prints and charts for replicated stores. It shows availability, staleness and
+//! latency in three phases: before, during and after a fault. This quantifies the CAP and PACELC trade-offs.
 
 use reports::data::phases::{Mean, Measure, PhaseTable, Unit};
 use scenarios::studies::compare::Comparison;

@@ -1,4 +1,5 @@
-//! Writes a hunt's failures as capsules to the `--out` folder, without overwriting the files of other hunts.
+//! Writes each of a hunt's failures to the `--out` folder as a capsule (a file that reproduces the run), without
+//! overwriting the files of other hunts.
 
 use std::fs::OpenOptions;
 use std::io::ErrorKind;
@@ -49,8 +50,8 @@ impl<'a> HuntOutput<'a> {
         self.files.iter().map(|path| path.display().to_string()).collect()
     }
 
-    /// Writes a capsule to `previous` (this failure's earlier file) or to a new file. If an identical capsule already
-    /// exists, returns its path instead.
+    /// Writes a capsule to `previous` (this failure's earlier file) or to a new file, and returns the path. If a file
+    /// with an identical capsule already exists, returns that file's path instead.
     fn write(&self, previous: Option<PathBuf>, name: &str, text: &str) -> Result<PathBuf, CliError> {
         let holds = |path: &PathBuf| std::fs::read(path).is_ok_and(|found| found == text.as_bytes());
         let file = |number: usize| match number {

@@ -48,7 +48,7 @@ pub struct HuntArgs {
     /// The scenario to run.
     #[command(flatten)]
     pub scenario: ScenarioArgs,
-    /// Number of runs, rounded up to whole rounds
+    /// Number of runs, rounded up to whole rounds (batches of runs)
     #[arg(long, visible_alias = "seeds", value_name = "N", value_parser = runs, default_value = "10000")]
     pub runs: u64,
     /// Stop after this much wall-clock time, as in 60s, at the end of a round
@@ -60,9 +60,9 @@ pub struct HuntArgs {
     /// Use only this search strategy, instead of alternating between all of them
     #[arg(long, value_name = "STRATEGY")]
     pub by: Option<StrategyArg>,
-    /// Try every run that differs from the run of --seed in at most N lost, delayed or duplicated messages and
-    /// restarts. Only for a few nodes and operations: each extra change multiplies the number of runs by several
-    /// hundred
+    /// Try every run that differs from the run of --seed by at most N changes; a change is a restart, or a lost,
+    /// delayed or duplicated message. Only for a few nodes and operations: each extra change multiplies the number of
+    /// runs by several hundred
     #[arg(long, value_name = "N", conflicts_with_all = ["by", "runs", "shard"])]
     pub exhaustive: Option<u32>,
     /// Stop at the first failure

@@ -26,14 +26,16 @@ pub struct Report<'a> {
 pub enum SearchScope {
     /// Random sampling.
     Sample,
-    /// Exhaustive search of the runs within `changes` changes of one base run.
+    /// Exhaustive search of the runs that differ from one base run by at most `changes` restarts or lost, delayed or
+    /// duplicated messages.
     Near { changes: u32, orders: usize, is_complete: bool },
 }
 
 /// State of the scenario's regression file after a hunt.
 pub struct RegressionFile {
     pub path: String,
-    /// For each failure of the hunt, its name in the file if it was added.
+    /// For each failure of the hunt, the name under which it was added to the regression file. `None` if it was not
+    /// added.
     pub names: Vec<Option<String>>,
     /// Number of previously saved runs that still fail.
     pub failing: usize,

@@ -25,7 +25,8 @@ const HEADLINES: [&str; 11] = [
     "recovery_time_ms",
 ];
 
-/// Metrics of lost or unfinished work, which the summary always shows if nonzero. `<…>` is a wildcard.
+/// Metrics of lost or unfinished work, which the summary always shows if nonzero. In a name, a part in angle brackets
+/// is a wildcard.
 const WARNINGS: [&str; 8] = [
     "lost_writes",
     "jobs_lost",
@@ -37,7 +38,7 @@ const WARNINGS: [&str; 8] = [
     "measure_lag_max",
 ];
 
-/// The table of metrics and the line on the steady state.
+/// Formats the table of metrics, and the line that says whether latency reached a steady state.
 pub fn metrics(loaded: &ValidScenario, outcome: &Outcome, opening: &Header, show_all: bool) -> String {
     let is_shown = |name: &str| show_all || is_default_metric(name, loaded, opening);
     let is_resolution = |name: &str| {
@@ -50,8 +51,8 @@ pub fn metrics(loaded: &ValidScenario, outcome: &Outcome, opening: &Header, show
     metric_table(outcome, |name| is_shown(name) || is_resolution(name)) + &steady(outcome)
 }
 
-/// Returns true if a metric is shown without `--metrics`: it is in `HEADLINES` or `WARNINGS`, or the scenario's checks
-/// or hints mention it.
+/// Returns true if a metric is shown without `--metrics`: it is in `HEADLINES` or `WARNINGS`, or it is named by one of
+/// the scenario's checks or by the "look for" hint in the scenario's header comment.
 fn is_default_metric(name: &str, loaded: &ValidScenario, opening: &Header) -> bool {
     let judged = |check: &CheckSpec| check.name().split(' ').any(|word| word == name);
     HEADLINES.contains(&name)
@@ -60,8 +61,9 @@ fn is_default_metric(name: &str, loaded: &ValidScenario, opening: &Header) -> bo
         || loaded.scenario.all_checks().any(judged)
 }
 
-/// Formats the metrics that `is_told` selects, adding the first 12 if it selects fewer than 3, and counts the rest.
-/// Omits zeros (except availability) and metrics already in the service tables.
+/// Formats the metrics that `is_told` selects. If it selects fewer than 3, the first 12 metrics are shown too. A footer
+/// counts the metrics not shown. Zeros (except availability), per-client metrics and metrics already in the service
+/// tables are never shown.
 fn metric_table(outcome: &Outcome, is_told: impl Fn(&str) -> bool) -> String {
     const FEW: usize = 3;
     const FIRST: usize = 12;

@@ -42,7 +42,8 @@ pub fn summary(loaded: &ValidScenario, outcome: &Outcome, options: &SummaryOptio
     }
     let word = verdict_word(outcome.verdict(), colour);
     let expected = match outcome.verdict() {
-        // For example, a mark was not reached in this run, or the model has no invariants.
+        // The verdict can be `unknown` in a run that went as expected, for example if a mark was not reached or the
+        // model has no invariants.
         "unknown" if outcome.as_expected => "no check failed".to_string(),
         _ => outcome.rare_pass_note(loaded).unwrap_or_else(|| loaded.expectation(outcome.as_expected)),
     };
@@ -74,8 +75,8 @@ pub fn summary(loaded: &ValidScenario, outcome: &Outcome, options: &SummaryOptio
     if !marks.is_empty() {
         let _ = writeln!(text, "\nmarks        {}", marks.join(", "));
     }
-    // A run stopped by the wall clock has no reproducible fingerprint. Its partial run in `--out` has its own replay
-    // command.
+    // A run stopped by `--max-time` has no reproducible fingerprint to print. If `--out` stored the partial run, that
+    // copy has its own replay command.
     if outcome.record.events == 0 {
         return text;
     }

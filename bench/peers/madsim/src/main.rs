@@ -1,4 +1,4 @@
-//! The workloads on madsim 0.2: H a task a timer, P and S a node with an endpoint each.
+//! Workloads on madsim 0.2. In H, each timer is a task. In P and S, each node has its own network endpoint.
 
 #[path = "../../../src/random.rs"]
 mod random;
@@ -19,7 +19,8 @@ fn handled() -> u64 {
     HANDLED.load(Ordering::Relaxed)
 }
 
-/// The processor time of this process in seconds: within a simulation the system's clock is the simulated one.
+/// Returns the CPU time of this process in seconds. Reads `/proc`, because madsim replaces the system clock with a
+/// simulated one.
 fn cpu_s() -> f64 {
     let text = std::fs::read_to_string("/proc/self/schedstat").expect("schedstat");
     text.split_whitespace().next().and_then(|ns| ns.parse::<f64>().ok()).expect("nanoseconds") / 1e9
@@ -32,7 +33,7 @@ fn report(events: u64, seconds: f64) {
     println!("{{\"events\":{events},\"seconds\":{seconds},\"peak_kib\":{peak}}}");
 }
 
-/// Advances in slices of simulated time until the budget is used.
+/// Warms up, then runs slices of simulated time until `budget_s` seconds of CPU time are used. Prints the measurement.
 async fn measure(warm_up_ns: u64, slice_ns: u64, budget_s: f64) {
     time::sleep(Duration::from_nanos(warm_up_ns)).await;
     let (start, before) = (cpu_s(), handled());
@@ -66,7 +67,7 @@ fn address(node: u32) -> SocketAddr {
 
 async fn pass(me: u32, nodes: u32, hops: u32, mut random: Random) -> std::io::Result<()> {
     let endpoint = Endpoint::bind(address(me)).await?;
-    // Every node is there before the first message goes.
+    // Wait until every node exists before sending the first message.
     time::sleep(Duration::from_millis(1)).await;
     endpoint.send_to(address(random.other(me, nodes)), 1, &hops.to_le_bytes()).await?;
     let mut buffer = [0; 4];

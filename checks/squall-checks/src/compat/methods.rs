@@ -1,4 +1,4 @@
-//! Released names of methods. Each one calls the method under its standard name.
+//! Method names from earlier releases, kept for compatibility. Each forwards to the method's current name.
 
 impl crate::metric::descriptor::MetricDescriptor {
     #[doc(hidden)]

@@ -1,4 +1,5 @@
-//! The paths and names of released versions. Existing programs keep compiling, and stored data keeps opening.
+//! Module paths and names from earlier releases, kept so that existing programs still compile and stored data still
+//! loads.
 
 mod methods;
 mod waiting;

@@ -1,6 +1,7 @@
 //! Descriptions of the anomalies that checks report.
 
-/// Each anomaly name with its description. The names of cycles may also end in `-process` or `-realtime`.
+/// Each anomaly name with its description. A cycle anomaly can also be reported with the suffix `-process` or
+/// `-realtime`.
 const ANOMALIES: &[(&str, &str)] = &[
     ("stale read", "a read returned a value that had been replaced before the read began"),
     ("phantom value", "a value was read that nobody had written"),

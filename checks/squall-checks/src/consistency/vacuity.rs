@@ -1,7 +1,8 @@
 //! Detects vacuous passes: histories that give a check nothing to verify.
 //!
-//! A history without a successful read is trivially consistent, which says nothing about the system. Such a check
-//! reports unknown instead of pass. Checks that look for late reads detect the absence of such reads themselves.
+//! A history without a successful read is trivially consistent, which says nothing about the system. The check then
+//! reports unknown instead of pass. Checks that need reads made after the system has settled do not use this module:
+//! they detect the lack of such reads themselves.
 
 use sim_core::{Answer, Call, Entry, History, MicroOp, Outcome, Value};
 
@@ -47,7 +48,8 @@ pub fn linearizability_vacuity(history: &History) -> Option<&'static str> {
     }
 }
 
-/// Returns, by key index, whether the key may have been written. Reads of other keys always return the initial state.
+/// Returns, for each key index, whether the key may have been written. Reads of never-written keys always return the
+/// initial state.
 fn written(log: &Log<'_>) -> Vec<bool> {
     let mut written = vec![false; log.keys.len()];
     for (i, _) in log.numbered().filter(|(_, txn)| txn.end != TxnOutcome::Failed) {
@@ -146,7 +148,8 @@ mod tests {
 
     #[test]
     fn each_check_needs_its_own_evidence() {
-        // Expected evidence, in order: replies, the four session guarantees, freshness.
+        // Each flag says whether the history gives a check something to verify. The order is linearizability, the four
+        // session guarantees, freshness.
         for (text, expected) in [
             ("", [false; 6]),
             ("!0w", [false; 6]),

@@ -98,7 +98,8 @@ impl Function {
     }
 }
 
-/// Builds the call for a function and its argument. Payloads already parsed as transaction steps do not come here.
+/// Builds the call for a function and its argument. Not called for payloads that were already parsed as transaction
+/// steps.
 #[inline]
 pub(crate) fn call(function: &Function, argument: Payload) -> Result<Call, String> {
     match (function, &argument) {
@@ -227,8 +228,8 @@ pub(crate) fn amend(call: &mut Call, reported: &Payload) {
     }
 }
 
-/// Returns whether a boolean `:value` in this call's completion is a success flag. That requires a call without a
-/// result, whose argument cannot be confused with the flag.
+/// Returns whether a boolean `:value` in this call's completion means success or failure. It does only if the call has
+/// no result of its own, and the boolean cannot be the call's argument repeated.
 pub(crate) fn has_success_flag(call: &Call) -> bool {
     match call {
         Call::Cas { .. } | Call::Acquire | Call::Release => true,

@@ -30,8 +30,8 @@ impl Clock {
     /// Infers the unit of integer timestamps from their minimum and maximum.
     ///
     /// Unix times in seconds, milliseconds and microseconds each have a typical magnitude. Nanoseconds since the start
-    /// of a test or machine can look the same, so the range must also be narrow. Read as nanoseconds, it must be under
-    /// a second, or under a millisecond for the unit seconds.
+    /// of a test or machine can have the same magnitude, so `latest - earliest` must also be small: under 10⁶ for
+    /// seconds, and under 10⁹ for milliseconds and microseconds. Otherwise the unit is nanoseconds.
     pub(crate) fn of(earliest: u64, latest: u64) -> Clock {
         const BEGIN: u64 = 1_000_000_000;
         const END: u64 = 4_000_000_000;
@@ -46,8 +46,8 @@ impl Clock {
         units.into_iter().find(fits).map_or(Clock::Nanoseconds, |(clock, ..)| clock)
     }
 
-    /// Converts a fractional timestamp to nanoseconds. The unit is seconds, unless the value is too large for a Unix
-    /// time in seconds.
+    /// Converts a fractional timestamp to nanoseconds. The timestamp is read as seconds, unless it is too large for a
+    /// Unix time in seconds. Its magnitude then selects milliseconds, microseconds or nanoseconds.
     pub(crate) fn fraction_to_ns(time: f64) -> u64 {
         let unit = match time {
             time if time >= 1e17 => 1.0,

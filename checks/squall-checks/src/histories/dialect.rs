@@ -1,4 +1,4 @@
-//! Per-file conventions that the history format does not fix.
+//! Conventions that can differ between history files of the same format, such as the unit of timestamps.
 
 use super::Format;
 

@@ -6,7 +6,7 @@ use super::calls::{Function, Payload};
 use super::keys::KeyTable;
 use super::syntax::value::Datum;
 
-/// The field that identifies clients as a last resort.
+/// The name of the field that identifies an event's client if no other field does.
 pub(crate) const NODE: &str = "node";
 
 /// The `:type` field of an event.
@@ -57,7 +57,7 @@ pub(crate) struct Event {
     pub(crate) at: usize,
     pub(crate) kind: Option<Kind>,
     pub(crate) process: Process,
-    /// The value and name of a field such as `client`, used when the event has no process.
+    /// The value and the name of a field such as `client`, which identifies the client if the event has no `process`.
     pub(crate) client: (Process, &'static str),
     pub(crate) function: Option<Function>,
     pub(crate) payload: Payload,
@@ -73,11 +73,13 @@ pub(crate) struct Event {
     pub(crate) has_invalid_time: bool,
     pub(crate) index: Option<u64>,
     pub(crate) error: Option<ErrorCause>,
-    /// The exact result, where `:value` is ambiguous. Only in files written by Squall.
+    /// The `:answer` field: the operation's exact result, for cases where `:value` is ambiguous. Only files written by
+    /// Squall have it.
     pub(crate) answer: Option<Datum>,
     pub(crate) attempts: u32,
     pub(crate) node: Option<Peer>,
-    /// `:final? true`: Maelstrom issued this read after the system had time to converge.
+    /// Whether the event has `:final? true`, which marks a read that Maelstrom issued after the system had time to
+    /// converge.
     pub(crate) is_final: bool,
     /// Whether the event has `:seek-to-beginning? true`.
     pub(crate) rewinds: bool,

@@ -6,6 +6,6 @@ pub(crate) const HEADER_EDN: &str = ";; squall-history 1\n";
 pub(crate) const HEADER_JSON: &str = "{\"squall-history\":1}\n";
 /// The field of the JSON header that identifies a Squall history.
 pub(crate) const MARK: &str = "squall-history";
-/// The prefix of an EDN history's second line if the run ended early. `CUT` is the equivalent field in the JSON header.
+/// The start of an EDN history's second line if the run ended early. The reason follows it.
 pub(crate) const CUT_EDN: &str = ";; cut short: ";
 pub(crate) const CUT: &str = "cut";

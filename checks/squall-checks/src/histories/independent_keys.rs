@@ -1,8 +1,8 @@
 //! Detects from the invocations whether a history's values are `[key value]` pairs, as `jepsen.independent` writes
 //! them.
 //!
-//! A read of `[key nil]` or a compare-and-set of `[key [from to]]` is conclusive. A write of a two-element list is not,
-//! because that may be the value itself.
+//! A read of `[key nil]` or a compare-and-set of `[key [from to]]` proves that they are. A write of a two-element list
+//! does not, because the list may be the written value itself.
 
 use sim_core::Key;
 
@@ -10,7 +10,7 @@ use super::calls::{Function, Payload};
 use super::event::{Event, KeyField, Kind, Process};
 use super::syntax::value::Datum;
 
-/// Whether a history's values are `[key value]` pairs.
+/// The decision on how to read a history's values: as `[key value]` pairs, as plain values, or not yet known.
 pub(crate) enum Tuples {
     No,
     Yes,

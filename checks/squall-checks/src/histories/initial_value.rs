@@ -1,6 +1,7 @@
 //! Infers the initial value of registers from values that were read before they were written.
 //!
-//! Only common initial values are considered: nil, 0 and the empty string. Any other unwritten value is a phantom.
+//! Only common initial values are considered: nil, 0 and the empty string. A read of any other unwritten value is left
+//! for the checkers to report.
 
 use sim_core::{Call, Entry, History, Key, MicroOp, Outcome, Value};
 
@@ -16,8 +17,8 @@ pub(crate) fn infer_initial(history: &History) -> Value {
     candidates.into_iter().find(|value| is_seen_unwritten(history, value)).unwrap_or_default()
 }
 
-/// Returns whether some operation saw `value` before any write of it to that key had completed. If none did, no
-/// linearization needs it as the initial value.
+/// Returns whether some operation saw `value` before any write of that value to the same key had completed. If not,
+/// writes can explain every read of `value`, so it need not be the initial value.
 fn is_seen_unwritten(history: &History, value: &Value) -> bool {
     let mut written: Table<Option<Key>, u64> = Table::default();
     for entry in &history.entries {

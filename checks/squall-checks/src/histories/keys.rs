@@ -8,7 +8,8 @@ use super::syntax::value::Datum;
 use super::unknown_fields::UnknownFields;
 use crate::consistency::intern::Table;
 
-/// The first provisional number for named keys, which avoids collisions with any integer keys in the file.
+/// While a file is parsed, named keys get provisional numbers from this one up, so that they cannot collide with the
+/// file's integer keys.
 const NAMED_KEY_BASE: u64 = 1 << 63;
 
 /// The display names of a history's keys and, for a simulated run, of its clients.

@@ -12,14 +12,14 @@ pub(crate) enum Method {
     Echo,
     /// Requests a unique ID.
     Generate,
-    /// A Kafka operation with `[:send key value]` and `[:poll]` steps, as are `Poll` and `Txn`. The payload is the
-    /// completion's step list, which has the offsets.
+    /// A Kafka operation with `[:send key value]` and `[:poll]` steps. The payload is the completion's step list, which
+    /// has the offsets.
     Send,
     Poll,
     Txn,
     /// Sets the keys that a consumer polls.
     Assign,
-    /// An assignment with `:seek-to-beginning? true`.
+    /// Like `Assign`, but with `:seek-to-beginning? true`: the consumer starts again from the first offset.
     Rewind,
     Subscribe,
     /// Crashes a Kafka client, which is then replaced.
@@ -27,7 +27,7 @@ pub(crate) enum Method {
     DebugTopicPartitions,
 }
 
-/// The name of the synthetic step that lists the keys in an operation's `:rebalance-log`.
+/// The name of an extra step that the parser adds to an operation, listing the keys in its `:rebalance-log`.
 pub(crate) const REBALANCE: &str = "rebalance";
 
 impl Method {

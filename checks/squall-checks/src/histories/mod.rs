@@ -1,13 +1,13 @@
 //! Readers and writers for history files.
 //!
 //! The readers parse these formats, plain or gzipped, into a [`History`]: the EDN of Jepsen, Knossos and Elle, Jepsen's
-//! history.txt, Porcupine's etcd and key–value logs, and JSON lines. The writers produce Jepsen EDN or JSON lines that
-//! read back equal.
+//! history.txt, Porcupine's etcd and key–value logs, and JSON lines. The writers produce Jepsen EDN or JSON lines, from
+//! which the readers restore the same history.
 //!
-//! A format may leave open the initial value of a register and the meaning of a `nil` read. This module decides both,
-//! so that checkers see only the types of [`sim_core::types::value`]. By default, a `nil` read may have returned
-//! anything. A register starts at `nil`, or at 0 or `""` if that value was read before any write of it. Porcupine's
-//! logs follow Porcupine's conventions.
+//! Some formats do not specify the initial value of a register or the meaning of a `nil` read. This module decides
+//! both, so that checkers see only the types of [`sim_core::types::value`]. By default, a `nil` read counts as a read
+//! with an unknown result. A register starts at `nil`, or at 0 or `""` if that value was read before any write of it.
+//! Porcupine's logs follow Porcupine's conventions.
 
 mod calls;
 mod clock;
@@ -68,7 +68,7 @@ pub enum NilReads {
     /// The format's convention: `Absent` for Porcupine's logs and Squall's files, and `Anything` otherwise.
     #[default]
     AsTheFormat,
-    /// The read may have returned any value, as in Knossos.
+    /// The read's result is unknown, so it fits any value, as in Knossos.
     Anything,
     /// The read found the register empty.
     Absent,
@@ -123,8 +123,8 @@ pub enum FormatError {
 impl ParsedHistory {
     /// Returns the inferred initial value of registers.
     ///
-    /// This is nil, unless an operation read 0 or an empty string before it was written. Porcupine's key–value logs
-    /// always start with an empty string.
+    /// This is nil, unless an operation read 0 or an empty string before any write of that value. In Porcupine's
+    /// key–value logs, every key starts as an empty string.
     #[must_use]
     pub fn initial(&self) -> Value {
         match self.format {

@@ -28,7 +28,7 @@ pub struct Reading {
     pub clock: Clock,
 }
 
-/// Details of a file that its history omits, and that identify its workload.
+/// Details of a file that are not stored in the parsed history, but help to identify the workload.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct FileDetails {
@@ -87,8 +87,8 @@ pub fn read_history(file: &str, bytes: &[u8], options: &ReadOptions) -> Result<R
     Ok(Reading { foreign: ParsedHistory { history, format, keys: names, ours, blank }, notes, clock })
 }
 
-/// Converts a parse error into a user-facing error with a line number and hints. `is_guessed` means that the format was
-/// detected as EDN, which is the fallback.
+/// Converts a parse error into a user-facing error with a line number and hints. `is_guessed` is true if the file was
+/// parsed as EDN only because no other format was detected.
 fn malformed(file: &str, text: &str, fault: ParseError, is_guessed: bool) -> FormatError {
     let (line, column) = files::line_and_column(text.as_bytes(), fault.at);
     let typo = typo::near(text, fault.at);
@@ -111,7 +111,8 @@ fn malformed(file: &str, text: &str, fault: ParseError, is_guessed: bool) -> For
     FormatError::Malformed { file: file.to_owned(), line, reason }
 }
 
-/// Reads a file again for the details that its history omits. Empty if the file cannot be read.
+/// Parses a file again to get the details that the parsed history does not store. Returns empty details if the file
+/// cannot be parsed.
 #[must_use]
 pub fn spelling(bytes: &[u8], options: &ReadOptions) -> FileDetails {
     let Ok(text) = files::text(bytes) else { return FileDetails::default() };
@@ -172,7 +173,8 @@ pub fn format_of(bytes: &[u8]) -> Option<Format> {
     Some(detect(files::text(bytes).ok()?.as_bytes()))
 }
 
-/// Returns the file's name for an operation, such as `add` for what the history stores as an insertion.
+/// Returns the function name that the file uses for an operation, such as `add` for what the history stores as an
+/// insertion.
 #[must_use]
 pub fn operation_word(bytes: &[u8], options: &ReadOptions, operation: usize) -> Option<String> {
     let text = files::text(bytes).ok()?;
@@ -183,8 +185,8 @@ pub fn operation_word(bytes: &[u8], options: &ReadOptions, operation: usize) -> 
     function_word(&bytes[*places.get(operation)?..], call).filter(|_| !matches!(call, Call::Txn(_)))
 }
 
-/// Returns a message suffix that lists ignored fields which may identify a key or client, such as ``, whatever their
-/// `register` ``. Empty if there are none.
+/// Returns text to append to a message, naming the ignored event fields that may identify a key or client. An example
+/// is ``, whatever their `register` ``. Empty if there are no such fields.
 #[must_use]
 pub fn unread_fields(bytes: &[u8], options: &ReadOptions) -> String {
     let Ok(text) = files::text(bytes) else { return String::new() };
@@ -257,8 +259,8 @@ fn client_names_note(clients: &[Box<str>]) -> Option<String> {
     (!labels.is_empty()).then(|| format!("clients have names: process {}{more}", labels.join(", ")))
 }
 
-/// Parses, orders and pairs all events. Parses the file again if the lines are out of order or an assumption about the
-/// dialect changes.
+/// Parses, orders and pairs all events. Parses the file again if the lines are out of order, or if the first pass shows
+/// that a convention assumed in the `Dialect` was wrong.
 fn parse_and_pair(
     bytes: &[u8],
     dialect: Dialect,

@@ -5,12 +5,12 @@ use super::pairing::order::SortField;
 /// Counts and flags for the assumptions made about individual events.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Repairs {
-    /// The field that was used in place of `process`, if any. `key` is the same for the key.
+    /// The field that was used in place of `process`, if any.
     pub(crate) client: Option<&'static str>,
     pub(crate) key: Option<&'static str>,
     /// Number of `:ok` operations with the value `false`, which count as failed.
     pub(crate) refused: usize,
-    /// Number of nil reads that may have returned any value.
+    /// Number of nil reads that were treated as having an unknown result.
     pub(crate) nil_reads: usize,
     /// Number of operations without a key in a history of `[key value]` pairs.
     pub(crate) keyless: usize,
@@ -33,7 +33,8 @@ pub(crate) enum Order {
     Lines,
     /// Sorted by a field. The number is the first line that was out of order.
     Sorted(SortField, usize),
-    /// In line or index order, although the timestamp on this line contradicts that order.
+    /// In line or index order, although the timestamps disagree. The number is a line whose timestamp contradicts that
+    /// order.
     Contradicted(usize),
 }
 

@@ -1,4 +1,5 @@
-//! Finds ignored event fields that distinguish operations, and so may be a key or client under an unknown name.
+//! Finds event fields that the parser ignores but whose values differ between operations. Such a field may be a key or
+//! a client under a name that the parser does not know.
 
 use super::syntax::value::Datum;
 use crate::consistency::intern::Table;
@@ -29,8 +30,8 @@ impl UnknownFields {
         field.values.insert(text, ());
     }
 
-    /// Returns the fields with several distinct values that occur at least twice on average, as they would on an
-    /// invocation and its completion.
+    /// Returns the names of the fields that may identify a key or client. Such a field has several distinct values, and
+    /// each value occurs at least twice on average, as it would on an invocation and its completion.
     pub(crate) fn distinguishing(self) -> Vec<String> {
         let distinguishes = |field: &Field| field.values.len() > 1 && 2 * field.values.len() <= field.events;
         self.fields

@@ -192,8 +192,8 @@ impl<W: Write> EventWriter<'_, W> {
         self.out.write_all(b"]")
     }
 
-    /// Writes a transaction's steps. In a completion, a read with an unknown result uses Knossos' `read`, to
-    /// distinguish it from an `r` of nil.
+    /// Writes a transaction's steps. In a completion, a read with an unknown result is written as Knossos' `read`
+    /// instead of `r`, because an `r` of nil means that the key was empty.
     fn steps(&mut self, steps: &[MicroOp], ended: bool) -> io::Result<()> {
         self.name("value")?;
         self.out.write_all(b"[")?;

@@ -20,7 +20,8 @@ pub enum Better {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct MetricDescriptor {
-    /// The metric's name. The unit comes last, or before a final qualifier. `<…>` is a placeholder for a variable part.
+    /// The metric's name. Its unit comes last or just before a final qualifier, as in `outage_ms_longest`. `<…>` is a
+    /// placeholder for a variable part.
     pub name: &'static str,
     /// A short description.
     pub text: &'static str,

@@ -229,7 +229,7 @@ fn answers_converge_to_the_last_one() {
     expect(&compute(&record, &PHASES), &[("converged_ms", 390.0)]);
 }
 
-/// A read's age is known if the value came from a write, but not if it came from a compare-and-set.
+/// A read's staleness can be measured if its value came from a write, but not if the value came from a compare-and-set.
 #[test]
 fn ages_are_of_what_was_written() {
     let of = |call: Call, answer: Value, from: u64| Entry {

@@ -101,7 +101,8 @@ pub struct Goal {
 pub struct Budget {
     /// Fraction of the error budget spent. Above 1, the objective is missed.
     pub spent: f64,
-    /// The highest burn rate in any sixtieth of the run. A rate of 1 spends the budget exactly over its period.
+    /// The highest burn rate among the run's 60 equal windows. At a rate of 1, the error budget lasts exactly one
+    /// period.
     pub burn_max: f64,
     /// Start of the window with the highest burn rate.
     pub burn_at: Time,
@@ -116,7 +117,7 @@ pub struct BurnWindow {
     pub operations: f64,
     /// Number of the window's operations that missed the objective.
     pub missed: f64,
-    /// The burn rate. A rate of 1 spends the error budget exactly over its period.
+    /// How fast the window spends the error budget. At a rate of 1, the budget lasts exactly one period.
     pub burn: f64,
 }
 
@@ -142,7 +143,8 @@ pub fn burn_windows(record: &Record, goal: &Goal) -> Vec<BurnWindow> {
     list
 }
 
-/// Returns the operations that count for an objective: all except those still in flight that could yet meet it.
+/// Returns the operations that count toward an objective. Excludes those that were in flight at the end of the run and
+/// could still have succeeded in time.
 pub(crate) fn counted_operations<'r>(
     record: &'r Record,
     goal: &Goal,

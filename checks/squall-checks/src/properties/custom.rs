@@ -13,8 +13,8 @@ use crate::verdict::DetailedVerdict;
 
 /// A custom check. The implementing type holds the check's settings, as in `checks: [Decided(within: "2s")]`.
 pub trait Check: Clone + Debug + Serialize + DeserializeOwned + Describe + Send + Sync + 'static {
-    /// The name in scenario files and listings, the same as the type's name. Results print it in words: `EveryVote` is
-    /// "every vote".
+    /// The name in scenario files and listings, which is the same as the type's name. Results split the name into
+    /// words: `EveryVote` prints as "every vote".
     const NAME: &'static str;
     /// The property in one sentence, without a full stop.
     const SUMMARY: &'static str;

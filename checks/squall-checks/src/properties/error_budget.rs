@@ -1,8 +1,9 @@
-//! Attributes each operation that missed an objective to a fault or to planned work, and classifies why it missed.
+//! Attributes each operation that missed an objective to an event (a fault or planned work), and classifies why it
+//! missed.
 //!
-//! An operation is attributed to the overlapping event that began last. An event's effect lasts beyond its end, until
-//! the first healthy second. A second is healthy if its miss rate is below 10%, or below 1.5 times the rate before the
-//! first event.
+//! If several events overlap an operation, the one that began last is the cause. An event's effect lasts beyond its
+//! end, until the first healthy second. A second is healthy if its miss rate is below 10%, or below 1.5 times the rate
+//! before the first event.
 
 use std::collections::BTreeMap;
 
@@ -70,7 +71,8 @@ impl MissReason {
 /// A fault or planned work, with the part of the error budget that it spent.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Cause {
-    /// The fault with its targets, or the planned work; `None` for operations that overlapped neither.
+    /// The name of the fault and its targets, or of the planned work. `None` for the operations that overlapped no
+    /// fault or planned work.
     pub name: Option<String>,
     /// Start of the first occurrence that caused a miss.
     pub from: Time,
@@ -95,7 +97,8 @@ pub struct BudgetReport {
 
 /// One occurrence of a fault or of planned work, extended until the system recovered.
 struct Event {
-    /// Index of the cause to report the event under: one per fault in the plan, or per name of planned work.
+    /// Index of the cause under which this event is reported. There is one cause per fault in the fault plan, and one
+    /// per name of planned work.
     group: usize,
     from: Time,
     until: Time,
@@ -194,7 +197,8 @@ fn events(record: &Record, goal: &Goal, planned: &[PlannedWork]) -> (Vec<Event>,
 /// Maximum number of targets listed in the name of a cause.
 const MAX_NAMED_TARGETS: usize = 3;
 
-/// Returns the name of a fault in the plan, with its targets if all injections had the same ones.
+/// Returns the name of the fault at index `line` of the fault plan. The name lists the targets if they are few and the
+/// same in every injection.
 fn name(record: &Record, line: usize) -> String {
     let mut injections = record.effective_faults().filter(|fault| fault.line == line);
     let Some(first) = injections.next() else { return String::new() };
@@ -252,7 +256,7 @@ impl HealthyWindows {
 /// Evidence for classifying misses: leaderless intervals, open breakers and load shedding.
 struct Reasons {
     leaderless: Vec<(Time, Time)>,
-    /// End times of the metric windows in which a breaker was open or a service shed load.
+    /// Each metric window in which a breaker was open or a service shed load, as the window's end time and that reason.
     windows: Vec<(Time, MissReason)>,
     window: SimDuration,
 }

@@ -21,7 +21,8 @@ fn percent(share: f64) -> String {
     percent_trimmed(share, 4)
 }
 
-/// Returns the history indexes of up to 10 unsuccessful operations, starting at the second with the most failures.
+/// Returns the history indexes of up to 10 unsuccessful operations, starting at the one-second interval with the most
+/// failures.
 fn densest_not_ok(record: &Record, among: impl Fn(&Entry) -> bool) -> Vec<usize> {
     const STRETCH: SimDuration = SimDuration::secs(1);
     let (entries, in_flight) = (record.history.entries.iter().enumerate(), InFlight::of(record));
@@ -80,8 +81,9 @@ fn start_up_hint(record: &Record) -> String {
     )
 }
 
-/// Returns the verdict for a success rate that passes if in-flight operations are ignored. It is unknown if those could
-/// change the result and have waited for over 5% of the run, which means that the system is falling behind.
+/// Returns the verdict for a success rate that passes when in-flight operations are ignored. The verdict is unknown if
+/// counting them as failures would fail the check and the oldest has waited for over 5% of the run. Such a wait means
+/// that the system is falling behind.
 fn with_in_flight(
     record: &Record,
     line: String,

@@ -26,8 +26,8 @@ impl super::Query {
         self.misfit_called(foreign, |_| None)
     }
 
-    /// Like `misfit`, but the message uses the file's name for the operation. `word` looks that name up by operation
-    /// index.
+    /// Like `misfit`, but the message calls the operation by the name that it has in the history file. `word` returns
+    /// that name for an operation index.
     #[must_use]
     pub fn misfit_called(
         &self,

@@ -35,10 +35,11 @@ const LEVELS: [&str; 15] = [
 pub(super) enum CheckTarget {
     /// An object model, checked at each of these consistency levels.
     Objects(linearizability::Model, Vec<Level>),
-    /// A transactional workload. The flag enables the search for a version order of registers; it is set when the user
-    /// names consistency models.
+    /// A transactional workload. The flag is set when the user names consistency models, and enables the search for the
+    /// order of each register's versions.
     Transactions(transactions::Options, bool),
-    /// The set-full checker, which tracks each element added to a set. The flag requires linearizability.
+    /// The set-full checker, which tracks each element added to a set. If the flag is set, the set must also be
+    /// linearizable.
     SetFull(bool),
     /// One invariant of a workload.
     Invariant(Invariant, Bounds),
@@ -102,7 +103,8 @@ impl CheckTarget {
     }
 }
 
-/// Selects an object model and its consistency levels. A level's name used as the model means registers at that level.
+/// Selects an object model and its consistency levels. If `name` is a level such as `causal` instead of a model,
+/// selects registers at that level.
 fn objects(name: &str, args: &QueryArgs<'_>) -> Result<CheckTarget, String> {
     if let Some(name) = args.anomalies.first().or(args.assume.first()) {
         return Err(format!("\"{name}\" is for the models list-append and rw-register"));

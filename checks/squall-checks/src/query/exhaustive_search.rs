@@ -1,7 +1,8 @@
-//! Exhaustive search for register transactions in which inference found no anomaly.
+//! Exhaustive search for histories of register transactions in which the dependency analysis found no anomaly.
 //!
-//! Their version order is only partly known. For a small history, this module searches for a valid order of all
-//! transactions. For a large one, the result says what was left undecided.
+//! Reads reveal the order of a register's versions only in part, so that analysis can miss a violation. For a small
+//! history, this module searches for a valid order of all transactions. For a large one, the result says what was left
+//! undecided.
 //!
 //! The search algorithm is in [`crate::consistency::transactions::version_search`]. List-append histories need no
 //! search, because reads reveal the version order.
@@ -24,8 +25,8 @@ const SEARCHABLE_MODELS: [(&str, Isolation, OrderConstraint); 6] = [
     ("snapshot-isolation", Isolation::Snapshot, OrderConstraint::Nothing),
 ];
 
-/// Refines a passing result by searching for a valid order under each expected model. Without `seek`, only notes that
-/// the model is undecided.
+/// Refines a passing result by searching for a valid transaction order under each expected model. If `seek` is false,
+/// skips the search and adds a note that each model is undecided.
 pub(super) fn refine_by_search(
     mut answer: QueryResult,
     named: NamedHistory<'_>,

@@ -15,8 +15,8 @@ pub struct Inference {
     pub alternatives: Vec<&'static str>,
 }
 
-/// Infers the model of a history. Calls `spelling`, which reads the file again, only if the history alone does not
-/// decide.
+/// Infers the model of a history. `spelling` reads the file again for details such as final-read markers, and is called
+/// only if the operations alone do not determine the model.
 #[must_use]
 pub fn infer(foreign: &ParsedHistory, spelling: impl FnOnce() -> FileDetails) -> Inference {
     let entries = &foreign.history.entries;
@@ -30,7 +30,7 @@ pub fn infer(foreign: &ParsedHistory, spelling: impl FnOnce() -> FileDetails) ->
         _ if any(&|call| Method::of(call).is_some_and(|(method, _)| method.has_steps())) => {
             (Some("kafka"), &[])
         }
-        // Jepsen's `:transfer`. In Squall's own histories this is a call of a service.
+        // Method 0 is Jepsen's `:transfer`, except in histories that Squall wrote, where it is a call to a service.
         _ if !foreign.ours && any(&|call| matches!(call, Call::Invoke { method: 0, .. })) => {
             (Some("bank"), &[])
         }

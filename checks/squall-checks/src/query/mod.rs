@@ -44,7 +44,7 @@ pub struct Query {
     /// The initial value of objects; `None` uses the file format's default.
     initial: Option<Value>,
     configurations_max: u64,
-    /// Whether a time bound was requested for a history without timestamps.
+    /// Whether the query has a time bound that cannot be checked, because the history has no timestamps.
     lacks_times: bool,
     /// The indexes of the reads that the file marks as final.
     final_reads: Vec<usize>,
@@ -119,7 +119,8 @@ impl Query {
         })
     }
 
-    /// Adds the file's final-read markers to the query. Calls `spelling` only if the model needs them.
+    /// Tells the query which reads the file marks as final. Calls `spelling` to get those marks only if the model needs
+    /// them.
     #[must_use]
     pub fn spelled(self, spelling: impl FnOnce() -> FileDetails) -> Query {
         match self.subject {
@@ -136,8 +137,8 @@ impl Query {
         Query { configurations_max, ..self }
     }
 
-    /// Adapts the time bounds to the history's clock. Each bound grows by one clock tick; without timestamps, it cannot
-    /// be checked.
+    /// Adapts the time bounds to the history's clock by adding one clock tick to each. If the history has no
+    /// timestamps, marks the bounds as impossible to check.
     #[must_use]
     pub fn timed_by(&self, clock: Clock) -> Query {
         let mut question = self.clone();
@@ -160,8 +161,8 @@ impl Query {
             if bounds.age.is_some() || bounds.settle.is_some_and(|settle| settle > SimDuration::ZERO))
     }
 
-    /// Returns the objects' initial value, and whether it is assumed rather than given. Returns `None` if the model
-    /// does not use one.
+    /// Returns the objects' initial value, and whether that value is assumed rather than given. Returns `None` if the
+    /// model uses no initial value.
     #[must_use]
     pub fn start(&self, foreign: &ParsedHistory) -> Option<(Value, bool)> {
         use linearizability::Model;

@@ -16,8 +16,8 @@ pub struct Bounds {
     pub total: Option<i64>,
     /// `bank`: accounts may be overdrawn.
     pub negative: bool,
-    /// `convergence`, `durability`, `updates`, `delivery`, `effects`: time after a key's last write from which its
-    /// reads must agree. Default: 0.
+    /// `convergence`, `durability`, `updates`, `delivery`, `effects`: reads of a key must agree once this much time has
+    /// passed since the key's last write. Default: 0.
     pub settle: Option<SimDuration>,
     /// `staleness`: maximum number of newer versions that a read may miss.
     pub versions: Option<u64>,

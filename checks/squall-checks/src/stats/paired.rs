@@ -59,9 +59,9 @@ impl Difference {
         self.p_value < LEVEL
     }
 
-    /// Recomputes the interval and p-value for Stein's two-stage stopping rule. Uses the larger of the first stage's
-    /// variance and the overall variance, because the first stage's alone gives too little coverage for skewed
-    /// differences.
+    /// Recomputes the interval and p-value for Stein's two-stage stopping rule. Uses the variance of the first stage or
+    /// of all differences, whichever is larger. The first stage's variance alone makes the interval too narrow for
+    /// skewed differences.
     #[must_use]
     pub fn stopped(self, differences: &[f64], first_stage: usize) -> Difference {
         let (stage, worlds) = (&differences[..first_stage.min(differences.len())], differences.len() as u64);
@@ -76,8 +76,8 @@ impl Difference {
 /// Significance level: two candidates differ if the p-value is below this.
 pub const LEVEL: f64 = 0.05;
 
-/// Returns the larger of `p_value` and the sign-flip test's p-value, if that test applies. If all nonzero differences
-/// have the same sign, returns the exact sign test's p-value.
+/// If all nonzero differences have the same sign, returns the exact sign test's p-value. Otherwise returns the larger
+/// of `p_value` and the sign-flip test's p-value, or just `p_value` if that test does not apply.
 fn combined_p_value(p_value: f64, differences: &[f64]) -> f64 {
     let (up, down) = permutation_test::count(differences);
     if up.min(down) == 0 && up + down > 0 {
@@ -113,7 +113,7 @@ pub fn holm(p_values: &[f64]) -> Vec<f64> {
 
 /// Returns the number of runs that Stein's two-stage procedure (1945) needs for a half-width of at most `target`, but
 /// no fewer than the first stage had. The first stage's variance determines both this number and the final interval, so
-/// the early look costs no coverage.
+/// the interval keeps its 95% coverage although the number depends on the data.
 #[must_use]
 pub fn stein_sample_size(first_stage: &[f64], target: f64) -> u64 {
     let (_, variance) = mean_variance(first_stage);

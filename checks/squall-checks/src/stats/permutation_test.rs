@@ -5,10 +5,11 @@
 //! sign assignments whose sum is at least as far from zero as the observed sum. The false-positive rate is therefore at
 //! most 5% for any distribution and sample size. Student's t guarantees this only for normal differences.
 
-/// Maximum number of nonzero differences for this test. Beyond it, the t-test gives the same result.
+/// Maximum number of nonzero differences for this test. With more differences, the t-test gives practically the same
+/// result.
 pub const PAIRS_MAX: usize = 400;
 
-/// Resolution for rounding differences to integers: their mean magnitude becomes this many steps.
+/// Differences are rounded to whole steps, and their mean magnitude equals this many steps.
 const STEPS_PER_MEAN: f64 = 64.0;
 
 /// Returns the two-sided p-value of the sign-flip test, ignoring zero differences. Returns `None` if more than

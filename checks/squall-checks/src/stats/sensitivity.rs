@@ -73,10 +73,10 @@ fn solve(mut matrix: Vec<Vec<f64>>, mut right: Vec<f64>) -> Option<Vec<f64>> {
     Some(right)
 }
 
-/// Returns a parameter's first-order effect: the share of the outcome's variance that lies between the means of its
-/// levels. `levels` is the parameter's level at each point. The result is exact for a full grid (`balanced`), and
-/// bias-corrected for random samples (Kelley's ε², 1935). It is 0 for a constant outcome, and `None` if there are too
-/// few points per level.
+/// Returns a parameter's first-order effect: the share of the outcome's variance that the parameter's level (its
+/// distinct value or range) explains. `levels` is the parameter's level at each point. The result is exact for a full
+/// grid (`balanced`), and bias-corrected for random samples (Kelley's ε², 1935). It is 0 for a constant outcome, and
+/// `None` if there are too few points per level.
 #[must_use]
 pub fn first_order(levels: &[usize], outcome: &[f64], balanced: bool) -> Option<f64> {
     let count = levels.len().min(outcome.len());

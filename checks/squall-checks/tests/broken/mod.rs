@@ -14,7 +14,8 @@ use sim_core::{History, SimDuration};
 /// A history generator. Its arguments are whether the system is broken, and a seed.
 type System = fn(bool, u64) -> History;
 
-/// Checker names, their reference test and its file, a description of the bug, and the history generator.
+/// A row of the table: the checker names, their reference test with that test's file, a description of the bug, and the
+/// history generator.
 type Row = (&'static [&'static str], (&'static str, &'static str), &'static str, System);
 
 const BRUTE: &str = "src/consistency/linearizability/tests/brute.rs";

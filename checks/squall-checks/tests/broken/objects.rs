@@ -163,8 +163,8 @@ pub(super) fn set(broken: bool, seed: u64) -> History {
     })
 }
 
-/// Generates a history of a queue, stack or priority queue. `pick` chooses the element to remove; its flag marks the
-/// occasional call that a broken container gets wrong.
+/// Generates a history of a queue, stack or priority queue. `pick` returns the index of the element to remove. Its
+/// `bool` argument is true on the occasional calls that a broken container should get wrong.
 fn container(seed: u64, calls: (fn(Value) -> Call, Call), pick: impl Fn(&[i64], bool) -> usize) -> History {
     let mut fresh = 0;
     let mut held: Vec<i64> = Vec::new();

@@ -210,7 +210,6 @@ fn written_then_read(seed: u64, mut held: impl FnMut(&mut Draws, u64, u64, i64) 
         entry.operation = Operation { key: Some(Key(key)), ..entry.operation };
         history.entries.push(entry);
     }
-    // Callers can derive each key's previous value from the history.
     history
 }
 

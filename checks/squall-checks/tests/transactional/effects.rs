@@ -11,7 +11,8 @@ fn ints(digits: &str) -> Value {
     Value::List(digits.chars().map(|digit| Value::Int(i64::from(digit as u8 - b'0'))).collect())
 }
 
-/// Parses a history: `+1` is acknowledged, `?1` has an unknown outcome, `!1` fails, and `a=12` reads store a.
+/// Parses a history: `+1` is an acknowledged operation, `?1` has an unknown outcome, `!1` fails, and `a=12` is a read
+/// of store a that returns 1 and 2.
 fn history(text: &str) -> History {
     let one = |(at, word): (u64, &str)| {
         let (head, rest) = word.split_at(1);

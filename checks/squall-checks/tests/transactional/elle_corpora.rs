@@ -36,7 +36,8 @@ fn options(row: &[&str], history: &History) -> Options {
     options.writes_follow_reads_keys = flag("wfr-keys?");
     if let Some(at) = other.iter().position(|word| *word == "transaction-order") {
         let numbers: Vec<i64> = other[at + 1..].iter().map_while(|word| word.parse().ok()).collect();
-        // The table numbers events; in its histories with this option each event is an operation.
+        // Elle's table gives event numbers. They serve as operation indexes, because histories with this option have
+        // one event per operation.
         assert!(numbers.iter().all(|n| (*n as usize) <= history.entries.len()));
         options.transaction_order = numbers.chunks(2).map(|pair| (pair[0] as usize, pair[1])).collect();
     }

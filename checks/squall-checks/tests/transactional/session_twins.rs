@@ -79,7 +79,8 @@ fn by_hand(history: &History, guarantee: Guarantee) -> bool {
                 Guarantee::WritesFollowReads if *writes && !w && k == *key => asked.push((k, v, *value)),
                 _ => {}
             }
-            // The session saw a write at i and reads at j.
+            // An earlier read of this session saw a write, and the current operation is a read. It must also see what
+            // preceded that write in the writer's session.
             if let (false, Some(seen), false) = (w, v, *writes) {
                 let writer = wrote(seen);
                 for earlier in before(writer, ops[writer].0) {
@@ -156,7 +157,7 @@ fn staleness_is_what_counting_gives() {
     assert!(stale > 300, "{stale}");
 }
 
-/// Histories, and which of the four guarantees hold.
+/// Test histories, each with whether each of the four session guarantees holds.
 const SESSIONS: &[(&str, &str, [bool; 4])] = &[
     ("nothing wrong", "0 wx1\n0 rx1\n1 rx1", [true, true, true, true]),
     ("own write unseen", "0 wx1\n0 rx.", [false, true, true, true]),
@@ -258,7 +259,7 @@ fn siblings_are_what_was_written() {
         durability::check(&History { entries: entries.to_vec() }, SimDuration::ZERO, &Value::Nil)
     };
     assert_eq!(judge(&entries), Verdict::Pass);
-    // One of them was seen, and is replaced by the older one.
+    // After the read of both values, a read returns only the older one, which is a violation.
     entries.push(op(2, 6, Call::Read, Value::Int(1)));
     assert!(matches!(judge(&entries), Verdict::Fail(witness) if witness.anomaly == "resurrected write"));
     entries[3] = op(2, 6, Call::Read, Value::List([1, 7].into_iter().map(Value::Int).collect()));

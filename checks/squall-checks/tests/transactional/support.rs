@@ -15,7 +15,7 @@ impl Draws {
     }
 }
 
-/// Builds an operation. `begin` and `end` are both its times and its event indexes.
+/// Builds an operation. `begin` and `end` serve both as timestamps and as event indexes.
 pub fn entry(process: u32, begin: u64, end: u64, operation: Operation, outcome: Outcome) -> Entry {
     let known = !matches!(outcome, Outcome::Unknown(_));
     Entry {

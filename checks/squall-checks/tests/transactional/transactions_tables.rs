@@ -7,7 +7,8 @@ use sim_core::{History, Key, MicroOp, Value};
 
 use super::support::{Draws, script, transaction};
 
-/// A name, the history, the model expected, the anomalies, the weakest models ruled out.
+/// A test case: its name, the history, the consistency model to check, the expected anomalies, and the weakest models
+/// that they rule out.
 type Row = (&'static str, &'static str, &'static str, &'static [&'static str], &'static [&'static str]);
 
 const LISTS: &[Row] = &[

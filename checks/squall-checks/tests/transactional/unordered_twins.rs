@@ -107,7 +107,7 @@ fn by_hand(history: &History, isolation: Isolation, respect: OrderConstraint) ->
 
 /// Returns whether `order` is a valid commit order.
 fn fits(history: &History, order: &[usize], isolation: Isolation, respect: OrderConstraint) -> bool {
-    // The state after each number of commits.
+    // `states[n]` is the state after the first n commits.
     let mut states: Vec<[Value; 2]> = vec![[Value::Nil, Value::Nil]];
     for txn in order {
         let mut state = states.last().expect("there is a first").clone();

@@ -34,8 +34,8 @@ fn with_ends(history: &History, ends: &[u8]) -> History {
     changed
 }
 
-/// Returns whether `level` is satisfied if some subset of the transactions with unknown outcomes committed. Only their
-/// writes are known.
+/// Returns whether `level` holds for some choice of which transactions with unknown outcomes committed. Only the writes
+/// of those transactions count, because their reads are unknown.
 fn holds(history: &History, level: Level) -> bool {
     let unknown: Vec<usize> = (0..history.entries.len())
         .filter(|&at| matches!(history.entries[at].outcome, Outcome::Unknown(_)))
@@ -99,7 +99,8 @@ fn a_compare_and_set_reads_and_writes() {
     let rows: [(&[Entry], &str); 4] = [
         (&[single(2, 1, Call::Read, read(2))], "pass"),
         (&[single(2, 1, Call::Read, read(2)), single(3, 1, Call::Read, read(1))], "fail"),
-        // If the result of an unknown compare-and-set is read, it took effect, and so did the write it replaced.
+        // If a read sees the value of a compare-and-set with an unknown outcome, that compare-and-set took effect. So
+        // did the write whose value it replaced.
         (
             &[
                 single(2, 1, cas(2, 3), None),
@@ -142,7 +143,7 @@ fn what_does_not_say_who_wrote_it_is_not_judged() {
         "fail",
         "read before it was written"
     );
-    // Appends, and operations that registers do not support.
+    // Causal consistency cannot be checked on appends or on other operations that registers do not support.
     assert_eq!(asked("key-value", "causal", None, &both("append", "1")), "unknown");
     assert_eq!(asked("key-value", "causal", None, &both("enqueue", "1")), "unknown");
     assert!(asked("queue", "causal", None, &both("enqueue", "1")).contains("applies only to registers"));

@@ -57,8 +57,8 @@ fn steps(history: &History, txn: usize) -> &[MicroOp] {
 
 type Sources = Vec<(Key, Option<usize>)>;
 
-/// Returns the key and writer of each transaction's external reads. A writer of `None` is the initial state. The whole
-/// result is `None` if a read cannot be explained.
+/// Returns, for each transaction, the key and writer of each read that does not follow the transaction's own write of
+/// that key. A writer of `None` is the initial state. The whole result is `None` if a read cannot be explained.
 fn sources(history: &History) -> Option<Vec<Sources>> {
     let mut all = Vec::new();
     for reader in 0..history.entries.len() {

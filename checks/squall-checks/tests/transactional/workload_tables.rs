@@ -230,7 +230,7 @@ fn records_of_a_log_are_accounted_for() {
 
 #[test]
 fn a_log_may_lack_only_what_it_may_remove() {
-    // Each word of the history takes 10 ns, and a read ends after 9.
+    // Each space-separated operation of the history takes 10 ns, and a read completes 9 ns after it starts.
     let (latest, newest, age) =
         (&[Retention::Latest][..], &[Retention::Newest(2)][..], &[Retention::For(SimDuration(35))][..]);
     for (text, keeps, found) in [

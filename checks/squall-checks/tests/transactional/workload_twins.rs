@@ -154,7 +154,7 @@ fn write_skews_are_found_as_by_every_pair_of_transactions() {
             history.entries.push(transaction(at as u32, 2 * at, 2 * at + 1, made));
         }
         let all = &history.entries;
-        // True if `b` overwrote a value that `a` read but did not write.
+        // True if `a` read `key` without writing it, and `b` overwrote the value that `a` saw.
         let passed_by = |a: &Entry, b: &Entry, key: u64| {
             let same = read(a, key) == read(b, key) || read(a, key) == Some(&Value::Nil);
             read(a, key).is_some() && same && wrote(b, key) && !wrote(a, key)
@@ -201,7 +201,8 @@ fn writes(history: &History) -> impl Iterator<Item = (&Entry, &Value)> {
     })
 }
 
-/// Returns the reads that began at least `settle` after the last write with a known outcome completed.
+/// Returns the reads that began at least `settle` after the last successful write completed. With `failed_too`, failed
+/// writes count as well.
 fn late(history: &History, settle: SimDuration, failed_too: bool) -> Vec<&Entry> {
     let calm = |read: &Entry| {
         let known = writes(history).filter(|(write, _)| write.is_ok() || failed_too && write.is_failed());

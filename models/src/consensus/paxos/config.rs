@@ -10,13 +10,13 @@ use sim_core::{Describe, Distribution, SimDuration};
 pub struct Paxos {
     /// Servers that propose commands. Default: `Leader`.
     pub proposers: Proposers,
-    /// Time without a leader after which a server starts an election, and after which a candidate retries. Drawn anew
-    /// each time. Default: uniform from 150 ms to 300 ms.
+    /// Time without a leader after which a server starts an election, and after which a candidate retries. A new random
+    /// value is drawn for each wait. Default: uniform from 150 ms to 300 ms.
     pub election_timeout: Distribution,
     /// Interval between a leader's heartbeats, and between retransmissions of unaccepted proposals. Default: 50 ms.
     pub heartbeat: SimDuration,
-    /// Time that a proposer with pending commands waits after a higher ballot preempts it, with `proposers: Any`.
-    /// Default: uniform from 0 to 50 ms.
+    /// With `proposers: Any`, the time that a proposer with pending commands waits before it retries after being
+    /// preempted by a higher ballot. Default: uniform from 0 to 50 ms.
     pub backoff: Distribution,
     /// Whether the leader announces each chosen command to all servers immediately (§2.3). If false, they learn it from
     /// the next proposal or heartbeat. Default: true.
@@ -59,8 +59,8 @@ pub enum Bug {
     /// A new leader ignores the values that acceptors have already accepted, and proposes new commands (violates P2c,
     /// §2.2).
     IgnoresAccepted,
-    /// An acceptor does not raise its promise when it accepts a proposal, so it may later accept lower ballots. This is
-    /// a plausible misreading of §2.2.
+    /// An acceptor does not raise its promised ballot when it accepts a proposal, so it can later accept a proposal
+    /// with a lower ballot. This is a plausible misreading of §2.2.
     KeepsPromise,
 }
 

@@ -1,7 +1,7 @@
 //! The Paxos learner, which applies chosen commands in order and replies to clients (§2.3, §3).
 //!
-//! A leader proposes only one value per instance and ballot. A server that has accepted a value in the leader's ballot
-//! therefore only needs to hear that the instance is chosen.
+//! A leader proposes only one value per instance and ballot. So if a server has accepted a value in the leader's
+//! ballot, the leader need only announce that the instance is chosen, without resending the value.
 
 use sim_core::{Peer, Reply};
 
@@ -12,8 +12,8 @@ use super::server::{Ctx, Server};
 const MAX_BATCH: usize = 256;
 
 impl Server {
-    /// Applies the instances up to `chosen` whose values this server accepted in `ballot`. Returns whether it has
-    /// reached `chosen`.
+    /// Applies the instances up to `chosen` whose values this server accepted in `ballot`. Returns whether all
+    /// instances up to `chosen` are now applied.
     pub(super) fn learn(&mut self, ballot: Ballot, chosen: Instance, ctx: &mut Ctx<'_>) -> bool {
         let before = self.chosen;
         while self.chosen < chosen

@@ -53,7 +53,7 @@ pub enum Message {
         first: Instance,
         /// A value for each instance.
         values: Vec<Value>,
-        /// End of the prefix of instances that the leader knows to be chosen.
+        /// The leader knows that all instances up to this one are chosen.
         chosen: Instance,
     },
     /// Phase 2b: the acceptor has accepted the values.
@@ -219,7 +219,8 @@ impl Debug for Message {
 pub(super) enum Record {
     /// The acceptor promised this ballot.
     Promise(Ballot),
-    /// The acceptor accepted a value in `instance`. At that time it knew the chosen values up to `chosen`.
+    /// The acceptor accepted a value in `instance`. At that time, this server knew the chosen values of all instances
+    /// up to `chosen`.
     Vote { instance: Instance, vote: Vote, chosen: Instance },
 }
 

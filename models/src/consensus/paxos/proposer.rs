@@ -104,7 +104,8 @@ impl Server {
         }
     }
 
-    /// Records a ballot, and steps down if it is higher than this server's ballot (§2.2).
+    /// Notes that `ballot` was seen in a message. Steps down if it is higher than the ballot of this candidate or
+    /// leader (§2.2).
     pub(super) fn observe_ballot(&mut self, ballot: Ballot, ctx: &mut Ctx<'_>) {
         self.highest_seen = self.highest_seen.max(ballot);
         if self.role.ballot().is_none_or(|current| current >= ballot) {
@@ -194,8 +195,8 @@ impl Server {
         self.process_queue(ctx);
     }
 
-    /// Handles queued client commands: a leader proposes them, and a follower starts an election unless it is backing
-    /// off.
+    /// Handles queued client commands. A leader proposes them. A follower starts an election, unless it is backing off
+    /// after being preempted.
     pub(super) fn process_queue(&mut self, ctx: &mut Ctx<'_>) {
         while let Role::Leader(leading) = &self.role
             && let Some(pending) = self.queue.pop_front()

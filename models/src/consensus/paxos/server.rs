@@ -28,9 +28,9 @@ pub struct NodeConfig {
 pub struct Server {
     pub(super) shared: Arc<NodeConfig>,
     pub(super) me: Peer,
-    /// The on-disk log, with the messages that wait for their promise or vote to be durable.
+    /// The on-disk log. Also holds each outgoing message until the promise or vote that it reports is durable.
     pub(super) journal: Journal<(Peer, Message)>,
-    /// Acceptor state: the highest promised ballot, and the accepted proposal of each instance.
+    /// Acceptor state: the highest promised ballot.
     pub(super) promised: Ballot,
     pub(super) votes: BTreeMap<Instance, Vote>,
     /// Learner state: all instances up to this one are chosen and applied to the state machine.
@@ -179,8 +179,8 @@ impl Server {
         2 * servers > self.shared.count as usize
     }
 
-    /// Returns the presumed leader, which is the owner of the highest ballot seen. Returns `None` if there is none or
-    /// it is this server.
+    /// Returns the presumed leader: the server that owns the highest ballot seen. Returns `None` if no ballot has been
+    /// seen or this server owns that ballot.
     pub(super) fn leader(&self) -> Option<Peer> {
         let owner = Peer::node((self.highest_seen % u64::from(self.shared.count)) as u32);
         (self.highest_seen > 0 && owner != self.me).then_some(owner)

@@ -15,7 +15,8 @@ use crate::kit::wal::peek;
 /// Number of most recent instances that a view shows.
 const SHOWN: usize = 6;
 
-/// Describes the most recently accepted proposals, oldest first: instance, ballot, value, and whether it is chosen.
+/// Returns the most recently accepted proposals, oldest first, as (instance, text with ballot and value, whether it is
+/// chosen).
 fn latest(server: &Server) -> impl Iterator<Item = (u64, String, bool)> {
     let skipped = server.votes.len().saturating_sub(SHOWN);
     server.votes.iter().skip(skipped).map(|(instance, vote)| {

@@ -23,9 +23,9 @@ pub(super) struct Slot {
     pub(super) accepted: Option<Proposal>,
     pub(super) prepares: Votes,
     pub(super) commits: Votes,
-    /// The latest proposal that this replica has prepared, which means that 2f backups accepted it.
+    /// The latest proposal that is prepared at this replica: the replica has seen 2f backups accept it.
     pub(super) prepared: Option<Proposal>,
-    /// The committed value, which 2f + 1 replicas have prepared.
+    /// The committed value. A value is committed once 2f + 1 replicas have prepared it.
     pub(super) decided: Option<Value>,
 }
 
@@ -42,8 +42,8 @@ impl Slot {
 }
 
 impl Replica {
-    /// Handles a request from its client (possibly a retry) or relayed by a backup. A backup relays only requests that
-    /// it has not executed, so the primary orders a relayed request even if it has already executed it.
+    /// Handles a request that a client sent or a backup relayed. The primary gives a relayed request a sequence number
+    /// even if the primary has already executed that request, because the backup has not.
     pub(super) fn on_submit(&mut self, from: Peer, request: Arc<Request>, ctx: &mut Ctx<'_>) {
         let Command { process, serial, .. } = request.command;
         let known =

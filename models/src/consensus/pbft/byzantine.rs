@@ -21,8 +21,9 @@ impl Replica {
         }
     }
 
-    /// Returns the message that an equivocating replica sends instead, if any. Other Byzantine replicas receive the
-    /// original. Honest replicas receive its votes only through [`Replica::echo_votes`].
+    /// Returns the message that this equivocating replica sends to `to` in place of `message`, or `None` to send
+    /// nothing. Byzantine receivers get the original. Prepare and commit votes to honest receivers are dropped here,
+    /// because [`Replica::echo_votes`] sends those.
     fn equivocate(&self, to: Peer, message: Message) -> Option<Message> {
         match message {
             message if self.shared.lie(to).is_some() => Some(message),
@@ -36,7 +37,8 @@ impl Replica {
         }
     }
 
-    /// If this replica equivocates, sends an honest replica prepare and commit votes for the digest that it sent.
+    /// If this replica equivocates and `to` is honest, sends `to` prepare and commit votes for `digest`, the digest
+    /// that `to` supports.
     pub(super) fn echo_votes(
         &self,
         to: Peer,

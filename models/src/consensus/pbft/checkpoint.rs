@@ -42,9 +42,9 @@ impl Checkpoints {
 }
 
 impl Replica {
-    /// Returns whether `sequence` is between the paper's water marks: at most `checkpoints` checkpoint intervals after
-    /// the last stable checkpoint. The primary assigns numbers up to 2 intervals ahead. Backups accept up to 4, because
-    /// they may learn of a stable checkpoint later.
+    /// Returns whether `sequence` is between the paper's low and high water marks: after the last stable checkpoint, by
+    /// at most `checkpoints` checkpoint intervals. The primary assigns numbers up to 2 intervals ahead. Backups accept
+    /// up to 4, because they may learn of a stable checkpoint later than the primary.
     pub(super) fn is_in_window(&self, sequence: Sequence, checkpoints: u64) -> bool {
         let window = self.shared.settings.checkpoint.saturating_mul(checkpoints);
         (1..=window).contains(&sequence.saturating_sub(self.checkpoints.stable))
@@ -71,7 +71,8 @@ impl Replica {
         }
     }
 
-    /// Marks the checkpoint at `sequence` as stable, discards old state, and lets the primary propose more.
+    /// Marks the checkpoint at `sequence` as stable and discards older state. The primary can then assign higher
+    /// sequence numbers.
     pub(super) fn stabilise(&mut self, sequence: Sequence, ctx: &mut Ctx<'_>) {
         if sequence > self.checkpoints.stable {
             self.persist(&Record::Stable { sequence }, ctx);
@@ -93,7 +94,8 @@ impl Replica {
         if sequence > self.executed && self.install_state(sequence, state.clone()) {
             ctx.mark("state copied");
             self.persist(&Record::State { sequence, state }, ctx);
-            // The new state may already include the waiting requests. Clients will resend the others.
+            // The new state may already reflect some of the waiting requests, so drop them all. Clients will resend
+            // those that were not executed.
             self.waiting.clear();
             self.reset_view_timer(ctx);
             self.execute(ctx);

@@ -78,7 +78,7 @@ impl Node for ClientLibrary {
         call.replies.insert(from, (view, answer.clone()));
         let equal = call.replies.values().filter(|(_, other)| *other == answer);
         if equal.clone().count() > self.shared.settings.faulty as usize {
-            // At least one of these f + 1 replicas is honest.
+            // At least one of the f + 1 matching replies is from an honest replica, so the answer is correct.
             self.view = equal.map(|(view, _)| *view).max().unwrap_or(view);
             ctx.reply(call.id, Reply::Done(answer));
             ctx.disarm(Timer::Unanswered(process));

@@ -14,8 +14,8 @@ pub struct Pbft {
     #[serde(alias = "f")]
     #[describe(prefer_alias)]
     pub faulty: u32,
-    /// Byzantine replicas: `[(replica: 0, behavior: Silence)]`. There can be more than `f`. No replica can forge
-    /// another's messages, because all messages are signed. Default: none.
+    /// Byzantine replicas: `[(replica: 0, behavior: Silence)]`. The list may have more than the `f` replicas that the
+    /// protocol tolerates. No replica can forge another's messages, because all messages are signed. Default: none.
     #[serde(alias = "byzantine")]
     #[describe(prefer_alias)]
     pub liars: Vec<Liar>,
@@ -24,8 +24,8 @@ pub struct Pbft {
     #[serde(alias = "client_timeout")]
     #[describe(prefer_alias)]
     pub resend: SimDuration,
-    /// Time for which a replica waits for the execution of a request before it suspects the primary. Each view change
-    /// without progress doubles it, up to eight times this value. Default: 200 ms.
+    /// Time for which a replica waits for a request to be executed before it suspects the primary. Each view change
+    /// without progress doubles the wait, up to eight times this value. Default: 200 ms.
     pub timeout: SimDuration,
     /// Number of requests between two checkpoints, at least 8. Up to twice as many requests can be in progress.
     /// Default: 128.
@@ -56,7 +56,7 @@ pub enum ByzantineBehavior {
     /// Replies to clients as if the store were empty.
     WrongAnswers,
     /// As the primary, assigns one sequence number to two requests: odd-numbered replicas receive an old request, the
-    /// others the new one. Votes for whichever request each replica has.
+    /// others the new one. When voting, tells each replica that it supports the request that this receiver has.
     Equivocation,
 }
 
@@ -74,7 +74,7 @@ impl Default for Pbft {
 
 /// Lower bound for `resend` and `timeout`, which bounds the number of messages.
 const MIN_DURATION: SimDuration = SimDuration::ms(1);
-/// Maximum of `faulty`. A request takes more than 18 f² messages.
+/// Maximum value of `faulty` (f). It is limited because each request takes more than 18 f² messages.
 const FAULTY_MAX: u32 = 33;
 /// Minimum of `checkpoint`.
 const CHECKPOINT_MIN: u64 = 8;

@@ -1,4 +1,5 @@
-//! Messages and timers of PBFT. All messages count as signed, but signatures add no bytes.
+//! Messages and timers of PBFT. All messages are assumed to be signed, but signatures are not included in message
+//! sizes.
 
 use std::fmt;
 use std::sync::Arc;
@@ -23,8 +24,8 @@ pub struct Request {
     pub command: Command,
 }
 
-/// The content of a sequence number: a request, or `None` for the null request with which a new primary fills a gap
-/// (§4.4).
+/// What a sequence number is assigned to: a request, or `None` for the null request with which a new primary fills a
+/// gap (§4.4).
 pub type Value = Option<Arc<Request>>;
 
 /// A primary's assignment of a value to a sequence number.
@@ -55,8 +56,8 @@ pub struct ViewChange {
     pub replica: Peer,
     /// Sequence number of the sender's last stable checkpoint.
     pub stable: Sequence,
-    /// The sender's latest prepared proposal for each sequence number after `stable`. The prepare messages of 2f
-    /// backups serve as its proof.
+    /// The sender's latest prepared proposal for each sequence number after `stable`. In the paper, each is proved by
+    /// the prepare messages of 2f backups.
     pub prepared: Vec<(Sequence, Proposal)>,
 }
 
@@ -133,14 +134,16 @@ pub enum Message {
         /// Sequence number of the sender's last executed request.
         executed: Sequence,
     },
-    /// Committed values for a lagging replica. The commit messages of 2f + 1 replicas serve as the proof of each.
+    /// Committed values for a lagging replica. Each value is assumed to come with its proof, the commit messages of 2f +
+    /// 1 replicas.
     Learn {
         /// Sequence number of the first value.
         first: Sequence,
         /// Values for consecutive sequence numbers.
         values: Vec<Value>,
     },
-    /// A state transfer at a stable checkpoint. The checkpoint messages of 2f + 1 replicas serve as its proof.
+    /// A state transfer at a stable checkpoint. The state is assumed to come with its proof, the checkpoint messages of
+    /// 2f + 1 replicas.
     State {
         /// Sequence number of the last request in the state.
         sequence: Sequence,

@@ -1,5 +1,5 @@
 //! A replica's disk records. The paper's replicas keep all state in memory, and a replica that forgets what it signed
-//! counts as Byzantine. Here replicas log that state, so they can restart safely.
+//! counts as Byzantine. In this model, replicas write that state to disk, so they can restart safely.
 
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
 //! A PBFT replica: its state, its waiting requests, and its on-disk log.
 //!
-//! The protocol is implemented in `agreement`, `checkpoint`, `view_change` and `status`. `liar` alters the messages of
-//! Byzantine replicas. A replica also sends messages to itself, and handles them without using the network.
+//! The protocol is implemented in `agreement`, `checkpoint`, `view_change` and `status`. `byzantine` alters the
+//! messages of Byzantine replicas. A replica also sends messages to itself, and handles them without using the network.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -53,7 +53,7 @@ impl NodeConfig {
 pub struct Replica {
     pub(super) shared: Arc<NodeConfig>,
     pub(super) me: Peer,
-    /// The on-disk log, with the messages that wait for it to be durable. A receiver of `None` means all replicas.
+    /// The on-disk log. Also holds outgoing messages until the log is durable. A receiver of `None` means all replicas.
     journal: Journal<(Option<Peer>, Message)>,
     pub(super) view: View,
     /// Whether a view change is in progress: this replica has voted for `view`, which has not started yet.

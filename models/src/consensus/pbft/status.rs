@@ -37,8 +37,8 @@ impl Replica {
         }
     }
 
-    /// Sends a stalled replica what it lacks. The arguments are that replica's (view, whether the view has started),
-    /// last stable checkpoint and last executed request.
+    /// Sends a stalled replica what it lacks. The arguments describe the stalled replica: `view` is its view and
+    /// whether that view has started, `stable` its last stable checkpoint, and `executed` its last executed request.
     pub(super) fn on_status(
         &mut self,
         from: Peer,

@@ -41,8 +41,8 @@ impl Replica {
         self.multicast(Message::ViewChange(Arc::new(change)), ctx);
     }
 
-    /// Handles a view-change vote. Joins a view change that f + 1 replicas support. The new primary starts its view
-    /// with 2f + 1 votes.
+    /// Handles a view-change vote. This replica joins a view change once f + 1 replicas have voted for later views. The
+    /// new primary starts the view once it has 2f + 1 votes.
     pub(super) fn on_view_change(&mut self, change: Arc<ViewChange>, ctx: &mut Ctx<'_>) {
         if self.changes.get(&change.replica).is_some_and(|latest| latest.view >= change.view) {
             return;
@@ -88,9 +88,9 @@ impl Replica {
         }
     }
 
-    /// Enters a view and accepts the proposals that its votes imply. Each sequence number after the last stable
-    /// checkpoint gets the value prepared in the highest view, or a null request. Returns their sequence numbers and
-    /// digests.
+    /// Enters a view and accepts the proposals that the view-change votes imply. Each sequence number after the last
+    /// stable checkpoint gets the value prepared in the highest view, or a null request. Returns the sequence number
+    /// and digest of each accepted proposal.
     fn enter_view(&mut self, new: &Arc<NewView>, ctx: &mut Ctx<'_>) -> Vec<(Sequence, u64)> {
         assert!(new.view >= self.view);
         // Stay in view-change mode, so that no new proposal is made before the prepared values are accepted.

@@ -27,12 +27,12 @@ pub struct Raft {
     /// Leader stickiness: a server ignores elections if it heard from a leader within the minimum election timeout.
     /// Removed or disconnected servers then cannot disrupt the cluster (dissertation §4.2.3). Default: true.
     pub leader_stickiness: bool,
-    /// A new leader appends an empty entry of its term, to learn which entries are committed (§8). Without it,
-    /// `ReadIndex` reads wait for the first write of the term. Default: true.
+    /// Whether a new leader appends an empty entry of its term, to learn which entries are committed (§8). Without that
+    /// entry, `ReadIndex` reads wait for the first write of the term. Default: true.
     pub no_op: bool,
-    /// A candidate requests votes while still writing its own vote to disk, as a leader does with entries (dissertation
-    /// §10.2.1). Its own vote counts once it is durable. The candidate still waits if its log is not durable. Default:
-    /// false.
+    /// Whether a candidate requests votes while still writing its own vote to disk, as a leader does with entries
+    /// (dissertation §10.2.1). Its own vote counts once that write is durable. If its log is not yet durable, the
+    /// candidate still waits before it requests votes. Default: false.
     pub parallel_vote: bool,
     /// Handling of reads. Default: `Log`.
     pub reads: Reads,
@@ -45,10 +45,11 @@ pub struct Raft {
     /// each reply.
     /// Default: 16.
     pub in_flight_max: u32,
-    /// Durability of terms, votes and entries before a server acknowledges them. Default: `Synced`.
+    /// Whether and when a server writes terms, votes and entries to disk, relative to acknowledging them. Default:
+    /// `Synced`.
     pub persistence: Persistence,
-    /// Checksums for the records of the log on disk. Without them, a server trusts a damaged log as far as it can parse
-    /// it. Default: true.
+    /// Whether the records of the on-disk log have checksums. Without checksums, a server trusts whatever it can parse
+    /// of a damaged log. Default: true.
     pub checksums: bool,
     /// Client sessions: a retried write is applied once (dissertation §6.3). Without them, a retry can be applied
     /// again. Default:
@@ -58,8 +59,8 @@ pub struct Raft {
     pub snapshots: Option<Snapshots>,
     /// Quorum sizes of elections and commits. Default: majorities.
     pub quorums: Option<Quorums>,
-    /// Number of initial voters, the first nodes by index. The others wait until an administrator adds them. Default:
-    /// all nodes.
+    /// Number of initial voters, which are the nodes with the lowest indexes. The other nodes wait until an
+    /// administrative command adds them. Default: all nodes.
     #[describe(size)]
     pub voters: Option<u32>,
     /// Indexes of the nodes that can become leader. The other nodes only vote. Default: all nodes.
@@ -108,7 +109,7 @@ pub enum Reads {
     Local,
 }
 
-/// Durability of terms, votes and entries before a server acknowledges them.
+/// How a server stores terms, votes and entries before it acknowledges them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Persistence {
@@ -165,8 +166,8 @@ pub enum Bug {
     LeaderDrops,
     /// Applies entries as soon as they are stored. Breaks state machine safety.
     AppliesEarly,
-    /// Changes the membership before an entry of the term is committed (against Ongaro's note of 2015). Breaks leader
-    /// completeness.
+    /// Changes the membership before an entry of the leader's term is committed (violates Ongaro's 2015 note to the
+    /// raft-dev list). Breaks leader completeness.
     ChangesEarly,
     /// Serves `ReadIndex` and `Follower` reads before an entry of the term is committed (against dissertation §6.4).
     /// Breaks
@@ -174,18 +175,18 @@ pub enum Bug {
     ReadsEarly,
     /// Keeps its lease while it transfers the leadership (against dissertation §6.4.1). Breaks linearizability.
     KeepsLease,
-    /// Commits up to the leader's commit index, including local entries that the append did not verify (against figure
-    /// 2). Breaks state machine safety.
+    /// A follower commits up to the leader's commit index, even local entries that the append did not check against the
+    /// leader's log (violates figure 2). Breaks state machine safety.
     CommitsUnchecked,
     /// Truncates the log after a heartbeat's previous index, even if the heartbeat was delayed. Breaks leader
     /// completeness.
     CutsOnHeartbeat,
     /// Keeps an uncommitted membership when it installs a snapshot that replaces the log. Breaks leader completeness.
     KeepsMembership,
-    /// Refuses votes as long as it considers itself a learner. Breaks availability: the cluster may need the vote of a
-    /// server that does not know of its promotion.
+    /// A server refuses to vote as long as it considers itself a learner. Breaks availability: the cluster may need the
+    /// vote of a server that does not yet know that it was promoted to voter.
     LearnersRefuse,
-    /// Accepts `quorums` that need not intersect. Breaks leader completeness.
+    /// Allows `quorums` so small that two quorums can have no server in common. Breaks leader completeness.
     SmallQuorums,
 }
 

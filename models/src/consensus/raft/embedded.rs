@@ -1,5 +1,5 @@
-//! A Raft server embedded in a node of another model (the host). The hosts agree on one order of records, and each
-//! applies the records to its own state.
+//! A Raft server embedded in a node of another model. That node is called the host. The hosts agree on one order of
+//! records, and each applies the records to its own state.
 //!
 //! The server uses its host's identity and disk, so the host must not store anything else on that disk.
 
@@ -116,7 +116,7 @@ impl EmbeddedRaft {
         None
     }
 
-    /// Returns whether this server is the leader, has committed an entry in its term, and its host has consumed all
+    /// Returns whether this server is a leader that has committed an entry in its term and whose host has consumed all
     /// committed records.
     pub(crate) fn is_ready_leader(&self) -> bool {
         let EmbeddedRaft { server, consumed: taken } = self;

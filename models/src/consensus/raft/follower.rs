@@ -80,9 +80,9 @@ impl RaftNode {
         }
     }
 
-    /// Checks the local log against the leader's previous `index` and `term`.
-    /// On a mismatch, returns the first index of the conflicting term and that term, or `(last index + 1, 0)` if the
-    /// log is too short.
+    /// Checks the local log against the leader's previous `index` and `term`, and returns `None` if they match. If the
+    /// local entry has another term, returns (first local index of that term, that term). If the log is too short,
+    /// returns `(last index + 1, 0)`.
     fn find_conflict(&self, index: Index, term: Term) -> Option<(Index, Term)> {
         if index <= self.commit.min(self.log.last_index()) {
             // Committed entries always match, even if they have been compacted.
@@ -131,7 +131,8 @@ impl RaftNode {
         }
         ctx.mark("log truncated");
         self.truncate_log(first);
-        // Other servers may still commit the truncated entries, so their clients wait until those indexes commit.
+        // Other servers may still commit the truncated entries. Keep the client requests for those entries waiting
+        // until their indexes are committed.
         let kept = self.pending.partition_point(|(index, ..)| *index < first);
         self.orphans.extend(self.pending.drain(kept..));
         while self.memberships.len() > 1 && self.memberships.last().is_some_and(|(at, _)| *at >= first) {

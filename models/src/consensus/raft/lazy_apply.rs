@@ -1,10 +1,10 @@
 //! Lazy application of committed entries to a server's state machine.
 //!
-//! A follower's state is not needed until it becomes leader, serves a read or takes a snapshot. Until then, applying an
-//! entry only advances an index.
+//! A follower's state is not needed until the follower becomes leader, serves a read or takes a snapshot. Until then,
+//! applying an entry only advances an index.
 //!
-//! The result is the same as eager application, which the tests verify. Every access first catches the state machine
-//! up, and so does every removal of applied entries from the log.
+//! The deferred entries are executed before every access to the state machine, and before applied entries are removed
+//! from the log. The result is the same as eager application, which the tests verify.
 
 use std::cell::{RefCell, RefMut};
 
@@ -40,7 +40,8 @@ impl LazyState {
         RefMut::map(state, |state| &mut state.machine)
     }
 
-    /// Catches up to `applied` if truncating the log at `from` would remove applied entries.
+    /// Executes the deferred entries up to `applied`, if truncating the log at `from` would remove any entry up to that
+    /// index.
     pub(super) fn before_truncate(&self, log: &Log, from: Index, applied: Index) {
         if from <= applied {
             drop(self.at(log, applied));

@@ -50,7 +50,8 @@ pub enum Message {
         previous_term: Term,
         /// The leader's commit index.
         commit: Index,
-        /// The leader's latest heartbeat round, used to confirm leadership for reads.
+        /// Number of the leader's latest heartbeat round. The follower echoes it, which lets the leader confirm its
+        /// leadership for reads.
         round: u64,
         /// Entries to append; `None` for a heartbeat.
         entries: Option<Batch>,
@@ -64,16 +65,18 @@ pub enum Message {
         /// Heartbeat round copied from the `Append`.
         round: u64,
     },
-    /// Rejection of `Append`: the follower's log does not match at `previous_index`, or its term is newer.
+    /// Rejection of `Append`: the follower's log does not match at `previous_index`, or the follower's term is newer
+    /// than the leader's.
     Refused {
         /// The follower's term.
         term: Term,
         /// Copied from the rejected `Append`.
         previous_index: Index,
-        /// Term of the follower's entry at `previous_index`; 0 if its log is shorter (end of §5.3).
+        /// Term of the follower's entry at `previous_index`, or 0 if the follower's log ends before that index (end of
+        /// §5.3).
         conflict_term: Term,
-        /// First index of `conflict_term` in the follower's log, or its last index plus 1 if the log is shorter.
-        /// `Index::MAX` if the append had a stale term.
+        /// First index of `conflict_term` in the follower's log. If that log ends before `previous_index`, its last
+        /// index plus 1. `Index::MAX` if the append had a stale term.
         conflict_index: Index,
         /// Heartbeat round copied from the `Append`; 0 if the append had a stale term.
         round: u64,
@@ -105,7 +108,8 @@ pub enum Message {
     ReadIndexReply {
         /// Request ID from the `ReadIndex`.
         number: u64,
-        /// Index that the requester must apply before serving the read; `None` if the sender is not the leader.
+        /// Index up to which the requester must apply its log before it serves the read. `None` if the replying server
+        /// is not the leader.
         index: Option<Index>,
     },
 }

@@ -28,7 +28,7 @@ use crate::kit::{Command, KvStore};
 pub struct RaftConfig {
     /// Raft settings from the scenario.
     pub raft: Raft,
-    /// The nodes of the cluster by index, voters first.
+    /// The nodes of the cluster by index. The initial voters come first.
     pub members: Vec<Peer>,
 }
 
@@ -62,7 +62,8 @@ pub struct RaftNode {
     pub(super) commit: Index,
     pub(super) applied: Index,
     pub(super) state: LazyState,
-    /// The membership in effect at the start of the log, then each membership entry in the log, with their indexes.
+    /// Pairs of log index and membership. The first is the membership in effect at the start of the log, and the rest
+    /// are the log's membership entries.
     pub(super) memberships: Vec<(Index, Arc<Membership>)>,
     /// Time at which the election timeout expires.
     pub(super) election_deadline: Time,
@@ -75,10 +76,11 @@ pub struct RaftNode {
     pub(super) leading: Option<Box<LeaderState>>,
     /// Client requests that are in the log and await a reply, in index order.
     pub(super) pending: VecDeque<(Index, Term, RequestId)>,
-    /// Client requests whose entries were truncated here but may still be committed from other logs.
+    /// Client requests whose entries were removed from this server's log, but may still be committed because other
+    /// servers have them.
     pub(super) orphans: Vec<(Index, Term, RequestId)>,
     pub(super) follower_reads: FollowerReads,
-    /// Whether an append from the current term's leader has matched this log.
+    /// Whether an append from the current term's leader has passed the check against this server's log.
     pub(super) matched_leader: bool,
     /// Appends of the current term that arrived out of order.
     pub(super) buffered_appends: Vec<BufferedAppend>,
@@ -147,8 +149,8 @@ impl Node for RaftNode {
                     let previous = (previous_index, previous_term);
                     self.on_append(from, previous, entries, commit, round, ctx);
                 } else if term < self.term {
-                    // The sender may be leader again in a newer term, so send no conflict hint and no round that it
-                    // could misuse.
+                    // This append is from an old term, but its sender may be leader again by now. Send no conflict hint
+                    // and no round number, which the sender could mistake for a reply in its new term.
                     let (term, conflict_term, conflict_index) = (self.term, 0, Index::MAX);
                     let refusal =
                         Message::Refused { term, previous_index, conflict_term, conflict_index, round: 0 };
@@ -259,8 +261,8 @@ impl RaftNode {
             memberships: vec![(0, Arc::new(first))],
             election_deadline: Time::ZERO,
             election_timer_at: None,
-            // A restarted server may have promised a lease to the leader, so it refuses votes for one minimum election
-            // timeout.
+            // Before a restart, this server may have promised not to vote during the leader's lease. It therefore
+            // refuses votes for one minimum election timeout.
             leader_contact: matches!(config.raft.reads, Reads::Lease { .. }).then_some(now),
             booted: now,
             votes: Vec::new(),

@@ -15,7 +15,8 @@ use super::snapshot::OutgoingSnapshot;
 #[derive(Debug)]
 pub(super) struct LeaderState {
     pub(super) progress: Vec<Progress>,
-    /// Maps a node's index to its slot in `progress`; out of range for nodes that have none.
+    /// Maps a node's index to its position in `progress`. For a node that is not in `progress`, the value is out of
+    /// range.
     slots: Vec<u32>,
     /// Index of this leader's first entry. Once that entry is applied, the leader's commit index is known to be
     /// current.
@@ -24,7 +25,7 @@ pub(super) struct LeaderState {
     /// Whether the batch window timer is running.
     pub(super) batching: bool,
     pub(super) transfer: Option<Transfer>,
-    /// Index of the entry whose commit starts a leadership transfer requested by an admin command.
+    /// When the entry at this index commits, the leader starts the leadership transfer that an admin command requested.
     pub(super) handover: Option<Index>,
     /// Earliest time for a leadership transfer to a voter of higher priority.
     pub(super) yield_after: Time,
@@ -95,7 +96,7 @@ impl LeaderState {
         Some((slot, self.progress.get_mut(slot)?))
     }
 
-    /// Counts the followers whose match index exceeds `commit`.
+    /// Counts the followers whose logs are known to match the leader's beyond index `commit`.
     pub(super) fn count_ahead(&self, commit: Index) -> usize {
         self.progress.iter().filter(|progress| progress.matched > commit).count()
     }

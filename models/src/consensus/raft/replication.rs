@@ -147,7 +147,8 @@ impl RaftNode {
         ctx.arm(Timer::Heartbeat, self.shared.raft.heartbeat);
         self.renew_lease(now);
         self.send_heartbeats(ctx);
-        // A leader that is a quorum by itself gets no reply that would complete the read round.
+        // A leader that is a quorum by itself may get no replies, so check here whether the heartbeat round for reads
+        // is complete.
         self.check_rounds(ctx);
         self.check_transfer(ctx);
         self.run_admin_commands(ctx);
@@ -241,8 +242,8 @@ impl RaftNode {
         }
     }
 
-    /// Handles a rejected append by moving the follower's next index back. `conflict` is the first index of the
-    /// follower's conflicting term, and that term (end of §5.3).
+    /// Handles a rejected append by moving the follower's next index back. `conflict` is (first index of the
+    /// conflicting term in the follower's log, that term); see the end of §5.3.
     pub(super) fn on_refused(
         &mut self,
         from: Peer,
@@ -283,7 +284,7 @@ impl RaftNode {
         self.check_rounds(ctx);
     }
 
-    /// Commits the entries stored by a quorum, provided the last is from the current term (§5.4.2).
+    /// Commits the entries stored by a quorum, provided the last of those entries is from the current term (§5.4.2).
     #[inline(always)]
     pub(super) fn advance_commit(&mut self, ctx: &mut Ctx<'_>) {
         let Some(leading) = self.leading.as_ref() else { return };
@@ -297,7 +298,8 @@ impl RaftNode {
         }
     }
 
-    /// Computes the index stored by a quorum, and commits and applies up to it if it is from the current term.
+    /// Finds the highest index that a quorum has stored. If the entry there is from the current term, commits and
+    /// applies the log up to that index.
     #[inline(never)]
     fn advance_to_quorum(&mut self, ctx: &mut Ctx<'_>) {
         let Some(leading) = self.leading.as_ref() else { return };

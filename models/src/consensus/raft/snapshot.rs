@@ -37,8 +37,8 @@ pub(super) struct OutgoingSnapshot {
     pub(super) offset: u64,
     /// Whether a chunk is in flight.
     pub(super) waiting: bool,
-    /// Whether a chunk was resent since the last progress, in which case the follower may have lost its partial
-    /// snapshot.
+    /// Whether a chunk was resent since the follower last acknowledged progress. If so, the follower may have lost its
+    /// partial snapshot.
     pub(super) resent: bool,
 }
 
@@ -205,9 +205,9 @@ impl RaftNode {
             return self.update_match(slot, index, ctx);
         }
         let Some(sending) = progress.sending() else { return };
-        // A higher byte count acknowledges the chunk in flight. A lower count is a stale reply, unless the follower
-        // lost its partial snapshot.
-        // Accept a lower count once per resend, so that only one chunk is in flight at a time.
+        // A `received` count above the current offset acknowledges the chunk in flight. A count below the offset is a
+        // stale reply, unless the follower lost its partial snapshot. Accept such a count only once per resend, so that
+        // only one chunk is in flight at a time.
         let further = received > sending.offset;
         if sending.snapshot.position.index == index
             && (further || received < sending.offset && sending.resent)

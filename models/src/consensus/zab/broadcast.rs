@@ -18,7 +18,8 @@ const MAX_RESEND_BATCH: usize = 256;
 #[derive(Debug)]
 pub(super) struct Following {
     pub(super) leader: Peer,
-    /// Whether the follower has received the leader's initial history.
+    /// Whether the follower has received the leader's initial history: the transactions that the leader had when its
+    /// epoch began.
     pub(super) is_synchronised: bool,
     /// Whether the initial history is committed, so that this server may serve clients.
     pub(super) is_active: bool,
@@ -43,15 +44,16 @@ impl Following {
 /// The state of a server in the leader role.
 #[derive(Debug)]
 pub(super) struct Leading {
-    /// The leader's epoch; 0 until a majority has reported its promised epochs.
+    /// The leader's epoch; 0 until a majority of servers have reported the last epoch that each promised.
     pub(super) epoch: u64,
-    /// The epoch promised by each follower: first as reported in `CEpoch`, then the leader's new epoch.
+    /// The epoch that each follower has promised. Until the leader picks its epoch, these are the old epochs from
+    /// `CEpoch`. Afterwards, they are promises of the leader's new epoch.
     pub(super) promised: BTreeMap<Peer, u64>,
-    /// Histories of followers that await phase 2.
+    /// For each follower that awaits phase 2, the last position of each epoch in its history.
     pub(super) histories: BTreeMap<Peer, Vec<Position>>,
     /// Whether phase 2 has begun.
     pub(super) sync_started: bool,
-    /// Length of the initial history.
+    /// Number of transactions in the initial history, which is the leader's history at the start of its epoch.
     pub(super) initial: u64,
     /// The servers that were sent the initial history, including the leader.
     pub(super) followers: BTreeMap<Peer, Follower>,
@@ -101,7 +103,7 @@ impl Server {
         matches!(&self.role, Role::Leading(leading) if leading.committed.is_some())
     }
 
-    /// Returns the name of the server's role. A leader that is not established yet is a "candidate".
+    /// Returns the name of the server's role. A leader that has not yet reached phase 3 is a "candidate".
     pub(super) fn role_name(&self) -> &'static str {
         match &self.role {
             Role::Looking(_) => "looking",
@@ -243,7 +245,8 @@ impl Server {
             ctx.send(*peer, Message::Ping { epoch, index });
             let previous_acked = std::mem::replace(&mut follower.previous_acked, follower.acked);
             match follower.acked {
-                // Make the follower either request the initial history again or acknowledge it.
+                // The follower has not acknowledged the initial history. Resending `NewEpoch` makes it either request
+                // that history again or acknowledge it.
                 None => ctx.send(*peer, Message::NewEpoch { epoch }),
                 Some(acked) if acked < end && previous_acked == follower.acked => {
                     let entries = self.log.entries_after(acked, MAX_RESEND_BATCH);

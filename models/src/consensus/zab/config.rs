@@ -11,11 +11,11 @@ pub struct Zab {
     pub reads: Reads,
     /// Interval between a leader's heartbeats, and between retransmissions of lost messages. Default: 50 ms.
     pub heartbeat: SimDuration,
-    /// Time without contact after which a follower starts a new election. A leader does the same without contact with a
-    /// majority. Default: 200 ms.
+    /// Time without contact from the leader after which a follower starts a new election. A leader also starts one
+    /// after this long without contact from a majority. Default: 200 ms.
     pub timeout: SimDuration,
-    /// Time for which a server waits for a better candidate once a majority agrees on one: `finalizeWait` in ZooKeeper,
-    /// where it is fixed. Default: 200 ms.
+    /// Time for which a server waits for a better candidate once a majority agrees on one. ZooKeeper calls this
+    /// `finalizeWait` and does not let you configure it. Default: 200 ms.
     pub election_wait: SimDuration,
 }
 

@@ -14,7 +14,8 @@ use super::server::{Ctx, Role, Server};
 pub(super) struct Election {
     /// The latest vote of each server in this round, including this server's.
     votes: BTreeMap<Peer, Candidate>,
-    /// Whether a majority agrees with this server's vote, so that the final wait is running.
+    /// Whether a majority agrees with this server's vote, so that the server is now waiting `election_wait` for a
+    /// better candidate.
     is_finalizing: bool,
 }
 
@@ -62,7 +63,8 @@ impl Server {
         let agree = election.votes.values().filter(|vote| Some(*vote) == my_vote).count();
         if agree >= majority && !std::mem::replace(&mut election.is_finalizing, true) {
             let wait = self.shared.settings.election_wait;
-            // Buggify: shorten the wait, so that a better candidate may arrive too late and phase 1 fails.
+            // Fault injection: occasionally shorten the wait, so that a better candidate may arrive too late and phase
+            // 1 fails.
             let wait = if ctx.unusual("early election") { wait.times(0.1) } else { wait };
             ctx.arm(Timer::Elected, wait);
         }

@@ -42,8 +42,8 @@ pub enum Message {
     /// Phase 1: a follower accepts the new epoch and describes its history.
     AckEpoch {
         epoch: u64,
-        /// Whether the follower is known to have promised this epoch to this leader, so that it counts toward the
-        /// quorum.
+        /// Whether the follower made its promise of this epoch to this leader, and has not restarted since. Only such
+        /// replies count toward the quorum.
         is_promise: bool,
         /// The last epoch whose initial history the follower has accepted.
         current: u64,
@@ -54,7 +54,7 @@ pub enum Message {
     NewLeader {
         /// Epoch of the leader.
         epoch: u64,
-        /// Last position that the follower keeps.
+        /// Position of the last transaction that the follower keeps from its own history.
         after: Position,
         /// The transactions that follow `after`.
         entries: Vec<Arc<Entry>>,
@@ -94,7 +94,7 @@ pub enum Message {
     Forward(Command),
     /// A follower requests the leader's latest position before it serves a read.
     Sync {
-        /// Sequence number that matches the reply to this request.
+        /// Sequence number of this request, which the `Synced` reply repeats.
         number: u64,
     },
     /// The leader's reply to `Sync`.

@@ -147,7 +147,8 @@ impl Server {
             }
             let known = self.log.end() - after.index;
             self.append(entries.into_iter().skip(known as usize), ctx);
-            // Write the epoch record last, so that the new history counts after a restart only if it is complete.
+            // Write the epoch record last, so that a restarted server treats the new history as accepted only if all of
+            // it reached the disk.
             self.epochs.current = epoch;
             self.persist_epochs(ctx);
             ctx.status(self.role_name(), epoch);

@@ -29,7 +29,7 @@ pub struct NodeConfig {
 pub struct Server {
     pub(super) shared: Arc<NodeConfig>,
     pub(super) me: Peer,
-    /// The write-ahead log, with outgoing messages that wait until their promises are durable.
+    /// The write-ahead log. Also holds each outgoing message until the writes before it are durable.
     journal: Journal<(Peer, Message)>,
     pub(super) epochs: Epochs,
     /// The leader to which the last epoch was promised; `None` after a restart.
@@ -201,7 +201,8 @@ impl Server {
         self.shared.count as usize / 2 + 1
     }
 
-    /// Returns whether this server may serve clients: it knows that the leader's initial history is committed.
+    /// Returns whether this server may serve clients, which requires knowing that the leader's initial history is
+    /// committed.
     pub(super) fn serves(&self) -> bool {
         match &self.role {
             Role::Looking(_) => false,

@@ -24,12 +24,12 @@ pub struct LockService {
     pub ttl: SimDuration,
     /// Interval at which the holder refreshes its lease. Default: 10 s. etcd's clients use a third of `ttl`.
     pub refresh: SimDuration,
-    /// Safety margin for clock drift: the holder stops using its lease this long before it expires. Default: 1 s.
+    /// Safety margin for clock drift: the holder stops working this long before its lease expires. Default: 1 s.
     #[serde(alias = "clock_margin")]
     #[describe(prefer_alias)]
     pub margin: SimDuration,
-    /// Whether a worker stops when its lease expires on its own clock. If false, it continues until the lock service
-    /// reports the loss, which is a deliberate bug. Default: true.
+    /// Whether a worker stops when its own clock shows that the lease has expired. If false, the worker continues until
+    /// the lock service reports the loss, which is a deliberate bug. Default: true.
     #[serde(alias = "self_fence")]
     #[describe(prefer_alias)]
     pub steps_down: bool,

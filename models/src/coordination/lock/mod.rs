@@ -156,7 +156,7 @@ impl Model for LockService {
     crate::compat::views::deprecated_views!();
 }
 
-/// A node in a few lines.
+/// Describes a node's state in a few lines of text.
 fn node_text(node: &Member) -> String {
     match node {
         Member::Locks(service) => lock(service.lock()),
@@ -165,7 +165,7 @@ fn node_text(node: &Member) -> String {
     }
 }
 
-/// A node for programs.
+/// Describes a node's state as JSON.
 fn node_json(node: &Member) -> serde_json::Value {
     match node {
         Member::Locks(service) => {
@@ -211,7 +211,7 @@ fn node_fields(node: &Member, snapshot: &mut StateSnapshot) {
     }
 }
 
-/// The state that a node would boot from.
+/// Describes the state that a node would recover from this disk.
 fn on_disk(disk: &Disk) -> DiskView {
     let (mut state, mut latest) = (State::default(), None);
     let is_sound = peek(disk, |record| match decode_lock(record) {

@@ -57,7 +57,8 @@ impl Node for Storage {
             return ctx.send(from, Message::Refused { order });
         }
         if self.fencing && token > self.state.token {
-            // Persist the token before replying. If a restart lost it, the storage would accept an older holder.
+            // Persist the token before replying. Otherwise the storage could forget it in a restart and accept an
+            // earlier lock holder.
             self.state.token = token;
             self.journal.append(ctx, |out| Writer(out).number(token));
         }

@@ -24,7 +24,7 @@ pub struct WorkerConfig {
     pub settings: LockService,
     /// The storage node.
     pub storage: Peer,
-    /// The lock service, or several lock servers.
+    /// The lock servers: one, or several independent ones (Redlock).
     pub locks: Vec<Peer>,
 }
 
@@ -60,8 +60,8 @@ impl Node for Worker {
     fn boot(config: &WorkerConfig, ctx: &mut Ctx<'_>) -> Worker {
         let LockService { ttl, refresh, margin, .. } = config.settings;
         let terms = LeaseConfig { ttl, refresh, margin };
-        // A single service assigns all tokens. With several, the worker proposes tokens, prefixed with its boot count
-        // to keep them unique.
+        // A single lock server assigns all tokens. With several servers, the worker proposes its own tokens, and puts
+        // its boot count in the high 32 bits so that they do not repeat after a restart.
         let token = if config.locks.len() > 1 { u64::from(ctx.life()) << 32 } else { 0 };
         let claim = LeaseClient::with_quorum(config.locks.clone(), terms, token);
         let order = (ctx.life(), 0);
@@ -328,8 +328,8 @@ impl Worker {
         self.abort_job(ctx);
     }
 
-    /// Aborts the current job because its lease is invalid. A leader resets the client's request; other workers queue
-    /// it again.
+    /// Aborts the current job because its lease is invalid. With leader election, the client gets `Reply::Reset`
+    /// (outcome unknown). Otherwise the request returns to the front of the queue.
     fn abort_job(&mut self, ctx: &mut Ctx<'_>) {
         if self.lease.is_holder() && !self.may_work(ctx) {
             self.on_lock_lost(ctx);

@@ -25,7 +25,7 @@ pub struct Transactions {
     #[serde(alias = "refusal_rate")]
     #[describe(prefer_alias)]
     pub refusals: Ratio,
-    /// Share of compensations that fail. Default: 0%.
+    /// Share of compensations that fail. A compensation undoes a service's step of a saga. Default: 0%.
     pub failing_compensations: Ratio,
     /// Maximum number of attempts at a compensation, after which it is abandoned. 0 means no limit. Default: 0.
     pub compensation_attempts: u32,
@@ -43,8 +43,8 @@ pub enum Protocol {
     /// no on other orders with that key.
     #[default]
     TwoPhase,
-    /// An orchestrated saga: the coordinator calls the services in turn. If one refuses, the coordinator has all of
-    /// them compensate.
+    /// An orchestrated saga: the coordinator calls the services in turn. If one refuses, the coordinator tells all of
+    /// them to compensate, that is, to undo their steps.
     Saga,
     /// A choreographed saga: each service does its part and publishes an event for the next. A service that refuses
     /// publishes an event for the earlier services.
@@ -62,11 +62,12 @@ pub enum Protocol {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Publish {
-    /// Transactional outbox: the event is stored in the same transaction as the change. A worker sends the event once
-    /// it is on disk, and resends it until it is acknowledged.
+    /// Transactional outbox: the event is stored in the same transaction as the change. The service sends the event
+    /// once it is on disk, and resends it until it is acknowledged.
     #[default]
     Outbox,
-    /// Dual write: the service writes to its database, and sends the event from memory. A crash can lose either.
+    /// Dual write: the service writes to its database, and sends the event from memory. A crash can lose the write or
+    /// the event.
     DualWrite,
 }
 

@@ -1,7 +1,7 @@
 //! The coordinator, which accepts orders from clients and drives each transaction across the services.
 //!
-//! Its ledger stores the state that must survive a crash. A two-phase commit is logged only when it commits; one
-//! without a record is presumed aborted. A saga is logged when it begins.
+//! Its durable log, the ledger, stores the state that must survive a crash. A two-phase transaction is logged only when
+//! it commits; one without a record is presumed aborted. A saga is logged when it begins.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -22,7 +22,7 @@ pub struct Coordinator {
     ledger: Ledger,
     /// Transactions in the ledger that have no `End` record.
     pub(super) open: BTreeMap<Tx, (Order, TxStatus)>,
-    /// Idempotency keys, each with the time it was stored and its transaction.
+    /// For each idempotency key, the time at which the key was stored and the transaction that it belongs to, if any.
     keys: BTreeMap<IdempotencyKey, (Time, Option<Tx>)>,
     /// Transactions that this coordinator is driving as the leader.
     pub(super) active: BTreeMap<Tx, ActiveTx>,
@@ -43,7 +43,7 @@ pub(super) enum TxStatus {
 #[derive(Debug)]
 pub(super) struct ActiveTx {
     order: Order,
-    /// The client's latest attempt; `None` after the reply.
+    /// The request ID of the client's latest attempt; `None` after the reply.
     request: Option<RequestId>,
     /// The operation's idempotency key, if it has one; `None` after the reply.
     operation: Option<IdempotencyKey>,
@@ -229,7 +229,7 @@ impl Coordinator {
             match self.keys.get(&dedup_key).copied() {
                 Some((at, tx)) if ctx.now().since(at) < ttl => {
                     ctx.mark("retry recognised");
-                    // A saga stores its key when it begins, so it may still be running.
+                    // A saga stores its key when it begins, so the saga may still be running.
                     let begun = tx
                         .filter(|tx| self.open.get(tx).is_some_and(|(_, status)| *status == TxStatus::Begun));
                     return match begun.and_then(|tx| self.active.get_mut(&tx)) {
@@ -414,7 +414,8 @@ impl Coordinator {
 
     /// Handles a prepared service's request for the decision. A transaction without a record is presumed aborted.
     ///
-    /// The abort goes through the ledger first, because a deposed leader does not know its successor's transactions.
+    /// The abort is written to the ledger before it is sent. This node may be a deposed leader, which does not know the
+    /// transactions of the new leader.
     fn on_inquire(&mut self, tx: Tx, ctx: &mut Ctx<'_>) {
         // A delayed inquiry must not release the idempotency key of a completed order.
         let has_key = self.keys.values().any(|(_, owner)| *owner == Some(tx));

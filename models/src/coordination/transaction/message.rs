@@ -7,7 +7,7 @@ use sim_core::{Key, PayloadItem, Peer, Value};
 use crate::consensus::raft;
 use crate::kit::wal::codec::{Reader, Writer};
 
-/// A transaction id, which packs the coordinator, its incarnation and a sequence number.
+/// A transaction id, which packs the coordinator, its incarnation (boot count) and a sequence number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Tx(pub u64);
 
@@ -70,7 +70,7 @@ pub enum Message {
 pub enum Timer {
     /// A Raft timer of a replicated coordinator.
     Raft(raft::message::Timer),
-    /// Resends unanswered messages.
+    /// Time to resend unanswered messages.
     Repeat,
 }
 
@@ -124,7 +124,7 @@ impl Order {
 }
 
 impl TxAction {
-    /// Returns the message kind for a request of this action.
+    /// Returns the name of the message kind for an `Ask` with this action.
     fn name(self) -> &'static str {
         match self {
             TxAction::Prepare => "prepare",

@@ -53,7 +53,7 @@ impl NodeConfig {
         Peer::node(self.coordinators + index)
     }
 
-    /// Returns the coordinator to redirect a client's attempt to. Successive attempts rotate through the coordinators.
+    /// Returns the coordinator to which a client's request is redirected. Each retry goes to the next coordinator.
     fn coordinator_of(&self, id: &RequestId) -> Peer {
         Peer::node((id.process + id.attempt) % self.coordinators)
     }
@@ -75,7 +75,7 @@ sim_core::node_kinds! {
     messages Message, timers Timer;
 }
 
-/// The vocabularies of this model and of the Raft servers in replicated coordinators.
+/// The names of the roles, marks and message kinds of this model, and of the Raft servers in replicated coordinators.
 const VOCABULARIES: &[Option<Vocabulary>] = &[
     Some(Vocabulary {
         roles: &[],

@@ -23,7 +23,7 @@ pub struct Service {
     locks: BTreeSet<Option<Key>>,
     /// Published events that have not been acknowledged.
     pub(super) events: Vec<Event>,
-    /// Number of times that the resend timer has fired; selects the coordinator to try.
+    /// Number of times that the resend timer has fired. With replicated coordinators, each round tries the next one.
     resend_rounds: u32,
     /// Transactions that the latest message committed or aborted on this service.
     ended: Vec<(Tx, State)>,
@@ -145,7 +145,8 @@ impl Node for Service {
 }
 
 impl Service {
-    /// Returns the two-phase commits that the latest message committed or aborted on this service.
+    /// Returns the transactions that the latest message committed or aborted on this service. Empty unless the protocol
+    /// is two-phase commit.
     pub(super) fn decided(&self) -> &[(Tx, State)] {
         if self.shared.settings.protocol == Protocol::TwoPhase { &self.ended } else { &[] }
     }

@@ -1,9 +1,9 @@
 //! Dissemination of CRDT deltas over a broadcast tree. Each replica is also a [`crate::epidemic::gossip::plumtree`]
 //! node, and each delta is a payload. Plumtree routes payload IDs, and this module stores their contents.
 //!
-//! The tree sends each payload once. A replica misses it if it is partitioned or down, or requests it after its
-//! eviction. Anti-entropy ([`super::gossip`]) repairs these gaps. Not modelled: rebroadcasting updates learned through
-//! anti-entropy.
+//! The tree sends each payload once. A replica misses a payload while the replica is partitioned or down, or if it asks
+//! a peer that has already evicted the payload. Anti-entropy ([`super::gossip`]) repairs these gaps. Not modelled:
+//! rebroadcasting updates learned through anti-entropy.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -27,8 +27,8 @@ pub(super) struct Broadcast {
     keep: usize,
 }
 
-/// The transport that a replica gives Plumtree. It forwards timers to the replica, and buffers outgoing messages so
-/// that the replica can attach their contents.
+/// The transport that a replica gives Plumtree. It sets Plumtree's timers on the replica, and buffers outgoing messages
+/// so that the replica can attach each payload's delta.
 struct TreeTransport<'a, 'c> {
     ctx: &'a mut Ctx<'c>,
     out: Vec<(Peer, Told)>,
@@ -97,8 +97,8 @@ impl CrdtNode {
         self.send_tree_messages(out, ctx);
     }
 
-    /// Attaches contents to Plumtree's outgoing messages and sends them. Payloads and their announcements wait until
-    /// the log is durable.
+    /// Sends Plumtree's outgoing messages, attaching the delta to each payload. Payloads and their announcements wait
+    /// until the log is durable.
     fn send_tree_messages(&mut self, out: Vec<(Peer, Told)>, ctx: &mut Ctx<'_>) {
         for (to, message) in out {
             let kept = |name: &u64| self.tree.as_ref().and_then(|tree| tree.payloads.get(name)).cloned();

@@ -15,7 +15,7 @@ use crate::epidemic::gossip::rumor::StopRule;
 pub struct Crdt {
     /// Data type of every object.
     pub kind: Kind,
-    /// Whether nodes send whole states or deltas.
+    /// What nodes send: whole states or deltas.
     #[serde(alias = "mode")]
     #[describe(prefer_alias)]
     pub sends: DeltaMode,
@@ -78,8 +78,8 @@ pub enum Dissemination {
     /// Each node sends to random nodes until they have acknowledged the update.
     #[default]
     Push,
-    /// Each delta spreads as a rumor, until a node has sent it to too many peers that already had it. Rumors can die
-    /// out early, so nodes also compare their states periodically.
+    /// Each delta spreads as a rumor: a node passes it on until too many peers reply that they already had it. Rumors
+    /// can die out early, so nodes also compare their states periodically.
     Rumor {
         /// Condition under which a node stops spreading a rumor.
         #[serde(alias = "stop_rule")]

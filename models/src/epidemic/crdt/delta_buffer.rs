@@ -34,7 +34,7 @@ pub enum PendingSync {
 /// acknowledgements are ignored.
 #[derive(Clone, Debug)]
 pub struct DeltaBuffer {
-    /// The first sequence number since boot, and that of the oldest buffered delta.
+    /// The first sequence number of this boot.
     boot_first: u64,
     first: u64,
     deltas: VecDeque<BufferedDelta>,
@@ -44,7 +44,7 @@ pub struct DeltaBuffer {
 }
 
 impl DeltaBuffer {
-    /// Creates an empty buffer that stores at most `capacity` deltas, numbered from `first`.
+    /// Creates an empty buffer that stores at most `keep` deltas, numbered from `first`.
     #[must_use]
     pub fn new(first: u64, keep: u32) -> DeltaBuffer {
         DeltaBuffer {

@@ -22,8 +22,8 @@ pub struct Dot {
 
 stored!(Dot { node, count });
 
-/// A set of dots, stored as a version vector plus the individual dots that follow a gap. Equal sets have the same
-/// representation.
+/// A set of dots. `upto` is a version vector: for each replica, the count up to which the set has all of that replica's
+/// dots. `beyond` holds the dots that follow a gap. Equal sets have the same representation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Dots {
     upto: BTreeMap<Peer, u64>,
@@ -39,7 +39,8 @@ impl Dots {
         self.upto.get(&dot.node).is_some_and(|upto| *upto >= dot.count) || self.beyond.contains(&dot)
     }
 
-    /// Returns the individual dots if the version vector is empty, and `None` otherwise.
+    /// Returns all dots of the set if they are all stored individually in `beyond`. Returns `None` if the version
+    /// vector is not empty.
     pub(super) fn singles(&self) -> Option<&BTreeSet<Dot>> {
         self.upto.is_empty().then_some(&self.beyond)
     }

@@ -18,7 +18,8 @@ use crate::epidemic::gossip::merkle;
 #[derive(Clone, Debug)]
 pub struct Rumors {
     next: u64,
-    /// Active rumors by ID, each with its count towards the stop rule.
+    /// Active rumors by ID: each one's delta, and the counter that the stop rule uses to decide when to stop spreading
+    /// it.
     hot: BTreeMap<u64, (Objects, u16)>,
 }
 
@@ -72,7 +73,8 @@ impl CrdtNode {
         }
     }
 
-    /// Returns the anti-entropy method. A single checksum suffices when anti-entropy only backs up another protocol.
+    /// Returns the method by which nodes compare their states: the configured one for `AntiEntropy`, and a single
+    /// checksum for all other protocols.
     fn comparison(&self) -> Compare {
         if let Dissemination::AntiEntropy(compare) = self.crdt.via { compare } else { Compare::Checksum }
     }
@@ -116,8 +118,8 @@ impl CrdtNode {
         }
     }
 
-    /// Merges a peer's objects for the given leaves. Replies with the local objects if the peer requested them and
-    /// lacks any of their updates.
+    /// Merges a peer's objects for the given Merkle leaves. Replies with the local objects if the peer requested them
+    /// and is missing an update that they contain.
     pub(super) fn on_leaves(
         &mut self,
         from: Peer,

@@ -11,7 +11,7 @@ use crate::epidemic::gossip::plumtree::message::Message as Told;
 /// A message between CRDT replicas.
 #[derive(Clone, Hash)]
 pub enum Message {
-    /// The sender's whole state. In delta mode, the receiver acknowledges `upto`.
+    /// The sender's whole state. In delta mode, the receiver replies with an `Ack` for `upto`.
     State {
         /// All of the sender's objects.
         objects: Objects,

@@ -76,7 +76,7 @@ impl Model for Crdt {
         call.is_read_only() || state::State::new(self.kind).delta(call, nobody).is_some()
     }
 
-    /// Estimates 4 KiB per node, for its log, a file and an object's state.
+    /// Estimates 4 KiB per node, which covers the node's log, one file and the state of one object.
     fn memory(&self, cluster: &Cluster) -> u64 {
         u64::from(cluster.nodes) * 4096
     }

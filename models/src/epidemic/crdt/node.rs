@@ -1,12 +1,12 @@
 //! A CRDT replica, which serves clients from its local state and gossips changes to its peers.
 //!
-//! The replica appends every delta to a write-ahead log, and sends no reply or message about it until it is durable.
-//! Otherwise a crash could lose a published update, and another update would reuse its dot. Recovery joins all deltas
-//! in the log.
+//! The replica appends every delta to a write-ahead log, and sends no reply or message about a delta until the delta is
+//! durable. Otherwise a crash could lose a published update, and another update would reuse its dot (unique update ID).
+//! Recovery joins all deltas in the log.
 //!
 //! A replica deduplicates retries of updates that it applied itself. An addition that a client retries at another
-//! replica counts twice. A log record is a delta, optionally followed by the client's request ID or by the replica's
-//! new author ID. Not modelled: log compaction.
+//! replica counts twice. A log record is a delta, optionally followed by the client's request ID or by the new replica
+//! ID that a node takes after losing its disk. Not modelled: log compaction.
 
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
@@ -59,7 +59,7 @@ pub struct CrdtNode {
     pub(super) tree: Option<Broadcast>,
     /// Serial number of the latest update applied here for each client process. Used to deduplicate retries.
     last_serials: BTreeMap<u32, u32>,
-    /// IDs of recently received anti-entropy messages, and the last ID that this node assigned.
+    /// IDs of recently received anti-entropy messages, used to ignore duplicates.
     seen_messages: DuplicateFilter,
     number: u64,
     /// Number of gossip rounds so far.
@@ -228,7 +228,7 @@ impl Node for CrdtNode {
                 Value::Nil
             }
             call => {
-                // Only this type has timestamps, so clock faults have no effect on the others.
+                // Only last-writer-wins registers have timestamps, so clock faults have no effect on the other types.
                 let wall = if self.crdt.kind == Kind::LwwRegister { ctx.wall().0 } else { 0 };
                 let author = Author { node: self.author, wall };
                 let Some(delta) = current.delta(call, author) else {
@@ -323,8 +323,8 @@ impl CrdtNode {
         self.apply_delta(delta, from, None, ctx)
     }
 
-    /// Joins a delta, and logs and spreads it if the state changed. The client's request ID in `update` goes into the
-    /// same record, so a crash preserves both or neither.
+    /// Joins a delta into the state. If the state changed, logs the delta and spreads it. The client's request ID in
+    /// `update` goes into the same log record, so a crash preserves both or neither.
     fn apply_delta(
         &mut self,
         delta: Objects,

@@ -259,7 +259,7 @@ fn ints(all: &[i64]) -> Value {
 #[test]
 fn what_concurrent_updates_become() {
     let (one, two) = (Value::Int(1), Value::Int(2));
-    // Replica 0 removes what replica 1 inserts again, each unaware of the other.
+    // Replica 0 removes an element while replica 1 concurrently inserts it again.
     let race =
         [(0, Call::Insert(one.clone())), (0, Call::Remove(one.clone())), (1, Call::Insert(one.clone()))];
     assert_eq!(after(Kind::OrSet, &race)[2], ints(&[1]), "the insertion wins");

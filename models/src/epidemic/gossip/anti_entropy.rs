@@ -25,8 +25,8 @@ use crate::kit::incarnation::{DuplicateFilter, initial_id};
 pub struct AntiEntropy {
     /// Interval between a node's comparisons. The first happens at a random time within the first interval.
     pub interval: SimDuration,
-    /// Direction in which differences flow: from the caller, to it, or both. Checksums and Merkle trees require
-    /// `PushPull`.
+    /// Direction in which differences flow: from the node that starts the comparison (`Push`), to that node (`Pull`),
+    /// or both. Checksums and Merkle trees require `PushPull`.
     pub exchange: Exchange,
     /// Method of comparison.
     pub compare: Compare,
@@ -91,7 +91,8 @@ pub enum Message {
     /// Merkle subtree hashes for the receiver to compare, by subtree number (1 is the root). The first field is a
     /// message ID for detecting duplicates.
     Hashes(u64, Vec<(u32, u64)>),
-    /// Rows of some leaves, or of the root for the whole database.
+    /// The sender's rows in some Merkle leaves. Without a tree, the root is the only leaf and covers the whole
+    /// database.
     Rows {
         /// Message ID for detecting duplicates.
         number: u64,
@@ -131,7 +132,7 @@ pub struct AntiEntropyNode {
     /// Counter from which the node derives the keys that it writes. It starts at a random value, so each boot uses
     /// different keys.
     written: u32,
-    /// IDs of recently received messages, and the last ID that this node assigned.
+    /// IDs of recently received messages, used to ignore duplicates.
     seen_messages: DuplicateFilter,
     last_message_id: u64,
 }
@@ -278,8 +279,8 @@ impl AntiEntropyNode {
         self.hashes.of(subtree)
     }
 
-    /// Compares the received hashes with the local ones. Descends into subtrees that differ, and exchanges leaves that
-    /// differ.
+    /// Compares the received hashes with the local ones. For an inner subtree that differs, sends the hashes of its
+    /// children. For a leaf that differs, sends its rows.
     fn on_hashes(&mut self, from: Peer, hashes: &[(u32, u64)], ctx: &mut Ctx<'_>) {
         let found = merkle::walk(hashes, self.shared.settings.compare.depth(), |subtree| self.hash(subtree));
         if !found.deeper.is_empty() {
@@ -290,8 +291,8 @@ impl AntiEntropyNode {
         }
     }
 
-    /// Sends the rows of the given subtrees. With `Pull`, the receiver uses only their versions and replies with the
-    /// data.
+    /// Sends the rows in the given leaves. With `Pull`, the receiver uses only the rows' versions, and replies with its
+    /// own newer rows.
     fn offer(&mut self, to: Peer, leaves: Vec<u32>, ctx: &mut Ctx<'_>) {
         let rows = self.rows_of(&leaves);
         let asks = self.shared.settings.exchange != Exchange::Push;

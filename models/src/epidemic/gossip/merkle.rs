@@ -1,14 +1,14 @@
-//! A Merkle tree over a database, and the descent to the leaves in which two databases differ. The checksum of Demers
+//! A Merkle tree over a database, and the search for the leaves in which two databases differ. The checksum of Demers
 //! et al. (PODC'87, §1.3) is the tree of depth 0.
 //!
 //! An item's position is the hash of its key. Subtrees are numbered: 1 is the root, and the children of n are 2n and 2n + 1.
-//! The code does not depend on the item type. Compute hashes on demand, or maintain them incrementally in
-//! [`MerkleTree`].
+//! The code does not depend on the item type. Callers either compute hashes on demand, or maintain them incrementally
+//! in [`MerkleTree`].
 
 use std::collections::BTreeMap;
 
-/// Returns whether a position lies in `subtree`. A subtree at level l covers the positions that share its l leading
-/// bits.
+/// Returns whether a position lies in `subtree`. A subtree's number is a 1 bit followed by a prefix, and the subtree
+/// covers the positions whose bits start with that prefix.
 #[must_use]
 pub fn in_subtree(position: u64, subtree: u32) -> bool {
     let level = subtree.ilog2();

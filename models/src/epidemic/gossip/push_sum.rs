@@ -37,7 +37,7 @@ fn every_round() -> u32 {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Values {
-    /// Each node's index plus one.
+    /// Each node starts with its index plus one.
     Index,
     /// One at the first node and zero elsewhere. The average is 1/n, so the protocol counts the nodes.
     OneHot,

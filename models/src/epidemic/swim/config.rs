@@ -16,7 +16,7 @@ pub struct Swim {
     pub timeout: SimDuration,
     /// Number of members that probe on a node's behalf. If there are fewer members, all of them do.
     pub indirect: u32,
-    /// Start of the nodes' protocol periods.
+    /// Whether the nodes start their protocol periods together or at random offsets.
     #[serde(alias = "period_offset")]
     #[describe(prefer_alias)]
     pub phases: Phases,
@@ -28,16 +28,19 @@ pub struct Swim {
     pub suspicion: Suspicion,
     /// Number of times that a node sends each update, as a multiple of ⌈log10(n+1)⌉. At least 1.
     pub transmissions: u32,
-    /// TCP ping: after a timeout, a node pings the member directly once more, as memberlist does over TCP. As in
-    /// memberlist, Lifeguard's self-awareness then stretches only the period, not the timeout. Default: false.
+    /// Whether a node pings a member directly once more after a timeout, as memberlist does over TCP. If so, a node
+    /// that detects its own slowness (Lifeguard) lengthens only its period, not its timeout, as in memberlist. Default:
+    /// false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub tcp_ping: bool,
     /// Maximum number of updates in one message, at least 1.
     pub piggyback: u32,
-    /// Messages that carry only updates. Default: none, so only probes and their replies carry updates.
+    /// Settings for extra messages that carry only membership updates. Default: none, so only probes and their replies
+    /// carry updates.
     #[serde(default)]
     pub gossip: Option<Gossip>,
-    /// Interval at which a node exchanges its full state with a random member, up or down. Default: never.
+    /// Interval at which a node exchanges its full state with a random member, even one that it believes is down.
+    /// Default: never.
     #[serde(default)]
     pub sync: Option<SimDuration>,
     /// Number of random members from which a booting node requests the full state. A restarted node needs this.
@@ -49,7 +52,7 @@ pub struct Swim {
     pub lifeguard: Option<Lifeguard>,
 }
 
-/// Start of protocol periods.
+/// Time at which each node starts its protocol periods.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Phases {
@@ -80,8 +83,8 @@ pub enum Suspicion {
     /// `multiplier` · max(1, log10 n) periods for n members. With Lifeguard's dynamic suspicion, this is the minimum,
     /// and the timeout starts at `max` times the minimum.
     Scaled {
-        /// Number of periods per power of ten of the cluster size, at least 1. Lifeguard expects `multiplier` − 2
-        /// confirmations.
+        /// Number of periods per power of ten of the cluster size, at least 1. With Lifeguard, the timeout falls to its
+        /// minimum once `multiplier` − 2 other members have confirmed the suspicion.
         multiplier: u32,
         /// Maximum time, as a multiple of the minimum. At least 1.
         max: f64,
@@ -108,12 +111,13 @@ pub struct Lifeguard {
     pub awareness_max: u32,
     /// Dynamic suspicion: the timeout starts long, and shortens with each independent confirmation.
     pub suspicion: bool,
-    /// Buddy system: a probe of a suspect always notifies it of the suspicion.
+    /// Buddy system: a probe of a suspected member always tells that member about the suspicion.
     pub buddy: bool,
 }
 
 impl Swim {
-    /// Returns the minimum and maximum suspicion timeout for `n` members, and the number of expected confirmations.
+    /// Returns the minimum and maximum suspicion timeout for `n` members, and the number of confirmations that reduce
+    /// the timeout to the minimum.
     #[must_use]
     pub fn suspicion(&self, n: u32) -> (SimDuration, SimDuration, u32) {
         match self.suspicion {

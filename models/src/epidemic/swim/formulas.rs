@@ -15,7 +15,8 @@ pub fn periods_to_first_probe(n: u32) -> f64 {
 /// Returns the expected number of periods until a given member of `n` is probed, with unsynchronised periods.
 ///
 /// Each of the m = n−1 other nodes probes the member with probability 1/m per period. So the probability of no probe by
-/// fraction t of a period is (1−t/m)^m. The probabilities of whole periods multiply.
+/// fraction t of a period is (1−t/m)^m. Periods are independent, so the probability of no probe in several periods is
+/// the product of theirs.
 #[must_use]
 pub fn periods_to_first_probe_unsynchronised(n: u32) -> f64 {
     let m = f64::from(n) - 1.0;

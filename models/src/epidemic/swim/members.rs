@@ -1,7 +1,7 @@
 //! SWIM's member states, membership updates, and the queue of updates to gossip.
 //!
-//! An update overrides another about the same member if its incarnation is higher, or equal with a worse status (SWIM
-//! §4.2). The least-sent updates go out first, each a limited number of times (§4.1).
+//! An update overrides another about the same member if it has a higher incarnation number, or the same number and a
+//! worse status (SWIM §4.2). The least-sent updates go out first, each a limited number of times (§4.1).
 
 /// The status of a member, ordered from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

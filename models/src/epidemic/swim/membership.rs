@@ -9,7 +9,7 @@ use super::node::SwimNode;
 use crate::interface::{ReplicaState, Replicas};
 
 /// Compares each live node's membership list with the nodes that are really up. A member counts as agreed only if every
-/// list is right about it.
+/// list correctly shows whether that member is up.
 pub(super) fn compare(nodes: &[(Peer, &SwimNode)]) -> Replicas {
     let mut found = Replicas::default();
     let Some((_, first)) = nodes.first() else { return found };

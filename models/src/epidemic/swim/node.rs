@@ -1,8 +1,8 @@
 //! The SWIM protocol: direct and indirect probes, suspicion, refutation and dissemination.
 //!
 //! In each period, a node pings one member. After a timeout, it asks other members to ping the target. Without an ack
-//! by the end of the period, it suspects the target. A suspect refutes the suspicion by raising its incarnation.
-//! Lifeguard's awareness stretches the period and timeout while a node sees signs of its own slowness.
+//! by the end of the period, it suspects the target. A suspect refutes the suspicion by raising its incarnation number.
+//! With Lifeguard, a node lengthens its period and timeout while it sees signs of its own slowness.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -42,7 +42,7 @@ pub enum Body {
     Nack(u32),
     /// A message that carries only updates.
     Gossip,
-    /// The sender's full state, with a request for the receiver's (push-pull).
+    /// The sender's full state, with a request for the receiver's full state in return (push-pull).
     Sync,
     /// The sender's full state, in reply to `Sync`.
     State,
@@ -71,7 +71,8 @@ pub struct NodeConfig {
     settings: Swim,
     nodes: u32,
     transmissions: u32,
-    /// Minimum suspicion timeout, maximum suspicion timeout, and expected confirmations.
+    /// Minimum suspicion timeout, maximum suspicion timeout, and the number of confirmations that reduce the timeout to
+    /// the minimum.
     suspicion: (SimDuration, SimDuration, u32),
 }
 
@@ -115,7 +116,8 @@ pub struct SwimNode {
     probe: Option<Probe>,
     /// Sequence number of the latest ping. Starts at a random value, so that acks from before a restart do not match.
     number: u32,
-    /// Pending indirect pings: local sequence number to (requester, requester's sequence number).
+    /// Pings that this node has sent for other members: maps the ping's sequence number to (requester, requester's
+    /// sequence number).
     relays: BTreeMap<u32, (Peer, u32)>,
     suspects: BTreeMap<u32, Suspected>,
 }
@@ -284,7 +286,7 @@ impl SwimNode {
         self.number
     }
 
-    /// Scales a duration by Lifeguard's awareness score plus one.
+    /// Multiplies a duration by `awareness + 1`, so that a node that seems slow waits longer (Lifeguard).
     fn stretched(&self, span: SimDuration) -> SimDuration {
         SimDuration(span.0 * (u64::from(self.awareness) + 1))
     }
@@ -384,7 +386,8 @@ impl SwimNode {
     fn end_probe(&mut self, ctx: &mut Ctx<'_>) {
         ctx.disarm(Timer::Direct);
         let Some(probe) = self.probe.take().filter(|probe| !probe.answered) else { return };
-        // A nack shows that this node can reach the helper. Each missing nack suggests a local problem.
+        // A nack shows that this node can reach the member that it asked to probe. Each missing nack suggests a local
+        // problem.
         let doubt =
             if probe.helper_count == 0 { 1 } else { i64::from(probe.helper_count) - i64::from(probe.nacks) };
         self.adjust_awareness(doubt.max(0));
@@ -450,7 +453,8 @@ impl SwimNode {
         self.outbox.add(update);
     }
 
-    /// Refutes an update about this node by raising the incarnation, unless the update is stale or harmless.
+    /// Refutes an update about this node by raising the incarnation number. Ignores an update with an older
+    /// incarnation, or one that calls the current incarnation alive.
     fn refute(&mut self, update: Update, ctx: &mut Ctx<'_>) {
         assert_eq!(update.member, self.me);
         let harmless = update.status == Status::Alive && update.incarnation <= self.incarnation;
@@ -476,7 +480,7 @@ impl SwimNode {
         for _ in 0..gossip.fanout {
             let pick = ctx.rng().below(self.order.len() as u64) as usize;
             let member = self.order[pick];
-            // Gossip to dead members too, so that a wrongly declared member can refute.
+            // Gossip to dead members too, so that a member that was wrongly declared dead can refute it.
             if !self.outbox.is_empty() {
                 self.send(Peer::node(member), Body::Gossip, ctx);
             }

@@ -235,7 +235,7 @@ mod tests {
     fn each_waits_as_its_paper_says() {
         let second = SimDuration::secs(1);
         check(&Detector::Timeout(SimDuration::secs(3)), &[(1, 1020), (2, 2500)], &[3000, 4020, 5500]);
-        // Freshness points are fixed in advance: how late a heartbeat came does not move the next one.
+        // NFD-S fixes its deadlines in advance: a late heartbeat does not move the next deadline.
         let nfd_s = Detector::NfdS { interval: second, shift: SimDuration::ms(50) };
         check(&nfd_s, &[(1, 1040), (3, 3020), (2, 3030)], &[1050, 2050, 4050, 4050]);
         // The arrival offsets are 20, 40 and 0 ms. The deadline is the next send time plus the mean offset plus the

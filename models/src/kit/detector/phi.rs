@@ -20,8 +20,8 @@ pub struct Phi {
     pub threshold: f64,
     /// Number of recent heartbeat intervals used to fit the distribution.
     pub window: u32,
-    /// Initial estimate of the mean heartbeat interval, with a quarter of it as the standard deviation. Discarded after
-    /// twenty real samples.
+    /// Initial estimate of the mean heartbeat interval. The initial standard deviation is a quarter of this. The
+    /// estimate is discarded after twenty real samples.
     #[serde(alias = "first_heartbeat_estimate")]
     #[describe(prefer_alias)]
     pub first: SimDuration,
@@ -37,8 +37,9 @@ pub struct Phi {
     #[serde(alias = "distribution")]
     #[describe(prefer_alias)]
     pub law: IntervalDistribution,
-    /// Whether to sample intervals long enough to cause a suspicion. If so, the next crash after an outage is detected
-    /// late. Default: true only for `Normal`, as in the paper; real products exclude these intervals.
+    /// Whether the detector also learns from heartbeat intervals that were long enough to cause a suspicion. If so, the
+    /// next crash after an outage is detected late. Default: true only for `Normal`, as in the paper; real products
+    /// exclude these intervals.
     #[serde(default, skip_serializing_if = "Option::is_none", alias = "learn_from_outages")]
     #[describe(prefer_alias)]
     pub outages: Option<bool>,
@@ -159,7 +160,7 @@ impl Intervals {
         }
     }
 
-    /// Seeds the window with two samples that have the given mean and a standard deviation of a quarter of it.
+    /// Seeds the window with two samples whose mean is `mean` and whose standard deviation is `mean / 4`.
     fn seed(&mut self, mean: SimDuration) {
         let quarter = mean.0 / 4;
         self.add(SimDuration(mean.0 - quarter));
@@ -193,11 +194,11 @@ impl Intervals {
         self.squares += u128::from(gap) * u128::from(gap);
     }
 
-    /// Returns the mean interval plus the tolerated pause, and the standard deviation, in nanoseconds.
+    /// Returns (mean interval + tolerated pause, standard deviation), in nanoseconds.
     fn fit(&self) -> (f64, f64) {
         let n = self.gaps.len() as u128;
-        // Use integers, so that no rounding error builds up as samples leave the window. On overflow, the values are
-        // large enough for floats.
+        // Compute in integers, so that no rounding error builds up as samples leave the window. Fall back to floats if
+        // the product overflows; rounding is negligible at that size.
         let spread = n.checked_mul(self.squares).map_or_else(
             || (n as f64 * self.squares as f64 - self.sum as f64 * self.sum as f64).max(0.0),
             |product| (product - self.sum * self.sum) as f64,

@@ -64,8 +64,8 @@ mod tests {
     use super::{Akka, Cassandra};
     use crate::kit::detector::{Detector, PeerMonitor};
 
-    /// Returns heartbeat intervals in ms: one second with up to 50 ms of jitter, except the 21st (100 s) and the 31st
-    /// (2.5 s).
+    /// Returns heartbeat intervals in ms. Each is one second with up to 50 ms of jitter, except the 21st (100 s) and
+    /// the 31st (2.5 s).
     fn gaps() -> impl Iterator<Item = u64> {
         (0..40).map(|i| match i {
             20 => 100_000,

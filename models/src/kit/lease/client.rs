@@ -64,7 +64,8 @@ impl LeaseClient {
         LeaseClient::with_quorum(vec![service], terms, 0)
     }
 
-    /// Creates a client that needs grants from a majority of `services`. Its first grant has the token after `token`.
+    /// Creates a client that needs grants from a majority of `services`. `token` is the initial known token, so the
+    /// first grant has `token + 1`.
     #[must_use]
     pub fn with_quorum(services: Vec<Peer>, terms: LeaseConfig, token: Token) -> LeaseClient {
         let lock = Lock { token, ..Lock::default() };
@@ -113,7 +114,7 @@ impl LeaseClient {
         self.pending_since.is_some()
     }
 
-    /// Returns the time since the oldest unanswered request, or zero if there is none.
+    /// Returns the time since the oldest unanswered request was sent, or zero if there is none.
     #[must_use]
     pub fn unanswered_for(&self, now: Time) -> SimDuration {
         self.pending_since.map_or(SimDuration::ZERO, |asked| now.since(asked))
@@ -158,8 +159,8 @@ impl LeaseClient {
         self.release(ctx);
     }
 
-    /// Returns whether the caller should handle this message. With several services, only the grant that completes a
-    /// majority counts.
+    /// Returns whether the caller should handle this message. Always true with one service. With several, counts the
+    /// grants, and is true only for the grant that completes a majority.
     pub fn is_decided(&mut self, from: Peer, message: &Message) -> bool {
         if self.services.len() == 1 {
             return true;

@@ -57,14 +57,15 @@ pub struct Lock {
 }
 
 impl Lock {
-    /// Returns whether `node` may request the lock: it is free, or `node` is still recorded as its holder, for example
-    /// after a restart.
+    /// Returns whether `node` may request the lock: the lock is free, or `node` is still recorded as its holder, for
+    /// example after a restart.
     #[must_use]
     pub fn is_free_for(&self, node: Peer) -> bool {
         self.holder.is_none_or(|holder| holder == node)
     }
 
-    /// Returns a key that orders the lock's states in time: by token, and held before released.
+    /// Returns a key that sorts the lock's states from oldest to newest: by token, and for the same token, held before
+    /// released.
     fn version(&self) -> (Token, bool) {
         (self.token, self.holder.is_none())
     }
@@ -94,7 +95,7 @@ pub enum Message {
         /// Token of the lease.
         token: Token,
     },
-    /// Requests the state of the lock, and a notification whenever it becomes free.
+    /// Requests the state of the lock, and a notification whenever the lock becomes free.
     Watch,
     /// Grants or extends a lease. It is valid for the time to live, counted from `sent`.
     Granted {

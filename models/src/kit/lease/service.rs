@@ -1,8 +1,8 @@
 //! The lock service: one node that grants the lock and frees it when the lease expires.
 //!
 //! The service makes each state durable before it reports that state. Otherwise, after a restart, clients could know a
-//! newer token than the service and ignore it forever. A restart renews the current lease for a full time to live, as a
-//! new etcd leader does.
+//! newer token than the service does, and would ignore the service forever. A restart renews the current lease for a
+//! full time to live, as a new etcd leader does.
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;

@@ -3,9 +3,9 @@
 //! A frame has a checksum (8 bytes), the payload length (4), the file's durable length at the time of writing (4), the
 //! generation (4), a kind (1), and the payload.
 //!
-//! The checksum covers the frame's offset, its header and the payload's hash, so a misdirected frame fails it. The
-//! generation distinguishes current frames from leftovers of an earlier incarnation, even if the file's opening frame
-//! is lost.
+//! The checksum covers the frame's offset, its header and the payload's hash, so a frame written at the wrong offset is
+//! invalid. The generation is a number that grows each time the log starts a file. It distinguishes current frames from
+//! leftovers of the file's earlier use, even if the file's opening frame is lost.
 
 use std::ops::Range;
 
@@ -40,12 +40,14 @@ impl Kind {
     }
 }
 
-/// The sequence number of a log on this disk. A new log gets a higher number than any that is still readable.
+/// A number that grows each time the log starts a file anew. A new generation is higher than any that is still readable
+/// on the disk.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Generation(pub(super) u32);
 
 impl Generation {
-    /// Flag bit for the first log on a disk, before which nothing was durable.
+    /// Flag bit that marks the first log on a disk. Nothing was durable before that log, so recovery may discard it if
+    /// it is incomplete.
     const FIRST: u32 = 1 << 31;
 
     /// Returns the next generation. `first` marks a log that has no predecessor.
@@ -154,7 +156,7 @@ pub(super) struct Scan {
     pub(super) complete: bool,
     /// Byte ranges of the records' payloads.
     pub(super) records: Vec<Range<usize>>,
-    /// Offset at which the valid prefix ends.
+    /// Offset at which the valid frames at the start of the file (the valid prefix) end.
     pub(super) end: usize,
     /// The highest durable length recorded in a valid frame.
     pub(super) durable: u64,
@@ -177,8 +179,8 @@ impl Scan {
         self.generation.into_iter().chain(behind).map(Generation::number).max().unwrap_or(0)
     }
 
-    /// Returns whether durable data is missing in the given generation or a later one. A torn write cannot explain such
-    /// a loss.
+    /// Returns whether data that was once durable is missing from generation `min_generation` or a later one. Such a
+    /// loss means corruption, because a torn write affects only unsynced data.
     pub(super) fn lost_durable(&self, min_generation: u32) -> bool {
         let counts = |generation: Generation| generation.number() >= min_generation;
         let end = |of: Generation| if self.generation == Some(of) { self.end as u64 } else { 0 };
@@ -191,7 +193,8 @@ impl Scan {
 pub(super) fn scan(bytes: &[u8], checksums: bool) -> Scan {
     let mut scan = Scan::default();
     let mut at = 0;
-    // Records of a checkpoint within the file. They replace the earlier records once the checkpoint is complete.
+    // Collects the records of a checkpoint that starts in the middle of the file. They replace the earlier records once
+    // the checkpoint is complete.
     let mut checkpoint: Option<Vec<Range<usize>>> = None;
     while at < bytes.len() {
         let Some(Frame { head, contents }) = read(bytes, FrameLocation { offset: at as u64, checksums })

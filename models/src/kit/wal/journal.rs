@@ -16,7 +16,7 @@ pub(crate) struct Journal<W> {
 }
 
 /// Passes the records on a disk to `record`, oldest first, without changing the disk. Returns whether a node can boot
-/// from it.
+/// from that disk.
 pub(crate) fn peek(disk: &Disk, record: impl FnMut(&[u8])) -> bool {
     let (recovery, file, records) = Wal::peek(FILES, true, disk);
     let bytes = disk.read(file);

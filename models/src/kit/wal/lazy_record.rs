@@ -50,7 +50,7 @@ const CHUNK_LEN: usize = 512;
 
 #[derive(Debug)]
 struct Frame<R> {
-    /// The payload, or `None` for a durability mark.
+    /// The payload, or `None` for a mark: an empty frame that only records the durable length.
     record: Option<Arc<R>>,
     /// The file's durable length when the frame was appended.
     durable: u64,

@@ -1,18 +1,21 @@
 //! A write-ahead log on a node's disk, with group commit and recovery at boot. Records are opaque bytes.
 //!
 //! The log alternates between two files. A checkpoint writes all live state to the other file, and the old file is
-//! truncated once the new one is durable. Until then neither may be overwritten, so a second checkpoint starts within
-//! the current file.
+//! truncated once the new one is durable. Until then neither file may be overwritten, so a second checkpoint in that
+//! time is appended to the current file.
 //!
-//! Each frame (`write_frame`) has a checksum, the log's generation and the file's durable length. Recovery can
-//! therefore distinguish a torn tail, which it discards, from corruption of durable data, where it refuses to open the
-//! log. It cannot do so for the last synced data unless a later frame survives that records the sync; that frame may be
-//! lost in the same sector. [`Wal::mark`] writes such a frame, and the log's user calls it periodically. See Alagappan
-//! et al., "Protocol-Aware Recovery for Consensus-Based Storage", FAST'18.
+//! Each frame (`write_frame`) has a checksum, the file's durable length, and a generation: a number that grows with
+//! each switch of files. Recovery uses these to tell two cases apart. It discards a torn tail, which is unsynced data
+//! that a crash left half written. It refuses to open the log if durable data is corrupt.
 //!
-//! The log never appends to a file with a torn tail. The next crash could undo the truncation and leave old frames
-//! after the new ones. Instead, recovery copies the valid prefix to the other file, under a generation higher than any
-//! readable on the disk.
+//! Corruption of the last synced data looks like a torn tail, unless a later frame that records the sync survives.
+//! [`Wal::mark`] writes such a frame, and the log's user calls it periodically. That frame can still be lost together
+//! with the data if they share a sector. See Alagappan et al., "Protocol-Aware Recovery for Consensus-Based Storage",
+//! FAST'18.
+//!
+//! The log never truncates a torn tail and then appends to the same file, because the next crash could undo the
+//! truncation and leave old frames after the new ones. Instead, recovery copies the valid prefix to the other file,
+//! under a generation higher than any readable on the disk.
 //!
 //! Not modelled: repairing a corrupt log from other nodes' copies.
 
@@ -50,8 +53,8 @@ pub enum Recovery {
     Refused,
 }
 
-/// An open write-ahead log. Records of type `R` are encoded lazily, when the file is read; raw records are written at
-/// once.
+/// An open write-ahead log. `append_record` takes records of type `R` and encodes them lazily, when the file is read.
+/// `append` writes bytes at once.
 #[derive(Debug)]
 pub struct Wal<R = NoRecord> {
     files: [FileId; 2],
@@ -70,7 +73,7 @@ pub struct Wal<R = NoRecord> {
     durable: Lsn,
     /// Syncs in progress: (sync id, log position covered, generation, file length at the start).
     syncs: VecDeque<(SyncId, Lsn, Generation, u64)>,
-    /// The log position that must be durable before the other file is truncated.
+    /// The log position that must be durable before the inactive file is truncated.
     truncate_old_at: Option<Lsn>,
     /// Scratch buffer for frames that are written at once.
     buffer: Vec<u8>,
@@ -150,7 +153,7 @@ impl<R: Record + 'static> Wal<R> {
         Opened { wal, recovery, records }
     }
 
-    /// Copies the records to the other file, and updates their byte ranges.
+    /// Copies the records to the inactive file, which becomes the active one, and updates their byte ranges.
     fn copy<M, T>(&mut self, records: &mut [Range<usize>], ctx: &mut Context<'_, M, T>) {
         let old = ctx.read(self.file()).to_vec();
         self.switch_file(false, ctx);
@@ -179,8 +182,8 @@ impl<R: Record + 'static> Wal<R> {
         self.append_lazy_frame(ctx, Some(record));
     }
 
-    /// Appends a lazily encoded frame: a record, or a durability mark for `None`. Encodes at once if the file does not
-    /// end where the log does, as after ignored corruption.
+    /// Appends a lazily encoded frame: a record, or a durability mark for `None`. Encodes the frame at once if the
+    /// file's length differs from the log's, as when a node keeps running after recovery found corruption.
     #[inline(always)]
     fn append_lazy_frame<M, T>(&mut self, ctx: &mut Context<'_, M, T>, record: Option<&Arc<R>>) {
         if ctx.len(self.file()) as u64 != self.len {
@@ -225,7 +228,8 @@ impl<R: Record + 'static> Wal<R> {
     /// Starts a checkpoint. The records appended before [`Wal::complete`] must contain all the state needed at boot.
     pub fn checkpoint<M, T>(&mut self, ctx: &mut Context<'_, M, T>) {
         if self.truncate_old_at.is_some() {
-            // This file is not durable yet and the other is still needed, so start the checkpoint within this file.
+            // The active file's checkpoint is not durable yet, so the previous file is still needed. Start the new
+            // checkpoint within the active file.
             self.write_frame(ctx, Kind::Opening, |_| ());
         } else {
             self.switch_file(false, ctx);
@@ -317,7 +321,8 @@ impl<R: Record + 'static> Wal<R> {
         true
     }
 
-    /// Appends and syncs a frame that records the durable length, unless the last frame already does.
+    /// Appends and syncs an empty frame that records the durable length, unless the last frame already records that
+    /// length. Recovery can then tell corruption of the synced data from a torn tail.
     pub fn mark<M, T>(&mut self, ctx: &mut Context<'_, M, T>) {
         if self.checksums && self.durable_len > self.marked && self.syncs.is_empty() {
             self.append_lazy_frame(ctx, None);
@@ -330,7 +335,7 @@ impl<R: Record + 'static> Wal<R> {
 
 /// Returns the state of the log and the index of the file to use.
 fn choose_file(scans: &[Scan; 2], checksums: bool) -> (Recovery, usize) {
-    // `switch_file` switches files, so index 1 puts the first log into file 0.
+    // The first log starts by switching to the other file, so index 1 puts it into file 0.
     const FRESH: (Recovery, usize) = (Recovery::Fresh, 1);
     if scans.iter().all(Scan::is_empty) {
         return FRESH;
@@ -344,8 +349,8 @@ fn choose_file(scans: &[Scan; 2], checksums: bool) -> (Recovery, usize) {
     // Without checksums, trust the newest file as far as it can be parsed.
     let readable = || (0..2).filter(|i| !checksums && scans[*i].generation.is_some()).max_by_key(number);
     let Some(active) = active.or_else(readable) else {
-        // An incomplete first log was never durable, so nothing is lost by starting fresh. Any part of it may be
-        // missing, including its opening frame.
+        // If the disk's first log never completed its checkpoint, nothing was durable, so it is safe to start fresh.
+        // Any part of that log may be missing, including its opening frame.
         let all_first = scans[0].trailing_frames.iter().all(|(generation, _)| generation.is_first());
         let never = all_first && scans[0].generation.map_or(scans[0].unopened, Generation::is_first);
         return if never && scans[1].is_empty() { FRESH } else { (Recovery::Refused, 0) };

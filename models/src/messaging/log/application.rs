@@ -1,5 +1,5 @@
-//! An application that uses Kafka's client library: it discovers partition leaders, serves reads, and passes appends to
-//! its producer.
+//! An application that uses Kafka's client library. The application discovers partition leaders, serves reads, and
+//! passes appends to its producer.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use super::projection::message::ProjectionMessage;
 use super::projection::query::Query;
 use crate::interface::Model;
 
-/// Interval at which an application adds its background records to their batches.
+/// Interval at which an application produces background records: extra load for which no client waits.
 const BACKGROUND_INTERVAL: SimDuration = SimDuration::ms(5);
 
 /// An application node with a Kafka producer and consumer.
@@ -35,13 +35,13 @@ pub struct Application {
     reads: BTreeMap<u64, PendingRead>,
     /// Number of background records so far.
     background: u64,
-    /// Pending queries to the projection, by request ID.
+    /// Pending queries to the projection (the read model), by request ID.
     pub(super) queries: BTreeMap<u64, Query>,
     /// Index of the broker that received the last metadata request. Requests rotate over all brokers.
     metadata_broker: u32,
 }
 
-/// A client read in progress. It consumes its partitions from start to end.
+/// A client read in progress, which consumes its partitions from start to end.
 #[derive(Debug)]
 struct PendingRead {
     id: RequestId,
@@ -163,7 +163,8 @@ impl Application {
         let (first, each) = (self.background, u64::from(settings.partitions));
         self.background = background_until(settings, ctx.now()).max(first);
         for partition in 0..each {
-            // This partition gets the records whose number, modulo the partition count, equals its index.
+            // A record goes to the partition whose index is the record's number modulo the partition count. `before`
+            // counts this partition's records below a number.
             let before = |number: u64| (number + each - 1 - partition) / each;
             let numbers = (before(first)..before(self.background)).map(|turn| turn * each + partition);
             let records: Vec<_> =
@@ -194,7 +195,8 @@ impl Application {
         ctx.send(Peer::node(self.metadata_broker), Message::Ask);
     }
 
-    /// Requests the partitions that a read still lacks from their leaders. Rejects the read after `delivery_timeout`.
+    /// For each partition that a read still lacks, requests the records from the partition's leader. Rejects the read
+    /// after `delivery_timeout`.
     fn consume(&mut self, number: u64, ctx: &mut Ctx<'_>) {
         let settings = &self.shared.settings;
         let Some(reading) = self.reads.get(&number) else { return };

@@ -14,8 +14,8 @@ pub struct Record {
 }
 
 impl Record {
-    /// Returns whether compaction has removed this record. A record with no key and no value marks a removal, since
-    /// compacted logs require keys.
+    /// Returns whether compaction has removed this record. Compaction leaves a placeholder with no key and no value,
+    /// which is unambiguous because compacted logs require keys.
     #[must_use]
     pub fn is_removed(&self) -> bool {
         self.key.is_none() && self.value == Value::Nil
@@ -60,7 +60,7 @@ impl Kind {
 pub struct Batch {
     /// Producer ID and sequence number, if the producer is idempotent.
     pub stamp: Option<ProducerSequence>,
-    /// Whether the batch is plain, transactional or a marker.
+    /// Kind of the batch: plain records, records of a transaction, or a commit or abort marker.
     pub kind: Kind,
     /// The records. Never empty.
     pub records: Vec<Record>,

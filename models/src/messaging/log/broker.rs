@@ -36,10 +36,11 @@ pub struct Broker {
 #[derive(Debug, Default)]
 pub(super) struct Replica {
     pub(super) log: Log,
-    /// Offset up to which the log counts as written: synced with `flush`, or merely appended without it.
+    /// Offset up to which the log counts as written. With the `flush` setting, records must be synced to count;
+    /// otherwise appending is enough.
     pub(super) written: u64,
     pub(super) high_watermark: u64,
-    /// The partition's leader (possibly this broker) and its epoch. The epoch is 0 until the first metadata arrives.
+    /// The partition's leader, which may be this broker. `None` if there is no known leader.
     pub(super) leader: Option<Peer>,
     pub(super) epoch: u64,
     pub(super) leading: Option<LeaderState>,
@@ -200,8 +201,8 @@ impl Broker {
         }
     }
 
-    /// Appends batches, given as (epoch, append time, batch), to a replica's log and to the disk. With `flush`, they
-    /// count as written only after a sync.
+    /// Appends batches, given as (epoch, append time, batch), to a replica's log and to the disk. With the `flush`
+    /// setting, they count as written only after a sync.
     pub(super) fn append(&mut self, number: u32, batches: Vec<(u64, Time, Arc<Batch>)>, ctx: &mut Ctx<'_>) {
         let Some(replica) = self.replicas.get_mut(&number) else { return };
         for (epoch, at, batch) in batches {

@@ -46,7 +46,7 @@ pub struct PartitionedLog {
     pub max_in_flight: u32,
     /// Time for which a producer waits for more records before it sends a batch. Default: 5 ms.
     pub linger: SimDuration,
-    /// Maximum number of records in a batch. Kafka's `batch.size` counts bytes. Default: 100.
+    /// Maximum number of records in a batch. Like Kafka's `batch.size`, but in records. Default: 100.
     pub batch_size: u32,
     /// Time without a reply after which an application retries a request. Default: 30 s.
     pub request_timeout: SimDuration,
@@ -75,7 +75,8 @@ pub struct PartitionedLog {
     pub background: Option<Rate>,
     /// Retention and compaction for topic 0. Default: none, so brokers keep all records.
     pub cleanup: Option<Cleanup>,
-    /// A read model that serves client reads instead of the log. Clients then write events with `Write`. Default: none.
+    /// A read model: nodes that build the state of each key from the log. If set, these nodes serve client reads
+    /// instead of the brokers, and clients write events with `Write`. Default: none.
     pub projection: Option<Projection>,
 }
 
@@ -108,7 +109,8 @@ pub enum Truncation {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Partitioner {
-    /// By the key. Records without a key go to each partition in turn, `batch_size` at a time.
+    /// A record's key determines its partition. Records without a key go to each partition in turn, `batch_size` at a
+    /// time.
     #[default]
     Key,
     /// Each partition in turn, ignoring the key, as with `RoundRobinPartitioner`.
@@ -278,8 +280,8 @@ impl PartitionedLog {
         Ok(())
     }
 
-    /// Checks that clients pinned to one node are pinned to an application. Brokers redirect all other clients to an
-    /// application.
+    /// Checks that every client that always uses one fixed node uses an application node. Other clients need no check,
+    /// because brokers redirect them to an application.
     ///
     /// # Errors
     /// Returns the path of the invalid field and the reason.

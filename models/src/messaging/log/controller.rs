@@ -1,7 +1,7 @@
 //! The controller, which tracks broker sessions, elects partition leaders, and maintains the in-sync replica sets.
 //!
-//! One node stands in for a consensus group (KRaft). It makes each change durable before announcing it. While it is
-//! down, no leader changes.
+//! One node stands in for a consensus group (KRaft). The controller makes each change durable before announcing it.
+//! While the controller is down, no partition changes its leader.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -133,7 +133,7 @@ impl Controller {
         else {
             return;
         };
-        // A restarted broker must wait for its old session to expire. Its log may have lost records, and the expiry
+        // A restarted broker must wait for its old session to expire. The broker may have lost records, and the expiry
         // removes it from the in-sync replicas.
         if life < *latest || (*session > 0 && *session != life) {
             return;
@@ -228,7 +228,7 @@ impl Controller {
         (0..self.shared.brokers).for_each(|broker| self.send_metadata(Peer::node(broker), ctx));
     }
 
-    /// Sends the metadata to a broker as soon as it is durable, if the broker has a session.
+    /// Sends the metadata to a broker that has a session, as soon as the metadata is durable.
     fn send_metadata(&mut self, broker: Peer, ctx: &mut Ctx<'_>) {
         if self.metadata.lives[broker.index()] > 0 {
             self.journal.wait((broker, Message::Metadata(self.metadata.clone())), ctx);

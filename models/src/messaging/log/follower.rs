@@ -1,7 +1,7 @@
 //! The follower side of replication: fetching the leader's log.
 //!
-//! The fetch offset shows the leader how much the follower has. The high watermark arrives with the records, so the
-//! follower's value lags the leader's by one reply.
+//! The fetch offset shows the leader how much the follower has. The follower learns the high watermark from fetch
+//! replies, so its high watermark lags the leader's by one reply.
 
 use super::batch::Entry;
 use super::broker::{Broker, Ctx};

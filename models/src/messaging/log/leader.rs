@@ -47,7 +47,7 @@ pub(super) struct Follower {
     caught_up: Option<Time>,
     /// Time of the follower's latest fetch, and the leader's log end offset at that time.
     last_fetch: (Time, u64),
-    /// Whether the follower's fetch is parked until new records arrive.
+    /// Whether the follower has a fetch that waits here for new records.
     is_parked: bool,
 }
 
@@ -167,8 +167,8 @@ impl Broker {
         if state.isr.len() >= settings.min_insync_replicas as usize {
             let asked = leading.pending_isr.iter().flat_map(|(_, isr)| isr).map(|(peer, _)| *peer);
             let isr: Vec<Peer> = state.isr.iter().copied().chain(asked).collect();
-            // Also wait for caught-up followers outside the in-sync set. Otherwise they might never reach the high
-            // watermark and rejoin.
+            // Also wait for caught-up followers outside the in-sync set. Otherwise the high watermark could stay ahead
+            // of them, and they could never rejoin the set.
             let counts = |(peer, own): &(&Peer, &Follower)| {
                 isr.contains(peer)
                     || self.metadata.is_up(**peer, own.incarnation)
@@ -240,7 +240,7 @@ impl Broker {
         }
     }
 
-    /// Sends new records to the followers whose fetches are parked.
+    /// Sends new records to the followers whose fetches are waiting.
     pub(super) fn serve_followers(&mut self, number: u32, ctx: &mut Ctx<'_>) {
         let Some(replica) = self.replicas.get(&number) else { return };
         let Some(leading) = &replica.leading else { return };
@@ -299,7 +299,8 @@ impl Broker {
                 continue;
             };
             let Some(leading) = &replica.leading else { continue };
-            // Resend the original request unchanged: a follower may have restarted since and lost records.
+            // Resend a pending request unchanged, with its original boot counts. A follower may have restarted since
+            // and lost records, and its current boot count would hide that.
             let isr: Vec<(Peer, u32)> = leading.pending_isr.as_ref().map_or_else(
                 || {
                     let keeps = |peer: &&Peer| {

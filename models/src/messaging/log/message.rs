@@ -137,7 +137,7 @@ pub enum Outcome {
     NotEnoughReplicas,
     /// Refused: there is a gap in the producer's sequence numbers.
     OutOfOrder,
-    /// Unknown: the broker appended the batch and then lost its leadership. The next leader may lack the batch.
+    /// Outcome unknown: the broker appended the batch and then lost its leadership. The next leader may lack the batch.
     Lost,
     /// Refused: the batch's transaction has already ended.
     Fenced,
@@ -174,7 +174,8 @@ pub enum Timer {
     Retry,
     /// A consumer retries sending its output records.
     Write,
-    /// The coordinator resends this producer's missing transaction markers, or aborts its transaction on timeout.
+    /// The coordinator resends the missing commit or abort markers of this producer's transaction, or aborts the
+    /// transaction if it has timed out.
     Transaction(u32),
     /// An application retries this query.
     Query(u64),

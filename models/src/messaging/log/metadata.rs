@@ -14,8 +14,8 @@ pub struct Partition {
     pub epoch: u64,
     /// The in-sync replicas, including the leader.
     pub isr: Vec<Peer>,
-    /// Version of this state (Kafka's partition epoch). Every request to change the in-sync replicas increments it, so
-    /// a duplicate request has no effect.
+    /// Version of this state (Kafka's partition epoch). Every request to change the in-sync replicas increments the
+    /// version, so a duplicate of the request is stale and has no effect.
     pub version: u64,
 }
 
@@ -24,7 +24,8 @@ pub struct Partition {
 pub struct Metadata {
     /// Version of the metadata, starting at 1; 0 if none has been received.
     pub version: u64,
-    /// For each broker, the boot count of its session with the controller, or 0 if it has no session.
+    /// For each broker, the boot count with which it started its session with the controller, or 0 if it has no
+    /// session.
     pub lives: Vec<u32>,
     /// State of each partition, by partition number.
     pub partitions: Vec<Partition>,
@@ -77,7 +78,7 @@ impl Metadata {
         let mut reader = Reader(record);
         reader.number().filter(|first| *first == 0)?;
         let node = |index: u64| u32::try_from(index).ok().filter(|index| *index < 1 << 31).map(Peer::node);
-        // A second 0 marks a consumer group record.
+        // Metadata versions start at 1. A 0 here marks a record of a consumer group or a transaction.
         let version = reader.number().filter(|version| *version > 0)?;
         let count = reader.count()?;
         let lives = (0..count).map(|_| u32::try_from(reader.number()?).ok()).collect::<Option<Vec<u32>>>()?;

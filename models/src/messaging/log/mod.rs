@@ -62,8 +62,8 @@ use projection::query::token;
 pub struct NodeConfig {
     /// The model's settings from the scenario.
     pub settings: PartitionedLog,
-    /// Number of brokers, which are the first nodes of the cluster. The controller follows them, then the members of
-    /// consumer groups, the nodes of the projection, and the applications.
+    /// Number of brokers, which are the first nodes of the cluster. After them come the controller, the members of
+    /// consumer groups, the projection nodes and the applications, in that order.
     pub brokers: u32,
 }
 

@@ -4,7 +4,8 @@
 //! for `retry_backoff` and blocks the unsent batches. Without idempotence, other in-flight batches can overtake it.
 //!
 //! Kafka's replies arrive in order over one connection, but here they may be reordered. A batch therefore counts as in
-//! flight until all earlier batches are acknowledged, so the leader still remembers every batch that may be retried.
+//! flight until all earlier batches are acknowledged. This keeps every batch that may be retried among the few recent
+//! ones that the leader remembers for deduplication.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -20,12 +21,12 @@ use super::message::{Message, Outcome, Timer};
 #[derive(Debug, Default)]
 pub(super) struct PartitionQueue {
     batches: VecDeque<PendingBatch>,
-    /// The producer's epoch in this partition, and the next sequence number in that epoch.
+    /// The producer's epoch in this partition.
     epoch: u64,
     sequence: u64,
 }
 
-/// A batch from its first record until its acknowledgement.
+/// A batch that the producer is still filling, or has sent and not yet completed.
 #[derive(Debug)]
 struct PendingBatch {
     /// Time at which the first record was added.
@@ -34,7 +35,7 @@ struct PendingBatch {
     requests: Vec<(u64, RequestId)>,
     /// The records collected so far. Empty once the batch has been sent.
     records: Vec<Record>,
-    /// The sealed batch, once it has been sent.
+    /// The batch as it was sent; `None` until it is first sent.
     batch: Option<Arc<Batch>>,
     state: State,
     /// Whether an earlier attempt may have reached the log.
@@ -237,7 +238,7 @@ impl Application {
     }
 
     /// Fails all sent batches and starts a new producer epoch, because the leader would reject later batches after a
-    /// sequence gap. Kafka's producer first waits for the other in-flight batches.
+    /// sequence gap. Unlike Kafka's producer, this does not first wait for the other in-flight batches.
     fn bump_epoch(&mut self, partition: u32, ctx: &mut Ctx<'_>) {
         let Some(lane) = self.lanes.get_mut(partition as usize) else { return };
         ctx.mark("producer epoch raised");

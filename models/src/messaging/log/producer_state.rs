@@ -32,7 +32,7 @@ pub enum Verdict {
     Append,
     /// The batch is a duplicate of the batch at this offset.
     Known(u64),
-    /// Reject the batch: there is a sequence gap, or its producer has a newer epoch.
+    /// Reject the batch: there is a sequence gap, or the log already has a newer epoch of the batch's producer.
     OutOfOrder,
     /// Reject the batch: its transaction has ended.
     Fenced,

@@ -59,8 +59,8 @@ impl Log {
         &self.entries
     }
 
-    /// Returns the batches that end after `from` and no later than `until`, up to the given count. The first may start
-    /// before `from`.
+    /// Returns up to `max_batches` batches that end after `from` and no later than `until`. The first may start before
+    /// `from`.
     #[must_use]
     pub fn between(&self, from: u64, until: u64, max_batches: usize) -> Vec<Entry> {
         let first = self.entries.partition_point(|entry| entry.end() <= from);
@@ -96,8 +96,8 @@ impl Log {
         self.producers.first_open().map_or(high_watermark, |open| open.min(high_watermark))
     }
 
-    /// Returns whether consumers see a batch. Markers are always hidden, and aborted batches are hidden if
-    /// `is_committed` (read committed).
+    /// Returns whether consumers see a batch. Commit and abort markers are always hidden. Aborted batches are hidden if
+    /// `is_committed` is set, which means that the consumer reads only committed records.
     #[must_use]
     pub fn is_visible(&self, entry: &Entry, is_committed: bool) -> bool {
         !(entry.batch.kind.is_marker() || is_committed && self.producers.is_aborted(entry.offset))
@@ -234,7 +234,7 @@ mod tests {
         let (all, committed): (Vec<bool>, Vec<bool>) = (shown(false), shown(true));
         assert_eq!(all, [true, true, false, false, true]);
         assert_eq!(committed, [true, false, false, false, true]);
-        // A late batch of an ended transaction, and a repeated marker.
+        // A late batch of an ended transaction is rejected, and a repeated commit marker is recognised as a duplicate.
         assert_eq!(log.check_batch(&batch(1, 1, Kind::Transactional)), Verdict::Fenced);
         assert_eq!(log.check_batch(&batch(1, 2, Kind::Commit)), Verdict::Known(4));
         log.truncate(2);

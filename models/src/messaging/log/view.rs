@@ -241,8 +241,8 @@ fn are_equal<'l>(one: &'l Log, other: &'l Log) -> bool {
     one.end() == other.end() && rest(one).zip(rest(other)).all(same)
 }
 
-/// Compares the replicas of each partition. The result treats each partition as an object whose value is its log end
-/// offset.
+/// Compares the replicas of each partition. Where all replicas agree, the result lists the partition number as a key
+/// and the log end offset as its value.
 pub(super) fn compare(nodes: &[(Peer, &Member)]) -> Replicas {
     let brokers: Vec<(Peer, &Broker)> = nodes
         .iter()

@@ -242,7 +242,8 @@ impl Broker {
         }
         let (leads, epoch) = match &mut self.replication {
             QueueReplication::Quorum(hosted, waiting) => {
-                // After a loss of leadership, uncommitted log entries may be overwritten.
+                // This broker is no longer the leader and its uncommitted entries may be overwritten, so reset the
+                // waiting requests.
                 if !hosted.is_ready_leader() && !waiting.is_empty() && hosted.leader() != Some(ctx.me()) {
                     let lost = std::mem::take(waiting);
                     lost.into_values().for_each(|id| ctx.reply(id, Reply::Reset));
@@ -287,7 +288,8 @@ impl Broker {
         }
     }
 
-    /// Handles a worker's report of its outstanding (`held`) and finished (`ended`) deliveries.
+    /// Handles a worker's report, which lists the deliveries that are buffered or running there and those that have
+    /// finished.
     fn on_consume(
         &mut self,
         from: Peer,
@@ -308,7 +310,7 @@ impl Broker {
             held.iter().for_each(|delivery| dispatch.extend(*delivery, now + timeout));
         }
         let has: BTreeSet<Delivery> = held.iter().copied().chain(ended.iter().map(|(own, _)| *own)).collect();
-        // A delivery sent a full report interval ago that the worker does not list was lost.
+        // Treat a delivery as lost if it was sent at least one report interval ago and the worker does not list it.
         for delivery in dispatch.missing(from, &has, Time(now.0.saturating_sub(report.0))) {
             if dispatch.on_delivery_lost(delivery, now)
                 && let Some(task) = self.tasks.all.get(&delivery.0)
@@ -335,7 +337,8 @@ impl Broker {
         }
     }
 
-    /// Requeues a task, or dead-letters it at the delivery limit. A failed task is hidden for the retry backoff first.
+    /// Requeues a task, or dead-letters it if it has reached the delivery limit. If `has_failed`, the requeued task
+    /// stays hidden until its retry backoff ends.
     fn requeue(&mut self, id: u64, has_failed: bool, ctx: &mut Ctx<'_>) {
         let TaskQueue { retry, delivery_limit, .. } = *self.settings();
         let (Some(task), Some(dispatch)) = (self.tasks.all.get(&id), &mut self.dispatch) else { return };

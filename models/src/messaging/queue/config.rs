@@ -6,8 +6,8 @@ use sim_core::policy::retry::RetryConfig;
 use sim_core::{Describe, Distribution, Ratio, SimDuration};
 
 /// A task queue, as in RabbitMQ and Amazon SQS. Clients enqueue tasks at the brokers. Workers run the tasks and write
-/// the results to a store, which serves reads. The last node of the cluster is the store, the workers come before it,
-/// and all other nodes are brokers.
+/// the results to a store, which serves reads. The cluster's nodes are, in order: the brokers, the workers and one
+/// store. All nodes not needed as workers or the store are brokers.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct TaskQueue {
@@ -145,7 +145,7 @@ impl Default for TaskQueue {
     }
 }
 
-/// Lower bound on the heartbeat, tick and visibility timeouts. It limits the message rate.
+/// Lower bound on the heartbeat, tick and visibility timeouts. Shorter timeouts would cause too many messages.
 const MIN_TIMEOUT: SimDuration = SimDuration::ms(10);
 
 /// Upper bound on the interval between status messages from workers and brokers.

@@ -94,8 +94,8 @@ impl Dispatch {
         self.hidden.first_key_value().map(|((at, _), _)| *at)
     }
 
-    /// Removes the next hidden task that is due, releasing it from its worker. Returns its ID and the reason it was
-    /// hidden.
+    /// Removes the next hidden task that is due. If a worker has the task, that delivery no longer counts as in flight.
+    /// Returns the task's ID and the reason it was hidden.
     pub(super) fn pop_due(&mut self, now: Time) -> Option<(u64, Hidden)> {
         let entry = self.hidden.first_entry().filter(|entry| entry.key().0 <= now)?;
         let ((_, id), reason) = entry.remove_entry();
@@ -139,9 +139,9 @@ impl Dispatch {
         Some(out)
     }
 
-    /// Ends a delivery and returns whether its outcome is accepted; if so, the task is no longer tracked.
-    /// The outcome is ignored if another delivery of the task is in flight. A failure is also ignored once the task has
-    /// been taken from the worker.
+    /// Ends a delivery and returns whether its outcome is accepted. If so, removes the task from the ready, hidden and
+    /// in-flight sets. The outcome is ignored if another delivery of the task is in flight. If none is in flight, only
+    /// a success is accepted, and only if the task is not already being removed.
     pub(super) fn end_delivery(&mut self, (id, delivery): Delivery, succeeded: bool) -> bool {
         let counts = match self.in_flight.get(&id) {
             Some(out) => out.delivery == delivery,
@@ -224,8 +224,8 @@ impl Dispatch {
         out.map(|(id, out)| (*id, out.delivery)).filter(|delivery| !has.contains(delivery)).collect()
     }
 
-    /// Handles a lost delivery and returns whether to resend it. A task with a visibility timeout is not resent; it
-    /// stays hidden until the timeout expires.
+    /// Handles a delivery that never reached its worker, and returns whether to send the task again. A task with a
+    /// visibility timeout is not resent; it stays hidden until the timeout expires.
     pub(super) fn on_delivery_lost(&mut self, (id, _): Delivery, now: Time) -> bool {
         let Some(out) = self.in_flight.get_mut(&id) else { return false };
         out.sent = now;

@@ -27,11 +27,11 @@ pub struct View {
 pub enum Candidacy {
     /// A mirror that is missing tasks and may not be promoted.
     Unfit,
-    /// A broker that restarted as a mirror, or discarded its tasks to rejoin.
+    /// A broker that was a mirror before it restarted, or that discarded its tasks to rejoin.
     Restarted,
     /// A former leader that restarted.
     Returned,
-    /// A mirror that lacks tasks.
+    /// A mirror that is missing tasks but may still be promoted.
     Partial,
     /// A mirror with all tasks.
     Whole,
@@ -101,7 +101,8 @@ pub enum Message {
     Join {
         /// Incarnation number of the sender.
         life: u32,
-        /// Whether the sender needs all existing tasks, because it was a mirror of the previous leader.
+        /// Whether the sender needs all existing tasks. True if the sender was a fully synchronised mirror of the
+        /// previous leader.
         whole: bool,
     },
     /// The leader's reply to `Join`, accepting a mirror.

@@ -53,7 +53,7 @@ pub struct Mirrors {
     last_seq: u64,
     /// Leader only: recent changes that some mirror has not yet acknowledged.
     log: VecDeque<Change>,
-    /// Leader only: each mirror's acknowledged sequence number, as (current, at the previous tick).
+    /// Leader only: the highest sequence number that each mirror has acknowledged, as (now, at the previous tick).
     acked: BTreeMap<Peer, (u64, u64)>,
     /// Leader only: sequence number of the last change synced to the local disk.
     durable: u64,
@@ -165,7 +165,8 @@ impl Mirrors {
         self.view.epoch
     }
 
-    /// Journals the current epoch: positive if this broker is the leader, negative if it is a mirror.
+    /// Writes the current epoch to the journal, with the role as its sign: positive for the leader, negative for a
+    /// mirror.
     fn persist_epoch(&mut self, ctx: &mut Ctx<'_>) {
         let epoch = i64::try_from(self.view.epoch).unwrap_or(i64::MAX);
         self.write(&Value::Int(if self.is_leader() { epoch } else { -epoch }), ctx);
@@ -175,8 +176,8 @@ impl Mirrors {
         self.journal.append(ctx, |out| crate::kit::wal::codec::Writer(out).value(record));
     }
 
-    /// Leader only: journals a change and sends it to the mirrors. The publisher is confirmed once all mirrors
-    /// acknowledge it.
+    /// Leader only: journals a change and sends it to the mirrors. The publish request is confirmed once all mirrors
+    /// have acknowledged the change.
     pub(super) fn replicate(&mut self, change: Change, publisher: Option<RequestId>, ctx: &mut Ctx<'_>) {
         assert!(self.is_leader());
         self.last_seq += 1;
@@ -237,7 +238,8 @@ impl Mirrors {
         }
     }
 
-    /// Expires silent brokers, retransmits changes or takes over as leader, and sends heartbeats.
+    /// Forgets brokers that have been silent for the `tick` timeout. Then a leader retransmits changes, and any other
+    /// broker takes over if it should. Finally sends a heartbeat to every other broker.
     pub(super) fn on_tick(&mut self, tasks: &Tasks, ctx: &mut Ctx<'_>) {
         let (now, tick) = (ctx.now(), self.tick);
         self.others.retain(|_, other| now.since(other.at) < tick);
@@ -300,7 +302,7 @@ impl Mirrors {
         self.others.remove(&from);
     }
 
-    /// Handles a heartbeat from another broker, and joins the sender if it is a new leader.
+    /// Handles a heartbeat from another broker. If the sender is a new leader, asks to become its mirror.
     pub(super) fn on_heartbeat(
         &mut self,
         from: Peer,
@@ -321,7 +323,8 @@ impl Mirrors {
         let is_known = view.mirrors.get(&self.me) == Some(&self.life);
         self.view = view;
         if is_new || !is_known {
-            // A mirror of the previous leader receives the new leader's tasks. All other brokers start empty.
+            // A fully synchronised mirror of the previous leader receives the new leader's tasks. All other brokers
+            // start empty.
             let whole = self.standing == Candidacy::Whole && is_new;
             if self.is_leader() {
                 ctx.mark("leader deposed");

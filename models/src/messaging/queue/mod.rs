@@ -79,7 +79,8 @@ sim_core::node_kinds! {
     messages Message, timers Timer;
 }
 
-/// Role, mark and message names of the queue and of its embedded Raft servers.
+/// Names of the node roles, marks (named events in a run's record) and message kinds, for the queue and for its
+/// embedded Raft servers.
 const VOCABULARIES: &[Option<Vocabulary>] = &[
     Some(Vocabulary {
         roles: &[],

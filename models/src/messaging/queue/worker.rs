@@ -30,7 +30,7 @@ pub struct Worker {
     pub(super) jobs: BTreeMap<Delivery, Job>,
     /// Finished deliveries that the broker has not yet confirmed, each with whether it succeeded.
     ended: BTreeMap<Delivery, bool>,
-    /// Start of the busy time not yet reported as `task_work_ns`.
+    /// Start of the busy time that has not yet been added to the metric `task_work_ns`.
     busy_since: Time,
 }
 

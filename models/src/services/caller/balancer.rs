@@ -23,7 +23,7 @@ struct HostState {
     ejection: EjectionState,
     since: Time,
     breaker: Option<Breaker>,
-    /// Calls since the last success-rate comparison; `successes` counts the successful calls.
+    /// Number of calls since the last success-rate comparison.
     calls: u32,
     successes: u32,
 }
@@ -127,7 +127,7 @@ impl Balancer {
     }
 
     /// Chooses the instance for a call and counts the call as in flight. Skips `avoid` if another instance is usable.
-    /// Always consumes four random draws, so that later draws do not depend on the choice.
+    /// Always draws four random numbers from `rng`, so that later random numbers do not depend on the choice.
     pub fn pick(&mut self, key: u64, avoid: Option<u32>, now: Time, rng: &mut Rng) -> Option<u32> {
         if self.all_usable && self.hosts.len() == 1 {
             rng.skip(4);
@@ -149,7 +149,8 @@ impl Balancer {
             self.choose(n, |i| i as u32, a, b)
         } else {
             let mut usable = std::mem::take(&mut self.usable);
-            // Removing `avoid` from the list would shift the rotation, so round robin skips over it instead.
+            // Removing `avoid` from the candidate list would shift the rotation, so round robin keeps it in the list
+            // and skips its turn.
             let in_turn = self.config.choose == Choice::RoundRobin;
             self.collect_usable(&mut usable, avoid.filter(|_| !in_turn), now, c);
             if in_turn && !usable.is_empty() && avoid == Some(usable[(self.turn + 1) % usable.len()]) {
@@ -196,7 +197,9 @@ impl Balancer {
         self.hosts[instance as usize].registered
     }
 
-    /// Fills `usable` with the candidate instances, applying panic mode, breakers, zone preference and slow start.
+    /// Fills `usable` with the available instances (in panic mode, all registered instances) whose breakers admit a
+    /// call. Then narrows the list by zone preference, slow start and `avoid`, skipping any filter that would leave it
+    /// empty.
     fn collect_usable(&mut self, usable: &mut Vec<u32>, avoid: Option<u32>, now: Time, draw: f64) {
         let (mut registered, mut available) = (0_usize, 0_usize);
         for seen in &self.hosts {
@@ -257,7 +260,8 @@ impl Balancer {
                 if load(at(second)) < load(at(first)) { at(second) } else { at(first) }
             }
             Choice::BestOf(choices) => {
-                // Floyd's sampling without replacement, with its randomness derived from `a` and `b`.
+                // Draw distinct instances with Floyd's sampling algorithm, deriving each draw from the random numbers
+                // `a` and `b`.
                 let mut drawn: Vec<usize> = Vec::new();
                 for (i, top) in (n - n.min(choices as usize)..n).enumerate() {
                     let draw = below(mix(a ^ mix(b.wrapping_add(i as u64))), top + 1);
@@ -282,8 +286,9 @@ impl Balancer {
             .unwrap_or(usable[0])
     }
 
-    /// Records the end of a call, updating the breaker and outlier detection. A timeout counts as a failure.
-    /// `outcome` is `None` if the call says nothing about the instance, such as a hedged copy that lost.
+    /// Records the end of a call, updating the breaker and outlier detection. A timeout counts as a failure. `outcome`
+    /// is `None` if the call says nothing about the instance's health, such as a hedged copy cancelled because another
+    /// copy replied first.
     pub fn ended(&mut self, instance: u32, outcome: Option<Outcome>, took: SimDuration, now: Time) {
         let seen = &mut self.hosts[instance as usize];
         seen.in_flight = seen.in_flight.saturating_sub(1);
@@ -403,8 +408,8 @@ mod tests {
         Balancer::new(&config, zone, zones, 0)
     }
 
-    /// Picks an instance for `calls` calls with distinct keys, none of which completes. Returns the count for each of
-    /// the `n` instances.
+    /// Makes the balancer pick an instance for each of `calls` calls, which have distinct keys and never complete.
+    /// Returns the number of calls that each of the `n` instances got.
     fn spread(balancer: &mut Balancer, n: usize, calls: u64, now: Time) -> Vec<u32> {
         let (mut rng, mut counts) = (Rng::from_key(7), vec![0; n]);
         for key in 0..calls {
@@ -504,8 +509,8 @@ mod tests {
 
     #[test]
     fn from_four_to_five_shards_a_ring_moves_a_fifth_of_the_keys() {
-        // Expected share of keys moved. Ring: 1/(N+1). Modulo: all but the 4 in 20 whose hashes agree modulo 4 and 5.
-        // Ranges: range i of four keeps (4−i)/20 of all keys, so half move.
+        // Expected share of keys that move. A ring moves 1/5. Modulo moves all but the 4 in 20 whose hash has the same
+        // remainder by 4 and by 5. With ranges, range i (0 to 3) keeps (4−i)/20 of all keys, so half move.
         let check = |text: &str, expected: f64| {
             let share = moved(text);
             assert!((share - expected).abs() < 0.03, "{text}: {share}");

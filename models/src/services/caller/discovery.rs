@@ -6,7 +6,7 @@ use super::balancer::Balancer;
 use crate::services::graph::compile::Part;
 use crate::services::platform::autoscaling::fleet::{CallId, Fleet};
 
-/// A caller's service discovery state for one edge.
+/// A caller's service discovery state for one service that it calls.
 #[derive(Default)]
 pub(crate) struct Discovery {
     /// Version of the instance list last seen, for autoscaled or kubelet-managed services.
@@ -46,7 +46,7 @@ pub(crate) fn assigned(fleet: &Fleet, call: CallId, balancer: &mut Balancer, rng
     balancer.assign(fleet.claim(call), rng)
 }
 
-/// Makes on-demand platforms drop the calls of a restarted caller's previous incarnation.
+/// Tells each service in `parts` that scales on demand to drop the calls in transit from `caller`, which has restarted.
 pub(crate) fn forget<'a>(parts: impl Iterator<Item = &'a Part>, caller: Peer) {
     parts.filter_map(on_demand_fleet).for_each(|fleet| fleet.forget(caller));
 }

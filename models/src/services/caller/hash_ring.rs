@@ -63,7 +63,8 @@ mod tests {
 
     #[test]
     fn shares_spread_as_theory_says() {
-        // √((n−1)/(nv+1)), which for n = 170 is the published .3152 at v = 10 and .0997 at v = 100.
+        // With n instances and v points each, the relative standard deviation is √((n−1)/(nv+1)). For n = 170, this
+        // gives the published values .3152 at v = 10 and .0997 at v = 100.
         for (points, expected) in [(10, 0.3152), (100, 0.0997)] {
             let theory = libm::sqrt(169.0 / (170.0 * f64::from(points) + 1.0));
             assert!((theory - expected).abs() < 5e-5, "{theory}");

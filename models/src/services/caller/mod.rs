@@ -1,5 +1,5 @@
-//! The client side of a service node: outgoing edges with their policies and balancers, connections, health checks and
-//! discovery.
+//! The client side of a service node. For each outgoing edge (a call to another service, topic or database), it runs
+//! the resilience policies, balancer, connections, health checks and discovery.
 //!
 //! Policies queue actions that the node processes one at a time, so nothing here calls back into the node.
 
@@ -157,7 +157,8 @@ impl Caller {
         self.edges[usize::from(edge)].stack.wake(token, now, ctx.rng(), &mut self.acts);
     }
 
-    /// Notifies the policies that a tied request started executing before its second copy was sent.
+    /// Tells the edge's policies that the first copy of a tied request started executing before the second copy was
+    /// sent. In a tied request, the first copy to start cancels the other.
     pub(super) fn on_tied_started(&mut self, edge: u16, attempt: Token) {
         if let Some(out) = self.edges.get_mut(usize::from(edge)) {
             out.stack.begun(attempt);
@@ -279,7 +280,8 @@ impl Caller {
         ctx.send(Peer::node(to.first + flight.instance), message);
     }
 
-    /// Handles the result or timeout of a connection attempt by sending or failing the attempts that waited for it.
+    /// Handles the end of a connection attempt. Sends the call attempts that waited for the connection if it opened,
+    /// and fails them otherwise.
     pub(super) fn connected(
         &mut self,
         plan: &Plan,
@@ -330,7 +332,8 @@ impl Caller {
         self.edges[usize::from(edge)].stack.ended(attempt, outcome, now, ctx.rng(), &mut self.acts);
     }
 
-    /// Fast path of `on_reply`. If the edge has no policy to consult, ends the call directly and returns its tag.
+    /// Fast path of `on_reply`. If the edge has no policy to consult, ends the call directly and returns the tag that
+    /// identifies the call.
     pub(super) fn on_reply_fast(
         &mut self,
         plan: &Plan,

@@ -1,7 +1,7 @@
 //! Outlier ejection: when a caller excludes a failing instance, and for how long.
 //!
 //! The rules are Envoy's (`source/common/upstream/outlier_detection_impl.cc`). Each ejection of an instance lasts
-//! longer than the last, up to a limit, and each healthy interval undoes one increase.
+//! longer than the last, up to a limit. Each interval in which the instance is not ejected undoes one such increase.
 //! `models/tests/services/recovery.rs` replays a recorded run of Envoy.
 
 use sim_core::{SimDuration, Time};
@@ -15,7 +15,7 @@ pub(crate) struct EjectionRules {
     pub(crate) failures: u32,
     /// Maximum share of the instances ejected at the same time.
     max_share: f64,
-    /// Whether one instance may be ejected regardless of `at_most`.
+    /// Whether one instance may be ejected regardless of `max_share`.
     always_eject_one: bool,
     base: SimDuration,
     max_duration: SimDuration,
@@ -89,7 +89,7 @@ impl EjectionState {
     /// Ejects the instance and returns the time at which the ejection ends.
     pub(crate) fn eject(&mut self, rules: &EjectionRules, now: Time) -> Time {
         let interval = rules.interval.0.max(1);
-        // Count the full intervals for which the instance has been back; each lowers the multiplier by 1.
+        // Count the full intervals since the last ejection ended; each lowers the multiplier by 1.
         let first = (self.until + rules.interval).0.div_ceil(interval);
         let healthy = (now.0 / interval + 1).saturating_sub(first);
         self.multiplier = self.multiplier.saturating_sub(u32::try_from(healthy).unwrap_or(u32::MAX));

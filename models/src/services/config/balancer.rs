@@ -31,9 +31,9 @@ pub struct BalancerConfig {
     /// Outlier detection with the rules, names and defaults of Envoy. Cannot be combined with `outliers`. Default:
     /// none.
     pub outlier_detection: Option<OutlierDetection>,
-    /// Panic threshold: if a smaller share of the instances is available, the balancer ignores health and uses all
+    /// Panic threshold: if less than this share of the instances is available, the balancer ignores health and uses all
     /// instances. This is Envoy's `healthy_panic_threshold`. As in Envoy, there is no panic above 71% availability. 0
-    /// disables it. Default: 50%.
+    /// disables panic mode. Default: 50%.
     pub panic_threshold: Ratio,
     /// Slow start: time over which a new or recovered instance ramps up to its full share of calls. Default: none.
     pub slow_start: Option<SimDuration>,
@@ -134,13 +134,13 @@ pub struct Outliers {
     /// Ejection of instances by their success rate. Default: none, so only consecutive failures count.
     #[serde(default)]
     pub rate: Option<RateOutliers>,
-    /// Maximum length of an ejection, or `base_ejection_time` if that is longer. This is Envoy's `max_ejection_time`.
-    /// Default: 300 s.
+    /// Maximum length of an ejection. If `base_ejection_time` is longer, that is the maximum instead. This is Envoy's
+    /// `max_ejection_time`. Default: 300 s.
     #[serde(default = "five_minutes", alias = "max_ejection_time")]
     #[describe(prefer_alias)]
     pub eject_for_most: SimDuration,
-    /// Each interval of this length that an instance stays available shortens its next ejection by
-    /// `base_ejection_time`. This is Envoy's `interval`. Default: 10 s.
+    /// Each time an instance stays available for this long, its next ejection becomes shorter by `base_ejection_time`.
+    /// This is Envoy's `interval`. Default: 10 s.
     #[serde(default = "ten_seconds", alias = "decay_interval")]
     #[describe(prefer_alias)]
     pub forgives_every: SimDuration,
@@ -156,9 +156,9 @@ fn one() -> u32 {
     1
 }
 
-/// Envoy's outlier detection, with Envoy's names and defaults. Write percentages with a sign: 10% for Envoy's 10. By
-/// default at most 10% of the hosts are ejected, so none if there are fewer than ten. Rules that Envoy does not enforce
-/// by default are not modelled.
+/// Envoy's outlier detection, with Envoy's names and defaults. Write percentages with a percent sign: 10% for Envoy's 10.
+/// By default at most 10% of the hosts are ejected, so none if there are fewer than ten. Rules that Envoy does not
+/// enforce by default are not modelled.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct OutlierDetection {
@@ -174,7 +174,8 @@ pub struct OutlierDetection {
     pub max_ejection_percent: Ratio,
     /// Whether one host can be ejected even beyond `max_ejection_percent`. Default: false.
     pub always_eject_one_host: bool,
-    /// Minimum number of hosts with enough calls. With fewer, success rates are not compared. Default: 5.
+    /// Minimum number of hosts that reach `success_rate_request_volume`. With fewer, success rates are not compared.
+    /// Default: 5.
     pub success_rate_minimum_hosts: u32,
     /// Minimum number of calls in an interval. With fewer, a host's success rate does not count. Default: 100.
     pub success_rate_request_volume: u32,

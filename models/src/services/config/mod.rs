@@ -31,8 +31,9 @@ pub use steps::{Edge, Step};
 pub struct Service {
     /// Users that send requests into the graph. Their nodes come first in the cluster.
     pub users: Users,
-    /// Services by name. Their nodes follow the users' nodes, in this order. Control nodes come last: `api-autoscaler0`
-    /// for the `autoscale` of `api`, and `api-controller0` for its `rollout` and `drains`.
+    /// Services by name. In the cluster, their nodes follow the users' nodes, in the order listed here. Autoscaler and
+    /// controller nodes come last: a service `api` gets `api-autoscaler0` if it has `autoscale`, and `api-controller0`
+    /// if it has `rollout` or `drains`.
     pub services: IndexMap<String, ServiceSpec>,
     /// Topics by name, one node each. Their nodes follow the services' nodes. Default: none.
     #[serde(default)]
@@ -55,8 +56,8 @@ pub struct Service {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Users {
-    /// Number of user nodes, each with its own policies and balancer. The client routing `Node(i)` uses node i; `Local`
-    /// gives each client its own node. Default: 1.
+    /// Number of user nodes, each with its own policies and balancer. Clients with the routing `Node(i)` send to user
+    /// node i; with `Local`, each client has its own node. Default: 1.
     #[serde(default = "one")]
     #[describe(size)]
     pub nodes: u32,
@@ -91,7 +92,8 @@ pub struct ServiceSpec {
     /// Load shedding: conditions under which an instance rejects requests on arrival. Default: none.
     #[serde(default)]
     pub shed: Vec<ShedConfig>,
-    /// Whether a request occupies its worker while waiting for a downstream reply. Default: `BufferedEvent`.
+    /// What a worker does while its request waits for a downstream reply: block, or serve other requests. Default:
+    /// `Held`.
     #[serde(default)]
     pub threads: Threads,
     /// Handling of requests whose caller has cancelled or timed out. Default: `Continue`.
@@ -107,7 +109,8 @@ pub struct ServiceSpec {
     /// Steps of additional methods, by name. Methods share the instances, workers and caches. Default: none.
     #[serde(default)]
     pub routes: IndexMap<String, Vec<Step>>,
-    /// Deduplication: stored replies by idempotency key. Default: none.
+    /// Deduplication: an instance stores replies by idempotency key, and answers a repeated call with the stored reply.
+    /// Default: none.
     #[serde(default)]
     pub dedup: Option<DedupConfig>,
     /// Poison messages: every call whose key is divisible by this number fails on each attempt. Default: none.
@@ -202,7 +205,7 @@ impl ServiceSpec {
     }
 }
 
-/// Whether a request occupies its worker while waiting for a downstream reply.
+/// What a worker does while its request waits for a downstream reply.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Threads {
@@ -278,8 +281,8 @@ pub struct Subscription {
     /// Maximum number of deliveries before a message is dead-lettered. Default: unlimited.
     #[serde(default)]
     pub attempts: Option<u32>,
-    /// Daily delivery window, as (from, until); messages wait outside it. The first day starts with the run. Default:
-    /// always.
+    /// Daily delivery window, as (from, until). At other times of day, messages wait. The first day starts with the
+    /// run. Default: always.
     #[serde(default, alias = "delivery_window")]
     #[describe(prefer_alias)]
     pub hours: Option<(SimDuration, SimDuration)>,
@@ -302,7 +305,7 @@ pub struct Cores {
     #[describe(prefer_alias)]
     pub switching: Ratio,
     /// CPU quota in cores, such as 0.5, like `limits.cpu` in Kubernetes. An instance that uses up its quota for a 100
-    /// ms period is paused until the next period (the mark `throttled`). Default: none.
+    /// ms period is paused until the next period, and the run records the mark `throttled`. Default: none.
     #[serde(default)]
     #[describe(size)]
     pub quota: Option<f64>,
@@ -350,8 +353,8 @@ pub struct Pauses {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Probe {
-    /// Replies immediately, bypassing the workers. This shows that the process is alive, even if it is paused or
-    /// overloaded.
+    /// The instance replies immediately, bypassing the workers. A reply shows only that the process is alive; it may be
+    /// paused or overloaded.
     #[default]
     Liveness,
     /// Replies through the queue and a worker, like a call. This shows that the instance can serve requests.
@@ -366,10 +369,11 @@ pub struct Deploy {
     pub from: SimDuration,
     /// Time between the replacements of two instances.
     pub gap: SimDuration,
-    /// Time for which an instance still accepts requests after it starts to fail health checks. It then refuses new
-    /// requests.
+    /// Time for which an instance still accepts requests after it starts to fail health checks. After this time, the
+    /// instance refuses new requests.
     pub linger: SimDuration,
-    /// Time after `linger` for the instance to finish its requests. With 0, it drops them immediately.
+    /// Time after `linger` for the instance to finish its requests. With 0, the instance drops unfinished requests
+    /// immediately.
     pub grace: SimDuration,
     /// Time for which the instance is down.
     #[serde(alias = "downtime")]

@@ -58,20 +58,21 @@ pub enum Step {
     },
     /// Invalidation: the instance removes the key from its caches.
     Invalidate,
-    /// Steps that compute the key's value again, before the instance stores it in all its caches. Meanwhile, lookups
-    /// return the old value.
+    /// Cache refresh: runs these steps to recompute the key's value, then stores the value in all of the instance's
+    /// caches. Meanwhile, lookups return the old value.
     Refresh(Vec<Step>),
     /// Write-back: the step ends at once, and the instance runs the `write` steps later. Until then, the value is only
-    /// in memory. If the process ends abruptly, the write is lost (the mark `write lost`).
+    /// in memory. If the process ends abruptly, the write is lost, and the run records the mark `write lost`.
     WriteBack {
-        /// Time from the first change of a key until its steps begin. Changes in this time are written together.
+        /// Time from the first change of a key until the `write` steps begin. Changes in this time are written
+        /// together.
         after: SimDuration,
-        /// Steps that write the value of a key. If they fail (the mark `write failed`), they are retried after the
-        /// delay `after`.
+        /// Steps that write the value of a key. If they fail, the run records the mark `write failed`, and they are
+        /// retried after the delay `after`.
         write: Vec<Step>,
     },
-    /// Feature flag: steps for a share of the users that changes over time. The call's key selects the branch, so the
-    /// choice is sticky per user.
+    /// Feature flag: a share of the users runs the `on` steps, and the others run the `off` steps. The share changes
+    /// over time. The call's key selects the branch, so the choice is sticky per user.
     Flag {
         /// Rollout schedule, as pairs of (start time, share of users).
         shares: Vec<(SimDuration, Ratio)>,
@@ -83,7 +84,7 @@ pub enum Step {
     },
     /// Failure with this probability.
     Fail(Ratio),
-    /// A side effect that must happen once per idempotency key. A repetition records a mark.
+    /// A side effect that must happen only once per idempotency key. If it happens again, the run records a mark.
     Effect,
 }
 
@@ -110,12 +111,12 @@ pub struct Edge {
     /// Whether the caller succeeds even if this call fails. Default: false.
     #[serde(default)]
     pub optional: bool,
-    /// Whether the caller cancels the call at the callee when it gives up. Default: false.
+    /// Whether a caller that gives up on the call tells the callee to cancel it. Default: false.
     #[serde(default, alias = "propagate_cancel")]
     #[describe(prefer_alias)]
     pub cancels: bool,
-    /// Timeout for connecting, before the first call to an instance and after each loss of the connection. Default:
-    /// connections take no time.
+    /// Timeout for opening a connection. If set, the caller connects before its first call to an instance, and again
+    /// whenever the connection is lost. Default: connections take no time.
     #[serde(default, alias = "connect_timeout")]
     #[describe(prefer_alias)]
     pub connect: Option<SimDuration>,

@@ -13,7 +13,7 @@ use crate::services::policy::shed::ShedConfig;
 
 /// Minimum interval of any periodic activity.
 const MIN_INTERVAL: SimDuration = SimDuration::ms(1);
-/// Minimum for the mean pause duration plus the mean time between pauses.
+/// Lower bound on the sum of the mean pause duration and the mean time between pauses.
 const MIN_PAUSE_CYCLE: SimDuration = SimDuration::us(10);
 /// Maximum number of parallel copies of one call.
 const COPIES_MAX: u32 = 100_000;

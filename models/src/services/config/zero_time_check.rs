@@ -1,8 +1,8 @@
 //! Detects service graphs in which no work takes time. With zero-latency links, a closed-loop client would then run
 //! forever at one instant.
 //!
-//! Not detected: calls that end before their work because of a rejection, a cache hit or a fault. Such a run ends at
-//! the engine's limit on events per instant.
+//! The check misses graphs whose calls all end before reaching their work, because of a rejection, a cache hit or a
+//! fault. Such a run ends at the engine's limit on events per instant.
 
 use sim_core::{Distribution, SimDuration};
 

@@ -12,7 +12,7 @@ use usage::{DAY, InstanceHours, PriceSchedule};
 
 use crate::interface::prices::check_prices;
 
-/// Prices of a service, topic or database, in any currency. The metric `cost` is their sum over the run.
+/// Prices of a service, topic or database, in any currency. The metric `cost` is the sum of all charges over the run.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Price {

@@ -47,7 +47,7 @@ impl PriceSchedule {
 #[derive(Clone, Debug, Default)]
 pub struct InstanceHours {
     tariff: PriceSchedule,
-    /// Number of instances billed since `since`; `before_ns` is the total up to then.
+    /// Number of instances being billed from the time `since` on.
     count: u32,
     since: Time,
     before_ns: f64,

@@ -38,7 +38,8 @@ macro_rules! stores {
         #[derive(Clone, PartialEq, Hash)]
         pub enum DbMessage { $($(#[$doc])* $name(<<$model as Model>::Node as Node>::Message)),+ }
 
-        /// An engine timer of a graph node: the node's timer heap, or a timer of its embedded database.
+        /// An engine timer of a node in the service graph. It stands for either the node's own earliest timer or a
+        /// timer of its embedded database.
         #[derive(Clone, Copy, PartialEq, Eq, Hash)]
         pub enum DbTimer {
             /// The earliest timer in the heap of `super::timers`.
@@ -46,7 +47,7 @@ macro_rules! stores {
             $($(#[$doc])* $name(<<$model as Model>::Node as Node>::Timer)),+
         }
 
-        /// The vocabularies of the service graph and of every database model.
+        /// The names of the roles, marks and message kinds that the service graph and each database model use.
         pub(crate) const WORDS: &[Option<Vocabulary>] = &[Some(crate::services::vocabulary::GRAPH_VOCABULARY), $(<$model as Model>::WORDS),+];
 
         /// The terminologies of all databases.

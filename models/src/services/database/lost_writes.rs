@@ -16,7 +16,7 @@ pub(crate) fn survivors(nodes: &[(Peer, &Database)], at: Time) -> Option<Survivi
     let acknowledged = db.acknowledged().clone();
     let writes = match DbNode::survivors(&guests, at) {
         Some(SurvivingWrites { writes, .. }) => writes,
-        // A node that is down may have any write on its disk.
+        // A node that is down may have any write on its disk, so no write can be proved lost.
         None if guests.len() < db.size() => return None,
         None => surviving_by_value(&guests, &acknowledged)?,
     };

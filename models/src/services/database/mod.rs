@@ -1,5 +1,5 @@
-//! Adapter that embeds a database node in a service graph: it turns service calls into client requests, and replies
-//! into returns.
+//! Adapter that embeds a database node in a service graph. It turns each `Call` message into a client request to the
+//! database, and the database's reply into a `Return` message.
 //!
 //! On a redirect, the node forwards the call, as a cluster-aware driver would. The target then replies directly to the
 //! caller.
@@ -20,7 +20,7 @@ use embedded::{DbContext, DbNode, EmbeddedDb};
 const HOPS_MAX: u8 = 3;
 /// Maximum number of concurrent calls per node; further calls are rejected.
 const MAX_OPEN_CALLS: usize = 1 << 14;
-/// Size of the sequence number range that each session gets per node incarnation.
+/// Number of request sequence numbers reserved for each session between two restarts of its node.
 const SERIALS_PER_BOOT: u32 = 1 << 20;
 /// Maximum number of nodes for which session IDs are unique.
 const NODES_MAX: u32 = 1 << 16;

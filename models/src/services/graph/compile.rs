@@ -36,7 +36,8 @@ pub(crate) fn manager_name(service: &str, spec: &ServiceSpec) -> Option<String> 
 /// A compiled service graph.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// Node groups in node order: users, services, topics, databases, then autoscalers and controllers.
+    /// Groups of nodes, in the order of their node indexes: users, services, topics, databases, then autoscalers and
+    /// controllers.
     pub parts: Vec<Part>,
     /// Interval at which nodes emit metrics.
     pub window: Option<SimDuration>,
@@ -80,9 +81,9 @@ pub enum PartKind {
     Topic(TopicSpec),
     /// An embedded database.
     Store(Arc<EmbeddedDb>),
-    /// The autoscaler of the service with this part index.
+    /// The autoscaler of the service at this index in `Plan::parts`.
     Scaler(u16),
-    /// The rollout controller of the service with this part index.
+    /// The rollout controller of the service at this index in `Plan::parts`.
     Controller(u16),
 }
 
@@ -91,7 +92,7 @@ pub enum PartKind {
 pub struct PlanEdge {
     /// Edge settings from the scenario.
     pub spec: Edge,
-    /// Index of the target part.
+    /// Index of the called group of nodes in `Plan::parts`.
     pub to: u16,
     /// Method to call on the target.
     pub route: Route,
@@ -110,11 +111,11 @@ pub struct Program {
     pub caches: Vec<(CacheConfig, bool)>,
     /// Name and first instruction of each route.
     pub routes: Vec<(String, u16)>,
-    /// For each write-back step, its delay and the first instruction of its flush.
+    /// For each write-back step, the delay before the write and the index of the first instruction that performs it.
     pub write_backs: Vec<(SimDuration, u16)>,
     /// Side effects recorded by all instances.
     pub ledger: Ledger,
-    /// Program of the version that rollouts deploy, if it differs.
+    /// Program of the version that rollouts deploy, if that version differs from the initial one.
     pub changed: Option<Box<Program>>,
 }
 
@@ -187,12 +188,12 @@ pub enum Op {
     End,
 }
 
-/// Boot configuration of a service node: the compiled graph and the node's part in it.
+/// Boot configuration of a service node: the compiled graph, and the group of nodes to which this node belongs.
 #[derive(Clone, Debug)]
 pub struct NodePlan {
     /// Compiled graph, shared by all nodes.
     pub plan: Arc<Plan>,
-    /// Index of this node's part.
+    /// Index of this node's group in `Plan::parts`.
     pub part: u16,
 }
 
@@ -311,7 +312,8 @@ fn link_managers(parts: &mut [Part]) {
     }
 }
 
-/// Marks the edges whose calls can get degraded responses, propagating upstream to a fixed point.
+/// Marks the edges whose calls can get degraded responses. Repeatedly passes the flag on to the edges upstream until
+/// nothing changes.
 fn mark_degradable(parts: &mut [Part]) {
     let has_fallback = |edge: &PlanEdge| edge.spec.policies.contains(&Layer::Fallback);
     loop {

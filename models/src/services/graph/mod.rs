@@ -6,8 +6,8 @@
 //! causes finitely many calls if and only if the spectral radius of the cycle's weights is below 1 (a branching
 //! process; Harris 1963, ch. II).
 //!
-//! Every cache lookup counts as a miss, because caches start empty. Retries and hedges are ignored, because they have
-//! their own limits.
+//! The weights assume that every cache lookup misses, because caches start empty. They ignore retries and hedges, which
+//! have their own limits.
 
 pub(crate) mod compile;
 

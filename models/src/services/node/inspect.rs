@@ -16,15 +16,16 @@ impl ServiceNode {
         self.plan.as_ref()?.cost(at)
     }
 
-    /// For a database node, returns its part index, its ID within the database, and the node.
+    /// For a database node, returns the database's index in `Plan::parts`, the node's ID within the database, and its
+    /// state.
     pub(crate) fn database(&self, me: Peer) -> Option<(u16, Peer, &Database)> {
         let Role::Store(database) = &self.role else { return None };
         let first = self.plan.as_ref()?.parts[usize::from(self.part)].first;
         Some((self.part, Peer::node(me.index() as u32 - first), database))
     }
 
-    /// Returns the number of acknowledged messages or writes not yet delivered, or `None` if this node never defers
-    /// any.
+    /// Returns the number of messages that a topic has not delivered, or of keys that an instance has not written back.
+    /// Returns `None` if this node is neither a topic nor an instance with write-back steps.
     pub(crate) fn backlog(&self) -> Option<u64> {
         match (&self.role, &self.plan.as_ref()?.parts[usize::from(self.part)].kind) {
             (Role::Topic(topic), _) => Some(topic.lag()),

@@ -1,5 +1,5 @@
-//! The node type of a service graph. It dispatches events to its role (users, instance, topic, database, autoscaler or
-//! controller) and to its outgoing calls.
+//! The node type of a service graph. It passes each event either to the code for its role (users, instance, topic,
+//! database, autoscaler or controller) or to the code that manages its outgoing calls.
 
 mod inspect;
 

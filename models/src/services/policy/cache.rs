@@ -266,8 +266,8 @@ mod tests {
         weights.into_iter().map(|weight| weight / sum).collect()
     }
 
-    /// Solves for the characteristic time T at which the expected number of cached entries is `room`. `presence` maps
-    /// pT to the probability that an entry is cached.
+    /// Solves for the characteristic time T, at which the expected number of cached entries is `room`. For a key that
+    /// is requested with probability p, `presence(p·T)` is the probability that the key is cached.
     fn characteristic(p: &[f64], room: f64, presence: impl Fn(f64) -> f64) -> f64 {
         let (mut low, mut high) = (0.0, 1e12);
         for _ in 0..200 {
@@ -280,7 +280,8 @@ mod tests {
 
     #[test]
     fn least_recently_used_under_zipf_hits_as_theory_says() {
-        // Che's approximation: 1 − exp(−pT). The first two are published as 0.1566 and 0.6756.
+        // In Che's approximation, a key is cached with probability 1 − exp(−pT). The published hit rates of the first
+        // two cases are 0.1566 and 0.6756.
         for (items, exponent, room, published) in [
             (10_000, 0.8, 100, Some(0.1566)),
             (10_000, 1.0, 1000, Some(0.6756)),
@@ -323,8 +324,9 @@ mod tests {
 
     #[test]
     fn least_often_used_comes_near_the_best_there_is() {
-        // LFU's hit rate is at most the sum of the largest probabilities. It converges slowly, because eviction
-        // discards a key's count. After a few hundred thousand lookups it has closed most of the gap from LRU.
+        // LFU's hit rate is at most the sum of the `room` largest request probabilities. LFU approaches this bound
+        // slowly, because eviction discards a key's count. After a few hundred thousand lookups, it has closed most of
+        // the gap between LRU and the bound.
         for (items, exponent, room) in [(10_000, 0.8, 100), (10_000, 1.0, 1000)] {
             let best: f64 = zipf(items, exponent)[..room as usize].iter().sum();
             let lfu = hits(items, exponent, plain(room, Evict::Lfu), SimDuration(1));
@@ -336,7 +338,8 @@ mod tests {
 
     #[test]
     fn a_time_to_live_alone_hits_as_theory_says() {
-        // Jung, Berger and Balakrishnan, INFOCOM 2003: a key requested at rate λ has a hit rate of λT / (1 + λT).
+        // Jung, Berger and Balakrishnan, INFOCOM 2003: a key with time to live T, requested at rate λ, has a hit rate
+        // of λT / (1 + λT).
         let ttl = SimDuration::secs(10);
         let config = CacheConfig { ttl: Some(ttl), ..CacheConfig::new(10_000) };
         let share = hits(10_000, 0.8, config, SimDuration::ms(1));
@@ -348,7 +351,8 @@ mod tests {
 
     #[test]
     fn an_entry_is_recomputed_early_with_the_probability_of_xfetch() {
-        // P(−βδ ln U ≥ left) = exp(−left / βδ): at left = βδ it is 1/e.
+        // With time `left` until expiry, XFetch recomputes early with probability P(−βδ ln U ≥ left) = exp(−left / βδ).
+        // At left = βδ, that is 1/e.
         let (ttl, early) = (Some(SimDuration(1000)), Some(2.0));
         let config = CacheConfig { ttl, early, ..CacheConfig::new(1) };
         let (mut cache, mut rng) = (Cache::new(config), Rng::from_key(2));

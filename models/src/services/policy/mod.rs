@@ -1,8 +1,8 @@
 //! Resilience policies, written as state machines that receive events and return actions.
 //!
 //! A caller's policies are layers, composed in the order written with the first outermost: see [`Stack`]. Both service
-//! calls and the clients of any model use them, so they live in the engine (`sim_core::policy`) and this module
-//! re-exports them. The server-side policies are defined here: queue disciplines, load shedding, deduplication and
+//! calls and the clients of any model use these layers, so they are defined in the engine (`sim_core::policy`) and
+//! re-exported here. The server-side policies are defined here: queue disciplines, load shedding, deduplication and
 //! caches.
 
 pub mod cache;

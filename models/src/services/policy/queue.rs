@@ -28,8 +28,8 @@ pub enum Discipline {
         above: u32,
         /// Maximum wait once the queue has been non-empty for `interval`, above 0.
         target: SimDuration,
-        /// Time for which the queue must stay non-empty before `target` applies, above 0. Until then, this is the
-        /// maximum wait.
+        /// Time for which the queue must stay non-empty before `target` applies, above 0. Until `target` applies,
+        /// `interval` is also the maximum wait.
         interval: SimDuration,
     },
     /// CoDel: first in, first out, with drops at the head of the queue. The drops become more frequent while the wait
@@ -82,7 +82,8 @@ pub struct Queue {
 
 #[derive(Clone, Copy, Debug, Default)]
 struct CoDel {
-    /// Time at which the wait will have exceeded the target for a whole interval.
+    /// Time at which the wait will have been above the target for a whole interval, unless it falls below the target
+    /// first.
     above_until: Option<Time>,
     dropping: bool,
     drop_next: Time,

@@ -11,15 +11,15 @@ use sim_core::{Describe, SimDuration, Time};
 pub enum ShedConfig {
     /// Queue length: reject when this many requests are already waiting.
     Depth(u32),
-    /// Queue length by priority. Class 0, the most important, can fill the whole queue; each later class may use
-    /// `depth / classes` fewer slots.
+    /// Queue length by priority: reject when the queue has reached the limit for the request's class. The limit is
+    /// `depth` for class 0, the most important, and falls by `depth / classes` with each later class.
     Priority {
         /// Maximum queue length for class 0.
         depth: u32,
         /// Number of classes, at least 1.
         classes: u32,
     },
-    /// Deadline: the expected wait exceeds the time left until the request's deadline.
+    /// Deadline: reject when the request is not expected to complete before its deadline.
     Deadline,
     /// Adaptive concurrency limit on the requests in an instance.
     Concurrency(LimitConfig),

@@ -87,7 +87,8 @@ impl Server {
         let job = self.jobs.insert(origin);
         self.on_jobs_changed(env);
         if origin.baggage.traced {
-            // The server span is a child of the caller's span and needs a separate id.
+            // The server span is a child of the caller's span and needs a separate id. The low two bits of the id tell
+            // them apart (see `spans.rs`).
             self.jobs.get_mut(job).baggage.span = origin.baggage.span | 2;
         }
         let name = (origin.from, origin.edge, origin.attempt);
@@ -120,7 +121,7 @@ impl Server {
         let (caller, edge) = (job.from, job.edge);
         match twin {
             Tie::No => {}
-            // The caller has not sent the second copy yet, and can skip it.
+            // The caller has not sent the second copy yet, so tell the caller not to send it.
             Tie::Open => env.ctx.send(caller, Message::Begun { caller, edge, attempt: job.attempt }),
             Tie::To(node, attempt) => env.ctx.send(node, Message::Begun { caller, edge, attempt }),
         }
@@ -139,7 +140,7 @@ impl Server {
     /// Cancels a job that is still queued, because the other copy of its tied request has started.
     pub(in crate::services) fn on_tied_copy_started(&mut self, name: CallKey, env: &mut Env<'_, '_>) {
         let Some(&slot) = self.index.get(&name) else {
-            // The job has finished or has not arrived yet.
+            // The job has finished or has not arrived yet. Store the cancellation in case the job arrives later.
             if self.early_cancels.len() >= MAX_EARLY_CANCELS {
                 self.early_cancels.pop_front();
             }

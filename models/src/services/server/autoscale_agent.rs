@@ -33,7 +33,7 @@ struct Meter {
     cores: u32,
     computing: u32,
     busy: u32,
-    /// Busy cores integrated over time, in core-nanoseconds. `workers_ns` is the same for workers.
+    /// Busy cores integrated over time, in core-nanoseconds.
     cores_ns: f64,
     workers_ns: f64,
     requests: u64,
@@ -71,8 +71,8 @@ impl AutoscaleAgent {
 }
 
 impl Server {
-    /// Sets up an autoscaled instance at boot. It is ready at once, starts up, or stays off, depending on the fleet's
-    /// state.
+    /// Sets up an autoscaled instance at boot. Depending on the fleet's state, the instance is ready at once, starts
+    /// up, or stays off.
     pub(super) fn join_fleet(&mut self, env: &mut Env<'_, '_>) {
         let Some(fleet) = env.fleet else { return };
         let cores = env.spec.cores.map_or(env.spec.workers, |cores| cores.count);
@@ -193,7 +193,8 @@ impl Server {
         fleet.on_call_arrived(env.instance, call, if is_up { Condition::Ready } else { Condition::Starting });
     }
 
-    /// Reacts to a change in the number of jobs: stops a drained instance, or restarts the idle timeout.
+    /// Reacts to a change in the number of jobs. Stops a draining instance that has no jobs left, or restarts the idle
+    /// timeout of an on-demand instance.
     pub(super) fn on_jobs_changed(&mut self, env: &mut Env<'_, '_>) {
         let Some(fleet) = env.fleet else { return self.exit_if_drained(env) };
         let inside = self.jobs.live_count();

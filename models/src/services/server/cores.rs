@@ -16,7 +16,7 @@ pub(crate) struct CpuShares {
     /// Virtual time: the CPU nanoseconds that a step running since the start would have received by `at`.
     virtual_time: f64,
     at: Time,
-    /// Fraction of a core that each step receives from `at` on; `busy` is the total number of cores in use.
+    /// Fraction of a core that each step receives from the time `at` on.
     speed: f64,
     busy: f64,
     /// CPU time used in the current quota period, in nanoseconds.
@@ -52,8 +52,8 @@ impl CpuShares {
         self.at = now;
     }
 
-    /// Throttles all steps if this period's quota is used up. Returns whether they are throttled, and when that may
-    /// next change.
+    /// Throttles all steps if this period's quota is used up. Returns whether the steps are throttled, and the next
+    /// time at which throttling may start or end.
     fn enforce_quota(&mut self, quota: f64) -> (bool, Time) {
         let period = self.at.0 / QUOTA_PERIOD.0;
         if period != self.period {

@@ -211,7 +211,8 @@ impl Server {
         self.slowed = slowed;
     }
 
-    /// Scales `start_work` by the scalability and load-dependent slowdowns. Faults are applied separately.
+    /// Returns the duration `work`, scaled by the scalability and load-dependent slowdowns. Faults are applied
+    /// separately.
     fn cost(&self, work: SimDuration, env: &Env<'_, '_>) -> SimDuration {
         let scale = match env.fleet {
             Some(fleet) => scalability_factor(env.spec, fleet.ready()),
@@ -357,7 +358,7 @@ pub(crate) fn scalability_factor(spec: &ServiceSpec, instances: u32) -> f64 {
     spec.scaling.map_or(1.0, |s| 1.0 + s.contention * (n - 1.0) + s.coherence * n * (n - 1.0))
 }
 
-/// Returns the load-dependent slowdown factor for an instance with `live_count` jobs.
+/// Returns the load-dependent slowdown factor for an instance with `job_count` jobs.
 fn load_factor(spec: &ServiceSpec, job_count: u32) -> f64 {
     let Some(strain) = spec.strain else { return 1.0 };
     let free = 1.0 - f64::from(job_count) / f64::from(strain.full);

@@ -21,7 +21,7 @@ pub(crate) enum JobSource {
 pub(crate) enum BackgroundWork {
     /// Recompute an entry of the cache with this index.
     Refresh(u16),
-    /// Flush a dirty key of a write-back cache: the cache's index and the key's change number.
+    /// Write back a dirty key: the index of the write-back step, and the key's change count when this write began.
     Write(u16, u32),
 }
 
@@ -63,10 +63,10 @@ pub(crate) struct Job {
     pub(crate) need: u32,
     /// Index of the cache whose entry this job is computing.
     pub(crate) computing: Option<u16>,
-    /// Time of the job's cache miss. `leads` names the cache if other jobs wait for this job's result.
+    /// Time of the job's cache miss.
     pub(crate) missed: Time,
     pub(crate) leads: Option<u16>,
-    /// Index of the cache in which this job waits for another job's result.
+    /// Index of the cache, if this job is waiting for another job to compute an entry of that cache.
     pub(crate) waits: Option<u16>,
 }
 
@@ -105,7 +105,7 @@ impl NewJob {
     }
 }
 
-/// Slab of an instance's jobs.
+/// An instance's jobs, stored in reusable slots (a slab).
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Jobs {
     list: Vec<Job>,

@@ -80,7 +80,8 @@ impl Server {
         self.stage = Stage::Down;
         self.disconnect();
         for slot in self.jobs.live() {
-            // A job that was coalesced with an earlier job may have finished along with it.
+            // Check again that the job is live: finishing an earlier job also finishes the jobs that waited for its
+            // cache miss.
             if self.jobs.get(slot).live {
                 env.ctx.mark("cut off");
                 self.queue.remove(slot);

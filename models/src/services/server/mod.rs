@@ -87,7 +87,7 @@ pub(super) struct Server {
     connections: Connections,
     /// Whether the process is paused. Events that need the process are buffered until it resumes.
     pub(super) paused: bool,
-    /// Factor by which work slows down because of the service's other instances.
+    /// Factor by which work slows down as the service has more instances (the `scaling` setting).
     pub(super) scale: f64,
     /// Steps that started while a fault was slowing the CPU.
     pub(super) slowed: Vec<(Wake, ScheduledWork)>,
@@ -218,7 +218,7 @@ impl Server {
         }
         let copy;
         let job = if leads.is_some() {
-            // Copy the job, because its coalesced followers may reuse the slot.
+            // Copy the job, because its slot may be reused while the jobs that waited for its cache miss resume.
             copy = self.jobs.remove(slot).clone();
             self.wake_coalesced(leads, key, outcome, env);
             &copy
@@ -259,8 +259,8 @@ impl Server {
                 emit_span(job.parent | 3, job.baggage.span, "queue", job.arrived, job.began);
             }
         }
-        // A caller that cancelled expects no reply. If a tied copy caused the cancellation, the caller still expects
-        // one.
+        // A caller that cancelled the call expects no reply. If the other copy of a tied request cancelled it, the
+        // caller still expects a reply.
         if outcome != Outcome::TakenBack || !job.abandoned {
             send_reply(job.from, job.attempt, job.edge, outcome, job.reply_bytes, env);
         }

@@ -44,7 +44,7 @@ pub(super) struct Pod {
     is_leaving: bool,
     /// Number of requests that the process has finished.
     served: u32,
-    /// Whether the process was killed during a pause whose end timer is still pending.
+    /// Whether the process was killed during a pause, and the timer that ends that pause has not fired yet.
     outlived_pause: bool,
 }
 
@@ -136,8 +136,8 @@ impl Server {
         }
         let start = env.spec.lifecycle.as_ref().map(|lifecycle| lifecycle.start.sample(env.ctx.rng()));
         match start.unwrap_or_default() {
-            // A rollout's new version has a different program, which is only loaded at the next event. So rollouts
-            // always use a timer.
+            // A rollout's new version has a different program, which is only loaded at the next event. So a service
+            // with a rollout always starts through a timer, even if startup takes no time.
             SimDuration::ZERO if env.spec.rollout.is_none() => self.listen(env),
             start => self.schedule_task(start, KubeletEvent::Listen, env),
         }
@@ -291,8 +291,8 @@ impl Server {
         self.stage == Stage::Down && self.pod.as_ref().is_some_and(|pod| pod.restarts == 0)
     }
 
-    /// Counts a finished request for the rollout's rollback rule. Kills the process if a memory leak has reached its
-    /// limit.
+    /// Counts a finished request towards the decision whether to roll back. Kills the process if its version leaks
+    /// memory and has served `leak` requests.
     pub(super) fn count_for_rollout(&mut self, outcome: Outcome, took: SimDuration, env: &mut Env<'_, '_>) {
         let (Some(pod), Some(rollout)) = (&mut self.pod, &env.spec.rollout) else { return };
         if let (Some(endpoints), Some(rollback)) = (env.endpoints, &rollout.rollback)
@@ -363,7 +363,8 @@ impl Server {
             return self.on_probe_result(kind, round, false, env);
         };
         let (now, me) = (env.ctx.now(), env.ctx.me());
-        // Build a request id that cannot collide with that of a user request.
+        // Build a request id that cannot collide with that of a user request: top bit set, then the node index, probe
+        // kind and round.
         let request = (1 << 63) | ((me.index() as u64) << 34) | ((kind as u64) << 32) | u64::from(round);
         let origin = NewJob {
             baggage: Baggage { key: request, request, ..Baggage::default() },

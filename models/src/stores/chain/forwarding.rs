@@ -104,12 +104,13 @@ impl Server {
         if self.log.end() > end {
             self.journal.wait(self.log.end(), ctx);
         } else if is_repeated {
-            // The acknowledgement may have been lost.
+            // These updates are duplicates, so the earlier acknowledgement may have been lost. Send it again.
             self.send_ack(ctx);
         }
     }
 
-    /// Discards all log entries after index `to`, and rebuilds the state machine if any were applied.
+    /// Discards all log entries after index `to`, and rebuilds the state machine if any discarded entry was already
+    /// applied.
     fn rewind(&mut self, to: u64, ctx: &mut Ctx<'_>) {
         assert!(to < self.log.end());
         ctx.mark("log rewound");
@@ -128,7 +129,8 @@ impl Server {
     pub(super) fn send_ack(&self, ctx: &mut Ctx<'_>) {
         let is_newcomer = self.order.newcomer == Some(self.me);
         if is_newcomer && !self.is_connected {
-            // Until the logs are compared, this log may end with updates that no other server has.
+            // Acknowledge nothing yet: until it is compared with the predecessor's log, this log may end with updates
+            // that no other server has.
             return;
         }
         if let Some(predecessor) = self.order.predecessor(self.me) {
@@ -173,8 +175,8 @@ impl Server {
         self.handover_index.is_some_and(|needed| copied >= needed)
     }
 
-    /// Resends the connection request if it is unanswered, and resends updates if the successor has made no progress
-    /// since the last call.
+    /// Resends the connection request if it is unanswered, and resends updates if the successor has acknowledged
+    /// nothing new since this function last ran.
     pub(super) fn retransmit(&mut self, ctx: &mut Ctx<'_>) {
         self.connect(ctx);
         if let Some(next) = &mut self.successor {

@@ -87,8 +87,8 @@ impl Node for Master {
         let order = &self.order;
         let up: Vec<Peer> = order.servers.iter().copied().filter(|peer| is_new || reports(peer)).collect();
         if up.is_empty() {
-            // Keep the chain as it is. Every member has all acknowledged updates, so the first to return can continue
-            // alone.
+            // No member of the chain is responding, so keep the chain as it is. Every member has all acknowledged
+            // updates, so the first to return can continue alone.
             return;
         }
         let is_short = up.len() < self.shared.settings.length as usize;

@@ -68,7 +68,7 @@ impl ChainConfiguration {
     /// Encodes this configuration as a disk record.
     pub(super) fn encode(&self, out: &mut Vec<u8>) {
         let mut writer = Writer(out);
-        // Index 0 marks a configuration record, because no log entry uses it.
+        // Other records start with a log index, which is never 0, so a leading 0 marks a configuration record.
         writer.number(0);
         writer.number(self.epoch);
         self.servers.iter().for_each(|server| writer.number(server.index() as u64));
@@ -107,14 +107,16 @@ pub enum Message {
         epoch: u64,
         /// Send time on the server's clock.
         sent: Time,
-        /// Set by the tail when the joining server has caught up and the tail has stopped replying to clients.
+        /// Whether the sender is the tail and is ready to hand over: the joining server has caught up, and the tail has
+        /// stopped replying to clients.
         is_copied: bool,
     },
     /// The master sends a server the chain configuration.
     Order {
         /// The current chain configuration.
         order: Arc<ChainConfiguration>,
-        /// Boot count of the receiving server. A server that has restarted since ignores the message.
+        /// Boot count of the receiving server, as known to the master. The server ignores the message if it has
+        /// restarted since.
         life: u32,
         /// Send time of the heartbeat to which this message replies. The read lease starts at this time.
         sent: Option<Time>,

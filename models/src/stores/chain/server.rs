@@ -37,7 +37,8 @@ impl NodeConfig {
 pub struct Server {
     pub(super) shared: Arc<NodeConfig>,
     pub(super) me: Peer,
-    /// The on-disk log. Each waiting item is a log index to apply once it is durable.
+    /// The on-disk log. Each write to it carries a log index, up to which the server applies updates once the write is
+    /// durable.
     pub(super) journal: Journal<u64>,
     /// All updates in order (Hist in the paper).
     pub(super) log: Log,
@@ -52,8 +53,8 @@ pub struct Server {
     /// Batches of updates that arrived out of order, keyed by the log index that precedes them.
     pub(super) out_of_order: BTreeMap<u64, Vec<Update>>,
     pub(super) successor: Option<SuccessorProgress>,
-    /// Set once the tail begins its handover: the number of updates that the joining server needs. From then on, this
-    /// server does not reply to clients.
+    /// Number of updates that the joining server needs to take over as tail; `None` until this server begins to hand
+    /// over that role. Once this is set, this server does not reply to clients.
     pub(super) handover_index: Option<u64>,
     /// Number of updates that the tail is known to have processed. Later updates form the paper's Sent list.
     pub(super) processed: u64,
@@ -204,7 +205,7 @@ impl Server {
         (self.successor, self.handover_index) = (None, None);
         if !self.order.servers.contains(&self.me) {
             // This server was removed from the chain. Some of its pending updates may be lost, so it must not reply to
-            // them.
+            // their clients.
             self.pending_requests.clear();
         }
         self.connect(ctx);

@@ -27,11 +27,12 @@ pub struct Replication {
     /// Interval at which the primary refreshes its lease, as Patroni's `loop_wait`. Default: 10 s.
     pub loop_wait: SimDuration,
     /// Time without a reply from the lock service after which a primary steps down, as Patroni's `retry_timeout`. A
-    /// failover candidate waits a fifth of this for the other databases' log positions. Default: 10 s.
+    /// failover candidate waits a fifth of this time for the other databases to report their log positions. Default: 10
+    /// s.
     pub retry_timeout: SimDuration,
-    /// Number of sentinels, which replace the lock service as in Redis Sentinel. When a majority has not heard from the
-    /// primary for `ttl`, they promote the most up-to-date replica. Requires `fencing: None` or `Replicas`. Default: 0,
-    /// the lock service.
+    /// Number of sentinels, which replace the lock service as in Redis Sentinel. When a majority of the sentinels has
+    /// not heard from the primary for `ttl`, they promote the most up-to-date replica. Requires `fencing` to be `None`
+    /// or `Replicas`. Default: 0, which uses the lock service.
     #[describe(size)]
     pub sentinels: u32,
     /// Mechanism that stops a primary from serving clients after its lease expires. Default: `Watchdog`.
@@ -50,11 +51,11 @@ pub struct Replication {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Commit {
-    /// No replicas. A failover loses the writes that no replica has yet.
+    /// No replica must confirm. A failover loses the writes that no replica has yet.
     #[default]
     Asynchronous,
-    /// Any `replicas` replicas, as in MySQL's semi-synchronous replication. After a timeout, the primary continues
-    /// asynchronously until they have caught up.
+    /// Any `replicas` replicas must confirm, as in MySQL's semi-synchronous replication. After a timeout, the primary
+    /// stops waiting for confirmations until the replicas have caught up.
     SemiSynchronous {
         /// Number of replicas that must confirm. Default: 1.
         #[serde(default = "one")]
@@ -109,7 +110,7 @@ pub enum Reads {
     Primary,
     /// Any database, from the writes that it has replayed so far.
     Any,
-    /// Any database, once it has replayed everything that the client's session wrote and read under the key. Clients
+    /// Any database, once it has replayed all writes that the client's session has made or read for that key. Clients
     /// send their log position with each request, as with MySQL's `WAIT_FOR_EXECUTED_GTID_SET`.
     ByPosition,
 }
@@ -177,8 +178,8 @@ impl Commit {
         }
     }
 
-    /// Returns how many databases' log positions a candidate needs, including its own. Any group of that size includes
-    /// a database with every confirmed write.
+    /// Returns how many databases' log positions a failover candidate needs, including its own. In any group of that
+    /// size, at least one database has every confirmed write.
     #[must_use]
     pub fn election_quorum(self, databases: u32) -> u32 {
         match self.replicas() {
@@ -229,7 +230,8 @@ impl Replication {
             Fencing::Replicas { least: min, .. } if !(1..=replicas).contains(&min) => {
                 return fail("fencing", format!("min: 1 to {replicas}, the replicas, found {min}"));
             }
-            // Replicas reply once per second.
+            // Replicas reply only once per second, so a shorter limit could make a healthy replica count as
+            // unresponsive.
             Fencing::Replicas { lag, .. } if lag < SimDuration::secs(2) => {
                 return fail("fencing", format!("max_lag: 2s at least, found {lag}"));
             }

@@ -34,7 +34,8 @@ pub struct Database {
     pub(super) shared: Arc<NodeConfig>,
     pub(super) me: Peer,
     pub(super) claim: LeaseClient,
-    /// On-disk log. Each queued value is a log length, released once that many entries are durable.
+    /// On-disk log. Each write to it carries the log's length, which the journal hands back once that many entries are
+    /// durable.
     pub(super) journal: Journal<u64>,
     pub(super) log: Log,
     /// Number of entries on disk.
@@ -152,7 +153,8 @@ impl Node for Database {
             return ctx.reply(id, Reply::Redirect(primary));
         }
         if self.leading.as_ref().is_some_and(|leading| !leading.accepts_requests()) {
-            // The primary is switching over, or is new and may lack earlier writes until replicas confirm its epoch.
+            // The primary cannot serve yet. Either a switchover is in progress, or the primary is new and may lack
+            // earlier writes until replicas confirm its epoch.
             return ctx.reply(id, Reply::Redirect(None));
         }
         if reads {
@@ -236,7 +238,7 @@ impl Database {
         let applied = self.log.position(self.applied).unwrap_or_default();
         let machine = &self.machine;
         let by_position = self.shared.settings.reads == Reads::ByPosition;
-        // A replica's log may end with writes that the primary lacks, until it has an entry of the current epoch.
+        // Until a replica has an entry of the current epoch, its log may end with writes that the primary lacks.
         let is_replica = self.matched.is_some() && self.log.last().epoch == self.epoch;
         let is_current = is_replica || self.leading.is_some();
         self.readers.retain(|(seen, id, operation)| {
@@ -248,7 +250,8 @@ impl Database {
         });
     }
 
-    /// Emulates the watchdog: demotes a primary whose lease is about to expire, before it handles any event.
+    /// Emulates the watchdog: demotes a primary whose lease is about to expire. Runs before the database handles any
+    /// event.
     fn check_lease(&mut self, ctx: &mut Ctx<'_>) {
         let is_fenced = self.shared.settings.fencing == Fencing::Watchdog;
         if is_fenced && self.leading.is_some() && !self.claim.is_held(ctx.now()) {

@@ -1,7 +1,7 @@
 //! Failover: when the lock is free, each database polls the others for their log positions, and the most up-to-date
 //! database requests the lock.
 //!
-//! A fenced primary serves no client after its lease expires. So positions polled after the expiry cover every
+//! With fencing, a primary serves no client after its lease expires. So positions polled after the expiry cover every
 //! acknowledged write that was replicated.
 
 use std::collections::BTreeMap;
@@ -22,8 +22,9 @@ pub(super) struct Election {
     positions: BTreeMap<Peer, Position>,
 }
 
-/// Returns whether a database may request the lock. It must have enough positions, be the most up to date, and lag the
-/// old primary's `report` by at most `maximum_lag_on_failover`.
+/// Returns whether a database at `position` may request the lock. It must know the log positions of enough databases,
+/// and none may be ahead of it. It must also be at most `maximum_lag_on_failover` behind `report`, the last log index
+/// that the old primary reported.
 fn may_lead(
     settings: &Replication,
     databases: u32,
@@ -144,7 +145,8 @@ mod tests {
         check(Commit::Asynchronous, &[(1, 90)], 0, true);
         check(Commit::Asynchronous, &[(2, 51)], 0, false);
         check(Commit::Asynchronous, &[(3, 1)], 0, false);
-        // Each write reaches three of the five databases.
+        // With two confirmations, each write reaches three of the five databases, so a candidate needs three log
+        // positions.
         check(synchronous(2), &[(2, 50)], 50, false);
         check(synchronous(2), &[(2, 50), (2, 49)], 50, true);
         check(synchronous(4), &[], 50, true);

@@ -102,7 +102,8 @@ impl Model for Replication {
             1,
             MemberConfig::Locks(GrantConfig { ttl: self.ttl, rule: Rule::Compare }),
         );
-        // Zones are assigned round-robin, and the lock service is the last node.
+        // Zones are assigned round-robin over all nodes, and the lock service is the last node, so give it the zone
+        // after the last database's.
         let turn = databases as usize % locks.places.len().max(1);
         locks.places.rotate_left(turn);
         vec![cluster.group("n", databases, MemberConfig::Database(shared)), locks]
@@ -117,7 +118,8 @@ impl Model for Replication {
             Member::Database(database) => Some(&database.log),
             Member::Locks(_) | Member::Sentinel(_) => None,
         });
-        // The cluster continues from the most up-to-date log.
+        // After a failover, the cluster would continue from the most up-to-date log, so that log's writes are the
+        // survivors.
         let latest = logs.max_by_key(|log| log.last())?;
         Some(SurvivingWrites { writes: latest.writes().collect(), acknowledged: None })
     }

@@ -100,7 +100,7 @@ impl Database {
         self.write(None, ctx);
     }
 
-    /// Steps down to replica and resets the requests that are still waiting.
+    /// Steps down to replica, and answers the requests that are still waiting with `Reply::Reset`.
     pub(super) fn demote(&mut self, ctx: &mut Ctx<'_>) {
         let Some(leading) = self.leading.take() else { return };
         ctx.mark("demoted");
@@ -114,8 +114,9 @@ impl Database {
         self.replay(ctx);
     }
 
-    /// Starts or cancels a planned switchover. The primary stops accepting requests and finishes the pending ones. If
-    /// no replica has the whole log after `loop_wait`, it resumes service.
+    /// Starts a planned switchover, or cancels the one in progress. During a switchover, the primary accepts no new
+    /// requests and finishes the pending ones. If no replica has the whole log after `loop_wait`, this timer fires
+    /// again and the primary resumes service.
     pub(super) fn on_switchover_timer(&mut self, ctx: &mut Ctx<'_>) {
         let Some(leading) = &mut self.leading else { return };
         leading.switching_over = !leading.switching_over;

@@ -1,5 +1,5 @@
 //! Failover by voting, as in Redis Sentinel. Sentinels monitor the databases, and a majority that considers the primary
-//! down promotes the most up-to-date replica. The old primary finds out once it is reachable again.
+//! down promotes the most up-to-date replica. The old primary learns that it was replaced once it is reachable again.
 //!
 //! Source: Redis's documentation, "High availability with Redis Sentinel". Real sentinels persist their votes; here, a
 //! restarted sentinel abstains for one `ttl` instead.
@@ -18,7 +18,7 @@ use crate::kit::replicated_log::Position;
 #[derive(Debug)]
 pub struct Sentinel {
     shared: Arc<NodeConfig>,
-    /// The current primary; the lock's token is the epoch.
+    /// The current primary and its epoch, stored as the holder and the token of a lock.
     lock: Lock,
     /// Time and log position of each database's last reply.
     last_replies: BTreeMap<Peer, (Time, Position)>,
@@ -123,7 +123,8 @@ impl Sentinel {
         ctx.arm(Timer::Lock(lease::Timer::Tick), SimDuration(self.shared.settings.loop_wait.0 / 10));
     }
 
-    /// Returns whether the primary has been silent for `ttl`, or the first primary is ready to be elected.
+    /// Returns whether the primary has been silent for `ttl`. If there is no primary yet, returns whether the first can
+    /// be elected: all databases have replied, or `ttl` has passed.
     fn is_primary_down(&self, now: Time) -> bool {
         let silent = |since: Time| now.since(since) >= self.shared.settings.ttl;
         match self.lock.holder {

@@ -20,7 +20,7 @@ pub struct Quorum {
     pub w: ConsistencyLevel,
     /// Rule that decides between two versions of a key. Default: `LastWriteWins`, by the coordinators' wall clocks.
     /// Under `Numbered`, a retried write takes effect once. Under the other rules each attempt is a separate write: it
-    /// can replace a newer write, or become a sibling.
+    /// can replace a newer write, or be kept beside it as a concurrent version (a sibling).
     #[serde(default = "last_write_wins")]
     pub versions: Versions,
     /// Action of a read that finds stale replicas. Default: `Repair`.
@@ -30,7 +30,8 @@ pub struct Quorum {
     #[serde(default, alias = "fan_out")]
     #[describe(prefer_alias)]
     pub contact: Contact,
-    /// Source of a write's causal context, under `Vectors` and `Dotted`. Default: `Session`.
+    /// Source of a write's causal context (the versions that the write supersedes), under `Vectors` and `Dotted`.
+    /// Default: `Session`.
     #[serde(default)]
     pub context: Context,
     /// Sloppy quorum: other nodes stand in for replicas that do not respond (§4.6). Default: none.
@@ -84,9 +85,9 @@ pub struct Quorum {
     /// Time that a coordinator waits for a quorum. Default: 1 s.
     #[serde(default = "patience")]
     pub timeout: SimDuration,
-    /// Measures the time until a write is visible (Probabilistically Bounded Staleness, VLDB'12, §5.2). A coordinator
-    /// starts a probe read at the instant each write is acknowledged. `visibility_ns` records how much later that read
-    /// had to start to see the write. Default: `Off`.
+    /// Coordinator that measures the time until a write is visible (Probabilistically Bounded Staleness, VLDB'12,
+    /// §5.2). It starts a probe read at the instant each write is acknowledged. The metric `visibility_ns` records how
+    /// much later that read would have had to start to see the write. Default: `Off`.
     #[serde(default)]
     pub probe: Probe,
 }
@@ -144,11 +145,11 @@ pub enum Contact {
     /// All replicas; the fastest replies count.
     #[default]
     All,
-    /// Only the required number of replicas, chosen at random: a partial quorum that never expands.
+    /// Only the required number of replicas, chosen at random. The request does not also go to the other replicas.
     Needed,
 }
 
-/// Source of a write's causal context.
+/// Source of a write's causal context: the versions that the write supersedes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Context {
@@ -165,7 +166,8 @@ pub enum Context {
 pub struct Sloppy {
     /// Time without a reply after which another node stands in for a replica.
     pub after: SimDuration,
-    /// Interval at which a substitute node sends its hints to the intended replicas (hinted handoff).
+    /// Interval at which a substitute node sends its hints, the writes that it stores for other replicas, to those
+    /// replicas (hinted handoff).
     #[serde(alias = "handoff_interval")]
     #[describe(prefer_alias)]
     pub handoff: SimDuration,
@@ -235,8 +237,9 @@ pub enum Action {
     Join(u32),
     /// Decommission: this node hands over its data and leaves the ring. It stays up and coordinates.
     Leave(u32),
-    /// Permanently removes this node from the ring. The remaining replicas copy its data to its successors. No command
-    /// waits for the node: if it is alive, it can serve old data until it learns of its removal.
+    /// Permanently removes this node from the ring. The remaining replicas copy its data to the nodes that take its
+    /// place. No command waits for the removed node: if it is alive, it can serve old data until it learns of its
+    /// removal.
     Remove(u32),
 }
 

@@ -1,7 +1,7 @@
 //! Convergence test: compares the states of all replicas of each key.
 //!
-//! Hints count as data. A key has not converged while an undelivered hint is newer than its replicas, even if the
-//! replicas agree.
+//! Hints (writes that a substitute node stores for an unreachable replica) count as data. A key has not converged while
+//! an undelivered hint is newer than the replicas' versions, even if the replicas agree.
 
 use std::collections::BTreeMap;
 

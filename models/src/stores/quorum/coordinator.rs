@@ -27,7 +27,7 @@ pub(super) struct PendingOp {
     round: Round,
     /// Ring epoch in which the operation began.
     pub(super) epoch: Epoch,
-    /// Replicas that serve reads and writes. During a membership change, writes also go to `also`.
+    /// Replicas that serve reads and writes. During a membership change, writes also go to `extra_replicas`.
     replicas: Vec<Peer>,
     extra_replicas: Vec<Peer>,
     /// Nodes contacted in the current round.
@@ -35,13 +35,12 @@ pub(super) struct PendingOp {
     responded: Vec<Peer>,
     /// Pairs of a replica considered down and its sloppy-quorum substitute.
     pub(super) stand_ins: Vec<(Peer, Peer)>,
-    /// Versions returned by each replica; `merged` combines them.
+    /// Versions returned by each replica.
     cells: Vec<(Peer, Cell)>,
     merged: Cell,
     /// Whether the client has been sent a reply.
     done: bool,
-    /// Identifier of this write attempt, if replicas deduplicate retries. `arrived` is set if a replica has an earlier
-    /// attempt.
+    /// Identifier of this write attempt, if replicas deduplicate retries.
     attempt: Option<Attempt>,
     arrived: bool,
     /// Whether the client believes that an earlier attempt may have taken effect.
@@ -150,7 +149,8 @@ impl QuorumNode {
             op.contacted.extend(op.extra_replicas.iter().filter(|node| !op.replicas.contains(node)));
         }
         if op.retry_to_check().is_some() {
-            // Proving that no earlier attempt arrived takes every replica, so include those considered down.
+            // Only replies from all replicas can prove that no earlier attempt arrived, so also contact those
+            // considered down.
             op.contacted = self.shared.possible_replicas(op.object, op.epoch);
         } else if !self.skip_suspected(op, ctx) {
             ctx.mark("too few thought up");
@@ -169,7 +169,7 @@ impl QuorumNode {
         }
     }
 
-    /// Under `Contact::Needed`, reduces `contacted` to a random minimal quorum.
+    /// Under `Contact::Needed`, reduces `asked` to a random minimal quorum.
     pub(super) fn trim_to_quorum(
         &self,
         asked: &mut Vec<Peer>,
@@ -220,8 +220,8 @@ impl QuorumNode {
             let version = self.new_version(op, value, ctx);
             let rule = self.shared.quorum.versions;
             if rule == Versions::Dotted {
-                // Include this coordinator's earlier unsuperseded versions, so that a replica with one of its dots has
-                // all earlier dots.
+                // Also send this coordinator's earlier versions that are not superseded. A replica that has one dot
+                // (write identifier) of this coordinator then has all the earlier ones.
                 let written = self.written.entry(op.object).or_default();
                 written.add(version, rule);
                 op.merged.merge(written, rule);
@@ -235,7 +235,7 @@ impl QuorumNode {
         }
     }
 
-    /// Creates a new version, identified by a dot of this coordinator.
+    /// Creates a new version, identified by a new dot: this coordinator's ID, its incarnation and a counter.
     fn new_version(&mut self, op: &mut PendingOp, value: Option<Value>, ctx: &mut Ctx<'_>) -> Version {
         let (versions, context) = (self.shared.quorum.versions, self.shared.quorum.context);
         let past = match context {
@@ -250,7 +250,8 @@ impl QuorumNode {
         let dot = Dot { node: self.me, life: self.incarnation, count: self.next_id() };
         match versions {
             Versions::Vectors => op.session.add(dot),
-            // This coordinator's earlier dots may be other sessions' writes, which this session has not seen.
+            // Add only this dot to the session: this coordinator's earlier dots may be other sessions' writes, which
+            // this session has not seen.
             _ => op.session.add_single(dot),
         }
         Version { stamp: Stamp { at, dot }, past, value }
@@ -332,7 +333,8 @@ impl QuorumNode {
         self.read_repair(number, op, true, ctx);
     }
 
-    /// Sends the merged versions to stale replicas (read repair). Checks only the latest responder unless `all` is set.
+    /// Sends the merged versions to stale replicas (read repair). Checks all replicas that responded if `all` is set,
+    /// otherwise only the one that responded last.
     fn read_repair(&self, number: OpId, op: &PendingOp, all: bool, ctx: &mut Ctx<'_>) {
         assert!(op.done, "read repair follows the reply");
         if self.shared.quorum.reads != Reads::Repair {
@@ -428,8 +430,8 @@ impl QuorumNode {
         self.operations.insert(number, op);
     }
 
-    /// Redirects the operations that wait for `down`, a node now considered down, to other nodes.
-    /// If too few nodes remain, an operation fails immediately when it certainly had no effect or when `down` was
+    /// Redirects the operations that wait for `down`, a node now considered down, to other nodes. If too few nodes
+    /// remain, an operation fails immediately in two cases: the operation certainly had no effect, or `down` was
     /// permanently removed.
     pub(super) fn on_node_down(&mut self, down: Peer, ctx: &mut Ctx<'_>) {
         let is_gone = self.shared.is_removed(down, self.epoch.begun());
@@ -499,8 +501,8 @@ impl QuorumNode {
             return;
         }
         ctx.mark("quorum not reached");
-        // A read, or a write still in its read round, had no effect. The outcome of a sent write is unknown, so it gets
-        // no reply.
+        // A read, or a write still in its read round, had no effect. A write that was already sent has an unknown
+        // outcome, so its client gets no reply.
         if op.write.is_none() || op.round == Round::Read {
             ctx.reply(op.id, Reply::Rejected);
         }

@@ -1,11 +1,12 @@
 //! Deduplication of retried writes, so that a write retried through another coordinator takes effect once. It applies
 //! only under [`super::versions::Versions::Numbered`], whose registers are linearizable.
 //!
-//! For each client process and key, a replica stores the latest write, its latest attempt, and whether any attempt
-//! arrived. A retry first queries all replicas, and each promises to reject earlier attempts. There are three outcomes:
+//! For each client process and key, a replica stores the latest write, that write's latest attempt, and whether any
+//! attempt arrived. A retry first queries all replicas, and each replica promises to reject earlier attempts. There are
+//! three outcomes:
 //!
 //! - An earlier attempt reached some replica. The value read contains that write or a newer one, so the retry only
-//!   writes it back.
+//!   writes that value back.
 //! - No earlier attempt reached any replica. None ever will, so the retry writes.
 //! - An unresponsive replica may have an earlier attempt. Deciding this requires consensus, so the retry fails.
 //!
@@ -46,8 +47,8 @@ impl DedupTable {
         self.0.insert((object, latest.attempt.process), latest);
     }
 
-    /// Records an attempt's write (`arrives`) or its query for earlier attempts. Returns the updated entry, or `None`
-    /// if a later attempt has superseded `attempt`.
+    /// Records that a replica has seen `attempt`: its write if `arrives` is true, otherwise its query for earlier
+    /// attempts. Returns the updated entry, or `None` if a later attempt has superseded `attempt`.
     pub(super) fn observe(
         &mut self,
         object: Object,

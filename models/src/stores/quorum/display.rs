@@ -21,7 +21,7 @@ fn hint_suffix(home: &Option<Peer>) -> String {
     home.map_or_else(String::new, |home| format!(", kept for {home}"))
 }
 
-/// Formats a cell's value as a client would see it.
+/// Formats the stored versions of a key as the value that a client would see.
 fn value(cell: &Cell) -> String {
     match cell.0.as_slice() {
         [] => "nothing".into(),

@@ -1,8 +1,8 @@
 //! Replica placement and quorum sizes, for the ring before, during and after each membership change.
 //!
-//! During a change, writes need a quorum of both the old and the new replicas. Data is then streamed to the new
-//! replicas. Next, reads switch to the new replicas, while writes still need both sets for the sake of lagging
-//! coordinators. Finally the old replicas are dropped.
+//! A change has four steps. First, writes start to need a quorum of both the old and the new replicas. Data is then
+//! streamed to the new replicas. Next, reads switch to the new replicas; writes still need both sets, because some
+//! coordinators may still read from the old replicas. Finally the old replicas are dropped.
 
 use sim_core::{ConsistencyLevel, Peer};
 

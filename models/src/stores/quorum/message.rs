@@ -13,13 +13,14 @@ use super::versions::{Cell, Object, Version};
 /// Identifier that a coordinator assigns to an operation.
 pub type OpId = u64;
 
-/// Progress of membership changes, with four epochs per change. Modulo 4: 0 is stable; 1 writes to both the old and the
-/// new replicas; 2 also streams data; 3 switches reads to the new replicas.
+/// Progress of membership changes, with four epochs per change. The epoch modulo 4 is the phase: in 0, no change is in
+/// progress; in 1, writes go to both the old and the new replicas; in 2, data is also streamed to the new replicas; in
+/// 3, reads switch to the new replicas.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Epoch(pub u32);
 
 impl Hash for Epoch {
-    /// Skips epoch 0, so epochs do not affect message hashes in runs without membership changes.
+    /// Hashes nothing for epoch 0, so that epochs do not affect message hashes in runs without membership changes.
     fn hash<H: Hasher>(&self, state: &mut H) {
         if self.0 > 0 {
             self.0.hash(state);
@@ -99,7 +100,7 @@ pub enum Message {
         number: OpId,
         /// Key that was written.
         object: Object,
-        /// Copied from the `Write`.
+        /// Intended replica from the `Write`, if the sender stored a hint as its substitute.
         home: Option<Peer>,
         /// Copied from the `Write`.
         cause: Cause,
@@ -189,7 +190,8 @@ pub enum Message {
         /// The sender's current epoch.
         epoch: Epoch,
     },
-    /// Acknowledgement of an epoch: the sender has answered its older operations and streamed its data.
+    /// Acknowledgement of an epoch: the sender has answered all operations that it began in earlier epochs, and has
+    /// streamed any data that it had to.
     Followed {
         /// Epoch being acknowledged.
         epoch: Epoch,
@@ -217,7 +219,7 @@ pub enum Timer {
     Unseen(OpId),
     /// Send heartbeats to the other nodes.
     Heartbeat,
-    /// This node's heartbeat is overdue.
+    /// The heartbeat from the given node is overdue.
     Suspect(Peer),
     /// Commit wait is over: every clock has passed the timestamp of this request's write.
     Committed(RequestId),

@@ -36,20 +36,21 @@ pub struct QuorumNode {
     pub(super) seen_anti_entropy: DuplicateFilter,
     /// Operations that this node is coordinating.
     pub(super) operations: BTreeMap<OpId, PendingOp>,
-    /// Random ID of this incarnation. Operation IDs count up from this value.
+    /// Random ID of this incarnation (one run of the node, from boot to crash). Operation IDs count up from this value.
     pub(super) incarnation: u64,
     /// Highest hybrid logical clock timestamp issued or seen.
     pub(super) latest_stamp: u64,
-    /// Unsuperseded versions that this incarnation created as a coordinator. Used only with dotted version vectors.
+    /// Versions that this node created as a coordinator since its last boot and that no later version has superseded.
+    /// Used only with dotted version vectors.
     pub(super) written: BTreeMap<Object, Cell>,
-    /// Latest ring epoch known to this node.
+    /// Latest ring epoch known to this node. The epoch advances with each step of a membership change.
     pub(super) epoch: Epoch,
     pub(super) reconfiguration: Reconfiguration,
     /// Unacknowledged keys being streamed to new replicas, with the ID of each transfer.
     pub(super) streaming: BTreeMap<(Peer, Object), OpId>,
     /// Last ID assigned to an operation, message or version.
     pub(super) last_id: OpId,
-    /// Probe reads that this node has started.
+    /// Probe reads that this node has started. A probe read measures when a write becomes visible.
     pub(super) probes: BTreeMap<OpId, PendingProbe>,
     /// Other nodes' probe reads that are waiting for a version to arrive here.
     pub(super) waiting_probes: Vec<WaitingProbe>,
@@ -222,7 +223,7 @@ impl QuorumNode {
         self.last_id
     }
 
-    /// Adds the tracked keys, the first few hints and the suspected nodes to a state snapshot.
+    /// Adds to a state snapshot the values of the keys that it asks for, the first few hints and the suspected nodes.
     pub(super) fn glance(&self, snapshot: &mut StateSnapshot) {
         for key in snapshot.keys().to_vec() {
             match self.held.get(&key) {

@@ -2,8 +2,9 @@
 //! VLDB'12, §4.1, §5.2).
 //!
 //! A probe simulates a read that starts at the instant a write is acknowledged. Each replica reports how long after the
-//! probe the version arrived. The result is the minimum over the first R replies. A reader other than the writer starts
-//! late, so all of its times are shifted back by that delay.
+//! probe the written version arrived. The result is the minimum over the first R replies, where R is the read quorum. A
+//! reader on another node than the writer learns of the write late, so the probe's arrival times are moved back by that
+//! delay.
 
 use std::collections::VecDeque;
 
@@ -24,7 +25,8 @@ pub(super) struct PendingProbe {
     began: Time,
     /// Replicas that have replied, in order of arrival.
     answered: Vec<Peer>,
-    /// Nanoseconds by which the version arrived after the probe, per replica.
+    /// For each replica, how many nanoseconds after the probe the version arrived there; zero if the version came
+    /// first.
     late: Vec<(Peer, u64)>,
 }
 
@@ -77,8 +79,8 @@ impl QuorumNode {
         self.probes.insert(number, measuring);
     }
 
-    /// Replies to a probe with the version's delay. If the version has not arrived, also queues the probe for a
-    /// follow-up.
+    /// Replies to a probe with how long after the probe the version arrived here. If the version is still missing,
+    /// queues the probe and reports the delay later, in a `Late` message.
     pub(super) fn on_probe(
         &mut self,
         from: Peer,
@@ -125,7 +127,8 @@ impl QuorumNode {
             return;
         }
         probe.answered.push(from);
-        // `late` may be `None` although the follow-up `Late` message has already overtaken this reply.
+        // A `Late` message may have overtaken this reply, so a `None` here must not erase a delay that is already
+        // recorded.
         if let Some(late) = late {
             probe.late.push((from, late));
         }

@@ -144,8 +144,8 @@ impl QuorumNode {
         }
     }
 
-    /// Acknowledges the current epoch once older requests are answered and, with `move_first`, the data transfer is
-    /// complete.
+    /// Acknowledges the current epoch if all requests begun in earlier epochs have been answered. With `move_first`,
+    /// all keys must also have been streamed to their new replicas.
     pub(super) fn maybe_ack_epoch(&mut self, ctx: &mut Ctx<'_>) {
         if self.reconfiguration.acks_to_send.is_empty() {
             return;
@@ -194,7 +194,8 @@ impl QuorumNode {
         self.announce_epoch(ctx);
     }
 
-    /// Returns whether this node can serve a request begun in `epoch`, which may be at most one epoch old.
+    /// Returns whether this node can serve a request begun in `epoch`: false if `epoch` is two or more behind this
+    /// node's epoch.
     pub(super) fn check_epoch(&self, from: Peer, epoch: Epoch, ctx: &mut Ctx<'_>) -> bool {
         if self.epoch.0.abs_diff(epoch.0) > 1 {
             // Exchange epochs so that the stale node catches up.

@@ -61,8 +61,8 @@ impl QuorumNode {
         }
     }
 
-    /// Merges versions into the local copy of a key and persists them with `latest`. Returns whether the versions
-    /// changed.
+    /// Merges versions into the local copy of a key, and logs them together with the write attempt `latest`, if any.
+    /// Returns whether the versions changed.
     pub(super) fn merge_versions(
         &mut self,
         object: Object,
@@ -133,7 +133,8 @@ impl QuorumNode {
         self.storage.send_after_sync(from, Message::Response { number, cell, arrived }, ctx);
     }
 
-    /// Sends stored hints to their intended replicas that are considered up; only to `to` if it is set.
+    /// Sends each stored hint to its intended replica, if that replica is considered up. If `to` is set, sends only the
+    /// hints for that replica.
     pub(super) fn send_hints(&self, to: Option<Peer>, ctx: &mut Ctx<'_>) {
         let epoch = self.epoch;
         for ((home, object), hint) in &self.hints {

@@ -18,13 +18,13 @@ pub struct Ring {
     first: Preferred,
 }
 
-/// Strategy for choosing the nodes that precede the ring order in a key's preference list.
+/// How the first nodes of a key's preference list are chosen. The other nodes follow in ring order.
 #[derive(Clone, Debug, PartialEq)]
 enum Preferred {
     None,
     /// This many nodes, chosen pseudo-randomly per key.
     Random(usize),
-    /// One of these copysets, chosen per key.
+    /// The nodes of one of these copysets (fixed groups of replicas), chosen per key.
     Groups(Vec<Vec<Peer>>),
 }
 
@@ -106,8 +106,8 @@ impl Ring {
     }
 }
 
-/// Builds copysets by cutting several permutations of the members into groups of `size`. A short last group is filled
-/// with the preceding nodes of its permutation.
+/// Builds copysets by cutting several permutations of the members into groups of `size`. If a permutation's last group
+/// is too small, it also takes the nodes just before it in that permutation.
 fn copysets(members: &[Peer], size: usize, scatter: u32) -> Vec<Vec<Peer>> {
     let permutations = (scatter as usize).div_ceil(size.saturating_sub(1).max(1)).max(1);
     let mut groups = Vec::new();
@@ -167,13 +167,13 @@ mod tests {
     #[test]
     fn copysets_lose_data_as_rarely_as_in_the_paper() {
         // Cidon et al. (2013), abstract: 5,000 nodes, of which 1% fail at once; RAMCloud with 8,000 chunks on each
-        // node. Random replication loses data with 99.99%, copysets with 0.15%.
+        // node. The probability of data loss is 99.99% with random replication and 0.15% with copysets.
         let expected = f64::from(50 * 49 * 48) / (5_000.0 * 4_999.0 * 4_998.0);
         let random = lost(Placement::Random, 400_000, 100) / 400_000.0;
         assert!((random / expected - 1.0).abs() < 0.4, "{random} against {expected}");
         let chunks = 5_000.0 * 8_000.0 / 3.0;
         assert!(1.0 - libm::exp(-expected * chunks) > 0.9999);
-        // One permutation has 1,667 groups, and each key of a lost group is lost.
+        // One permutation gives 1,667 copysets. Data is lost if all three nodes of any copyset fail.
         let Ring { first: Preferred::Groups(groups), .. } =
             ring(5_000, 1).placed(Placement::Copysets { scatter: 2 }, 3)
         else {

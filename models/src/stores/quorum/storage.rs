@@ -41,7 +41,8 @@ pub(super) struct Restored {
     pub(super) refused: bool,
 }
 
-/// Marker in a record's first field (normally the hint's target) that identifies an epoch record.
+/// Value of a log record's first field that marks the record as a ring epoch. In a hint's record, that field names the
+/// intended replica.
 const EPOCH_RECORD_TAG: u64 = u64::MAX;
 
 impl Storage {
@@ -81,7 +82,8 @@ impl Storage {
         Restored { storage, held, hints, attempts, epoch, refused }
     }
 
-    /// Logs the current versions of a key, or of a hint if `home` is set. An empty cell deletes the entry.
+    /// Logs the current versions of a key. If `home` is set, logs them as a hint for that replica. An empty cell
+    /// deletes the entry.
     pub(super) fn persist(&mut self, home: Option<Peer>, object: Object, cell: &Cell, ctx: &mut Ctx<'_>) {
         self.persist_with_attempt(home, object, cell, None, ctx);
     }

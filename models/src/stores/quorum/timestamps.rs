@@ -14,7 +14,7 @@ impl QuorumNode {
     pub(super) fn next_timestamp(&mut self, ctx: &Ctx<'_>) -> u64 {
         let wall = ctx.wall().0;
         match self.shared.quorum.versions {
-            // Exceed every timestamp that this node has seen, even if its clock is behind.
+            // The new timestamp must exceed every timestamp that this node has seen, even if its wall clock is behind.
             Versions::HybridClocks => {
                 self.latest_stamp = wall.max(self.latest_stamp + 1);
                 self.latest_stamp

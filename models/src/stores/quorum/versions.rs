@@ -32,8 +32,8 @@ pub enum Versions {
     /// coordinator, so concurrent writes through the same coordinator look ordered and the earlier is lost.
     Vectors,
     /// Dotted version vectors: like `Vectors`, but each write has a unique ID (a dot) separate from its causal context,
-    /// so no concurrent write is lost. A coordinator sends all its unsuperseded writes, so that replicas see its dots
-    /// without gaps.
+    /// so no concurrent write is lost. With each write, a coordinator also sends its earlier writes of the key that are
+    /// not yet superseded, so that replicas miss none of them.
     Dotted,
 }
 
@@ -45,8 +45,8 @@ impl Versions {
     }
 }
 
-/// A coordinator and its incarnation ID. Each incarnation is a separate actor, because a crash erases the coordinator's
-/// record of its writes.
+/// A writer in a version vector: a coordinator and its incarnation ID, which changes at each boot. Each incarnation is
+/// a separate actor, because a crash erases the coordinator's record of its writes.
 pub type Actor = (Peer, u64);
 
 /// Unique identifier of a write: its coordinator, the coordinator's incarnation and a counter.
@@ -287,9 +287,9 @@ mod tests {
         assert_eq!(held(Versions::Numbered, &[early, late]), [(1, 1)]);
     }
 
-    /// Generates causally closed histories. A version that has seen another has also seen that version's past and its
-    /// coordinator's earlier writes. This matches real coordinators, which forward all versions of a key, so a count
-    /// covers all lower counts.
+    /// Generates causally closed histories: a version that has seen a write has also seen that write's past and all
+    /// earlier writes by that write's coordinator. Real coordinators behave this way because they forward all versions
+    /// of a key.
     fn histories() -> impl Strategy<Value = Vec<Version>> {
         prop::collection::vec((0_u32..3, prop::collection::vec(0_usize..8, 0..3), 0_u64..4), 1..8).prop_map(
             |steps| {

@@ -1,6 +1,7 @@
-//! Draws the fault strip above time charts: a row per fault kind and a labeled bar per injection.
+//! Draws the fault strip above time charts: a row per fault kind and a labeled bar per injected fault.
 //!
-//! Overlapping faults of one kind use extra rows, up to a limit. The row label shows the total count.
+//! Overlapping faults of one kind use extra rows, up to a limit. The row label shows how many faults of that kind
+//! occurred.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,8 @@
-//! Draws one node's lane in the timeline: bars colored by role, term labels, and markers for crashes, pauses and
+//! Draws one node's lane (row) in the timeline: bars colored by role, term labels, and markers for crashes, pauses and
 //! elections.
 //!
-//! Lanes with many segments are downsampled to one per pixel, keeping the most important role.
+//! A segment is an interval in which the node's role, term and process state do not change. Lanes with many segments
+//! are downsampled to one per pixel, keeping the most important role.
 
 use sim_core::records::terminology::Roles;
 
@@ -56,7 +57,8 @@ impl LanePainter<'_> {
         if lane.segments.len() > SEGMENTS_MAX { self.reduce(&lane.segments) } else { lane.segments.clone() }
     }
 
-    /// Draws a lane's bars. `rect` gives their vertical position, and the chart's time axis their horizontal position.
+    /// Draws a lane's bars. Their vertical position comes from `rect`, and their horizontal position from the chart's
+    /// time axis.
     pub fn bars(&self, canvas: &mut Canvas, lane: &Lane, segments: &[Segment], rect: Rect) {
         let tips = segments.len() <= TIPS_MAX;
         for segment in segments {

@@ -1,5 +1,6 @@
-//! Draws client operations below the timeline, in rows for ok, failed and unknown. Sparse rows show a marker per
-//! operation, and dense rows a histogram. A marker sits at the invocation time, with a line to the completion if known.
+//! Draws client operations below the timeline, with one row for each outcome: ok, failed and unknown. A row with few
+//! operations shows a marker for each; a row with many shows a histogram. A marker sits at the invocation time, with a
+//! line to the completion if known.
 
 use checks::metric::availability::in_flight::{InFlight, outcomes};
 use sim_core::Record;

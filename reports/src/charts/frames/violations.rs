@@ -51,7 +51,7 @@ pub fn layout_markers(run: &Run<'_>, chart: &Chart) -> Vec<Marker> {
         let at = at.map_or_else(String::new, |name| format!(" at {name}"));
         found.push((violation.at.0, true, format!("violated{at}: {}", violation.property)));
     }
-    // Skip a witness that duplicates the property violation added above.
+    // Skip a failed check that only repeats the property violation added above.
     let is_duplicate =
         |anomaly: &str| record.violation.as_ref().is_some_and(|broken| broken.property == anomaly);
     for (check, witness) in run.witnesses().filter(|(_, witness)| !is_duplicate(&witness.anomaly)) {

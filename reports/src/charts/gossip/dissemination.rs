@@ -1,8 +1,9 @@
-//! Heat map of how a rumor or updates spread: a row per node or group of nodes, darker as it receives more. The
-//! cluster-wide infection curve is drawn below.
+//! Heat map of how a rumor or updates spread. Each row is a node or group of nodes, and is darker the more it has
+//! received. The curve below shows the same fraction for the whole cluster.
 //!
-//! For a single rumor, a node has received it or not. For many updates, the shade is the fraction received of recent
-//! updates (made within a fifth of the run's length). Old updates therefore cannot hide current gaps.
+//! For a single rumor, a node has received it or not. For many updates, the shade is the fraction of recent updates
+//! that the node has received. An update counts as recent for a fifth of the run's length, so old updates cannot hide
+//! current gaps.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,7 +37,8 @@ struct Receipt {
 /// The items being spread (a rumor or updates), and when each node received them.
 struct Spread {
     known: Vec<Receipt>,
-    /// For each item, the interval during which it counts toward the total.
+    /// For each item, the interval in which nodes are expected to have it: the whole run for a rumor, or the time in
+    /// which an update counts as recent.
     items: Vec<(u64, u64)>,
     end: u64,
     story: String,

@@ -1,5 +1,6 @@
-//! Heat maps of failure detection. The first has a row per suspected member, darker as more of its watchers suspect it.
-//! The second covers the first crash, with a row per other node: trusts, suspects, or declared dead.
+//! Heat maps of failure detection. The first has a row per suspected member, darker as more of the nodes that monitor
+//! it suspect it. The second has a row per other node, which shows whether that node trusts the first node to crash,
+//! suspects it, or has declared it dead.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -129,8 +130,8 @@ fn crash_detection(record: &Record, all: &[Suspicion], end: u64) -> Option<Crash
     };
     let until = record.lives.iter().find(back).map_or(end, |change| change.at.0);
     let nodes = record.node_count as usize;
-    // A cell is 0.5 once the node suspects the crashed node, and 1 once it declares it dead. The crashed node has no
-    // row.
+    // A cell is 0.5 once its row's node suspects the crashed node, and 1 once it declares the crashed node dead. The
+    // crashed node has no row.
     let others: Vec<usize> = (0..nodes).filter(|other| *other as i64 != node).collect();
     let groups = Groups::of(others.len());
     let mut known = vec![vec![0.0; COLUMNS]; nodes];

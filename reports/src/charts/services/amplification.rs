@@ -1,5 +1,5 @@
-//! Charts retry amplification over time: attempts per call on each edge between services. The value is 1 without
-//! retries or hedging; anything above 1 is extra load.
+//! Charts retry amplification over time: attempts per call for each pair of calling and called service (an edge). The
+//! value is 1 without retries or hedging; anything above 1 is extra load.
 
 use std::collections::BTreeMap;
 

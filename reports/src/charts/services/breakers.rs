@@ -1,5 +1,5 @@
-//! Charts circuit breakers over time: for each edge, the fraction of callers whose breaker was open at the end of each
-//! window. Half-open counts as 0.5.
+//! Charts circuit breakers over time: for each pair of calling and called service, the fraction of callers whose
+//! breaker was open at the end of each time window. Half-open counts as 0.5.
 
 use std::collections::BTreeMap;
 

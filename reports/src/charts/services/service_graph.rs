@@ -16,7 +16,7 @@ use crate::draw::number::{percent, short};
 use crate::draw::style::{ALARM, Color, INK, MARGIN, MUTED, SMALL, VERMILLION};
 use crate::draw::text::fit;
 
-/// Heights in pixels of a service box (`BOX`) and of a row of boxes (`ROW_HEIGHT`).
+/// Height of a service's box, in pixels.
 const BOX: f64 = 66.0;
 const ROW: f64 = 118.0;
 
@@ -225,7 +225,8 @@ fn service(canvas: &mut Canvas, node: &ServiceBox<'_>, figures: &GraphStats, rec
     }
 }
 
-/// Labels an edge with its error rate, degraded-reply rate and amplification, omitting those that are normal.
+/// Labels an edge with its error rate, its rate of degraded replies and its attempts per call, omitting those that are
+/// normal.
 fn label(canvas: &mut Canvas, arrow: &Arrow, edge: &EdgeStats, taken: &mut LabelLayout, whole: &Rect) {
     let mut words = Vec::new();
     if edge.failures > 0 {

@@ -1,7 +1,7 @@
 //! Draws one request's trace as a waterfall, with each span below its parent.
 //!
 //! Picks the failed request with the most spans, which shows the retries, or the slowest request if none failed. Spans
-//! on the critical path are filled, with their self time on the right.
+//! on the critical path are filled. To their right is their self time: the time not spent waiting for child spans.
 
 use std::collections::{BTreeMap, VecDeque};
 

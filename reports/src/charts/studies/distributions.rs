@@ -26,7 +26,7 @@ const GAP: f64 = 34.0;
 /// Maximum number of metrics drawn.
 const METRICS_MAX: usize = 30;
 
-/// Draws the distributions of an exploration.
+/// Draws the metric distributions of an exploration (one scenario run with many seeds).
 #[must_use]
 pub fn distributions(input: &Distributions) -> String {
     let mut canvas = Canvas::new("distributions", WIDTH);
@@ -219,7 +219,7 @@ mod tests {
 
     #[test]
     fn wilson_agrees_with_the_textbook() {
-        // 10 of 100: 5.5% to 17.4% (Brown, Cai and DasGupta 2001, the Wilson interval).
+        // The Wilson interval for 10 of 100 is 5.5% to 17.4% (Brown, Cai and DasGupta 2001).
         let (low, high) = wilson(10, 100);
         assert!((low - 0.0552).abs() < 5e-4 && (high - 0.1744).abs() < 5e-4, "{low} {high}");
         assert_eq!(wilson(0, 50).0, 0.0);

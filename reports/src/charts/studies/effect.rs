@@ -13,7 +13,7 @@ use crate::draw::style::{BLUE, Color, GREEN, INK, LABEL, MARGIN, MUTED, PAPER, S
 use crate::draw::text::{count, fit};
 
 const ROW_HEIGHT: f64 = 34.0;
-/// Column widths in pixels. From left to right: labels, chart, numbers, then win counts.
+/// Width of the label column, in pixels.
 const LABELS: f64 = 210.0;
 const CHART: f64 = 370.0;
 const NUMBERS: f64 = 310.0;
@@ -98,7 +98,7 @@ fn signed_percent(share: f64) -> String {
 }
 
 /// Returns `Some(true)` for a significant improvement and `Some(false)` for a significant regression. Returns `None` if
-/// the difference is not significant or has no better direction.
+/// the difference is not significant, or if neither higher nor lower values count as better.
 fn is_gain(better: Better, policy: &ComparedPolicy) -> Option<bool> {
     if policy.p_adjusted >= 0.05 || policy.difference == 0.0 {
         return None;

@@ -1,7 +1,8 @@
-//! Heat map of a metric over two sweep parameters: cells for a grid, dots for a Latin hypercube. Darker means larger.
+//! Heat map of a metric over two sweep parameters: cells if the sweep is a full grid, dots if it is a Latin hypercube
+//! sample. Darker means larger.
 //!
 //! Each cell also shows its value, so readers need not distinguish shades. With more than two parameters, a cell is the
-//! mean over the others. Points are not interpolated.
+//! mean over the remaining parameters. Points are not interpolated.
 
 use crate::data::sweep::{Point, Sweep};
 use crate::draw::axis::{Axis, Scale};

@@ -1,5 +1,5 @@
-//! Charts how strongly each metric depends on each sweep parameter: a bar for the first-order effect, a diamond for the
-//! standardized regression coefficient.
+//! Charts how strongly each metric depends on each sweep parameter. A bar shows the first-order effect: the share of
+//! the metric's variance that the parameter explains alone. A diamond shows the standardized regression coefficient.
 //!
 //! Interactions are not shown. If a metric varies but all its bars are short, the parameters interact.
 

@@ -1,5 +1,6 @@
-//! Draws the stability map: for each load, the shortest trigger from which the system does not recover (a metastable
-//! failure). It classifies loads as stable, vulnerable or overloaded.
+//! Draws the stability map: for each load, the shortest trigger (a temporary disturbance) from which the system does
+//! not recover. Such a lasting failure is called metastable. The map classifies each load as stable, vulnerable or
+//! overloaded.
 //!
 //! The map does not interpolate between the loads that were tested.
 
@@ -63,7 +64,8 @@ fn region(canvas: &mut Canvas, word: &str, rect: Rect) {
     canvas.text(rect.x + rect.w / 2.0, rect.y + 16.0, &text, &SMALL.bold().middle().color(PAPER));
 }
 
-/// Draws one load's column: the recovery region, the metastable region and a threshold bracket for each trigger size.
+/// Draws one load's column. For each trigger size, shades the trigger durations from which the system recovers and
+/// those from which it does not, and brackets the threshold between them.
 fn draw_column(canvas: &mut Canvas, chart: &Chart, input: &Stability, load: usize) {
     let sizes = &input.loads[load].sizes;
     let pixel = chart.pixel_size().0;
@@ -74,7 +76,7 @@ fn draw_column(canvas: &mut Canvas, chart: &Chart, input: &Stability, load: usiz
     }
     let step = width / sizes.len().max(1) as f64;
     for (i, tipping) in sizes.iter().enumerate() {
-        // Each trigger size has its own background. Leave it blank above the longest trigger tested.
+        // Each trigger size gets its own slice of the column. The slice stays blank above the longest trigger tested.
         let (from, to) = (left + step * i as f64, left + step * (i + 1) as f64);
         let split = tipping.stuck().unwrap_or(input.longest_ns);
         chart.bar(canvas, [(from, chart.y.from), (to, split)], Paint::solid(STABLE));

@@ -1,5 +1,5 @@
-//! Finds the decisions that led to a violation. A decision is a change to a field that a model marks with `headline`,
-//! such as a vote, in the violation's causal past.
+//! Finds the decisions that led to a violation. A decision is a change to a state field that the model flags with
+//! `headline`, such as a vote. Only decisions in the violation's causal past count.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ pub(super) struct Decision<'a> {
     pub(super) after: &'a str,
 }
 
-/// A recording whose events have absolute times.
+/// A recording, with the absolute time of each event. The recording itself stores only the gaps between events.
 pub(super) struct Timeline<'a> {
     pub(super) recording: &'a Recording,
     pub(super) times: Vec<Time>,
@@ -44,7 +44,8 @@ impl<'a> Timeline<'a> {
         kinds.filter(move |(_, what)| Some(**what as usize) == kind).map(|(event, _)| event)
     }
 
-    /// Returns the last decisions in the causal past of the last event at or before `until`, newest first.
+    /// Takes the last event at or before `until`, and returns up to `DECISIONS_MAX` of the latest decisions in its
+    /// causal past, newest first.
     pub(super) fn decisions(&self, until: Time) -> Vec<Decision<'a>> {
         let past = self.causal_past(self.times.partition_point(|at| *at <= until));
         let mut decisions = Vec::new();
@@ -70,7 +71,8 @@ impl<'a> Timeline<'a> {
         decisions.into_iter().take(DECISIONS_MAX).map(|(_, decision)| decision).collect()
     }
 
-    /// Returns, for each of the first `count` events, whether it is in the causal past of the last of them (inclusive).
+    /// Returns, for each of the first `count` events, whether it is in the causal past of event `count - 1`. That event
+    /// counts as part of its own past.
     fn causal_past(&self, count: usize) -> Vec<bool> {
         let events = &self.recording.events;
         let mut past = vec![false; count];

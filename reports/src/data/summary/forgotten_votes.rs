@@ -6,8 +6,8 @@ use sim_core::records::recording::{Recording, Track};
 use sim_core::records::terminology::Roles;
 use sim_core::{Peer, Record, Time};
 
-/// Finds a node that supported one leader of the last epoch before a violation, restarted, and then supported another.
-/// Returns the time and a description.
+/// Finds a node that voted for one leader, restarted, and then voted for another leader of the same epoch. Considers
+/// only the last epoch before the violation. Returns the time of the second vote and a description.
 pub(super) fn forgotten_vote(record: &Record, recording: &Recording) -> Option<(Time, String)> {
     let violation = record.violation.as_ref()?;
     let roles = Roles::of(record);

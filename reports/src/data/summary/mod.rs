@@ -1,6 +1,6 @@
-//! The key moments of a run: one sentence, a few timed moments, and the steps of the player.
+//! Summarizes a run as one sentence, a few key moments, and the steps that the interactive player moves between.
 //!
-//! Pages, the terminal and the player display this selection and make none of their own.
+//! Pages, the terminal and the player all show this summary; none of them selects events itself.
 
 mod decisions;
 mod forgotten_votes;
@@ -39,7 +39,8 @@ pub struct Moment {
     pub kind: &'static str,
 }
 
-/// Summarizes a run. `recording` supplies the times of marks, which the record lacks.
+/// Summarizes a run. `recording` supplies the times of marks (named events that the model reports), which the record
+/// lacks.
 #[must_use]
 pub fn story(run: &Run<'_>, recording: Option<&Recording>) -> Story {
     Story { sentence: sentence::sentence(run), moments: moments::moments(run, recording) }
@@ -64,7 +65,7 @@ fn format_list(peers: &[Peer], name: impl Fn(&Peer) -> String) -> String {
     }
 }
 
-/// Returns the node's role at time `at`, if it is an exclusive role such as leader.
+/// Returns the node's role at time `at`, if only one node at a time should hold that role, such as leader.
 fn exclusive_role(record: &Record, node: Peer, at: Time) -> Option<&str> {
     let before = record.statuses.iter().take_while(|change| change.at <= at);
     let role = before.filter(|change| change.node == node).last()?.role.as_str();

@@ -29,7 +29,8 @@ const WEIGHT_MIN: u32 = 25;
 const MOMENTS_MIN: usize = 3;
 /// Maximum length of an operation's description, in characters.
 const TEXT_MAX: usize = 100;
-/// A takeover up to this long before the old leader steps down counts as the same handover.
+/// A new leader counts as the old leader's successor even if it takes over up to this long before the old leader steps
+/// down.
 const HANDOVER_WINDOW: SimDuration = SimDuration::ms(50);
 /// Replica divergence shorter than this is just messages in flight, and is not reported.
 const DIVERGENCE_MIN: SimDuration = SimDuration::ms(200);
@@ -140,7 +141,8 @@ fn leaders(record: &Record, all: &mut Candidates) {
     let fault = record.effective_faults().next().map(|fault| fault.at);
     let mut after_fault = false;
     let mut roles: BTreeMap<Peer, &str> = BTreeMap::new();
-    // Collect only changes into an exclusive role. A node that already had the role merely started a new epoch.
+    // Collect only changes into a role that one node holds at a time, such as leader. A node that already had the role
+    // merely started a new epoch.
     let mut new: Vec<&StatusChange> = Vec::new();
     let mut stepped_down: Option<(&StatusChange, &str)> = None;
     for change in &record.statuses {
@@ -316,8 +318,8 @@ fn client_results(run: &Run<'_>, all: &mut Candidates) {
         let mean = last.completed.since(first.completed).0 / ends.len() as u64;
         if length.0 / 20 > mean {
             let text = format!("first answer after {} without one", duration(length.0 as f64));
-            // Blame a fault that started during or shortly before the gap. A short gap without a cause gets a low
-            // weight.
+            // Attribute the gap in replies to a fault that started during or shortly before it. A short gap without
+            // such a fault gets a low weight.
             let from = at.0.saturating_sub(length.0.saturating_mul(2));
             let cause = record
                 .faults

@@ -76,8 +76,8 @@ fn spread(record: &Record) -> Option<String> {
 fn starved_clients(record: &Record) -> Option<String> {
     let waits = outage::longest_per_client(record);
     let longest = waits.iter().copied().max().filter(|longest| *longest >= SimDuration::ms(500))?;
-    // Split clients into those that waited at least half of the longest wait, and those that waited less than a
-    // quarter.
+    // Count as starved the clients that waited at least half as long as the longest wait, and as served those that
+    // waited less than a quarter as long. Say nothing if any client falls in between.
     let (many, few) = (
         waits.iter().filter(|wait| wait.0 * 2 >= longest.0),
         waits.iter().filter(|wait| wait.0 * 4 < longest.0),
@@ -92,8 +92,8 @@ fn starved_clients(record: &Record) -> Option<String> {
     })
 }
 
-/// Describes the fault that preceded time `at`, if it is the only fault so far or the only active one. With several,
-/// the cause is ambiguous.
+/// Describes the fault that preceded time `at`, if it is the only fault so far or the only active one. Otherwise
+/// returns `None`, because the cause is ambiguous.
 fn preceding_fault(record: &Record, at: Time) -> Option<String> {
     let faults = record.faults.iter().enumerate().filter(|(_, fault)| fault.no_effect().is_none());
     let before: Vec<_> = faults.filter(|(_, fault)| fault.at <= at).collect();

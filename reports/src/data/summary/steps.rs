@@ -19,9 +19,9 @@ use crate::draw::style::in_epoch;
 
 /// Maximum number of steps before a violation, not counting key moments.
 const BEFORE_VIOLATION_MAX: usize = 30;
-/// Each occurrence of a mark is a step if there are at most this many.
+/// If a mark (a named event that the model reports) occurs at most this many times, each occurrence is a step.
 const RARE_MARK_MAX: usize = 2;
-/// A source of steps is dropped entirely if it has more than this many.
+/// If one source of steps, such as faults or role changes, yields more than this many, all its steps are dropped.
 const SOURCE_MAX: usize = 120;
 /// Maximum number of one violation's operations that become steps.
 const OPERATIONS_MAX: usize = 8;
@@ -37,11 +37,11 @@ const MOMENT: u8 = 3;
 pub(crate) struct Step {
     at: Time,
     text: String,
-    /// A kind of [`Moment`], or `role`, `decision` or `end`.
+    /// Category of the step: any `kind` that a `Moment` can have, or `role`, `decision` or `end`.
     kind: &'static str,
     /// Among the steps of one instant, the highest rank comes first.
     rank: u8,
-    /// The peers that the player highlights, as [`peer_code`] numbers them.
+    /// The nodes and clients that the player highlights, encoded by `peer_code`.
     who: Vec<i64>,
 }
 
@@ -98,7 +98,8 @@ fn merge(steps: &[Step]) -> Step {
     let mut texts = vec![first.text.as_str()];
     for step in &steps[1..] {
         let is_second_leader = step.kind == "leader" && first.kind == "leader";
-        // A moment already describes the fault, the role or the operation.
+        // If the first step is a key moment, it already describes the fault, role change or operation, so skip steps of
+        // those kinds.
         let adds_detail = first.rank < MOMENT || ["decision", "mark", "end"].contains(&step.kind);
         if (is_second_leader || step.kind != first.kind && adds_detail)
             && !texts.contains(&step.text.as_str())
@@ -118,7 +119,7 @@ fn faults(record: &Record) -> Vec<Step> {
         return steps;
     }
     for (index, fault) in effective {
-        // The player draws walls between the sides of a partition.
+        // The player shows a partition as walls between its sides, so no nodes need highlighting.
         let has_walls = record.parted.iter().any(|parted| parted.fault == index && parted.groups.len() > 1);
         let who: Vec<i64> = fault.targets.iter().filter(|_| !has_walls).copied().map(peer_code).collect();
         let text = describe_fault(record, index, fault);
@@ -130,7 +131,7 @@ fn faults(record: &Record) -> Vec<Step> {
     steps
 }
 
-/// Nodes that enter an election, win one, or stop leading.
+/// Returns a step for each time a node enters an election, wins one, or stops leading.
 fn role_changes(record: &Record) -> Vec<Step> {
     let roles = Roles::of(record);
     let mut latest: BTreeMap<Peer, &str> = BTreeMap::new();
@@ -148,7 +149,7 @@ fn role_changes(record: &Record) -> Vec<Step> {
     steps.take(SOURCE_MAX + 1).collect()
 }
 
-/// The start and the end of the operations that violations are about.
+/// Returns steps for the start and the end of the operations involved in violations.
 fn operations(run: &Run<'_>, timeline: &Timeline<'_>) -> Vec<Step> {
     let (record, events) = (run.record, &timeline.recording.events);
     let mut steps = Vec::new();
@@ -173,7 +174,7 @@ fn operations(run: &Run<'_>, timeline: &Timeline<'_>) -> Vec<Step> {
     steps
 }
 
-/// The decisions that led to the violation of an invariant.
+/// Returns steps for the decisions, such as votes, that led to the violation of an invariant.
 fn decisions(run: &Run<'_>, timeline: &Timeline<'_>) -> Vec<Step> {
     let mut invariants = run.witnesses().filter(|(_, witness)| witness.entries.is_empty());
     let Some(until) = invariants.find_map(|(_, witness)| violated_at(run.record, witness)) else {
@@ -187,7 +188,8 @@ fn decisions(run: &Run<'_>, timeline: &Timeline<'_>) -> Vec<Step> {
     timeline.decisions(until).into_iter().map(step).collect()
 }
 
-/// Rare marks, such as an expired lease, and frequent marks that first occur after a fault, such as an open breaker.
+/// Returns steps for rare marks, such as an expired lease, and for frequent marks that first occur after a fault, such
+/// as an open breaker.
 fn marks(record: &Record, timeline: &Timeline<'_>) -> Vec<Step> {
     let events = &timeline.recording.events;
     let mut occurrences: BTreeMap<u32, Vec<usize>> = BTreeMap::new();
@@ -218,7 +220,8 @@ fn marks(record: &Record, timeline: &Timeline<'_>) -> Vec<Step> {
     steps
 }
 
-/// Returns the final step: the violations that have no time, or else the verdict.
+/// Returns the final step. It lists the violations that are known only at the end of the run or, if there are none,
+/// gives the verdict.
 fn ending(run: &Run<'_>) -> Step {
     let untimed = run.witnesses().filter(|(_, witness)| violated_at(run.record, witness).is_none());
     let texts: Vec<String> =

@@ -99,7 +99,7 @@ struct Check<'a> {
     story: &'a [String],
     /// 1-based history indexes of the operations involved in the violation.
     operations: Vec<usize>,
-    /// The objects that these operations access, under the names that nodes use in their state views.
+    /// The objects that the violation's operations access, named as the player shows them in a node's state.
     objects: BTreeSet<String>,
     /// Time of the violation.
     at: Option<Time>,

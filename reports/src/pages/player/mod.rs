@@ -23,7 +23,7 @@ pub struct PlayerData<'a> {
     pub recording: &'a Recording,
     /// The scenario author's notes, one per line: what to look for and what to try next.
     pub notes: &'a [String],
-    /// IDs of the scenario's fault entries. Interventions refer to faults by these IDs.
+    /// IDs of the scenario's fault entries. A user's changes in the player refer to faults by these IDs.
     pub fault_lines: &'a [u32],
     /// Length of the phase in which faults are injected.
     pub duration: SimDuration,
@@ -44,7 +44,8 @@ impl<'a> Player<'a> {
         Player { played, annotations, source: None }
     }
 
-    /// Adds the run's scenario. If `cargo xtask engine` compiled the engine, the page can then change the run.
+    /// Adds the run's scenario, so that the page can modify and rerun it. This works only if `cargo xtask engine` has
+    /// compiled the WebAssembly engine.
     #[must_use]
     pub fn live(self, source: &'a Source<'a>) -> Player<'a> {
         Player { source: Some(source), ..self }

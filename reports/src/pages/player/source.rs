@@ -23,7 +23,7 @@ struct Document<'a> {
     name: &'a str,
     text: &'a str,
     set: &'a [String],
-    /// A string, because JavaScript numbers have only 53 bits of precision.
+    /// The seed, as a string because JavaScript numbers have only 53 bits of precision.
     seed: String,
     fingerprint: String,
 }

@@ -3,12 +3,12 @@
 use sim_core::Time;
 use sim_core::records::recording::StateSnapshot;
 
-/// Returns whether a field's text stands for an object without a value.
+/// Returns whether a state field's text means that a stored object has no value.
 pub(super) fn is_no_value(text: &str) -> bool {
     ["", StateSnapshot::NO_VALUE, "nil"].contains(&text)
 }
 
-/// Returns whether a field's text stands for anything absent, such as a value, a vote or a leader.
+/// Returns whether a state field's text means "none", such as no value, no vote or no leader.
 pub(super) fn is_nothing(text: &str) -> bool {
     is_no_value(text) || [StateSnapshot::NOBODY, "none", "Nil"].contains(&text)
 }
@@ -33,6 +33,6 @@ pub(super) struct StateChange {
     pub(super) is_committed: bool,
     /// Whether the only change is that the entry became committed.
     pub(super) is_commit: bool,
-    /// True if the change happened at boot, so any lost value had not been persisted.
+    /// True if the change happened at boot. A value that disappears in such a change had not been persisted.
     pub(super) is_boot: bool,
 }

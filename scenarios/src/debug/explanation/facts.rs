@@ -125,7 +125,7 @@ impl Facts {
         if let Some(Fact::Status(status)) = self.all.get(&line) { Some(*status) } else { None }
     }
 
-    /// The class of the role that a node takes in a line.
+    /// Returns the class, such as leader or candidate, of the role that a node takes at `line`.
     pub(super) fn class(&self, line: u64) -> Option<RoleClass> {
         self.status(line).map(|status| self.terminology.class_of(status.role))
     }
@@ -141,7 +141,7 @@ impl Facts {
     }
 }
 
-/// Returns whether `value` equals `tracked` or is a list that contains it.
+/// Returns whether `value` equals `sought` or is a list that contains `sought`.
 fn has(value: &Value, sought: &Value) -> bool {
     value == sought || matches!(value, Value::List(items) if items.contains(sought))
 }

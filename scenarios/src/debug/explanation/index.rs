@@ -25,9 +25,10 @@ pub(super) struct RunIndex {
     pub(super) lines: Vec<TraceLine>,
     /// Changes to the nodes' state, in trace order.
     pub(super) changes: Vec<StateChange>,
-    /// Changes in each node's view of state that all nodes should agree on: line id, node and new view.
+    /// Changes to each node's view of the state that all nodes should agree on, as (trace line id, node, new view).
     beliefs: Vec<(u64, String, String)>,
-    /// For each line that sends a message, the id of the line where it was delivered or dropped. 0 otherwise.
+    /// For each trace line, the id of the line at which the message that it sent was delivered or dropped, or 0 if
+    /// there is none.
     deliveries: Vec<u32>,
     /// Structured content of the trace lines.
     pub(super) facts: Facts,
@@ -35,12 +36,12 @@ pub(super) struct RunIndex {
     operations: BTreeMap<u64, (u64, u64)>,
 }
 
-/// Which fields are remembered.
+/// Selects the state fields whose changes the index records.
 pub(super) type FieldFilter<'a> = &'a dyn Fn(&Field) -> bool;
 
 impl RunIndex {
-    /// Runs a scenario and indexes it. Nodes expose their state for `keys` and for the log indexes in `entries`.
-    /// `values` are tracked through messages.
+    /// Runs a scenario and indexes the run. Records the nodes' state for `keys` and for the log indexes in `entries`,
+    /// and which messages carry one of `values`.
     pub(super) fn of(
         loaded: &ValidScenario,
         seed: u64,
@@ -125,8 +126,8 @@ impl RunIndex {
     /// nothing.
     pub(super) fn change_reason(&self, change: &StateChange, nodes: usize) -> String {
         let is_value = change.field.0 == "value";
-        // Name the trigger only if a value was deleted or arrived in that message. Otherwise its operation already
-        // explains the change.
+        // For a change to a stored value, name the trigger only if the value was deleted or the triggering message
+        // carried it. Otherwise the client's operation already explains the change.
         let says = if is_value {
             change.after.is_empty() || self.facts.carries_shown(change.line, &change.after)
         } else {
@@ -183,7 +184,7 @@ impl<L: Fn(&AnyNode) -> StateSnapshot> Observer<AnyNode> for StateTracker<'_, L>
     }
 
     fn after(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
-        // Each effect has already added one trace line.
+        // Each effect of this step has already added one trace line, so the effects match the last lines of the trace.
         let first = self.lines.borrow().len() - step.effects.len() + 1;
         (first as u64..).zip(step.effects).for_each(|(line, effect)| self.facts.effect(line, effect));
         let (Some((line, is_boot)), Some(state)) = (self.event, step.states.get(step.node)) else {
@@ -215,7 +216,8 @@ impl<L: Fn(&AnyNode) -> StateSnapshot> Observer<AnyNode> for StateTracker<'_, L>
             before.iter().filter(|(key, _)| !now.contains_key(*key)).map(|(key, old)| (key, old, &nothing));
         for (key, old, new) in present.chain(gone) {
             let is_same_content = old.content() == new.content();
-            // Nodes relearn the commit index after every boot, so losing a commit mark at boot is not a change.
+            // Nodes relearn the commit index after every boot, so an entry that merely stops showing as committed at
+            // boot has not changed.
             let is_known = is_boot && old.is_committed;
             if is_same_content && (old.is_committed == new.is_committed || is_known) {
                 continue;

@@ -1,4 +1,4 @@
-//! Explains violations of aggregate checks through a representative example: one failed operation, the first elections,
+//! Explains a failed check on a whole-run total or metric through one example: a failed operation, the first elections,
 //! or one measurement.
 
 use std::collections::BTreeMap;
@@ -66,7 +66,8 @@ impl Explainer<'_> {
         end
     }
 
-    /// Adds a step that lists the failed candidates between two trace lines, if no node became leader.
+    /// If no node became leader between trace lines `begin` and `end`, adds a step that lists the nodes that ran for
+    /// election.
     fn add_candidates(&mut self, begin: u64, end: u64) {
         let lines = &self.run.lines[begin as usize - 1..end as usize];
         let facts = &self.run.facts;

@@ -253,7 +253,7 @@ impl<'a> Explainer<'a> {
         }
     }
 
-    /// Adds rare marks recorded by the nodes involved in the explanation.
+    /// Adds steps for rare marks (named events that the model reports) at the nodes involved in the explanation.
     fn add_rare_marks(&mut self, kind: Kind, end: u64) {
         /// A mark is rare if it occurs at most once per this many events.
         const EVENTS_PER_RARE_MARK: u64 = 20;

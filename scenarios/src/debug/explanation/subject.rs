@@ -41,7 +41,7 @@ pub(super) struct Subject {
     pub(super) keys: Vec<Option<Key>>,
     /// Nodes named in the violation's message.
     pub(super) nodes: Vec<String>,
-    /// Log indexes named in the violation's message.
+    /// Indexes of the log entries named in the violation's message.
     pub(super) entries: Vec<u64>,
     /// Name, node, value and time of a representative out-of-bounds measurement.
     pub(super) measure: Option<(String, usize, i64, Time)>,
@@ -105,7 +105,8 @@ impl Subject {
         subject
     }
 
-    /// Adds the writes of the values that the subject's reads returned, including a value that appears twice in a list.
+    /// For each value that the subject's reads returned, adds the operation that wrote it. If the only operation
+    /// returned a list, does so for the first duplicate in that list.
     fn add_origins(&mut self, all: &[Entry]) {
         let reads =
             self.operations.iter().filter_map(|index| all.get(*index)).filter(|_| self.kind == Kind::Replies);
@@ -186,15 +187,15 @@ impl Subject {
     }
 }
 
-/// The first replica that lacks something at the end of the run.
+/// Returns the lowest-numbered replica that is still behind the others at the end of the run.
 fn first_behind(record: &Record) -> Option<Peer> {
     let end = record.measures.get("replicas_unsettled")?.last()?.at;
     let behind = record.measures.get("replica_behind")?.iter();
     behind.filter(|measure| measure.at == end && measure.value > 0).map(|measure| measure.node).min()
 }
 
-/// Picks representative operations from a large witness: the last few to complete, plus the slowest of the rest if it
-/// took over a second.
+/// Picks representative operations from a violation that involves many: the last few to complete, plus the slowest of
+/// the rest if it took over a second.
 fn representative_ops(all: &[Entry], indexes: &[usize]) -> Vec<usize> {
     if indexes.len() <= OPERATIONS_MAX {
         return indexes.to_vec();

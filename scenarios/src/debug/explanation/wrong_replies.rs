@@ -37,7 +37,8 @@ impl Explainer<'_> {
             last = self.run.lines.len() as u64;
         }
         self.add_value_holders(&all, first, last);
-        // If several nodes replied, or a different node was already leader, show when each became leader.
+        // If several nodes replied, or the one that replied was not the latest leader, show when each of these nodes
+        // became leader.
         let latest =
             self.run.lines[..first as usize].iter().rev().find(|line| self.run.facts.is_leading(line.id));
         let leader = latest.map(|line| line.who.as_str());

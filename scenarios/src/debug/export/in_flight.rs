@@ -1,7 +1,7 @@
-//! Tracks per-message data from a send until the last trace line that the send causes.
+//! Keeps data about each sent message until the last trace line that the send causes.
 //!
-//! A message may arrive twice or never, which is unknown at send time. A first pass over the run therefore counts each
-//! line's effects, using one byte per line.
+//! At send time it is unknown whether a message will arrive once, twice or never. A first pass over the run therefore
+//! counts how many lines each line causes, using one byte per line.
 
 use std::collections::BTreeMap;
 
@@ -14,13 +14,14 @@ use super::Run;
 pub(super) struct InFlight<T> {
     /// Id of the first trace line in the exported window.
     first: u64,
-    /// For each line of the window, the number of its effects still to come. `u8::MAX` means too many to count.
+    /// For each line of the window, how many of the lines that it causes are still to come. `u8::MAX` means too many to
+    /// count.
     effects: Vec<u8>,
     values: BTreeMap<u64, T>,
 }
 
 impl<T: Clone> InFlight<T> {
-    /// Runs the scenario to count effects. Also returns the run's record.
+    /// Runs the scenario once to count how many lines each trace line causes. Also returns the run's record.
     pub(super) fn new(run: &Run<'_>) -> (InFlight<T>, Record) {
         let mut in_flight = InFlight { first: 0, effects: Vec::new(), values: BTreeMap::new() };
         let record = run.lines(|line| {

@@ -68,8 +68,8 @@ struct Event {
     is_shown: bool,
 }
 
-/// Returns the most recent displayable lines that happened before line `last`, following causes and per-host order
-/// transitively. Includes all faults.
+/// Returns the most recent displayable lines in the causal past of line `last`: its causes and the earlier lines of the
+/// same node or client, transitively. Includes all faults.
 fn causal_past(run: &Run<'_>, last: u64) -> Vec<TraceLine> {
     let (mut events, mut numbers) = (Vec::new(), BTreeMap::new());
     run.lines(|line| {

@@ -80,8 +80,8 @@ fn traces(run: &Run<'_>, record: &Record, out: &mut dyn Write) -> io::Result<()>
     })
 }
 
-/// Writes the operations that begin in the window. Each process of the history becomes an instance of the service
-/// `clients`.
+/// Writes the operations that begin in the exported time window. Each client process in the history becomes an instance
+/// of the service `clients`.
 fn operations(run: &Run<'_>, record: &Record, out: &mut dyn Write) -> io::Result<()> {
     let entries = &record.history.entries;
     let mut by_process: BTreeMap<u32, Vec<usize>> = BTreeMap::new();

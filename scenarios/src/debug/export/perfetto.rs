@@ -1,7 +1,7 @@
 //! Exports a run as Chrome JSON trace events, for Perfetto.
 //!
-//! Each node is a process, with roles as slices, events as instants and messages as arrows. Two more processes show
-//! client operations and faults.
+//! Each node appears as a Perfetto process, with its roles as slices (time intervals), its events as instants and its
+//! messages as arrows. Two more processes show client operations and faults.
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};

@@ -2,11 +2,13 @@
 
 use rayon::iter::{IndexedParallelIterator, IntoParallelIterator, ParallelIterator};
 
-/// Maximum number of chunks to split the items into, for short runs. Items that remain at that granularity are kept.
+/// Maximum number of chunks to split the items into. Slow runs use fewer. Chunks are not split further, even if they
+/// contain several items.
 pub(super) const CHUNKS_MAX: u64 = 64;
 
-/// Removes chunks of `items` while `fails` still holds, halving the chunk size when no chunk can go. Stops at single
-/// items or at `max_chunks` chunks. The result does not depend on the number of threads.
+/// Removes chunks of `items` as long as `fails` returns true for the rest. Halves the chunk size when no chunk can be
+/// removed, down to single items or until there are `max_chunks` chunks. The result does not depend on the number of
+/// threads.
 pub(super) fn ddmin<T: Clone + Send + Sync>(
     mut items: Vec<T>,
     max_chunks: u64,

@@ -16,7 +16,7 @@ pub(super) fn operations(scenario: &Scenario, record: &Record) -> Vec<(usize, Sc
     let all: u32 = scenario.clients.iter().map(|group| group.count).sum();
     let mut issued = vec![0; all as usize];
     let entry = |entry: &sim_core::Entry| {
-        // A process id modulo the number of clients gives its client.
+        // The client's index is the process id modulo the number of clients.
         let client = entry.process % all;
         let (mut group, mut index) = (0, client);
         while index >= scenario.clients[group].count {
@@ -30,8 +30,8 @@ pub(super) fn operations(scenario: &Scenario, record: &Record) -> Vec<(usize, Sc
     record.history.entries.iter().map(entry).collect()
 }
 
-/// Converts an operation to a script step. Anything that the step cannot express comes from the same random draws as
-/// before.
+/// Converts an operation to a script step. Details that a step cannot express are regenerated from the random draws of
+/// the original operation, which `number` identifies.
 fn scripted(operation: &Operation, client: u32, number: u64, at: SimDuration) -> Scripted {
     let (ask, value) = match &operation.call {
         Call::Read => (Some(OperationKind::Read), None),
@@ -82,7 +82,7 @@ pub(super) fn script(clients: &[ClientConfig]) -> Option<Vec<(usize, Scripted)>>
     Some(all)
 }
 
-/// Converts each effective fault injection of a run to a fault with a fixed time and named targets.
+/// Converts each fault injection that had an effect in the run to a fault with a fixed time and named targets.
 pub(super) fn injected_faults(scenario: &Scenario, record: &Record) -> Vec<PlannedFault> {
     let name = |peer: &Peer| record.nodes.get(peer.index()).map(|node| node.name.clone());
     let named =

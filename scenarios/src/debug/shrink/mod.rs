@@ -95,7 +95,7 @@ pub const STEPS: [&str; 5] = [
 ];
 
 /// Shrinks a run that fails `check`, or its first failing check if `check` is `None`. Reports progress to
-/// `failure_title`. Set `stop` from another thread to end early with the smallest run so far.
+/// `on_progress`. Set `stop` from another thread to end early with the smallest run so far.
 ///
 /// # Errors
 /// No check fails, or the named check does not fail.
@@ -118,7 +118,8 @@ pub fn shrink(
     apply(&mut judge, FIRST, &mut start, on_progress);
     on_progress(ShrinkProgress::Step(1));
     let mut smaller_cluster = fewer_nodes(&judge, &start);
-    // For long runs, commit to the smaller cluster now. Shrinking both sizes is only affordable for short runs.
+    // If runs are slow, continue with only the smaller cluster. Shrinking both the original and the smaller cluster
+    // would take too long.
     if let Some((smaller, seed)) = smaller_cluster.take_if(|_| judge.is_long()) {
         (start, judge.seed) = (smaller, seed);
         on_progress(ShrinkProgress::Smaller(&start));
@@ -185,15 +186,15 @@ fn minimize(
     on_progress: &dyn Fn(ShrinkProgress<'_>),
 ) -> Scenario {
     judge.seed = earliest_seed(judge, &scenario).unwrap_or(judge.seed);
-    // Entry count at which reseeding last failed to shrink the scenario.
+    // Number of operations and faults when trying other seeds last failed to shrink the scenario.
     let mut stalled_at = usize::MAX;
     loop {
         let start = (scenario.clone(), judge.seed);
         // Remove whole entries first. Only then is it worth simplifying the remaining entries.
         while apply(judge, COARSE, &mut scenario, on_progress) && !judge.is_long() {}
         if !judge.is_long() {
-            // Skip per-entry passes on a long scenario, but lower numeric settings: a smaller snapshot threshold, for
-            // example, can make it short.
+            // With many operations and faults, trying each one is too slow, so only lower numeric settings. A smaller
+            // snapshot threshold, for example, can make most operations unnecessary.
             let passes = if entry_count(&scenario) > FINE_ENTRIES_MAX { SETTINGS } else { FINE };
             apply(judge, passes, &mut scenario, on_progress);
         }
@@ -232,8 +233,7 @@ fn apply(
     is_smaller
 }
 
-/// Runs the scenario and returns its size for ranking: first the number of nodes, operations, faults and lost messages,
-/// then the event count.
+/// Runs the scenario and returns a sort key for its size: (nodes + operations + faults + lost messages, events).
 fn weight(scenario: &Scenario, seed: u64) -> (u64, u64) {
     let outcome = attempt(&ValidScenario::bare(scenario.clone()), seed);
     let Size { nodes, operations, faults, messages, events } = Size::of(&outcome);

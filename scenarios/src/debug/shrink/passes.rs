@@ -21,14 +21,15 @@ pub(super) type Pass = fn(&FailureOracle<'_>, &Scenario) -> Option<Scenario>;
 /// Passes to run first, because they make all later runs faster.
 pub(super) const FIRST: &[Pass] = &[shorter];
 
-/// Passes that remove whole entries, ordered so that each saves the most work for the next.
+/// Passes that remove whole entries (faults, operations or lost messages). Those that save the most work for later
+/// passes come first.
 pub(super) const COARSE: &[Pass] = &[shorter, fewer_faults, fewer_operations, fewer_losses];
 
 /// Passes that simplify the remaining entries.
 pub(super) const FINE: &[Pass] =
     &[fewer_clients, smaller_numbers, weaker_faults, fewer_settings, rounder_times];
 
-/// The only fine pass that can reduce the number of operations or faults needed.
+/// The only pass in `FINE` that can reduce the number of operations or faults needed.
 pub(super) const SETTINGS: &[Pass] = &[smaller_numbers];
 
 /// Returns the maximum number of chunks for delta debugging. Slower runs get fewer.
@@ -110,7 +111,8 @@ fn end_after_window(judge: &FailureOracle<'_>, scenario: &Scenario) -> Option<Sc
     (end < scenario.run.duration).then_some(smaller).filter(|smaller| judge.fails(smaller))
 }
 
-/// Removes unneeded faults, then splits the rest into single injections and removes those that are unneeded.
+/// Removes the faults that the failure does not need. Then replaces the remaining faults with one fault per injection,
+/// and removes the unneeded ones again.
 fn fewer_faults(judge: &FailureOracle<'_>, scenario: &Scenario) -> Option<Scenario> {
     let with = |faults: &[PlannedFault]| Scenario { faults: faults.to_vec(), ..scenario.clone() };
     let mut lines = scenario.faults.clone();
@@ -124,7 +126,8 @@ fn fewer_faults(judge: &FailureOracle<'_>, scenario: &Scenario) -> Option<Scenar
         if judge.fails(&with(&injections)) {
             let injected = injections.len();
             let injections = ddmin(injections, max_chunks(judge), &|lines| judge.fails(&with(lines)));
-            // An event trigger explains more than a fixed time, so keep it unless splitting removed an injection.
+            // An event trigger explains more than a fixed time, so switch to fixed times only if that removed an
+            // injection.
             let has_trigger = smaller.faults.iter().any(|line| line.when.has_cause());
             if injections.len() < injected || !has_trigger {
                 smaller = with(&injections);
@@ -219,7 +222,7 @@ fn weaker_faults(judge: &FailureOracle<'_>, scenario: &Scenario) -> Option<Scena
     (smaller != *scenario).then_some(smaller)
 }
 
-/// Returns the scenarios in which the fault at index `span` is one step weaker.
+/// Returns the scenarios in which the fault at `index` is one step weaker.
 fn weaker(scenario: &Scenario, index: usize) -> Vec<Scenario> {
     let line = &scenario.faults[index];
     let mut lines = Vec::new();
@@ -272,8 +275,8 @@ fn fewer_settings(judge: &FailureOracle<'_>, scenario: &Scenario) -> Option<Scen
         let Some(Kind::Record(_, fields)) = at(root, above).map(|node| &node.kind) else { return false };
         let is_step = fields.iter().any(|(name, _)| name.text == "at");
         let name = fields[*index].0.text.as_str();
-        // Changing the checks or the network would demonstrate something else. So would removing the model's bug, which
-        // may be in any setting other than a time.
+        // Keep the checks and the network, or the scenario would show a different failure. Also keep all model settings
+        // except durations, because any of them may enable the bug.
         let top = top_field(root, path);
         if top == "model" && !at(root, path).is_some_and(is_time) {
             return true;

@@ -60,8 +60,9 @@ pub(super) fn entry_count(scenario: &Scenario) -> usize {
 /// Number of seeds to try for each operation or fault that might be removed.
 const SEEDS_PER_ENTRY: u64 = 240;
 
-/// Removes operations and faults one at a time, retrying with earlier message numbers and with other seeds. An entry
-/// may seem necessary only because it shifts message counts or random draws.
+/// Tries removing each operation and fault in turn. Such an entry may seem necessary only because it shifts message
+/// counts or random draws, so each removal is also tried with other seeds and with `changes` that target earlier
+/// messages.
 pub(super) fn remove_and_reseed(judge: &FailureOracle<'_>, scenario: &Scenario) -> Option<(Scenario, u64)> {
     let steps = |scenario: &Scenario| materialize::script(&scenario.clients).unwrap_or_default();
     let all = entry_count(scenario);
@@ -147,16 +148,16 @@ fn number(change: &mut Change) -> Option<&mut u64> {
     }
 }
 
-/// Number of operations and faults from which a shrunk scenario is still long enough to hunt for a shorter one.
+/// Minimum number of operations and faults in a shrunk scenario for `rehunt` to search for a shorter one.
 const REHUNT_ENTRIES_MIN: usize = 12;
-/// Divisors of the time to failure that give the run lengths for the new hunt, and that hunt's budget in runs and
-/// events.
+/// `rehunt` divides the time to failure by each of these to get the run lengths to try.
 const REHUNT_DIVISORS: [u64; 3] = [8, 4, 2];
 const REHUNT_RUNS_MAX: u64 = 6_000;
 const REHUNT_EVENTS_MAX: u64 = 4_000_000;
 
-/// Hunts for the same failure in a shorter run with a few random faults, if `found` is still long. In a long series of
-/// faults, early faults may only shift the random draws of later faults, so that none can be removed.
+/// Searches for the same failure in a shorter run with a few random faults, if `found` still has many operations and
+/// faults. Shrinking can get stuck on a long series of faults, because removing an early fault shifts the random draws
+/// of later ones.
 pub(super) fn rehunt(
     judge: &FailureOracle<'_>,
     start: &Scenario,

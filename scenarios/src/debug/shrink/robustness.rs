@@ -25,7 +25,7 @@ pub(super) fn robustness(judge: &FailureOracle<'_>, scenario: &Scenario, seed: u
     LATENCIES.iter().filter(|factor| judge.fails_with(&with_latency(scenario, **factor), seed)).count()
 }
 
-/// Returns the seed whose failure survives the most latency changes without making the run larger.
+/// Returns the seed that fails under the most latency factors, among the seeds that do not make the run larger.
 pub(super) fn most_robust_seed(judge: &FailureOracle<'_>, scenario: &Scenario) -> u64 {
     let current = robustness(judge, scenario, judge.seed);
     // Skip long runs, since testing each seed takes up to five runs.
@@ -67,8 +67,8 @@ pub(super) fn with_slack(judge: &FailureOracle<'_>, scenario: &Scenario) -> Scen
     sound.next().unwrap_or_else(|| scenario.clone())
 }
 
-/// Removes faults that the final steps made unnecessary. Gives the remaining faults explicit ids if the failure depends
-/// on their random streams, so that adding a fault later does not change the streams.
+/// Removes faults that the last shrinking steps made unnecessary. If the failure depends on the random streams of the
+/// remaining faults, gives those faults explicit ids, so that adding a fault later does not change the streams.
 pub(super) fn finalize_faults(judge: &FailureOracle<'_>, scenario: Scenario) -> Scenario {
     if judge.is_long() || scenario.faults.is_empty() {
         return scenario;

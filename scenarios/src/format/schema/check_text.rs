@@ -23,7 +23,8 @@ impl CheckSpec {
     }
 }
 
-// `remote = "Self"` makes serde derive inherent functions for the built-in checks. These trait impls delegate to them.
+// `remote = "Self"` makes serde derive inherent functions for the built-in checks. These trait impls delegate to those
+// functions.
 impl Serialize for CheckSpec {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self {

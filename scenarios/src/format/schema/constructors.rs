@@ -80,7 +80,7 @@ impl NetworkSpec {
 }
 
 impl RunSpec {
-    /// Creates a run of the given length with no recovery, quiet or drain phase.
+    /// Creates a run whose fault phase lasts `duration`, with no recovery, quiet or drain phase.
     #[must_use]
     pub fn new(duration: SimDuration) -> RunSpec {
         let none = SimDuration::ZERO;

@@ -69,7 +69,7 @@ pub struct Scenario {
     /// Seed of the run, unless the command line sets one. Default: 1.
     #[serde(default)]
     pub seed: Option<u64>,
-    /// Seed that shuffles the order of simultaneous events. Default: events run in the order of their sources.
+    /// Seed that shuffles the order of simultaneous events. Default: they run in a fixed order, sorted by source.
     #[serde(default)]
     pub tie_break: Option<u64>,
 }
@@ -102,7 +102,7 @@ pub struct ClusterSpec {
     pub prices: Option<Prices>,
 }
 
-/// Prices of a cluster, in any currency. The metric `cost` is their sum over the run.
+/// Prices of a cluster, in any currency. The metric `cost` is the total charge for the run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Prices {
@@ -135,7 +135,7 @@ pub struct Version {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct NetworkSpec {
-    /// Link between any two peers where no topology applies. Default: no latency, no loss.
+    /// Link between any two peers that `topology` does not cover. Default: no latency, no loss.
     #[serde(default = "plain_link")]
     pub link: LinkConfig,
     /// Zones and regions, with the distances between them. Default: none, so `link` applies everywhere.
@@ -158,7 +158,8 @@ pub struct RunSpec {
     #[serde(default, alias = "recovery")]
     #[describe(prefer_alias)]
     pub settle: SimDuration,
-    /// Length of the quiet period after recovery. Clients still issue operations, which `Live` checks. Default: 0.
+    /// Length of the quiet period after recovery. Clients still issue operations, and the `Live` check evaluates those.
+    /// Default: 0.
     #[serde(default, rename = "quiet_period", alias = "calm")]
     pub calm: SimDuration,
     /// Time for pending operations to complete. Clients issue no new ones. Default: 0.
@@ -208,7 +209,8 @@ pub enum CheckSpec {
     MonotonicReads,
     /// Monotonic writes: a client that saw a write sees all earlier writes of the same session.
     MonotonicWrites,
-    /// Writes follow reads: a client that saw a write sees everything that its session had read before it.
+    /// Writes follow reads: a client that saw a write sees everything that the writer's session had read before that
+    /// write.
     WritesFollowReads,
     /// No read misses a write that completed before the read began. This is the guarantee of regular registers, weaker
     /// than linearizability.
@@ -218,11 +220,12 @@ pub enum CheckSpec {
     /// Reads that begin this long after a key's last write all return the same value.
     Converges(SimDuration),
     /// All replicas of an object hold the same state, this long after the last write and the last fault. The check
-    /// compares the states themselves, every 10 ms.
+    /// compares the replicas' states directly, every 10 ms.
     #[serde(alias = "ReplicasConverge")]
     #[describe(prefer_alias)]
     Agrees(SimDuration),
-    /// Acknowledged writes are present this long after a key's last write: nothing lost, nothing resurrected.
+    /// This long after a key's last write, its acknowledged writes are present: nothing is lost, and nothing deleted
+    /// reappears.
     Durable(SimDuration),
     /// No lost updates: this long after a key's last write, each acknowledged write is present or superseded by a
     /// causally later write. A write causally follows everything that its session read and wrote before.
@@ -234,8 +237,8 @@ pub enum CheckSpec {
     Delivery {
         /// Time after the last append to a log from which reads must return every acknowledged record.
         after: SimDuration,
-        /// Whether the records of a client must be in the order in which it sent them, even if it did not wait for
-        /// replies. Default: false.
+        /// Whether a client's records must appear in the order in which the client sent them, even if it did not wait
+        /// for replies. Default: false.
         #[serde(default)]
         pipelined: bool,
         /// Time for which a log must retain a record. Default: forever.
@@ -244,14 +247,15 @@ pub enum CheckSpec {
         /// Number of newest records that a partition must retain. Default: all.
         #[serde(default)]
         retention_records: Option<usize>,
-        /// Whether a log must keep only the latest record of each key. Default: false.
+        /// Whether the log is compacted, so that it needs to retain only the latest record of each key. Default: false.
         #[serde(default)]
         compacted: bool,
     },
     /// Exactly-once consumption: each appended record takes effect once in each consumer group, and records with the
     /// same key take effect in order.
     Consumed {
-        /// Time after its acknowledgement, and after the last fault, within which a record must take effect.
+        /// Deadline for a record to take effect, counted from its acknowledgement or the last fault, whichever is
+        /// later.
         after: SimDuration,
         /// Whether a record may take effect more than once (at-least-once delivery). Default: false.
         #[serde(default)]
@@ -300,7 +304,8 @@ pub enum CheckSpec {
         #[serde(default, alias = "degraded_counts_as_failure")]
         #[describe(prefer_alias)]
         full: bool,
-        /// Period that the error budget covers, which may exceed the run: `30d`. Default: the run.
+        /// Period that the error budget covers, such as `30d`. It may be longer than the run. Default: the length of
+        /// the run.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         period: Option<SimDuration>,
     },
@@ -408,7 +413,8 @@ impl CheckSpec {
         }
     }
 
-    /// Start of the name of a `Sometimes` check. Results and stored runs identify a check only by its name.
+    /// Prefix of the name of a `Sometimes` check. Results and stored runs identify a check only by its name, so the
+    /// prefix marks its kind.
     const SOMETIMES: &str = "sometimes ";
 
     /// Returns the mark that the check with this name waits for, if it is a `Sometimes` check.
@@ -444,8 +450,8 @@ impl Scenario {
         self.faults.iter().cloned().map(FaultSpec::from).collect()
     }
 
-    /// Builds the engine's configuration for this scenario with the given node groups. It omits the faults, which
-    /// `Scenario::fault_specs` returns.
+    /// Builds the engine's configuration for this scenario with the given node groups. The configuration has no faults;
+    /// get those from `Scenario::fault_specs`.
     pub(crate) fn world_config<C>(&self, groups: Vec<NodeGroup<C>>, seed: u64) -> WorldConfig<C> {
         WorldConfig {
             seed,

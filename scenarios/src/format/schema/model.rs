@@ -90,12 +90,12 @@ pub(crate) struct ModelConstants {
     pub(crate) replicated: bool,
     pub(crate) has_invariants: bool,
     pub(crate) message_kinds: &'static [&'static str],
-    /// The vocabulary that the model declares, and the node type's vocabulary, which the engine uses to validate
-    /// faults.
+    /// The role, mark and message names declared by `[the model, its node type]`. The engine validates faults against
+    /// the node type's.
     pub(crate) words: [Option<Vocabulary>; 2],
 }
 
-/// A sample of the data stored across all live nodes.
+/// A sample of the data stored across all nodes that are up.
 #[derive(Default)]
 pub(crate) struct ClusterSample {
     /// See [`Model::replicas`].

@@ -45,7 +45,7 @@ impl Describe for ModelSpec {
 }
 
 impl<'de> Deserialize<'de> for ModelSpec {
-    /// Deserializes via the scenario syntax tree, the only format that contains models. This avoids compiling each
+    /// Deserializes via the scenario syntax tree, since only scenario files contain models. This avoids compiling each
     /// model's parser for other deserializers.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<ModelSpec, D::Error> {
         registry::read_model(&tree_of(deserializer)?).map_err(raise)

@@ -17,7 +17,8 @@ use super::check::CustomCheck;
 use super::model::{ENUM, ModelSpec};
 use crate::format::syntax::{Node, ParseError, read_variant, variant_name};
 
-/// Declares the built-in models in the order of listings, each with the feature that compiles it.
+/// Declares the built-in models in the order in which they are listed to users, each with the Cargo feature that
+/// enables it.
 macro_rules! built_in_models {
     ($($model:ident: $feature:literal,)*) => {
         static MODELS: GlobalRegistry<ModelSpec> = GlobalRegistry::new(|| {
@@ -138,8 +139,8 @@ impl<T> GlobalRegistry<T> {
         self.extended.read().unwrap_or_else(PoisonError::into_inner).is_some()
     }
 
-    /// Adds an entry unless it is already present. Panics if another type has its name. `kind` is the plural noun for
-    /// that message.
+    /// Adds an entry unless it is already present. Panics if another type has the same name. `kind` is the plural noun
+    /// used in the panic message.
     fn add(&'static self, kind: &str, (entry, reader): (Entry, Reader<T>)) {
         let mut extended = self.extended.write().unwrap_or_else(PoisonError::into_inner);
         let known = extended.unwrap_or(&self.built_in);
@@ -152,7 +153,7 @@ impl<T> GlobalRegistry<T> {
     }
 }
 
-/// Returns the entry of a built-in model. The bound asserts that its running `World` can move between threads.
+/// Returns the entry of a built-in model. The `Send` bound asserts that the model's `World` can move between threads.
 #[cfg_attr(
     not(any(feature = "consensus", feature = "stores", feature = "epidemic")),
     expect(dead_code, reason = "this build has no built-in model")
@@ -282,8 +283,8 @@ pub(crate) fn read_model(model: &Node) -> Result<ModelSpec, ParseError> {
     all.read(name, model).unwrap_or_else(|| Err(ParseError::unknown("model", name, all.names())))
 }
 
-/// Returns the variant name at `node`, which must be in `known`. For an unknown name with no close match, the error
-/// uses `hint` as a hint on registering custom types.
+/// Returns the variant name at `node`, which must be in `known`. If the name is unknown and has no close match, the
+/// error includes `hint`, which explains how to register custom types.
 pub(super) fn known_name<'a>(
     node: &'a Node,
     kind: &str,

@@ -1,7 +1,7 @@
 //! Replaces the aliases of fields and variants by their standard names: in trees, in paths and in printed RON.
 //!
-//! Each function follows the [`Shape`] of the value, because an alias belongs to one type: `least` stands for `min` in
-//! a concurrency limit, and for `minimum_calls` in a circuit breaker.
+//! Each function follows the [`Shape`] of the value, because an alias means different things in different types:
+//! `least` stands for `min` in a concurrency limit, and for `minimum_calls` in a circuit breaker.
 
 use sim_core::types::describe::{Description, Member, Shape};
 
@@ -10,15 +10,16 @@ use crate::format::syntax::path::{self, Segment, Step};
 use crate::format::syntax::tree::{Kind, Name, Node, SourceSpan};
 use crate::format::syntax::{locate, parse};
 
-/// Gives all fields and variants in a tree their standard names. Unknown names stay, for the reader to reject.
+/// Gives all fields and variants in a tree their standard names. Leaves unknown names for the deserializer to reject.
 ///
 /// # Errors
-/// A record has two names of one field.
+/// A record sets the same field under two names.
 pub(super) fn standardize_tree(root: &mut Node, shape: Shape) -> Result<(), ParseError> {
     Renamer::default().value(root, shape)
 }
 
-/// The RON of a value with the standard names, in the same layout. A serializer writes the names that serde has.
+/// Replaces the aliases in RON text with standard names, keeping the layout. Serializer output needs this, because
+/// serde's name for a field may be an alias.
 pub(crate) fn standard_text(text: &str, shape: Shape) -> String {
     let mut renamer = Renamer::default();
     if parse::document(text, 0).and_then(|mut root| renamer.value(&mut root, shape)).is_err() {
@@ -27,7 +28,8 @@ pub(crate) fn standard_text(text: &str, shape: Shape) -> String {
     splice(text, renamer.renamed.iter().map(|(span, name)| (span.start, span.end, *name)))
 }
 
-/// A path with the standard names. With the tree, the path may omit the names of variants, as overrides may.
+/// Replaces the aliases in a field path with standard names. If `root` is given, the path may omit variant names, as an
+/// override's path can.
 pub(crate) fn standard_path(text: &str, root: Option<&Node>, shape: Shape) -> String {
     let Ok(mut segments) = path::parse(text) else { return text.to_string() };
     let written = segments.clone();
@@ -42,8 +44,8 @@ pub(crate) fn standard_path(text: &str, root: Option<&Node>, shape: Shape) -> St
     splice(text, names)
 }
 
-/// Gives the steps of a path their standard names, up to the first unknown one. Returns the shape that the known steps
-/// reach.
+/// Gives the steps of a path their standard names, up to the first unknown step. Returns the shape of the value that
+/// the known steps lead to.
 pub(super) fn standardize_segments(
     segments: &mut [Segment],
     mut node: Option<&Node>,
@@ -74,7 +76,7 @@ fn descend(step: &mut Step, node: Option<&Node>, shape: Shape) -> Option<Shape> 
         }
         (Step::Index(_), _) => {}
     }
-    // The path omits the variant that the tree has here.
+    // The path omits a variant name here, so take it from the tree and look inside that variant.
     let variant = shape.member(node?.name()?)?;
     descend(step, content(node?), variant.shape)
 }
@@ -87,7 +89,8 @@ fn content(node: &Node) -> Option<&Node> {
     }
 }
 
-/// Replaces the optional name before a struct's brackets by the only one that serde accepts.
+/// If a struct's standard type name precedes its brackets, replaces it with the alias, which is the only name that
+/// serde accepts.
 fn name_for_serde(name: Option<&mut Name>, of: &Description) {
     if let (Some(name), Some(alias)) = (name.filter(|name| name.text == of.name), of.alias()) {
         name.text = alias.to_string();
@@ -108,7 +111,7 @@ fn splice<'a>(text: &str, replacements: impl Iterator<Item = (usize, usize, &'a 
 /// A walk through a tree that replaces aliases.
 #[derive(Default)]
 struct Renamer {
-    /// The position of each alias with its standard name, in the order of the text.
+    /// The position and standard name of each alias found, in text order.
     renamed: Vec<(SourceSpan, &'static str)>,
 }
 
@@ -178,7 +181,7 @@ impl Renamer {
         self.rename(name, span, &variant);
         let renamed = match &mut node.kind {
             Kind::Tuple(_, items) if items.len() == 1 => self.value(&mut items[0], variant.shape),
-            // A struct or a tuple may stand in the variant's own brackets.
+            // A variant can contain a struct's fields or a tuple's items directly, without a second pair of brackets.
             Kind::Record(_, fields) => self.fields(fields, &variant.shape.members()),
             _ if matches!(variant.shape, Shape::Tuple(_)) => self.value(node, variant.shape),
             _ => Ok(()),

@@ -33,8 +33,8 @@ pub(crate) fn variant_name<'a>(
     NodeDeserializer::of(node).variant_of(enum_name, variants).map(|variant| variant.name)
 }
 
-/// Magic newtype name that makes the deserializer pass the raw syntax node through [`HANDED`]. Serde has no way to hand
-/// a visitor a custom type.
+/// Magic newtype name that makes the deserializer store the raw syntax node in [`HANDED`]. Serde has no way to hand a
+/// visitor a custom type.
 const RAW_NODE_TOKEN: &str = "the tree itself";
 
 thread_local! {

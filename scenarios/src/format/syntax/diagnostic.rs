@@ -25,7 +25,7 @@ pub struct Diagnostic {
     pub width: usize,
     /// Path of the offending field, or empty if the error concerns the whole document.
     pub path: String,
-    /// The values that would have been valid, if the message does not say.
+    /// Description of the valid values, unless `message` already includes it.
     pub expected: Option<String>,
     /// A suggested fix.
     pub help: Option<String>,

@@ -25,7 +25,8 @@ pub(crate) struct Details {
     mention: Option<Mention>,
 }
 
-/// Fields or variants that a problem names. serde supplies the names, and does not know which of them are standard.
+/// The field or variant names that an error mentions. They come from serde and may be aliases, so they are kept for
+/// conversion to standard names.
 #[derive(Clone, Debug)]
 pub(super) enum Mention {
     /// The valid names, and the invalid input found instead.
@@ -46,7 +47,7 @@ pub(super) enum Found {
 }
 
 impl Found {
-    /// The message where a name of this kind is expected.
+    /// Returns the error message. `what` is the noun for the expected name, such as "check".
     fn message(&self, what: &str) -> String {
         match self {
             Found::Name(name) => format!("unknown {what} `{name}`"),
@@ -132,13 +133,15 @@ impl ParseError {
         problem.offering(known, found, Shape::NOTHING)
     }
 
-    /// A value that stands in place of one of these variants. `found` describes it.
+    /// Builds the error for a value that is not a name, where one of `variants` is expected. `found` describes the
+    /// value.
     pub(super) fn no_variant(what: &str, found: String, variants: &[&str]) -> ParseError {
         let found = Found::Value(found);
         ParseError::new(found.message(what)).offering(variants, found, Shape::NOTHING)
     }
 
-    /// Lists the valid names and suggests the nearest one. `shape` turns aliases into standard names.
+    /// Adds the valid names to the error and suggests the nearest one. Uses `shape` to replace aliases with standard
+    /// names.
     fn offering(mut self, valid: &[&str], found: Found, shape: Shape) -> ParseError {
         if let Some(renamed) = shape.description().filter(|of| of.is_enum && of.alias().is_some()) {
             self.0.message = found.message(&kind_of(renamed.name));
@@ -170,7 +173,7 @@ impl ParseError {
         problem
     }
 
-    /// Rewrites the problem with standard names. `shape` describes the value at the problem's path.
+    /// Replaces the aliases in the error with standard names. `shape` describes the value at the error's path.
     pub(super) fn with_standard_names(mut self, shape: Shape) -> ParseError {
         match self.0.mention.take() {
             Some(Mention::Choices { valid, found }) => {
@@ -190,7 +193,7 @@ impl ParseError {
         }
     }
 
-    /// The steps of the path, outermost first, without positions.
+    /// Returns the steps of the error's field path, outermost first. Their byte ranges are not meaningful.
     pub(super) fn segments(&self) -> Vec<Segment> {
         let segment = |text: &String| {
             let index = text.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')?.parse().ok());

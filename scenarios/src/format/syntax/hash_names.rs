@@ -1,7 +1,8 @@
-//! The spelling of field names in the text that a scenario's hash covers. Files do not use it; see `aliases.rs`.
+//! The field names used in the text from which a scenario's hash is computed. For the aliases that files accept, see
+//! `aliases.rs`.
 
-/// Field names, and their spelling in a hash. It applies to the fields of all types, even those of other crates, so any
-/// change to this list changes hashes. `#[describe(prefer_alias)]` renames a field without a line here.
+/// Pairs of (field name, its spelling in hashed text). They apply to the fields of all types, even those of other
+/// crates, so any change to this list changes hashes. A field renamed with `#[describe(prefer_alias)]` needs no entry.
 const ALIASES: [(&str, &str); 11] = [
     ("batch_window", "gather"),
     ("capacity", "room"),

@@ -7,8 +7,8 @@ use crate::format::syntax::error::{ParseError, nearest};
 use crate::format::syntax::path::{self, Segment, Step};
 use crate::format::syntax::tree::{Kind, Node, SourceSpan};
 
-/// Builds a located error for the field at `path`. A `field: ` prefix in `message` extends the path. If the message
-/// quotes a name, the error points to that name in the source.
+/// Builds an error that points to the field at `path` in the source. If `message` starts with `field: `, that field is
+/// appended to the path. If `message` quotes a name, the error points to that name instead.
 pub(crate) fn problem(root: &Node, shape: Shape, path: &str, message: &str, names: &[String]) -> ParseError {
     let mut path = standard_path(path, Some(root), shape);
     let mut message = message;

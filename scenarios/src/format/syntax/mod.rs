@@ -39,7 +39,7 @@ pub(crate) fn read_node<T: DeserializeOwned>(node: &Node) -> Option<T> {
     de::read(node).ok()
 }
 
-/// A text with its overrides applied, ready to be read. Its tree has the standard names of fields and variants.
+/// A syntax tree with its overrides applied and its aliases replaced by standard names, ready to be deserialized.
 #[derive(Debug)]
 pub(crate) struct Document {
     sources: Vec<Source>,
@@ -49,7 +49,7 @@ pub(crate) struct Document {
 
 impl Document {
     /// Parses `text` and applies `path=value` overrides. `origin` names the file in error messages, and `shape`
-    /// describes its type.
+    /// describes the type that the text will be deserialized to.
     pub(crate) fn parse(
         text: &str,
         origin: &str,

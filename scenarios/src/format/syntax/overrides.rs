@@ -12,8 +12,8 @@ use crate::format::syntax::tree::{Kind, Name, Node, SourceSpan};
 /// Sentinel index that means "append to the list".
 const APPEND: usize = usize::MAX;
 
-/// Applies one override. Adds the field if it is missing. An index may be one past the end of a list, which appends.
-/// The tree uses standard names before and after.
+/// Applies one override. Adds the field if it is missing. An index one past the end of a list appends to the list. The
+/// tree must use standard names, and aliases in the override are replaced with them.
 pub(crate) fn apply(root: &mut Node, shape: Shape, line: &str, source: u32) -> Result<(), ParseError> {
     insert(root, shape, line, source)?;
     standardize_tree(root, shape)
@@ -171,7 +171,7 @@ fn put_field(
             }
         }
         Kind::Tuple(None, items) if items.is_empty() && name.starts_with(char::is_uppercase) => {
-            // The node is an empty placeholder, and only variant names are capitalized, so create a variant.
+            // The node is an empty placeholder. A capitalized name can only be a variant, so create that variant.
             let tag = Name { text: name.to_string(), span };
             *node = Node { span, kind: Kind::Tuple(Some(tag), Vec::new()) };
             put_in_variant(node, segments, depth, value, source, line)
@@ -191,7 +191,7 @@ fn put_field(
     }
 }
 
-/// Returns an unknown-field error if an existing field has a similar name.
+/// Returns an unknown-field error if `name` looks like a misspelling of an existing field.
 fn misnamed(
     name: &str,
     fields: &[(Name, Node)],

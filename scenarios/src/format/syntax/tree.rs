@@ -75,7 +75,7 @@ impl Node {
         }
     }
 
-    /// A map's key as a segment of a path.
+    /// Formats this node, a map key, as a segment of a field path.
     pub(super) fn as_segment(&self) -> String {
         match &self.kind {
             Kind::Text(text) | Kind::Word(text) | Kind::Number(text) => text.clone(),

@@ -34,7 +34,7 @@ pub(super) fn children_mut(node: &mut Node) -> Box<dyn Iterator<Item = &mut Node
 }
 
 /// Returns the paths of all record fields, last field first, so that removing them in order does not shift the
-/// remaining paths. A field precedes its nested fields.
+/// remaining paths. Each field is still listed before the fields nested in it.
 pub(crate) fn fields(root: &Node) -> Vec<Path> {
     fn walk(node: &Node, path: &mut Path, found: &mut Vec<Path>) {
         let is_record = matches!(node.kind, Kind::Record(..));

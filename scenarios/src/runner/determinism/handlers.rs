@@ -17,7 +17,7 @@ const TEXT_MAX: usize = 300;
 /// An observer that logs handler calls.
 pub(super) struct HandlerLog {
     calls: Vec<Call>,
-    /// The calls that are also logged as text. Text for all calls of a long run would take too much memory.
+    /// Indexes of the calls that are also logged as text. Text for all calls of a long run would take too much memory.
     window: Range<usize>,
     /// True while the last handler call has not returned.
     in_handler: bool,
@@ -55,7 +55,7 @@ impl HandlerLog {
         HandlerLog { calls: Vec::new(), window, in_handler: false }
     }
 
-    /// Ends the log. A panic counts as the only effect of its handler.
+    /// Ends the log. If the last handler panicked, the panic replaces the hash of that call's effects.
     pub(super) fn finish(&mut self, record: &Record) {
         let Some(panic) = Panic::of(record).filter(|_| self.in_handler) else { return };
         let Some(call) = self.calls.last_mut() else { return };

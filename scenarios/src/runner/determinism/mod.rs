@@ -128,7 +128,7 @@ pub fn sample(loaded: &ValidScenario, seed: u64) -> Result<(), Nondeterminism> {
 /// Replays a capsule once to confirm that it has the same fingerprint and fails the same check.
 ///
 /// # Errors
-/// The failure did not reproduce. Further runs try to identify the nondeterministic handler for the error.
+/// The failure did not reproduce. The error names the nondeterministic handler, if further runs can identify it.
 pub fn confirm(capsule: &Capsule) -> Result<(), Nondeterminism> {
     let Capsule { loaded, seed, .. } = capsule;
     let outcome = attempt(loaded, *seed);
@@ -198,7 +198,7 @@ impl<'a> Baseline<'a> {
         (self.handlers.first_divergence(&handlers, &self.record), events.difference())
     }
 
-    /// Repeats the run until it diverges or the repetitions are used up. Every other repetition uses a new thread, to
+    /// Repeats the run until it diverges or the repetitions are used up. Every second repetition uses a new thread, to
     /// vary stack addresses and thread-locals.
     fn search(&self) -> Option<Evidence> {
         let repeats = (REPEAT_EVENTS / self.record.events.max(1)).clamp(REPEATS.0, REPEATS.1);

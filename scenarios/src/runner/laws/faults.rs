@@ -1,6 +1,6 @@
 //! Property tests for fault injection. On every model, each fault must change the run, be marked as having no effect,
-//! or be rejected at load time. No fault may cause a panic, and a marked fault must change nothing. The exception is a
-//! clock fault that a node reads without consequence, which stays unmarked.
+//! or be rejected at load time. The exception is a clock fault: it stays unmarked if a node reads the clock, even if
+//! nothing changes. A marked fault must change nothing, and no fault may cause a panic.
 //!
 //! The faults are generated from the description of [`Fault`], so new variants are covered automatically. Run the long
 //! versions with `cargo test -p squall-scenarios --lib laws -- --ignored`.
@@ -146,8 +146,8 @@ struct Tally {
     effective: BTreeMap<&'static str, u32>,
     marked: BTreeMap<&'static str, u32>,
     violations: Vec<String>,
-    /// Clock faults that a node read but that changed nothing, such as a lease that is renewed before its shifted
-    /// expiry. The engine sees that a node reads its clock, but not how it uses the value.
+    /// Clock faults that changed nothing although a node read the faulty clock, as when a lease is renewed before its
+    /// shifted expiry. The engine sees that a node reads its clock, but not how the node uses the value.
     ignored_clocks: Vec<String>,
 }
 
@@ -158,7 +158,7 @@ impl Tally {
         let without = with_faults(scenario, others).expect(name);
         let (before, _) = behaviour(&without, seed);
         for (index, fault) in faults(SimDuration(duration / 20)).into_iter().enumerate() {
-            // `others` crashes nodes, which matters only for disk faults: corruption shows at the next boot.
+            // `others` crashes nodes. Combine that only with disk faults, whose damage shows at the next boot.
             let concerns_disk = fault.destroys_data() || matches!(fault, Fault::SyncLies(_));
             if !others.is_empty() && (!concerns_disk || matches!(fault, Fault::Crash(_))) {
                 continue;
@@ -251,7 +251,7 @@ fn check_lies(per_model: usize, seeds: u64) {
                     lines.push(line(Fault::Corrupt(Ratio::new(0.1).expect("a share"))));
                 }
                 let mut loaded = with_faults(&scenario, &lines).expect(name);
-                // A violated invariant would end the run.
+                // Remove the checks, because a violated invariant would end the run.
                 loaded.scenario.checks.clear();
                 loaded.scenario.run.limits.events = Some(20 * super::EVENTS_MAX);
                 if catch_unwind(AssertUnwindSafe(|| run(&loaded, seed, &RunOptions::default()))).is_err() {

@@ -71,8 +71,8 @@ pub(super) fn written_keys(entries: &[Entry]) -> BTreeSet<u64> {
     entries.iter().filter(|entry| !is_read(entry)).filter_map(|entry| Some(entry.operation.key?.0)).collect()
 }
 
-/// Compares the acknowledged writes with reads made after all writes had ended. `failures` are the instants at which
-/// nodes crashed or partitions ended, in order.
+/// Compares the acknowledged writes with reads made after all writes had ended. `failures` are the sorted times at
+/// which nodes crashed or partitions ended.
 pub(super) fn loss(entries: &[Entry], final_reads: &[Entry], failures: &[Time], end: Time) -> Loss {
     let registers = Registers::of(entries);
     let version = |read: &Entry| Some((read.operation.key, registers.version(read)?));
@@ -153,9 +153,9 @@ impl Registers<'_> {
         })
     }
 
-    /// Runs the zone test of Gibbons and Korach. A value's zone spans the first completion and the last invocation
-    /// among its write and reads. If the completion comes first, the register must have the value throughout the zone,
-    /// otherwise at some instant in it.
+    /// Runs the zone test of Gibbons and Korach. A value's zone is the interval between the earliest completion and the
+    /// latest invocation among the operations that wrote or read it. If that completion comes first, the register must
+    /// hold the value throughout the zone. Otherwise it must hold the value at some instant in the zone.
     fn is_linearizable(&self) -> bool {
         let mut zones: BTreeMap<Option<Key>, BTreeMap<Version, (i128, i128)>> = BTreeMap::new();
         for entry in self.entries.iter().filter(|entry| entry.is_ok()) {

@@ -38,7 +38,7 @@ pub struct Architecture {
     /// True if the architecture always has exactly `fewest` data nodes.
     #[serde(default)]
     is_fixed: bool,
-    /// An event that identifies the worst node to lose, such as the leader. `None` if all nodes are equal.
+    /// An event that identifies the worst node to lose, such as becoming leader. `None` if all nodes are equal.
     #[serde(default)]
     pub(super) worst: Option<TriggerCondition>,
     #[serde(default)]
@@ -75,11 +75,11 @@ pub(super) struct Design<'a> {
 
 /// Start time of the clients, late enough for every cluster to have a leader.
 pub(super) const START: SimDuration = SimDuration::secs(5);
-/// The shortest simulated outage with a manual promotion: the 20 s lease, minus the time in which the failing primary
-/// still serves.
+/// The shortest simulated outage with a manual promotion: the 20 s lease, minus the part of the lease during which the
+/// failing primary still serves requests.
 const SIMULATED_PROMOTION: SimDuration = SimDuration::secs(16);
-/// Cap on the per-request processing time in a failure test with scaled-down traffic. Above it, heartbeats alone would
-/// load the nodes.
+/// Cap on the per-request processing time in a failure test, which raises that time to make up for its lower traffic.
+/// Above the cap, heartbeats alone would keep the nodes busy.
 const SCALED_WORK_MAX: SimDuration = SimDuration::ms(2);
 
 /// Parses the built-in `architectures.ron`.
@@ -163,8 +163,8 @@ impl<'a> Design<'a> {
         Ok(scenario)
     }
 
-    /// Converts a simulated outage to its real length. Runs skip the uneventful part of a long failure and of the wait
-    /// for an operator.
+    /// Converts a simulated outage to its real length, which may be longer: runs simulate only part of a long failure,
+    /// and only part of the wait for an operator.
     pub(super) fn real_outage(&self, simulated: SimDuration) -> SimDuration {
         let downtime = self.requirements.downtime;
         let mut outage = simulated;
@@ -218,7 +218,8 @@ impl<'a> Design<'a> {
         let (work, workers) = (Distribution::Fixed(work), requirements.cores);
         cluster.processor =
             ProcessorConfig { message: work.clone(), request: work, workers, ..ProcessorConfig::default() };
-        // A scenario charges for every node, so lower the price to exclude the operator's.
+        // A scenario charges for every node, but the node that simulates the operator should be free. Lower the price
+        // per node to compensate.
         let paid = if architecture.is_manual() { f64::from(*nodes) / f64::from(all) } else { 1.0 };
         cluster.prices =
             Some(Prices { node_hour: requirements.prices.node_hour * paid, ..requirements.prices });
@@ -249,7 +250,7 @@ impl<'a> Design<'a> {
         let rtt = self.sites.rtt_max();
         let heartbeat = rtt.max(SimDuration::ms(50));
         let times = |factor: f64| heartbeat.times(factor).to_string();
-        // Patroni's defaults take over within half a minute; 20 s is the shortest lease that it allows.
+        // The leases follow Patroni, a PostgreSQL failover manager: 30 s is its default and 20 s its minimum.
         let allows_long_lease = self.requirements.downtime >= SimDuration::secs(40);
         let (lease, every) = if allows_long_lease { ("30s", "10s") } else { ("20s", "5s") };
         let numbers = [

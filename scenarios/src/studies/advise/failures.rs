@@ -13,8 +13,8 @@ const ISOLATED_BEFORE_CRASH: SimDuration = SimDuration::secs(2);
 /// Maximum simulated length of a failure. Every automatic failover completes well within this time.
 const SIMULATED_MAX: SimDuration = SimDuration::secs(80);
 
-/// Returns the length of a failure. It exceeds the tolerated downtime, so that a design cannot just wait it out, and
-/// also a primary's lease.
+/// Returns the length of a failure. It is longer than the tolerated downtime, so that a design cannot just wait it out.
+/// It also outlasts a primary's lease.
 pub(super) fn length(downtime: SimDuration) -> SimDuration {
     (downtime.times(1.25) + SimDuration::secs(5)).max(SimDuration::secs(30))
 }
@@ -77,8 +77,8 @@ impl FailurePlan {
         plan
     }
 
-    /// Adds a failure that isolates nodes and then crashes them. It targets the node that causes `event` if given,
-    /// otherwise `nodes`.
+    /// Adds a failure that isolates nodes and then crashes them. If `event` is given, the target is the node at which
+    /// it occurs; otherwise the targets are `nodes`.
     fn isolate_and_crash(&mut self, crash: Crash, event: Option<&TriggerCondition>, nodes: Vec<String>) {
         let from = self.at;
         self.at = from + ISOLATED_BEFORE_CRASH + self.duration + QUIET_PERIOD;
@@ -110,8 +110,8 @@ impl FailurePlan {
 
 /// Returns the nodes that fail with `location`, one of `count` zones or regions.
 ///
-/// A lock service or master represents a replicated service, which survives the loss of any one of three or more
-/// locations. An operator has no location.
+/// A lock service or master is one node that stands for a replicated service, so it fails only if there are fewer than
+/// three locations. The operator's node never fails.
 fn members(design: &Design, location: u32, count: u32) -> Vec<String> {
     let is_there = |slot: &u32| slot % count == location;
     let slot = |coordinator: &Coordinator| match coordinator {

@@ -29,8 +29,9 @@ impl Study {
         self.files_of(Test::Failure, &|_| true)
     }
 
-    /// Returns the failure tests and the load tests as files, with one comparison per test. Each comparison omits the
-    /// candidates that fail the other test, which it could not detect.
+    /// Returns the failure tests and the load tests as files, plus one comparison file for each kind of test. Each
+    /// comparison omits the candidates that fail the other kind of test, because its own runs would not reveal that
+    /// failure.
     ///
     /// # Errors
     /// As for [`Study::of`].

@@ -1,10 +1,10 @@
 //! `squall advise`: recommends an architecture for a file of requirements.
 //!
 //! [`requirements_file`] defines the file format, and `architectures.ron` lists the architectures. `candidates` builds
-//! a load test and a failure test for each, using `sites`, `traffic` and `failures`. `runs` runs them with the same
-//! seeds, and [`requirements`] turns the file into checks. [`result`] chooses the cheapest candidate that meets every
-//! requirement in every run. `audit` independently rechecks that candidate's histories, and `verification` reports the
-//! result.
+//! a load test and a failure test for each architecture, using `sites`, `traffic` and `failures`. `runs` runs the tests
+//! with the same seeds, and [`requirements`] turns the requirements into checks. [`result`] chooses the cheapest
+//! candidate that meets every requirement in every run. `audit` independently rechecks that candidate's histories, and
+//! `verification` reports the result.
 
 mod assumptions;
 mod audit;
@@ -107,9 +107,10 @@ impl Study {
         stored.cloned().unwrap_or_else(|| self.needs.clone().into())
     }
 
-    /// Runs each architecture at its smallest size, then at its largest if more nodes might fix a missed requirement.
-    /// Verifies the best candidate, and the next best if verification fails. Returns the study restricted to the
-    /// candidates that ran, the advice, and the runs.
+    /// Runs the study and returns the study restricted to the candidates that ran, the advice, and the runs.
+    ///
+    /// Each architecture runs at its smallest size, and also at its largest if more nodes might fix a missed
+    /// requirement. The best candidate is then audited. If it fails the audit, the next best is audited.
     pub fn run(self, campaign: &mut Campaign) -> (Study, Advice, RunTable) {
         let requirements = self.requirements();
         let is_larger =

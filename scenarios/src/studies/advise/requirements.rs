@@ -1,7 +1,7 @@
 //! Converts requirements to scenario checks, and tests finished runs against them.
 //!
-//! A run stores its metrics and one verdict, for linearizability. All other requirements are bounds on metrics, so a
-//! changed requirement can be evaluated without new runs. The audit's metrics (see `audit`) are tested separately.
+//! A run stores its metrics and its linearizability verdict. All other requirements are bounds on metrics, so a changed
+//! requirement can be evaluated without new runs. The audit's metrics (see `audit`) are tested separately.
 
 use std::ops::RangeInclusive;
 
@@ -40,8 +40,8 @@ impl Subject {
         Subject::Loss,
     ];
 
-    /// Returns the name of the file's field for this requirement. `Load` maps to `reads`, although `writes` also
-    /// defines it.
+    /// Returns the name of the requirements file's field for this requirement. `Load` depends on both `reads` and
+    /// `writes`, and returns `reads`.
     #[must_use]
     pub fn field(self) -> &'static str {
         match self {
@@ -122,8 +122,8 @@ fn none(metric: &str) -> CheckSpec {
     CheckSpec::Metric(metric.into(), 0.0, 0.0)
 }
 
-/// Returns true if the requirements let this architecture lose its latest writes. Never true for a single server, which
-/// loses all writes with its disk, however short the run.
+/// Returns true if the requirements let this architecture lose its latest writes. Never true for a single server:
+/// losing its disk loses all writes, not just the latest, even if a short run hides the difference.
 fn may_lose(needs: &BasicRequirements, architecture: &Architecture) -> bool {
     needs.data_loss > SimDuration::ZERO && !needs.survives.is_empty() && architecture.is_replicated()
 }

@@ -40,8 +40,8 @@ macro_rules! with_shared_fields {
             /// Default: 30 s.
             #[serde(default = "half_a_minute", alias = "rto", alias = "recovery_time")]
             pub downtime: SimDuration,
-            /// Time window of acknowledged writes that a failure may lose (recovery point objective). Useful only with
-            /// `Eventual`, because a lost write violates the other levels. Default: 0.
+            /// Maximum time span of acknowledged writes that a failure may lose (recovery point objective). Useful only
+            /// with `Eventual`, because a lost write violates the other levels. Default: 0.
             #[serde(default, alias = "rpo", alias = "recovery_point")]
             pub data_loss: SimDuration,
             /// Limit on the 99th percentile of read latency, without failures. Default: any.
@@ -50,8 +50,8 @@ macro_rules! with_shared_fields {
             /// Limit on the 99th percentile of write latency, without failures. Default: any.
             #[serde(default)]
             pub write_p99: Option<SimDuration>,
-            /// Number of records. Access follows Zipf's law: the k-th is used 1 / k as often as the first. Default:
-            /// 10,000.
+            /// Number of records. Access follows Zipf's law: the k-th most popular record is used 1 / k as often as the
+            /// most popular. Default: 10,000.
             #[serde(default = "ten_thousand")]
             pub keys: u64,
             /// Size of a record in bytes. Default: 1,000.
@@ -83,8 +83,8 @@ with_shared_fields! {
         /// Round-trip time between two zones of a region. Default: 1 ms.
         #[serde(default = "a_millisecond")]
         pub zone_rtt: SimDuration,
-        /// An extra region without clients or data, for the primary's witness or lock service. `rtt` must connect it.
-        /// Default: none.
+        /// An extra region without clients or data, for the primary's witness or lock service. `rtt` must include a
+        /// route to this region. Default: none.
         #[serde(default)]
         pub witness: Option<String>,
         /// Time that an operator needs to notice a failure and promote a standby, at least 20 s. Default: 10 min.

@@ -23,7 +23,7 @@ pub struct Evidence {
     pub outage_ms: Option<f64>,
     /// The maximum number of acknowledged writes lost in one run.
     pub lost: Option<f64>,
-    /// The longest window of writes lost in one failure, in ms.
+    /// The longest time span of acknowledged writes lost in one failure, in ms.
     pub stretch_ms: Option<f64>,
     /// The weakest consistency observed in any run, capped at the architecture's guarantee.
     pub consistency: Consistency,
@@ -57,7 +57,7 @@ pub struct Advice {
     pub choice: Option<usize>,
     /// Requirement changes that would alter the recommendation.
     pub changes: Vec<Change>,
-    /// The comparison of the candidates. A run counts as expected if it meets the requirements.
+    /// The comparison of the candidates. It counts a run that misses a requirement as having an unexpected verdict.
     pub comparison: Comparison,
     /// True if the study was interrupted before all runs finished.
     pub stopped: bool,
@@ -108,7 +108,7 @@ impl Evaluator<'_> {
             && !is_refuted(needs, subject, architecture, summary)
     }
 
-    /// Compares all candidates, counting a run as expected if it meets the given requirements.
+    /// Compares all candidates. A run that misses any of `needs` counts as having an unexpected verdict.
     fn compare(&self, needs: &BasicRequirements) -> Comparison {
         let plan = &self.study.plan;
         let mut judged = RunTable::default();
@@ -125,8 +125,8 @@ impl Evaluator<'_> {
         plan.judge(&judged)
     }
 
-    /// Chooses the cheapest candidate that meets the requirements in every run. Near-ties go to the fastest, then to
-    /// the first listed, which is the simplest.
+    /// Chooses the cheapest candidate that meets the requirements in every run. Among candidates of nearly equal cost,
+    /// prefers the fastest, then the first listed, which is the simplest.
     fn choose(&self, found: &Comparison) -> Option<usize> {
         let is_fit = |c: &usize| found.unexpected[*c] == 0 && !found.seeds.is_empty();
         let fit: Vec<usize> = (0..found.labels.len()).filter(is_fit).collect();
@@ -175,7 +175,8 @@ impl Evaluator<'_> {
         if misses.iter().any(|(subject, runs, _)| *subject == Subject::Load && *runs == seeds.len() as u64) {
             misses.retain(|(subject, ..)| *subject == Subject::Load);
         }
-        // Only the audit may have found a missed requirement, so report the worse of the two values.
+        // The audit may have found a miss that the regular metric does not show. For a missed requirement, report the
+        // worse of their two values.
         let worst = |subject: Subject, metric: &str, audited: &str| {
             let is_missed = misses.iter().any(|(own, ..)| *own == subject);
             let second = self.max(candidate, seeds, audited).filter(|_| is_missed);
@@ -240,8 +241,8 @@ impl Evaluator<'_> {
             Subject::Writes => {
                 needs.write_p99.map(|_| BasicRequirements { write_p99: None, ..needs.clone() })
             }
-            // Stay below the failure's duration, because the runs say nothing about an outage that lasts until the
-            // failure ends.
+            // Keep the relaxed downtime below the failure's duration. If an outage lasts until the failure ends, the
+            // runs cannot tell how long it would have gone on.
             Subject::Downtime => {
                 Some(with_bound(needs, subject, failures::length(needs.downtime).times(0.95)))
             }
@@ -265,7 +266,7 @@ impl Evaluator<'_> {
     }
 }
 
-/// Returns a bound slightly below `worst_observed`, rounded down to two significant digits.
+/// Returns a bound slightly below `shown`, rounded down to two significant digits.
 fn just_below(shown: SimDuration) -> SimDuration {
     rounded(shown.times(1.0 - MARGIN), f64::floor)
 }

@@ -69,7 +69,8 @@ impl Runner<'_, '_> {
         failures.into_iter().filter_map(combine).collect()
     }
 
-    /// Reruns a candidate's failure tests with final reads, and adds the audit's metrics to its results.
+    /// Reruns a candidate's failure tests, reading every written key at the end, and adds the audit's metrics to the
+    /// candidate's results.
     pub(super) fn verify(&mut self, candidate: usize, worlds: &mut RunTable) {
         let tested = &self.study.plan.candidates[candidate];
         // Change the description so that these runs get separate entries in the run log.
@@ -187,7 +188,7 @@ fn run_with_final_reads(
     }
     let (all, end): (&[Entry], _) = (&record.history.entries, Time::ZERO + loaded.scenario.run.duration);
     let (entries, final_reads) = all.split_at(all.partition_point(|entry| entry.invoked < end + QUIET));
-    // Each failure is a partition, or a partition that ends with a crash.
+    // Each failure begins with a partition, which may end with a crash.
     let partitions = record.faults.iter().filter(|fault| fault.fault == "Partition");
     let failures: Vec<Time> = partitions.filter_map(|fault| fault.until).collect();
     let loss = audit::loss(entries, final_reads, &failures, end);

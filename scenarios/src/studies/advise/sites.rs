@@ -1,7 +1,7 @@
 //! Places nodes and clients in the regions and zones of a requirements file.
 //!
-//! Node i and client i take slot i. Slots are assigned round-robin across regions first, then across the zones of each
-//! region.
+//! Node i and client i share a zone, that of slot i. Consecutive slots cycle through the regions, and each further
+//! cycle uses the next zone of each region.
 
 use indexmap::IndexMap;
 use sim_core::{Distribution, LinkConfig, SimDuration, Topology};

@@ -86,8 +86,8 @@ impl Advice {
         evidence.misses.iter().map(words).collect()
     }
 
-    /// Returns one line per rejected candidate, with the reasons. Sizes of one architecture that miss the same
-    /// requirements share a line.
+    /// Returns one line per rejected candidate, with the reasons. Candidates that differ only in node count and miss
+    /// the same requirements share a line.
     #[must_use]
     pub fn rejections(&self, study: &Study) -> Vec<String> {
         let mut lines: Vec<String> = Vec::new();

@@ -19,7 +19,7 @@ pub(super) const KEYS_MAX: u64 = 100_000;
 pub(super) const FAILURE_RATE_MAX: f64 = 250.0;
 /// Target number of reads, and of writes, for estimating a 99th percentile.
 const SAMPLES: f64 = 500.0;
-/// Number of operations that is enough for one load test.
+/// Target number of operations for one load test.
 const OPERATIONS_ENOUGH: f64 = 10_000.0;
 /// Operation budget for all load tests of one candidate. Fewer seeds run if it would be exceeded.
 const OPERATIONS_MAX: f64 = 250_000.0;
@@ -45,8 +45,8 @@ pub(super) struct LoadTest {
 }
 
 impl LoadTest {
-    /// Plans the load test. If reads or writes are too rare for a percentile, raises their rate, but only by a
-    /// negligible load.
+    /// Plans the load test. If reads or writes are too rare to estimate a percentile, raises their rate, but only as
+    /// far as the extra load stays negligible.
     pub(super) fn of(requirements: &Requirements) -> LoadTest {
         let (stated, rtt) = (Traffic::stated(requirements), Sites::of(requirements).rtt_max());
         let idle_window = (SAMPLES * 100.0 * requirements.work.as_secs_f64()).clamp(20.0, 600.0);

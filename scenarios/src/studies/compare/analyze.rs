@@ -124,7 +124,8 @@ fn metric(plan: &Plan, runs: &RunTable, seeds: &[u64], wanted: &Metric) -> Optio
         return None;
     }
     let values: Vec<Vec<f64>> = (0..count).filter_map(|c| runs.values(&seeds, c, &wanted.name)).collect();
-    // With a data-dependent stopping rule, the confidence interval must use only the first stage's variance.
+    // If the first batch of seeds decides how many more run, the confidence interval is valid only with that batch's
+    // variance.
     let first = plan.precision.map(|_| seeds.iter().filter(|seed| **seed < plan.seeds.end).count());
     let difference = |samples: &Vec<f64>, other: &Vec<f64>| difference(samples, other, first);
     let base = &values[plan.baseline];
@@ -149,7 +150,8 @@ fn difference(samples: &[f64], other: &[f64], first_stage: Option<usize>) -> Dif
 
 /// Applies the Holm correction across all candidates and metrics, then picks the best candidate for each metric.
 ///
-/// A pair that is equal in every run can never be significant, so it is left out of the test family.
+/// A candidate that equals the baseline on a metric in every run can never differ significantly, so the correction does
+/// not count that test.
 fn adjust_and_rank(metrics: &mut IndexMap<String, MetricComparison>, baseline: usize, sound: &[bool]) {
     let differs = |d: &Difference| d.smaller + d.greater > 0;
     let family: Vec<(usize, usize)> = metrics

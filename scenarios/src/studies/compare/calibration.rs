@@ -67,7 +67,8 @@ struct Trial {
 /// Aggregate results over all repetitions of a trial.
 #[derive(Debug, Default)]
 struct Tally {
-    /// Repetitions in which the first pair's confidence interval covered the true difference.
+    /// Repetitions in which the confidence interval of the first candidate-baseline difference covered the true
+    /// difference.
     covered: u64,
     /// Repetitions that reported a significant difference for any pair.
     different: u64,

@@ -23,7 +23,8 @@ pub struct Comparison {
     pub scenarios: Vec<(String, Vec<String>, String)>,
     /// Index of the baseline candidate.
     pub baseline: usize,
-    /// For each candidate, the indexes of the candidates that are a larger size of the same system.
+    /// For each candidate, the indexes of the candidates that are larger versions of the same system, for example with
+    /// more nodes.
     pub larger: Vec<Vec<usize>>,
     /// Seeds for which every candidate finished its run.
     pub seeds: Vec<u64>,
@@ -45,7 +46,8 @@ pub struct Comparison {
     pub metrics: IndexMap<String, MetricComparison>,
     /// The requested bounds, and which candidates satisfy them.
     pub bounds: Vec<Bound>,
-    /// Result of each gate for each non-baseline candidate. Empty without gates.
+    /// Result of each regression gate (a limit on how much worse than the baseline a candidate may be) for each
+    /// non-baseline candidate. Empty without gates.
     pub passages: Vec<GateResult>,
     /// Summary sentences: one per metric, then the recommendation, then the gate results.
     pub conclusions: Vec<String>,
@@ -58,8 +60,8 @@ pub struct Comparison {
 pub struct Bound {
     /// The bound as the user wrote it.
     pub text: String,
-    /// For each candidate, whether the whole 95% confidence interval of its mean satisfies (`true`) or violates
-    /// (`false`) the bound. `None` if inconclusive.
+    /// For each candidate, `Some(true)` if the whole 95% confidence interval of its mean satisfies the bound,
+    /// `Some(false)` if the whole interval violates it, and `None` otherwise.
     pub kept: Vec<Option<bool>>,
     /// For each candidate, the number of individual runs that violate the bound. The mean can hide these.
     pub broken_worlds: Vec<u64>,
@@ -119,7 +121,7 @@ impl Comparison {
         !self.panicked[candidate] && is_sound(&kept, kept[candidate])
     }
 
-    /// Returns whether no candidate's means conclusively satisfy all bounds. False if there are no bounds.
+    /// Returns true if there are bounds and no candidate conclusively satisfies all of them.
     #[must_use]
     pub fn breaks_bounds(&self) -> bool {
         let keeps = |c: usize| self.bounds.iter().all(|bound| bound.kept[c] == Some(true));
@@ -231,8 +233,9 @@ pub(super) fn pairs(candidates: usize, metrics: usize) -> usize {
 /// Returns whether a candidate does as well on its checks as any other. Each tuple counts a candidate's runs with an
 /// unexpected verdict and its runs with a failed check.
 ///
-/// The candidate must have the fewest unexpected verdicts. If it has failures, no candidate tied with it may be free of
-/// failures. This matters when a scenario expects a violation that only some candidates have.
+/// Returns false if another candidate has fewer unexpected verdicts. Also returns false if this candidate has failed
+/// checks while another, with equally few unexpected verdicts, has none. This matters when a scenario expects a
+/// violation that only some candidates have.
 pub(crate) fn is_sound(all: &[(u64, u64)], (surprised, failed): (u64, u64)) -> bool {
     let min = all.iter().map(|(surprised, _)| *surprised).min().unwrap_or(0);
     surprised <= min && (failed == 0 || !all.contains(&(min, 0)))

@@ -21,8 +21,8 @@ use crate::format::validated::ValidScenario;
 /// Default indifference margin: a relative gain below this does not justify a larger system.
 pub const MARGIN: f64 = 0.02;
 
-/// Returns whether `mean` is within `margin` of `best`. The margin is relative to `best`, or to `1 - best` for ratios
-/// where more is better.
+/// Returns whether `mean` is within `margin` of `best`. The margin is a fraction of `best`, or of `1 - best` for ratios
+/// such as availability, where more is better.
 pub(crate) fn is_within_margin(better: Better, mean: f64, best: f64, margin: f64) -> bool {
     match better {
         Better::Less => mean <= best + margin * best.abs(),
@@ -39,7 +39,7 @@ fn settings(loaded: &ValidScenario) -> Value {
     serde_json::to_value(plain).unwrap_or_default()
 }
 
-/// Returns the indexes of the candidates that are a smaller size of the same system as `than`.
+/// Returns the indexes of the candidates that are smaller versions of the same system as `than`.
 pub(crate) fn smaller<'l>(
     candidates: impl Iterator<Item = &'l ValidScenario>,
     than: &ValidScenario,
@@ -53,7 +53,7 @@ pub(crate) fn smaller<'l>(
         .collect()
 }
 
-/// Returns, for each candidate, the indexes of the candidates that are a larger size of the same system.
+/// Returns, for each candidate, the indexes of the candidates that are larger versions of the same system.
 pub(super) fn larger(candidates: &[&ValidScenario]) -> Vec<Vec<usize>> {
     if candidates.windows(2).all(|pair| pair[0].hash == pair[1].hash) {
         return vec![Vec::new(); candidates.len()];
@@ -66,8 +66,8 @@ pub(super) fn larger(candidates: &[&ValidScenario]) -> Vec<Vec<usize>> {
     candidates.iter().zip(&all).map(larger_than).collect()
 }
 
-/// Returns whether scenario `b` differs from `a` only in sizes, none of them smaller. Fields named in `implied` also
-/// count as sizes.
+/// Returns whether scenario `b` differs from `a` only by having larger values in size fields. Fields named in `implied`
+/// also count as sizes.
 fn only_larger(a: &Value, b: &Value, implied: &[&str]) -> bool {
     a != b && grows(Scenario::SHAPE, a, b, implied)
 }
@@ -132,8 +132,8 @@ impl Comparison {
         among.iter().copied().filter(|c| !has_smaller(c)).collect()
     }
 
-    /// Returns the cheapest or smallest candidate that `may` allows and whose mean is within the margin of `best`.
-    /// Falls back to `best`.
+    /// Returns the cheapest or smallest candidate for which `may` returns true and whose mean is within the margin of
+    /// `best`'s mean. Falls back to `best`.
     pub(super) fn cheapest_near_best(
         &self,
         metric: &MetricComparison,

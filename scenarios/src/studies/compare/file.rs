@@ -90,8 +90,8 @@ pub struct Settings {
     pub seeds: Option<u64>,
 }
 
-/// Resolves names of scenarios and comparison files to candidate sources. Also returns a comparison file's settings if
-/// it is the only name.
+/// Resolves names of scenarios and comparison files to candidate sources. If `names` is a single comparison file, also
+/// returns that file's settings.
 ///
 /// # Errors
 /// Fails if a comparison file is unreadable or invalid.

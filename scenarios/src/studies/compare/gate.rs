@@ -1,9 +1,9 @@
 //! Regression gates: limits on how much worse than the baseline a candidate may be, for scripts that check the exit
 //! code.
 //!
-//! A gate bounds the mean difference over the seeds in which both candidates have the metric. The mean alone decides.
-//! Candidates that behave identically differ by exactly zero in paired runs, so noise cannot fail a gate. The result
-//! also reports whether the 95% confidence interval excludes the bound.
+//! A gate bounds the mean difference over the seeds in which both candidates have the metric. Passing depends only on
+//! that mean. Candidates that behave identically differ by exactly zero in paired runs, so noise cannot fail a gate.
+//! The result also reports whether the 95% confidence interval excludes the bound.
 
 use std::str::FromStr;
 

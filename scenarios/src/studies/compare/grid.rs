@@ -127,7 +127,8 @@ fn duplicate_message(label: &str, other: &str) -> String {
     format!("\"{label}\" and \"{other}\" are the same candidate")
 }
 
-/// Rejects a field that is varied twice, under any of its names, and a field that changes no run.
+/// Rejects varying the same field twice, even under different aliases, and varying `seed` or `description`, which has
+/// no effect.
 pub(crate) fn validate_varied(paths: &[&str]) -> Result<(), ScenarioError> {
     let standard: Vec<String> =
         paths.iter().map(|path| crate::catalog::field_paths::standard(path)).collect();

@@ -1,11 +1,11 @@
 //! Paired comparison of candidates: runs each on the same seeds and tests the differences.
 //!
-//! Keyed random streams give every candidate the same arrivals, service times, latencies and faults, so shared noise
-//! cancels (common random numbers).
+//! Each source of randomness has its own stream, so every candidate gets the same arrivals, service times, latencies
+//! and faults, and shared noise cancels (common random numbers).
 //!
-//! [`mod@file`] reads comparison files, `grid` builds the candidates and `validate_metrics` validates metric names.
-//! A campaign executes the runs. `analyze` analyzes them, `summary` summarizes the results and `gate` checks
-//! regression limits.
+//! [`mod@file`] reads comparison files, `grid` builds the candidates and `validate_metrics` validates metric names. A
+//! campaign executes the runs. `analyze` analyzes them, `summary` summarizes the results and `gate` checks regression
+//! limits.
 
 mod analyze;
 #[cfg(test)]
@@ -48,7 +48,7 @@ pub struct Plan {
     pub metrics: Vec<Metric>,
     /// Bounds that the recommended candidate must satisfy. The first metric ranks the candidates that satisfy them.
     pub bounds: Vec<Requirement>,
-    /// Seeds to run. With `precision`, these are the first stage and more may follow.
+    /// Seeds to run. With `precision`, these are only the first stage: their variance decides how many more seeds run.
     pub seeds: std::ops::Range<u64>,
     /// Target half-width of every confidence interval, as a fraction of the baseline's mean.
     pub precision: Option<f64>,
@@ -61,8 +61,8 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Returns the seeds in `range` that a shard runs. With `precision`, every shard runs the whole first stage,
-    /// because it determines the total number of seeds.
+    /// Returns the seeds in `range` that a shard runs. With `precision`, every shard runs all of the plan's `seeds`,
+    /// because their results determine the total number of seeds.
     pub(crate) fn seeds_of(&self, part: SeedShard, range: Range<u64>) -> Seeds {
         let is_first_stage = self.precision.is_some() && range == self.seeds;
         let part = if is_first_stage { SeedShard::WHOLE } else { part };

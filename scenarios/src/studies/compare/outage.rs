@@ -26,7 +26,7 @@ impl Comparison {
     }
 
     /// Returns the `metastable` command that searches for a load and fault that bring down the best candidate. Returns
-    /// `None` unless the best has no outages and another candidate has some.
+    /// `None` if the best candidate already has outages, or if no other candidate has any.
     #[must_use]
     pub fn metastable_command(&self) -> Option<String> {
         let bests = || self.metrics.values().filter_map(|metric| Some((metric.best?, &metric.alike)));
@@ -38,8 +38,8 @@ impl Comparison {
         is_saved.then(|| crate::runner::replay::command("metastable", scenario, overrides, None))
     }
 
-    /// Returns a sentence that counts a candidate's outages, if any. It includes a command to replay the first, unless
-    /// the report of unexpected verdicts already gives a command.
+    /// Returns a sentence that counts a candidate's outages, if any. The sentence includes a command to replay the
+    /// first outage, unless the report of unexpected verdicts already gives a command.
     pub(super) fn outage_summary(&self, candidate: usize) -> Option<String> {
         let (outages, (scenario, overrides, _)) = (&self.outages[candidate], &self.scenarios[candidate]);
         let first = outages.first()?;

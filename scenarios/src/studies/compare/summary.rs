@@ -15,7 +15,8 @@ fn min_seeds(found: &Comparison) -> u64 {
     seeds_for_pairs(pairs.filter(|diff| diff.smaller + diff.greater > 0).count())
 }
 
-/// Returns the number of seeds that a sign test needs across `pairs` tests, assuming one side always wins.
+/// Returns the number of seeds on which one side must always win for a sign test to be significant, after correcting
+/// for `pairs` tests.
 fn seeds_for_pairs(pairs: usize) -> u64 {
     let mut chance = pairs.max(1) as f64 * 2.0;
     let mut seed_count = 0;
@@ -54,7 +55,7 @@ pub(super) fn conclusions(plan: &Plan, found: &Comparison) -> Vec<String> {
         sentences.extend(missing_metric_note(found, name, metric));
         sentences.extend(precision_note(plan, name, metric));
     }
-    // Name the smallest candidate that passes its checks first, then the recommendations.
+    // Before the recommendations, name the smallest candidate that passes its checks.
     sentences
         .extend(found.smallest_passing(
             &plan.candidates.iter().map(|candidate| &candidate.loaded).collect::<Vec<_>>(),
@@ -88,7 +89,8 @@ fn unexpected_note(found: &Comparison, candidate: usize) -> Option<String> {
     ))
 }
 
-/// Reports a candidate that fails a check, as its scenario expects, while another candidate never fails.
+/// Reports a candidate that fails a check while another candidate never does, even though its scenario expects the
+/// failure.
 fn failed_check_note(found: &Comparison, candidate: usize) -> Option<String> {
     if found.unexpected[candidate] > 0 || found.failed[candidate] == 0 || found.is_sound(candidate) {
         return None;
@@ -125,7 +127,7 @@ fn all_metrics_summary(found: &Comparison) -> Vec<String> {
     sentences
 }
 
-/// Warns if only some seeds have the metric for every candidate.
+/// Warns if, for some seeds, at least one candidate's run lacks the metric.
 fn missing_metric_note(found: &Comparison, name: &str, metric: &MetricComparison) -> Option<String> {
     let (runs, seed_count) = (metric.candidates[found.baseline].runs, found.seeds.len() as u64);
     (runs < seed_count).then(|| {
@@ -152,8 +154,8 @@ fn precision_note(plan: &Plan, name: &str, metric: &MetricComparison) -> Option<
     if base.mean == 0.0 && widest > 0.0 {
         return Some(format!("{name}: the baseline's mean is 0, so --precision does not apply"));
     }
-    // The target was relative to the first stage's mean, which differs slightly from the overall mean, so allow some
-    // slack below.
+    // The precision target was relative to the baseline's mean over the first batch of seeds. The overall mean differs
+    // slightly, so the test that follows allows some slack.
     let reached = widest / base.mean.abs();
     let reason = if is_at_seed_limit(plan, base.runs) {
         format!("--seeds-max {}", plan.seeds_max)
@@ -215,7 +217,8 @@ fn conclude(found: &Comparison, name: &str, metric: &MetricComparison) -> String
         let gains = if gain == 0.0 { "and gains nothing".to_string() } else { gains };
         return format!("{name}: choose {}; {} {more} {gains}", labels[frugal], labels[best]);
     }
-    // Omit the baseline if the best already beat it in the more powerful direct test.
+    // Do not list the baseline as a tie if the best candidate beat it in the paired test against the baseline, which is
+    // more sensitive.
     let is_open = |c: &usize| *c != found.baseline || !metric.is_different(best);
     let alike = names(found, &metric.alike.iter().copied().filter(is_open).collect::<Vec<_>>());
     let but =
@@ -268,7 +271,8 @@ fn no_difference(found: &Comparison, name: &str, metric: &MetricComparison) -> S
     )
 }
 
-/// Explains that a confidence interval that excludes 0 is not evidence when many pairs are tested.
+/// Explains that, when many pairs are tested, some confidence intervals exclude 0 by chance and do not prove a
+/// difference.
 fn multiple_tests_note(found: &Comparison, metric: &MetricComparison) -> Option<String> {
     let compared = metric.differences.len().saturating_sub(1) * found.metrics.len();
     let candidate =
@@ -384,8 +388,8 @@ fn bound_summary(found: &Comparison, bound: &Bound) -> String {
     format!("{}: {}", bound.text, words.collect::<Vec<_>>().join("; "))
 }
 
-/// Recommends the best candidate by the first metric among those that meet all bounds. If that metric has a bound
-/// itself, meeting it is enough, so the smallest candidate wins.
+/// Recommends the best candidate by the first metric among those that meet all bounds. If the first metric has a bound
+/// too, recommends the smallest of those candidates instead.
 fn best_within_bounds(plan: &Plan, found: &Comparison) -> Option<String> {
     let keeps =
         |c: &usize| found.is_sound(*c) && found.bounds.iter().all(|bound| bound.kept[*c] == Some(true));

@@ -14,8 +14,8 @@ use crate::runner::{RunOptions, run};
 /// Checks that each metric in `wanted` appears in one of the first runs of some candidate.
 ///
 /// Tries several seeds for metrics in the catalogue, because some appear only in some runs (detection time, for
-/// example). A run that panics has no metrics. A run that hits a limit may lack some, so the check passes and the
-/// results report the problem.
+/// example). A run that panics has no metrics. A run that hits a limit may lack some, so this function then returns
+/// `Ok` and leaves it to the results to report the limit.
 ///
 /// # Errors
 /// Names the first missing metric and suggests the closest match.

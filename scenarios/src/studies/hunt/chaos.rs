@@ -25,7 +25,8 @@ pub(super) fn plan(targets: &FaultTargets, rng: &mut Rng) -> Vec<PlannedFault> {
     (0..=rng.below(FAULTS_MAX)).map(|_| random_fault(targets, rng)).collect()
 }
 
-/// Randomly makes races more likely, by slowing links to about the system's timeouts and by shrinking the cluster.
+/// Makes races more likely. At random, slows links to latencies near typical timeouts, shrinks the cluster, or does
+/// both.
 pub(super) fn vary_environment(scenario: &mut Scenario, rng: &mut Rng) {
     let (slow, few) = (rng.chance(0.7), rng.chance(0.3));
     let longest = log_uniform(SimDuration::ms(1), SimDuration::ms(100), rng);

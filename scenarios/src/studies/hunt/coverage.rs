@@ -1,4 +1,5 @@
-//! Coverage features of a run: how often each mark occurred, and which sequences of status changes occurred.
+//! Coverage features, which tell whether a run did something new: how often each mark occurred, and which sequences of
+//! node status changes (role or epoch) occurred.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,8 +26,8 @@ pub fn mark_coverage<'a>(runs: impl Iterator<Item = &'a IndexMap<String, u64>>) 
     (seen.count(), seen.chance_of_new())
 }
 
-/// Returns a run's features: its marks and each three consecutive status changes. Node ids are abstracted to "same node
-/// or not".
+/// Returns a run's features: one per mark, and one per sequence of three consecutive status changes. A sequence ignores
+/// node ids, except for whether its changes happened at the same node.
 pub(super) fn features(record: &Record) -> BTreeSet<Feature> {
     let mut run_features = mark_features(&record.marks);
     let changes: Vec<_> = record.statuses.iter().filter(|change| change.at.0 > 0).collect();
@@ -44,7 +45,7 @@ pub(super) fn features(record: &Record) -> BTreeSet<Feature> {
 pub(super) struct Coverage {
     counts: BTreeMap<Feature, u64>,
     runs: u64,
-    /// For each run that found new features, the features that it found first.
+    /// For each run that found new features, the features that no earlier run had.
     new: Vec<Vec<Feature>>,
 }
 

@@ -1,8 +1,8 @@
 //! Bounded exhaustive search over all runs that differ from a base run by a few message faults or restarts.
 //!
 //! A perturbation drops, delays or duplicates one message, or restarts one node after an event. Like a bounded model
-//! checker, the search tries each perturbation, then each pair, and so on. It does not extend a run in which every node
-//! handles the same events in the same order as in an earlier run.
+//! checker, the search tries each perturbation, then each pair, and so on. It adds no further perturbations to a run in
+//! which every node handles the same events in the same order as in an earlier run.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -30,14 +30,14 @@ const DOWNTIME: SimDuration = SimDuration::ms(1);
 pub struct Search {
     /// Run counts and failures found.
     pub found: Hunt,
-    /// Number of distinct event orders among the runs that were below the depth limit.
+    /// Number of distinct event orders among the runs with fewer than the maximum number of perturbations.
     pub orders: usize,
-    /// True if the search tried every run within the depth limit.
+    /// True if the search tried every run with up to the maximum number of perturbations.
     pub is_complete: bool,
 }
 
-/// A single deviation from a run. The first field is the index of the affected event. The run is unchanged before that
-/// event.
+/// A single deviation from a run. In each variant, the first field is the index of the affected event. The run is
+/// unchanged before that event.
 #[derive(Clone, Debug)]
 enum Perturbation {
     Message(usize, Change),
@@ -100,8 +100,8 @@ pub fn search(
 }
 
 impl Perturbation {
-    /// Returns the sort key. Perturbations are added in key order, so each set is tried once. A restart sorts after the
-    /// messages of its event.
+    /// Returns the sort key. The search adds perturbations only in key order, so it tries each set once. A restart
+    /// sorts after the message faults with the same event index.
     fn sort_key(&self) -> (usize, bool) {
         match self {
             Perturbation::Message(index, _) => (*index, false),
@@ -215,7 +215,8 @@ fn perturbations(run: &Recording, names: &[String]) -> Vec<Perturbation> {
                 number,
                 after: SimDuration::ZERO,
             });
-            // Try two delays: past the receiver's next event, and past its next role change or mark.
+            // Try two delays: until after the receiver's next event, and until after the receiver's next role change or
+            // mark.
             let arrival = event.at + arrived;
             let later = |is_it: fn(&Event<'_>) -> bool| {
                 let next = |other: &&Event<'_>| {
@@ -256,7 +257,8 @@ mod tests {
         let run = recorded(trial).expect("a recording");
         let (events, lines) = (events(&run), perturbations(&run, &names(&outcome)));
         let at = |line: &Perturbation| events[line.sort_key().0].at;
-        // A leader sends to both followers at once; the second loss is added to the first.
+        // A leader sends to both followers at the same instant. The two perturbations need different keys, so that the
+        // search can combine them.
         let is_pair =
             |pair: &[Perturbation]| at(&pair[0]) == at(&pair[1]) && pair[0].sort_key() < pair[1].sort_key();
         assert!(lines.windows(2).any(is_pair));

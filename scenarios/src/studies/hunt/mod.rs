@@ -35,7 +35,7 @@ pub use strategy::Strategy;
 
 /// Number of runs per round.
 pub const ROUND: u64 = 48;
-/// Maximum number of runs kept in the corpus for mutation.
+/// Maximum number of runs in the corpus: the runs that added coverage and are kept for mutation.
 const CORPUS_MAX: usize = 512;
 
 /// A distinct failure that a hunt found in one or more runs.
@@ -112,8 +112,8 @@ struct Trial {
     seed: u64,
 }
 
-/// Hunts for failures in whole rounds until `keep_going` returns false. Uses the strategy `strategy`, or a mix of all
-/// strategies if `None`.
+/// Hunts for failures, calling `keep_going` between rounds of runs until it returns false. Uses `by`, or a mix of
+/// all strategies if `None`.
 ///
 /// The scenario's faults stay in every run. Only checks that must hold under any faults are evaluated.
 pub fn hunt(
@@ -246,7 +246,8 @@ impl Trial {
         Ok(attempt(&self.loaded()?, self.seed))
     }
 
-    /// Like `run`, but also collects the abstract states that the run visited.
+    /// Like `run`, but also collects the cluster states (roles and relative progress of the nodes) that the run
+    /// visited.
     fn run_watched(&self) -> Result<(Outcome, StateCoverage), String> {
         let mut states = StateCoverage::default();
         Ok((run_observed(&self.loaded()?, self.seed, &mut states), states))
@@ -326,7 +327,7 @@ impl Hunt {
             Err(reason) => return self.count_unjudged(Cause::Invalid, reason),
         };
         let is_unknown = |check: &CheckResult| matches!(check.verdict, Verdict::Unknown(_));
-        // If the run hit a limit, that result follows the scenario's checks.
+        // If the run hit a limit, the result that reports the limit is last, after the scenario's checks.
         if let Some(last) = outcome.checks.last().filter(|_| outcome.checks.iter().all(is_unknown)) {
             match last.name.as_str() {
                 limits::CHECK => self.count_unjudged(Cause::Limit, &last.detail),

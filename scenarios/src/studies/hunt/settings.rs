@@ -12,9 +12,9 @@ use crate::format::syntax::standard_text;
 pub struct Changed {
     /// Path of the setting, as `--set` takes it: `cluster.nodes`, `faults`.
     pub setting: &'static str,
-    /// The original value in RON syntax, or `None` if the hunt appended `to` to a list.
+    /// The original value in RON syntax, or `None` if the change appended an item to a list.
     pub from: Option<String>,
-    /// The run's value, or the added item.
+    /// The run's value, or the appended item if the setting is a list.
     pub to: String,
 }
 

@@ -1,9 +1,9 @@
-//! Collects the abstract cluster states that a run visits: each node's role, and the relative order of their terms and
-//! logs.
+//! Collects the abstract cluster states that a run visits: each node's role, and how the nodes rank by term and by log
+//! progress.
 //!
-//! ModelFuzz (Gulcan et al., 2024) guides random tests by the TLA+ states that they reach. Here each node's status and
-//! progress serve instead. States use ranks and omit node ids, so runs that differ only in absolute numbers reach the
-//! same states.
+//! ModelFuzz (Gulcan et al., 2024) guides random tests by the TLA+ states that they reach. This module uses each node's
+//! status and progress in place of TLA+ states. States use ranks and omit node ids, so runs that differ only in
+//! absolute numbers reach the same states.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;

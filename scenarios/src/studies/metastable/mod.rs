@@ -1,15 +1,15 @@
-//! Searches for metastable failures: at each load, the smallest trigger after which the system stays down even though
-//! the trigger has ended.
+//! Searches for metastable failures: at each load, the smallest trigger (a temporary fault) after which the system
+//! stays down even though the trigger has ended.
 //!
 //! The terms follow Bronson et al., *Metastable failures in distributed systems* (HotOS 2021), and Huang et al.,
 //! *Metastable failures in the wild* (OSDI 2022). At a stable load, the system recovers from every trigger. At a
 //! vulnerable load, it is healthy until a large enough trigger causes a metastable failure, which outlasts its cause. A
 //! load that fails without any trigger is plain overload and is not searched.
 //!
-//! [`setup`] resolves the search parameters. This module bisects the trigger's duration for each load and size.
-//! `size` then bisects the size of the longest trigger for each load. A longer trigger can be easier to recover from,
-//! because it opens a circuit breaker. If the system recovers from the longest trigger, the search therefore tries
-//! shorter ones too.
+//! [`setup`] resolves the search parameters. This module bisects the trigger's duration for each load and trigger size,
+//! such as a slowdown factor. `size` then bisects the trigger's size for each load, using the longest duration. A
+//! longer trigger can be easier to recover from, for example if it opens a circuit breaker. If the system recovers from
+//! the longest trigger, the search therefore tries shorter ones too.
 
 pub mod setup;
 pub(crate) mod size;
@@ -42,14 +42,16 @@ struct GridPoint {
 #[derive(Clone, Debug)]
 struct Bracket {
     site: GridPoint,
-    /// Longest duration known to recover, with the fraction of runs that did not recover.
+    /// Longest trigger duration after which the system is known to recover, with the fraction of runs that still did
+    /// not.
     recovers: Option<(f64, f64)>,
-    /// Shortest duration known not to recover, with the fraction of runs that did not recover.
+    /// Shortest trigger duration after which the system is known not to recover, with the fraction of runs that did
+    /// not.
     stuck: Option<(f64, f64)>,
     /// Fraction of runs that are unhealthy even without the trigger.
     base_failure_rate: f64,
-    /// Fraction of unrecovered runs at which a trigger counts as tipping the system. Normally one half. If the longest
-    /// trigger stays below that, any fraction above `base_failure_rate` counts.
+    /// Fraction of runs that must stay unrecovered for a trigger to count as causing a metastable failure. Normally one
+    /// half. If even the longest trigger leaves fewer unrecovered, any fraction above `base_failure_rate` counts.
     threshold: f64,
 }
 
@@ -63,8 +65,9 @@ pub struct Search<'a, 'b> {
     panics: Vec<(ValidScenario, u64, String)>,
 }
 
-/// Fraction of unrecovered runs at which a trigger counts as tipping the system. If even the longest trigger stays
-/// below this, any unrecovered run counts: a permanent outage in one run of twenty still matters.
+/// Fraction of runs that must stay unrecovered for a trigger to count as causing a metastable failure. If even the
+/// longest trigger leaves fewer unrecovered, any unrecovered run counts: a permanent outage in one run of twenty still
+/// matters.
 const MAJORITY: f64 = 0.5;
 
 impl<'a, 'b> Search<'a, 'b> {
@@ -252,7 +255,7 @@ impl Bracket {
         }
     }
 
-    /// Returns the next duration to probe, or `None` if the bracket is narrow enough or lacks an end.
+    /// Returns the next duration to probe, or `None` if `recovers` and `stuck` are close enough or either is unknown.
     fn middle(&self, setup: &Setup) -> Option<f64> {
         let ((recovers, _), (stuck, _)) = (self.recovers?, self.stuck?);
         if stuck / recovers <= 1.0 + setup.tolerance {

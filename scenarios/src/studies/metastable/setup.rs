@@ -49,7 +49,7 @@ pub struct Setup {
     pub load: Option<(String, Vec<Value>)>,
     /// Condition that a run must meet to count as recovered.
     pub recovered: Requirement,
-    /// Relative bracket width at which bisection stops: 0.05 means 5%.
+    /// Bisection stops when its two bounds differ by at most this fraction: 0.05 means 5%.
     pub tolerance: f64,
     /// Seeds to run for each parameter combination.
     pub seeds: Seeds<u64>,
@@ -147,7 +147,8 @@ impl Setup {
         let metric = self.recovered.metric.as_str();
         let mut stuck = 0;
         for world in runs {
-            // Without faults there is no "after the faults", so use the availability of the whole run.
+            // Without faults, `availability_after` (availability after the last fault) is undefined, so use the
+            // availability of the whole run.
             let whole = metric == "availability_after" && scenario.scenario.faults.is_empty();
             let metric = if whole { "availability" } else { metric };
             match world.value(metric) {
@@ -204,8 +205,8 @@ fn parameter(path: String, low: f64, high: f64, unit: Unit, levels: usize) -> Pa
     }
 }
 
-/// Returns the default range of trigger durations: from 1/100 to 4 times that of the only fixed-duration fault, capped
-/// at the time when all faults heal.
+/// Returns the default range of trigger durations: from 1/100 to 4 times the duration of the scenario's only
+/// fixed-duration fault. The range is capped so that the trigger ends by the time all faults heal.
 fn default_duration(base: &Scenario) -> Result<Parameter, ScenarioError> {
     let lasting: Vec<(usize, SimDuration)> = base
         .faults

@@ -1,8 +1,8 @@
-//! Finds the smallest trigger size that causes a metastable failure. Below it, the system recovers even from the
+//! Finds the smallest trigger size that causes a metastable failure. Below that size, the system recovers even from the
 //! longest trigger.
 //!
-//! For each load, the grid of sizes brackets the threshold, and bisection with the longest duration narrows it. Sizes
-//! given as a list of values are not bisected.
+//! For each load, the sizes already tried give a lower and an upper bound, and bisection with the longest duration
+//! narrows them. Sizes given as a list of values are not bisected.
 
 use serde::Serialize;
 
@@ -63,8 +63,8 @@ impl Search<'_, '_> {
     }
 }
 
-/// Returns the initial size bracket for each load: the smallest grid size that prevents recovery and the next smaller
-/// size. Each comes with its tipping threshold, a fraction of runs.
+/// Returns the initial bounds for each load: the smallest grid size that prevents recovery and the next smaller size.
+/// Each pair of bounds comes with the fraction of unrecovered runs at which a size counts as preventing recovery.
 fn initial_brackets(brackets: &[Bracket]) -> Vec<(SizeThreshold, f64)> {
     let mut sorted: Vec<&Bracket> = brackets
         .iter()

@@ -74,14 +74,15 @@ impl Requirement {
         mean == self.bound && self.or_equal || if self.below { mean < self.bound } else { mean > self.bound }
     }
 
-    /// Returns how far `mean` violates the bound, as a fraction of the bound, or 0 if it satisfies it.
+    /// Returns the amount by which `mean` violates the bound, as a fraction of the bound. Returns 0 if the bound is
+    /// satisfied.
     #[must_use]
     pub fn excess(&self, mean: f64) -> f64 {
         if self.holds(mean) { 0.0 } else { (mean - self.bound).abs() / self.bound.abs().max(1e-9) + 1e-12 }
     }
 }
 
-/// Why a text is not a [`Requirement`].
+/// The reason why a text does not parse as a [`Requirement`].
 pub(crate) enum BoundError {
     /// The text does not have the form of a bound.
     Syntax,
@@ -143,8 +144,8 @@ impl Requirement {
     }
 }
 
-/// Returns the length in nanoseconds of the time unit in a metric's name, if it has any. The unit of a rate, as in
-/// `throughput_per_s`, does not count.
+/// Returns the length in nanoseconds of the time unit in a metric's name, or `None` if the name has no time unit. The
+/// unit of a rate, as in `throughput_per_s`, does not count.
 fn unit_ns(metric: &str) -> Option<f64> {
     let parts: Vec<&str> = metric.split('_').collect();
     let has = |unit: &str| (0..parts.len()).any(|i| parts[i] == unit && (i == 0 || parts[i - 1] != "per"));

@@ -34,7 +34,8 @@ pub struct Manifest {
 pub struct Job {
     /// Scenario names or paths, as the user gave them.
     pub scenarios: Vec<String>,
-    /// Hash of each candidate, so that a merge on another machine can verify that it has the same scenarios.
+    /// Hash of each candidate's scenario, so that a merge on another machine can verify that it uses the same
+    /// scenarios.
     pub hashes: Vec<String>,
     /// Overrides applied to all scenarios.
     pub overrides: Vec<String>,
@@ -62,12 +63,13 @@ pub struct ComparisonJob {
     pub bounds: Vec<String>,
     /// Index of the baseline candidate.
     pub baseline: usize,
-    /// Target precision, if seeds are added adaptively. The job's seeds are then only the first stage.
+    /// Target precision, if seeds are added until it is reached. The job's `seeds` are then only the initial ones.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub precision: Option<f64>,
     /// Maximum number of seeds to use to reach `precision`.
     pub seeds_max: u64,
-    /// Indifference margin, if different from the default.
+    /// Fraction by which a smaller or cheaper candidate may trail the best and still be recommended, if different from
+    /// the default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub margin: Option<f64>,
 }
@@ -83,7 +85,8 @@ impl Job {
         if words.is_empty() { hashes } else { format!("{} ({hashes}, …)", words.join(" ")) }
     }
 
-    /// Returns a comparison's title: the name given, if there is only one, or else the names of its scenarios.
+    /// Returns a comparison's title: the name that the user gave, if there is only one, or else the names of the
+    /// compared scenarios.
     fn title(&self, plan: &Plan) -> String {
         if let [only] = self.scenarios.as_slice() {
             return only.clone();

@@ -87,7 +87,8 @@ pub fn merge(dirs: &[PathBuf]) -> Result<Merged, ScenarioError> {
         let Some(text) = folder.read(log)? else {
             return refuse(format!("{}: there is no {log}", dir.display()));
         };
-        // A hunt's failures are capsules, which name their build, so the hunts of another build can be merged too.
+        // Accept hunt logs from other builds too: a hunt's failures are capsules, and each capsule records its own
+        // build.
         let builds =
             if manifest.job.hunt && manifest.version != build() { Builds::All } else { Builds::This };
         let (part, lines) = (manifest.part, Lines::parse(text, builds));

@@ -26,7 +26,8 @@ pub struct Sweep {
     pub points: Vec<PointResult>,
     /// Index of the best point that meets the bounds. `None` without an objective or if no point qualifies.
     pub best: Option<usize>,
-    /// Confirmation on fresh seeds: the runner-up's index, and the difference best − runner-up.
+    /// Result of rerunning the top two points on fresh seeds: the runner-up's index, and the difference best −
+    /// runner-up.
     pub confirmed: Option<(usize, Difference)>,
     /// Indexes of the points on the Pareto front, sorted by the first metric.
     pub front: Vec<usize>,
@@ -98,8 +99,8 @@ fn failure_counts(known: &RunTable, seeds: &Range<u64>, candidate: usize) -> (u6
     (count(|world| !world.as_expected), count(RunSummary::has_failed))
 }
 
-/// Sorts candidates best first: those that meet the bounds by objective value, then the others by how far they miss the
-/// bounds.
+/// Sorts candidates best first. Those that meet the bounds come first, ordered by objective value. The others follow,
+/// ordered by how far they miss the bounds.
 pub(super) fn ranked(plan: &Plan, known: &RunTable, which: &[usize], seeds: Range<u64>) -> Vec<usize> {
     let Some(objective) = &plan.spec.objective else { return which.to_vec() };
     let kept: Vec<(u64, u64)> = which.iter().map(|c| failure_counts(known, &seeds, *c)).collect();
@@ -120,8 +121,8 @@ pub(super) fn ranked(plan: &Plan, known: &RunTable, which: &[usize], seeds: Rang
     scored.into_iter().map(|(_, _, candidate)| candidate).collect()
 }
 
-/// Returns the gap-free range of seeds below `until` that a candidate has run. With halving, this shows how many rounds
-/// it survived.
+/// Returns the gap-free range of seeds below `until` that a candidate has run. With successive halving, which drops the
+/// worse candidates after each round, this shows how many rounds the candidate survived.
 fn completed_seeds(plan: &Plan, known: &RunTable, candidate: usize, until: u64) -> Range<u64> {
     let has = |seed: &u64| known.get(RunKey { seed: *seed, candidate }).is_some();
     let start = plan.seeds.start;
@@ -134,7 +135,7 @@ pub(super) fn judge(plan: &Plan, known: &RunTable, until: u64, fresh: Range<u64>
     let points: Vec<PointResult> = (0..plan.candidates.len())
         .map(|c| point(plan, known, c, completed_seeds(plan, known, c, until), &metrics))
         .collect();
-    // Consider only the points with the most runs. Halving eliminated the others.
+    // Consider only the points with the most runs. Successive halving dropped the others in earlier rounds.
     let max_runs = points.iter().map(|point| point.worlds).max().unwrap_or(0);
     let last: Vec<usize> = (0..points.len()).filter(|c| points[*c].worlds == max_runs).collect();
     let order = ranked(plan, known, &last, plan.seeds.start..plan.seeds.start + max_runs);
@@ -248,8 +249,8 @@ fn sensitivity(plan: &Plan, known: &RunTable, metric: &str) -> Option<Sensitivit
     })
 }
 
-/// Assigns each value a level. In a grid, or with few distinct values, each distinct value is a level. Otherwise values
-/// go into equal-frequency bins.
+/// Groups a parameter's values and returns the group (level) of each. In a grid, or with few distinct values, each
+/// distinct value is a level. Otherwise values go into equal-frequency bins.
 fn levels(column: &[f64], grid: bool) -> Vec<usize> {
     let mut distinct = column.to_vec();
     distinct.sort_by(f64::total_cmp);
@@ -406,7 +407,7 @@ fn recommendation(plan: &Plan, sweep: &Sweep, objective: &Objective, best: usize
 }
 
 impl Sweep {
-    /// Returns whether the sweep ran to its end with an objective, and no point qualifies as the best.
+    /// Returns true if the sweep has an objective and ran to its end, but no point qualifies as the best.
     #[must_use]
     pub fn is_infeasible(&self, plan: &Plan) -> bool {
         !self.stopped && plan.spec.objective.is_some() && self.best.is_none()

@@ -28,7 +28,7 @@ pub fn grid(parameters: &[Parameter]) -> Vec<Point> {
     let mut points = vec![Point { values: Vec::new(), coordinates: Vec::new() }];
     for parameter in parameters {
         let levels = levels(parameter);
-        // Truncate an oversized grid just past the limit. `candidates` then rejects it.
+        // Truncate an oversized grid to just over the limit, so that `candidates` still rejects it.
         points = points
             .iter()
             .flat_map(|point| levels.iter().map(move |level| extended(point, level)))

@@ -63,11 +63,12 @@ pub struct Plan {
     pub candidates: Vec<Candidate>,
     /// Seeds to run. With `halving`, these are the first round's seeds.
     pub seeds: Range<u64>,
-    /// True to use successive halving, which drops the worse half of the points after each round.
+    /// True to use successive halving: after each round, the worse half of the points is dropped and the rest run on
+    /// twice as many seeds.
     pub halving: bool,
     /// Number of fresh seeds on which to compare the best point with the runner-up afterwards.
     pub confirm: u64,
-    /// The shard of the seeds that this process runs.
+    /// The part of the seeds that this process runs, when a sweep is split over several processes.
     pub part: SeedShard,
 }
 

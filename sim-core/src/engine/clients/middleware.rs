@@ -1,5 +1,5 @@
-//! The bridge between the engine and clients' policy stacks: feeds events into a stack and executes the actions that it
-//! requests.
+//! Connects the engine to each client's policy stack, its nested layers such as timeouts and retries. The engine passes
+//! new operations, replies and wake-ups to the stack, and executes the actions that the stack requests.
 //!
 //! The history follows the same rules as without policies. If any attempt may have taken effect, the outcome is
 //! unknown. A late reply to an earlier attempt still completes a pending operation, even if the stack has abandoned
@@ -20,8 +20,8 @@ use crate::records::history::{Answer, Outcome, Reason};
 use crate::types::peer::Peer;
 use crate::types::time::Time;
 
-/// The reply, if any, that caused the policy stack's current actions. Operations that complete take their result from
-/// it.
+/// The reply, if any, that the policy stack is reacting to. If the stack then completes the operation, this reply
+/// supplies the result.
 enum Received {
     /// No result was received, as with a timer or a rejection.
     Nothing,
@@ -31,7 +31,8 @@ enum Received {
     Failure(Reason, Peer),
 }
 
-/// First random block used for policy stack events. Lower blocks belong to the operation's attempts.
+/// An operation has a numbered series of random generators. Its attempts use the numbers below this one, and its calls
+/// into the policy stack use the numbers from this one up.
 const FIRST_STACK_BLOCK: u32 = 512;
 
 impl<N: EngineNode> World<N> {
@@ -81,7 +82,7 @@ impl<N: EngineNode> World<N> {
         self.run_policy_actions(client, &Received::Nothing, observer)
     }
 
-    /// Returns the random stream for an operation's next policy stack event, and counts that event.
+    /// Returns a fresh random generator for an operation's next call into the policy stack, and counts that call.
     fn stack_rng(&mut self, client: usize, process: u32, serial: u32) -> Rng {
         let mut number = 0;
         let mut event_count = 0;

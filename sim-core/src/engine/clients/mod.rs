@@ -170,7 +170,8 @@ impl<N: EngineNode> World<N> {
         }
     }
 
-    /// Sends an operation's next attempt to the node that the routing picks, if the client's guards admit it.
+    /// Sends an operation's next attempt to the node that the routing picks, unless one of the client's guards
+    /// (per-attempt policies) rejects it.
     fn send_attempt<O: Observer<N>>(
         &mut self,
         client: usize,
@@ -206,8 +207,8 @@ impl<N: EngineNode> World<N> {
         self.dispatch(client, process, serial, to, false, observer)
     }
 
-    /// Sends an attempt to `to`, and schedules its timeout and the next hedge. `send_hedge` is true if it joins the
-    /// current hedge group.
+    /// Sends an attempt to `to`, and schedules its timeout and the next hedged copy. `copy` is true if this attempt is
+    /// itself a hedged copy of an earlier one.
     pub(super) fn dispatch<O: Observer<N>>(
         &mut self,
         client: usize,

@@ -71,7 +71,8 @@ impl<N: EngineNode> World<N> {
             Reply::Redirect(Some(node)) if current && op.redirects < FREE_REDIRECTS => {
                 op.mark_no_effect(id.attempt);
                 op.redirects += 1;
-                // A redirected hedge stays in its hedge group, so it does not trigger additional copies.
+                // Following a redirect for a hedged request counts as a copy of the same request, so hedging does not
+                // start over.
                 let is_copy = !op.hedged_at.is_empty();
                 op.in_flight -= 1;
                 let is_last = op.in_flight == 0;
@@ -128,7 +129,8 @@ impl<N: EngineNode> World<N> {
         self.end_operation(client, process, serial, Outcome::Ok(answer), Some(from), observer)
     }
 
-    /// Reports the outcome and latency of the latest attempt to the client's guards.
+    /// Reports the outcome and latency of the latest attempt to the client's guards, the policies that admit or reject
+    /// each attempt.
     pub(in crate::engine) fn report_to_guards(
         &mut self,
         client: usize,

@@ -39,14 +39,15 @@ impl<M> ByzantineNode<M> {
 }
 
 impl<N: EngineNode> World<N> {
-    /// Pops the last buffered effect, which must be a send, applies the sender's Byzantine faults to the message, and
-    /// sends it.
+    /// Sends a Byzantine node's message after altering it according to the node's faults. Takes the message from the
+    /// last buffered effect, which must be a send.
     #[cold]
     pub(in crate::engine) fn send_byzantine<O: Observer<N>>(&mut self, node: Peer, observer: &mut O) -> Flow {
         let Some(Effect::Send { to, mut message }) = self.effects.pop() else { return Flow::Continue(()) };
         let (nodes, mut name) = (self.slots.len() as u64, node);
         for liar in self.byzantine_nodes.iter_mut().filter(|liar| liar.node == node && to != node) {
-            // Draw two values for every message, even if they go unused, so that the random stream stays aligned.
+            // Draw two values for every message, even if they go unused, so that later messages always get the same
+            // draws.
             let (hit, which) = (liar.rng.unit(), liar.rng.bits());
             let original = message.clone();
             let lies = hit < liar.share;

@@ -10,7 +10,8 @@ pub(in crate::engine) struct DataLoss {
     node: Peer,
     /// The node's boot count at the time of the damage. The damage takes effect at the next boot.
     boots: u32,
-    /// The highest progress of any node at that time. The node must reach it to count as intact again.
+    /// The highest `Node::progress` of any node at the time of the damage. The damaged node must reach it to count as
+    /// intact again.
     progress: u64,
 }
 

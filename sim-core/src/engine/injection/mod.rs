@@ -26,11 +26,11 @@ use crate::types::time::{SimDuration, Time};
 use byzantine::ByzantineNode;
 use plan::{ActiveFault, TriggerEvent};
 
-/// First block of a disk's random stream that is used to choose which data to corrupt.
+/// A disk has a numbered series of random generators (blocks). Those from this number up choose which data to corrupt.
 const CORRUPTION_BLOCK: u64 = 1 << 62;
-/// First block of a fault's random stream that is used for Byzantine behavior.
+/// A fault has a numbered series of random generators (blocks). Those from this number up decide Byzantine behavior.
 const BYZANTINE_BLOCK: u64 = 1 << 62;
-/// The block of a fault's random stream that is used to choose a hot key.
+/// Number of the fault's random generator (block) that chooses the hot key.
 const HOT_KEY_BLOCK: u64 = 1 << 61;
 
 /// An injection whose targets have been chosen but that has not been applied yet.
@@ -316,7 +316,8 @@ impl<N: EngineNode> World<N> {
             Fault::SyncLies(share) => {
                 self.cold_slots[node.index()].disk.get_or_insert_default().lying.push((id, share.get()));
             }
-            // Skip a share of 0, because any entry makes each `Context::unusual` call consume a random draw.
+            // Ignore a probability of 0. Registering it would make each `Context::unusual` call consume a random draw,
+            // which changes the run.
             Fault::Unusual(share) if share.get() > 0.0 => self.hardware(node).buggify.push((id, share.get())),
             Fault::Lie { how, share } => {
                 let rng = self.streams.block(Purpose::Fault, rng_key, BYZANTINE_BLOCK | raw);
@@ -343,8 +344,8 @@ impl<N: EngineNode> World<N> {
     /// Changes the durable data of a node. Its next boot reads the result.
     fn damage_disk(&mut self, id: u32, node: Peer, change: impl FnOnce(&mut Disk)) {
         let disk = self.cold_slots[node.index()].disk.get_or_insert_default();
-        // Skipped syncs change how much is durable, and thus where the damage lands, so they count as having had an
-        // effect.
+        // Faults that skipped syncs have changed how much data is durable, and thus where this damage lands. Record
+        // that those faults had an effect.
         self.plan.unnoticed.notice(disk.unflushed_faults());
         disk.damage_by(id, change);
         if self.slots[node.index()].state.is_none() {
@@ -363,7 +364,8 @@ impl<N: EngineNode> World<N> {
         })
     }
 
-    /// Sets a node's drift to the sum of its active drift faults plus `new_ppm`, within the limits of a single fault.
+    /// Sets the clock drift that faults add to a node: the sum of its active drift faults and `new_ppm`. The sum is
+    /// clamped to the range allowed for a single fault.
     fn update_drift(&mut self, node: Peer, new_ppm: f64) {
         let lasting = self.plan.active.iter().filter(|active| active.targets.contains(&node));
         let by_ppb =

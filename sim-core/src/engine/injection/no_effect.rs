@@ -1,9 +1,9 @@
 //! Detection of injected faults that had no effect. It works by observing the run, for any model.
 //!
 //! An injection starts as unnoticed. It becomes noticed when it changes a message or an operation, delays work, or
-//! changes something that a handler reads. At the end of the run, the injections that are still unnoticed are marked.
-//! Removing all of them leaves the run's behaviour unchanged. The converse is not exact: a node may read a wrong clock
-//! and ignore the value, and overlapping faults share the credit.
+//! changes something that a handler reads. At the end of the run, the injections that are still unnoticed are marked as
+//! having had no effect. Removing all of them leaves the run's behaviour unchanged. A noticed injection may be
+//! irrelevant too: a node may read a wrong clock and ignore the value, and overlapping faults all count as noticed.
 
 use std::collections::BTreeMap;
 
@@ -22,9 +22,9 @@ pub(in crate::engine) struct Unnoticed(BTreeMap<u32, UsageBaseline>);
 struct UsageBaseline {
     /// Index in the record's faults.
     injection: usize,
-    /// The target nodes' total count of the activities in [`uses_during`], taken before the injection.
+    /// How often the targets had performed the activities that [`uses_during`] lists, just before the injection.
     during: u64,
-    /// The target nodes' total count of the activities in [`uses_afterwards`], taken before the injection.
+    /// How often the targets had performed the activities that [`uses_afterwards`] lists, just before the injection.
     afterwards: u64,
 }
 
@@ -39,7 +39,7 @@ impl Unnoticed {
 
 impl<N: EngineNode> World<N> {
     /// Starts tracking whether an injection has an effect. Call this before applying the fault to nodes. An injection
-    /// that cannot have an effect is marked immediately.
+    /// that cannot have an effect is marked as such immediately.
     pub(in crate::engine) fn watch_fault(
         &mut self,
         id: u32,
@@ -173,8 +173,8 @@ fn uses_during(fault: &Fault) -> &'static [Activity] {
     }
 }
 
-/// Returns the node activities that a fault affects until the end of the run. A monotonic clock is never corrected
-/// after it drifts.
+/// Returns the node activities that a fault still affects after it has ended. Only drift has any, because the monotonic
+/// clock is never corrected.
 fn uses_afterwards(fault: &Fault) -> &'static [Activity] {
     if matches!(fault, Fault::ClockDrift { .. }) { &[Activity::MonotonicClock] } else { &[] }
 }

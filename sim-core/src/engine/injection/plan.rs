@@ -17,8 +17,8 @@ pub(in crate::engine) struct Plan {
     heal_at: SimDuration,
     pub(in crate::engine) healed: bool,
     pub(in crate::engine) listens: bool,
-    /// Whether an enabled fault waits for a send, a receive or a reply. This is separate from `listens` because these
-    /// are the most frequent events.
+    /// Whether an enabled fault is triggered by a send, a receive or a reply. These events are so frequent that they
+    /// get their own flag instead of using `listens`.
     pub(in crate::engine) watches_messages: bool,
     pub(in crate::engine) active: Vec<ActiveFault>,
     /// When the last fault ended.
@@ -148,7 +148,8 @@ impl Plan {
         self.active.iter().filter(|active| active.line == line).map(|active| active.id).collect()
     }
 
-    /// Returns whether the quiet period that this fault requires has passed with no fault active.
+    /// Returns whether no fault has been active for the quiet period that the fault at index `line` requires. Always
+    /// true if it requires none.
     pub(in crate::engine) fn is_quiet(&self, line: usize, now: Time) -> bool {
         let calm = self.lines[line].spec.quiet_period;
         let is_over = self.ended.is_none_or(|ended| now >= ended + calm);

@@ -1,8 +1,8 @@
-//! Rescheduling of work in progress when a fault starts or ends: slowed syncs and CPU tasks, delayed messages, and
-//! halted processes.
+//! Reschedules work in progress when a fault starts or ends. This covers disk syncs, CPU tasks and delayed messages.
+//! Also restarts processes that halted because of a disk fault.
 //!
-//! Each completion is put on the event queue when the work begins, and this module moves it. Messages that are already
-//! in flight when a network fault starts are not affected.
+//! Each completion is put on the event queue when the work begins, and this module moves that queue entry. Messages
+//! that are already in flight when a network fault starts are not affected.
 
 use std::ops::ControlFlow;
 
@@ -167,7 +167,8 @@ impl<N: EngineNode> World<N> {
     pub(in crate::engine) fn suspend_tasks(&mut self, node: Peer) {
         self.track_tasks(node);
         let now = self.now;
-        // Self-scheduled work is visible here only as a pending timer.
+        // The engine cannot see work that a node schedules itself, so assume that any pending timer may stand for such
+        // work.
         let may_work = self.node_traits.own_work && self.slots[node.index()].timers.next().is_some();
         let processor = &mut self.hardware(node).processor;
         processor.paused_at = now;

@@ -7,19 +7,20 @@
 use super::{Entry, sort};
 use crate::types::time::Time;
 
-/// log2 of the bits per digit: `NARROW` when few entries are pending, `WIDE` when many are.
+/// log2 of the bits per digit when few entries are pending.
 const NARROW: u32 = 2;
 const WIDE: u32 = 3;
-/// Maximum number of levels, and the number of 64-bit words in each level's occupancy bitmap.
+/// Maximum number of levels. There is one level for each digit of a 64-bit time.
 const LEVELS: usize = 16;
 const WORDS: usize = 4;
 /// A bucket with at most this many entries is sorted instead of split.
 const MAX_SORTED: usize = 32;
 /// Like `MAX_SORTED`, for wide digits.
 const MAX_SORTED_WIDE: usize = 256;
-/// With wide digits, consecutive buckets are added to the sorted run until it has this many entries.
+/// With wide digits, consecutive buckets are moved to the queue's sorted run (its list of earliest entries) until the
+/// run has this many entries.
 const GATHER: usize = 192;
-/// A queue with at most this many entries is moved into the sorted run entirely.
+/// If the whole queue has at most this many entries, all of them move from the buckets into the sorted run.
 const SMALL: usize = 16;
 /// Number of entries at which digits become wide. They become narrow again below an eighth of this.
 pub(super) const WIDE_THRESHOLD: usize = 4096;
@@ -35,11 +36,11 @@ pub(super) struct Buckets {
     /// log2 of the bits per digit.
     width: u32,
     wide_threshold: usize,
-    /// Bucket (l, d) has the entries whose highest digit that differs from `base` is digit l, with value d. Allocated
-    /// on first use.
+    /// Bucket (l, d) holds the entries whose time first differs from `base` at digit position l, counted from the least
+    /// significant, and has the value d there. Allocated on first use.
     buckets: Vec<Vec<Entry>>,
-    /// Allocations of emptied buckets, by level, for reuse. Time keeps moving into new buckets, and those of one level
-    /// grow to similar sizes.
+    /// Allocations of emptied buckets, kept for reuse as time advances into new buckets. They are kept per level,
+    /// because the buckets of one level grow to similar sizes.
     spare: [Vec<Vec<Entry>>; LEVELS],
     /// For each level, a bitmap of its non-empty buckets.
     digits: [[u64; WORDS]; LEVELS],
@@ -128,8 +129,8 @@ impl Buckets {
         self.buckets[index].push(entry);
     }
 
-    /// Recycles an emptied bucket's allocation. Large allocations are freed, or every bucket would eventually be as
-    /// large as the largest.
+    /// Keeps an emptied bucket's allocation for reuse, unless it is large. Reusing large ones would eventually make
+    /// every bucket as large as the largest.
     #[inline]
     fn free(&mut self, index: usize) {
         let bucket = std::mem::take(&mut self.buckets[index]);
@@ -138,7 +139,7 @@ impl Buckets {
         }
     }
 
-    /// Returns the lowest digit of a level whose bucket is non-empty.
+    /// Returns the digit value of the first non-empty bucket in `level`.
     #[inline]
     fn first_digit(&self, level: usize) -> Option<usize> {
         let words = self.digits[level].iter().enumerate().find(|(_, word)| **word != 0);
@@ -154,8 +155,8 @@ impl Buckets {
         }
     }
 
-    /// Moves the earliest entries into `run`, sorted, if any is due by `until`. Returns the time up to which `run` then
-    /// has all entries. `len` is the size of the whole queue.
+    /// Moves the earliest entries into `run`, sorted, if any is due by `until`. Returns the run's end time: every entry
+    /// due by then is now in `run`. `len` is the size of the whole queue.
     pub(super) fn drain_next(&mut self, until: u64, len: usize, run: &mut Vec<Entry>) -> Option<u64> {
         while self.levels != 0 {
             let level = self.levels.trailing_zeros() as usize;
@@ -166,8 +167,8 @@ impl Buckets {
             if earliest > until {
                 return None;
             }
-            // Change the digit width only when the base is about to move, because the run's end may not align with the
-            // new digits.
+            // Change the digit width only here, where the base is about to move. At other times, the end of the sorted
+            // run may not lie on a bucket boundary of the new width.
             if self.adjust_width(len) {
                 continue;
             }

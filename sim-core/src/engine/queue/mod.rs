@@ -1,10 +1,10 @@
-//! The event queue: a monotone radix heap (Ahuja, Mehlhorn, Orlin & Tarjan 1990), with a sorted run of the earliest
-//! entries in front of it.
+//! The event queue. The earliest entries are in a sorted list, called the run. Later entries are in a monotone radix
+//! heap (Ahuja, Mehlhorn, Orlin & Tarjan 1990).
 //!
-//! A radix heap works because simulated time never decreases. An entry moves at most once for each digit in which its
-//! time differs from the present, in sequential passes. It stops moving once its bucket is small enough to sort. A
-//! small queue uses only the sorted run. Entries with equal times are ordered by their tie-breaker; the tests compare
-//! the queue with a plain sorted list.
+//! A radix heap works because simulated time never decreases. An entry moves between buckets at most once for each
+//! digit in which its time differs from the present. It stops moving once its bucket is small enough to sort. A small
+//! queue uses only the run. Entries with equal times are ordered by their tie-breaker; the tests compare the queue with
+//! a plain sorted list.
 //!
 //! `buckets` stores the later entries, `sort` turns a bucket into a run, and `insert` adds to the run. Cancelled
 //! entries usually stay in the queue, and the consumer skips them as stale. `Queue::remove` is for rescheduling.
@@ -55,7 +55,7 @@ const FRONT_WINDOW: usize = 12;
 /// Number of free slots created before the run's head for insertions from the front.
 const FRONT_GAP: usize = 16;
 
-/// Maximum size of the `late` heap before a long run is moved back into the buckets.
+/// Maximum size of the `late` heap. A push beyond it moves the sorted run's future entries back into the buckets.
 const MAX_LATE: usize = 64;
 
 /// A priority queue of pending events, ordered by (`at`, `tie`).
@@ -64,8 +64,8 @@ pub struct Queue {
     /// The earliest entries, sorted ascending. Those before `head` have been popped.
     run: Vec<Entry>,
     head: usize,
-    /// Entries in the run's time range that were pushed when the run was too long for insertion. Empty if the run is
-    /// empty.
+    /// Entries that belong in the sorted run by time, but were pushed when it was too long for insertion. Empty if the
+    /// run is empty.
     late: BinaryHeap<Reverse<Entry>>,
     /// Time of the earliest entry in `late`, or `u64::MAX` if it is empty.
     late_at: u64,
@@ -145,9 +145,12 @@ impl Queue {
         self.head = FRONT_GAP;
     }
 
-    /// Slow path of `push` when the run cannot take the entry. A short run is compacted. With a long run, the entry
-    /// goes into `late` if the run covers a single instant, or if digits are wide and `late` has space. Otherwise all
-    /// future entries move back into the buckets.
+    /// Slow path of `push`, for when the sorted run has no room for the entry.
+    ///
+    /// - If few entries remain in the run, discards the popped ones and inserts the entry.
+    /// - Otherwise, puts the entry in `late` if the run covers a single instant, or if digits are wide and `late` has
+    ///   space.
+    /// - Failing that, moves all entries later than the present back into the buckets.
     #[cold]
     #[inline(never)]
     fn overflow(&mut self, at: u64, tie: u64, slot: u32, target: u32) {
@@ -193,8 +196,8 @@ impl Queue {
         }
     }
 
-    /// Pops the earliest entry of the sorted run if it is due at or before `until`. After `None`, the buckets may still
-    /// have one; see [`Queue::advance`].
+    /// Pops the earliest entry of the sorted run if it is due at or before `until`. If this returns `None`, the buckets
+    /// may still hold a due entry; see [`Queue::advance`].
     #[inline]
     pub(crate) fn pop_soon(&mut self, until: Time) -> Option<Entry> {
         let first = self.run.get(self.head)?;
@@ -329,7 +332,8 @@ mod tests {
 
     #[derive(Clone, Debug)]
     enum Step {
-        /// Pushes one entry per tie-breaker: (first delay, tie-breakers, gap between entries).
+        /// Pushes one entry for each tie-breaker. The fields are the first entry's delay, the tie-breakers, and the
+        /// time between entries.
         Push(u64, Vec<u64>, u64),
         /// Pops due entries: (time horizon, maximum count).
         Pop(u64, usize),

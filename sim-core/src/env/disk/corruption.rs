@@ -16,7 +16,7 @@ pub(super) struct DiskSnapshot {
 }
 
 impl Disk {
-    /// Applies a fault's corruption, and records the fault if the durable data changed.
+    /// Applies the corruption `change`. If the durable data changed, adds `fault` to `damaged_by`.
     pub(crate) fn damage_by(&mut self, fault: u32, change: impl FnOnce(&mut Disk)) {
         let digest = |disk: &Disk| content_hash(&disk.files.iter().map(File::durable).collect::<Vec<_>>());
         let before = digest(self);

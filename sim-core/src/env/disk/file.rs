@@ -7,8 +7,8 @@ use super::lazy_contents::LazyContents;
 pub(super) enum FileChange {
     /// A write of `len` bytes at `offset`. The data is still in the file's visible contents.
     Write { offset: u64, len: usize },
-    /// A write whose data is the next `len` bytes of `Disk::saved_writes`, because the visible contents may have
-    /// changed since.
+    /// A write whose data is the next `len` bytes of `Disk::saved_writes`. The data was copied there because the
+    /// visible contents may have changed since.
     SavedWrite { offset: u64, len: usize },
     /// A truncation to `len` bytes.
     Truncate { len: u64 },
@@ -91,7 +91,7 @@ impl File {
         }
     }
 
-    /// Makes a change durable. `kept` is the data of a `FileChange::SavedWrite` write.
+    /// Makes a change durable. For a `FileChange::SavedWrite`, `kept` is the written data.
     #[inline]
     pub(super) fn persist(&mut self, change: FileChange, kept: &[u8]) {
         self.survives_crash = true;
@@ -102,7 +102,7 @@ impl File {
             ) => {
                 *durable = size(offset) + len;
             }
-            // The truncation removed nothing, or the file would have a separate durable copy.
+            // Nothing to do: a truncation that removed any bytes would have given the file a separate durable copy.
             (Durable::Prefix(_), FileChange::Truncate { .. }) => {}
             (Durable::Separate(file), FileChange::Truncate { len }) => file.truncate(size(len)),
             (Durable::Separate(file), FileChange::SavedWrite { offset, .. }) => {

@@ -21,8 +21,8 @@ pub(super) struct LazyContents {
     len: usize,
     /// The materialized prefix. `source` generates the rest.
     materialized: Vec<u8>,
-    /// The full contents, if they were materialized through a shared reference. `source` is then drained, and the next
-    /// mutation moves these bytes into `made`.
+    /// The full contents, if a read through a shared reference has generated the lazy bytes. `source` is then empty,
+    /// and the next mutation moves these bytes into `materialized`.
     cache: OnceCell<Vec<u8>>,
     source: Option<Arc<dyn LazyBytes + Send + Sync>>,
 }
@@ -122,7 +122,7 @@ impl LazyContents {
         self.len += len;
     }
 
-    /// Materializes the pending bytes, then makes `source` the source of lazy bytes.
+    /// Generates the current source's pending bytes, then makes `owed` the source of lazy bytes.
     #[cold]
     fn set_source(&mut self, owed: Arc<dyn LazyBytes + Send + Sync>) {
         self.made();

@@ -75,7 +75,7 @@ impl DiskConfig {
 struct Unsynced {
     file: FileId,
     change: FileChange,
-    /// Number of the sync that makes the change durable: the next one to begin.
+    /// Number of the sync that will make the change durable, which is the first sync to begin after the change.
     sync: u32,
 }
 
@@ -86,15 +86,16 @@ pub struct Disk {
     files: Vec<File>,
     /// Unsynced changes, oldest first.
     unsynced: Fifo<Unsynced>,
-    /// Saved data of unsynced writes that may no longer be in the file's visible contents, concatenated in order.
-    /// Covers overwrites, and all earlier unsynced writes to a file that was overwritten or truncated.
+    /// Copies of the data of unsynced writes, concatenated in order, for writes whose data may no longer be in the
+    /// file's visible contents. Those are overwrites, and any write to a file that was later overwritten or truncated.
     saved_writes: Fifo<u8>,
     syncs: u32,
     /// Time at which the disk completes its current syncs.
     pub(crate) busy_until: Time,
     /// Active sync slowdown faults: (fault id, factor).
     pub(crate) slow: Vec<(u32, f64)>,
-    /// Pending syncs that a fault has slowed, each with its duration without the fault.
+    /// Pending syncs that a fault has slowed: (progress, tie-break key of the completion event, duration without the
+    /// fault).
     pub(crate) slowed: Vec<(InProgress, u64, SimDuration)>,
     /// Active sync failure faults: (fault id, share of syncs that fail).
     pub(crate) failing: Vec<(u32, f64)>,
@@ -104,7 +105,8 @@ pub struct Disk {
     snapshots: Vec<DiskSnapshot>,
     /// Faults that have changed the durable data since the last boot.
     pub(crate) damaged_by: Vec<u32>,
-    /// For each fault, the latest sync since boot that it acknowledged without performing: (fault id, sync).
+    /// For each fault that fakes syncs, the latest sync since boot that was acknowledged but not performed: (fault id,
+    /// sync).
     skipped_syncs: Vec<(u32, SyncId)>,
 }
 
@@ -221,7 +223,8 @@ impl Disk {
         self.push_unsynced(file, FileChange::Truncate { len });
     }
 
-    /// Saves the data of a file's unsynced writes before an overwrite or truncation destroys it.
+    /// Copies the data of a file's unsynced writes into `saved_writes`, before an overwrite or truncation destroys that
+    /// data.
     fn save_unsynced(&mut self, file: FileId) {
         let is_there = |unsynced: &Unsynced| {
             unsynced.file == file && matches!(unsynced.change, FileChange::Write { .. })
@@ -388,7 +391,7 @@ impl Disk {
         self.skipped_syncs.extend(lying.iter().map(|(id, _)| (*id, sync)));
     }
 
-    /// Returns the faults that acknowledged a sync whose data is still not durable.
+    /// Returns the ids of the faults that faked a sync whose data is still not durable.
     pub(crate) fn unflushed_faults(&self) -> impl Iterator<Item = u32> {
         let is_open = |sync: SyncId| self.unsynced.first().is_some_and(|first| first.sync <= sync.0);
         self.skipped_syncs.iter().filter(move |(_, sync)| is_open(*sync)).map(|(id, _)| *id)
@@ -424,8 +427,8 @@ impl Disk {
         !self.slow.is_empty()
     }
 
-    /// Applies the slowdown faults with ids up to `newest` to a sync that normally takes `whole`. Only the largest
-    /// factor applies.
+    /// Returns the slowed duration of a sync that normally takes `whole`. Uses the largest factor among the slowdown
+    /// faults with ids up to `newest`.
     pub(crate) fn slowed(&self, whole: SimDuration, newest: u32) -> SimDuration {
         let active = self.slow.iter().filter(|(id, _)| *id <= newest);
         let factor = active.fold(1.0, |max: f64, (_, factor)| max.max(*factor));

@@ -246,8 +246,8 @@ impl LazyBytes for Moved {
     }
 }
 
-/// After corruption or truncation, the durable contents are stored separately and each sync reads the new bytes. That
-/// must not copy the whole file each time.
+/// After corruption or truncation, the durable contents are a separate copy, and each sync reads the newly written
+/// bytes to update it. A sync must not copy the whole file.
 #[test]
 fn a_damaged_or_cut_file_is_not_copied_at_every_sync() {
     for damaged in [true, false] {

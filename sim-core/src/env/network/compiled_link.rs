@@ -1,4 +1,4 @@
-//! Link settings compiled into fast paths, so that simple links skip most per-message work.
+//! Link settings, classified once in advance so that simple links skip most per-message work.
 
 use crate::env::network::NetworkConfig;
 use crate::env::network::link::LinkConfig;
@@ -11,8 +11,8 @@ use crate::types::units::Ratio;
 pub(super) enum CompiledLink {
     /// The link only adds latency.
     Delay,
-    /// The link also loses or duplicates messages. A 53-bit draw below `keep` means not lost, and one below `single`
-    /// means not duplicated.
+    /// The link adds latency, and also loses or duplicates messages. Each decision uses a random 53-bit integer. The
+    /// message survives if its integer is below `keep`, and is not duplicated if another is below `single`.
     Loss { keep: u64, single: u64 },
     /// The link has other impairments and needs the slow path.
     Impaired,

@@ -1,7 +1,8 @@
-//! Message counters, one per link or per sender. A message's number selects its block of random draws.
+//! Message counters, one per link or per sender. A message's sequence number determines its random draws.
 //!
-//! Links of a small cluster use a dense matrix, in which only touched pages take memory. Client links use one row per
-//! client. All other links use an open-addressing hash table. The representation does not affect results.
+//! In a small cluster, the counters of links between nodes form a dense matrix, in which only touched pages take
+//! memory. Links between clients and nodes use an array with one row per client and one column per node. All other
+//! links use an open-addressing hash table. The representation does not affect results.
 
 use crate::env::network::LinkRngScope;
 use crate::env::random::mix;
@@ -9,7 +10,8 @@ use crate::types::peer::Peer;
 
 /// Largest number of nodes for which the dense matrix is used.
 const MAX_DENSE_NODES: u32 = 1024;
-/// Maximum number of counters in the client rows, per direction. Each row has one counter per node.
+/// Maximum size of the array of counters for links between clients and nodes, per direction. The array has one counter
+/// for each client and node.
 const MAX_ROW_COUNTERS: u64 = 1 << 16;
 
 pub(super) enum Counters {
@@ -39,7 +41,8 @@ impl Counters {
         }
     }
 
-    /// Returns the message's sequence number in its stream, from 0, and increments the counter.
+    /// Returns the message's sequence number on its link, or at its sender if counters are per sender, and increments
+    /// the counter. Numbers start at 0.
     #[inline(always)]
     pub(super) fn next(&mut self, from: Peer, to: Peer) -> u64 {
         let counter = match self {
@@ -151,7 +154,8 @@ mod tests {
         let mut large = Counters::new(LinkRngScope::PerLink, 10_000);
         let mut twin = std::collections::BTreeMap::new();
         for i in 0..40_000u32 {
-            // The dense table holds 6,553 rows of ten counters, so some of these clients fall outside it.
+            // With ten nodes, the array of client counters has room for 6,553 clients, so some of these clients use the
+            // hash table.
             let client = Peer::client(i % 5 * 2_000);
             let (node, other) = (Peer::node(i * 31 % 10), Peer::node(i * 17 % 10));
             let (from, to) = match i % 7 {

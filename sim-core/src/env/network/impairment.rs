@@ -64,12 +64,12 @@ impl LinkFault {
 }
 
 impl Network {
-    /// Computes a link's effective parameters under the faults with ids up to `newest_fault`.
+    /// Computes a link's effective parameters under the faults with ids up to `newest`.
     fn link_params(&self, rng: &Rng, link: (Peer, Peer), kind: &str, newest: u32) -> LinkParams {
         let mut rng = rng.clone();
         let placed = self.placement.link(&self.config, link.0, link.1);
         let config = placed.config;
-        // Latency is always the first draw, so enabling an impairment does not change it.
+        // Latency is always the first draw, so enabling an impairment does not change the latency.
         let mut latency = config.latency_of(kind).sample(&mut rng).saturating_add(placed.distance);
         let (mut keep, mut single) = (1.0 - config.loss.get(), 1.0 - config.duplicate.get());
         let (mut corrupt, mut mtu) = (config.corrupt.get(), config.mtu);
@@ -79,7 +79,8 @@ impl Network {
             match &overlay.change {
                 LinkChange::Loss(p) => keep *= 1.0 - p,
                 LinkChange::Delay(delay) => {
-                    // Each fault has a separate key, so adding another fault on this link does not change the draw.
+                    // Each fault draws from its own random generator, so adding another fault on this link does not
+                    // change this fault's draws.
                     let mut local = Rng::from_key(rng.peek(lane::FAULTS) ^ overlay.rng_key);
                     extra = extra.max(delay.sample(&mut local));
                 }
@@ -129,7 +130,7 @@ impl Network {
         delivery: MessageDelivery,
     ) {
         let config = self.placement.link(&self.config, link.0, link.1).config;
-        // Repeat the latency draw, because the lanes are positioned after it.
+        // Repeat the latency draw, because the `lane` offsets count from the draw after it.
         let _ = config.latency_of(kind).sample(&mut rng);
         let draw = |lane| rng.peek_unit(lane);
         let arrives = !matches!(delivery, MessageDelivery::Drop(_));
@@ -240,7 +241,8 @@ impl Network {
         }
     }
 
-    /// Advances the burst-loss faults on a link, and returns the probability that none of them drops the message.
+    /// Advances the good/bad state of each burst-loss fault on a link, and returns the probability that none of them
+    /// drops the message.
     fn burst_survival(&mut self, link: (Peer, Peer), rng: &Rng, newest: u32) -> f64 {
         let mut spared = 1.0;
         for overlay in self.link_faults.iter().filter(|overlay| overlay.applies_to(link, newest)) {
@@ -270,8 +272,8 @@ impl Network {
         }
     }
 
-    /// Ends a link fault. Recomputes the arrivals that it delayed, to no earlier than `now`, and returns the queue
-    /// entries to move.
+    /// Ends a link fault, and recomputes the arrival times of the messages that the fault delayed. No arrival moves
+    /// before `now`. Returns the queue entries to move.
     #[cold]
     pub(crate) fn end_fault(&mut self, id: u32, now: Time) -> Vec<Rescheduled> {
         let mut rescheduled = Vec::new();

@@ -1,5 +1,5 @@
-//! Overrides for individual messages (drop, delay, duplicate), applied after the link's own decision. Also logs the
-//! messages that links lost or duplicated.
+//! Interventions that drop, delay or duplicate one specific message. They override what the link decided for that
+//! message. This module also logs the messages that links lost or duplicated.
 
 use indexmap::IndexMap;
 
@@ -7,7 +7,8 @@ use super::{DropReason, MessageDelivery, Network};
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
 
-/// Numbers each message by link and kind. Exists only in runs that override or list individual messages.
+/// Numbers each message by link and kind. Exists only in runs that override individual messages or log lost and
+/// duplicated ones.
 #[derive(Debug, Default)]
 pub(crate) struct MessageTracker {
     counts: IndexMap<(Peer, Peer, &'static str), u64>,
@@ -104,7 +105,8 @@ impl Network {
             MessageDelivery::Deliver(after) => (after, None),
             MessageDelivery::Twice(after, again) => (after, Some(again)),
             MessageDelivery::Late(after, again) => {
-                // Stop tracking the message, so the end of the delaying fault does not undo the override.
+                // Remove the message from `delayed`. Otherwise the end of the fault that delays it would undo the
+                // override.
                 self.delayed.pop();
                 (after, again)
             }
@@ -132,8 +134,8 @@ impl Network {
     }
 }
 
-/// Returns the override that reproduces a link's loss or duplication. `None` for a blocked message, which the partition
-/// fault reproduces.
+/// Returns the override that reproduces a link's loss or duplication of a message. A message blocked by a partition
+/// gives `None`, because replaying the partition blocks it again.
 fn equivalent_override(delivery: &MessageDelivery) -> Option<OverrideAction> {
     match delivery {
         MessageDelivery::Drop(DropReason::Lost | DropReason::Overflow | DropReason::Corrupted) => {

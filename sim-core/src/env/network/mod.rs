@@ -62,8 +62,8 @@ pub enum MessageDelivery {
     Deliver(SimDuration),
     /// Delivered twice, with these latencies.
     Twice(SimDuration, SimDuration),
-    /// Delayed by a fault: the latency, and that of a duplicate if there is one. Both shrink if the fault ends before
-    /// the arrival.
+    /// Delayed by a fault. Holds the message's latency, and the duplicate's latency if there is one. Both shrink if the
+    /// fault ends before the arrival.
     Late(SimDuration, Option<SimDuration>),
     /// Not delivered.
     Drop(DropReason),
@@ -80,7 +80,7 @@ pub enum DropReason {
     Overflow,
     /// Corrupted in transit and dropped by the checksum.
     Corrupted,
-    /// Dropped by a `DropReason` intervention in the scenario ([`crate::faults::intervention`]).
+    /// Dropped by a `Drop` intervention in the scenario ([`crate::faults::intervention`]).
     ByChange,
 }
 
@@ -109,7 +109,7 @@ pub struct Network {
     compiled_links: [CompiledLink; 4],
     /// The fast path, available if all links are identical and only delay, lose or duplicate messages.
     fast_path: Option<FastPath>,
-    /// Per-message tracking, present if the run overrides or lists individual messages.
+    /// Per-message tracking, present if the run overrides individual messages or logs lost and duplicated ones.
     pub(crate) tracked: Option<Box<MessageTracker>>,
     /// True if nodes communicate over connections, which discard duplicate messages.
     pub(crate) is_connected: bool,
@@ -119,7 +119,7 @@ pub struct Network {
 #[derive(Clone, Debug)]
 pub(crate) struct LinkFault {
     pub(crate) id: u32,
-    /// Key of this fault's random draws.
+    /// Seed from which this fault's random draws are derived.
     pub(crate) rng_key: u64,
     /// The fault applies to links from and to these peers.
     pub(crate) set: partition::PeerSet,
@@ -141,8 +141,8 @@ pub(crate) enum LinkChange {
     Mtu(crate::types::units::Bytes),
 }
 
-/// Fixed offsets of a message's random draws, counted after the latency draw. With fixed offsets, an unused draw costs
-/// nothing and does not shift the others.
+/// The position of each decision's random draw in a message's stream, counted from after the latency draw. The
+/// positions are fixed, so an unused draw costs nothing and does not shift the others.
 mod lane {
     pub(super) const LOSS: u64 = 0;
     pub(super) const DUPLICATE: u64 = 1;

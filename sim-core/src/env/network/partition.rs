@@ -22,7 +22,8 @@ impl PeerSet {
         PeerSet::These(peers)
     }
 
-    /// Returns [contains a node, contains a client], for a run with `clients` clients.
+    /// Returns whether the set contains any node, and whether it contains any client. `clients` is the number of
+    /// clients in the run.
     fn members(&self, clients: u32) -> [bool; 2] {
         match self {
             PeerSet::Everyone => [true, clients > 0],
@@ -93,8 +94,8 @@ impl PartitionRules {
             hit && cut.kind.as_deref().is_none_or(|only| only == kind)
         })
     }
-    /// Returns true if a message already in flight is blocked on arrival. Only partitions that block all messages do
-    /// that.
+    /// Returns true if a message already in flight is blocked on arrival. A partition that blocks only a share or one
+    /// kind of messages does not affect messages in flight.
     pub(crate) fn blocks_arrival(&mut self, from: Peer, to: Peer) -> bool {
         self.block(from, to, |cut| cut.share >= 1.0 && cut.kind.is_none())
     }

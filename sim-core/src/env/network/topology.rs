@@ -24,10 +24,10 @@ pub struct Topology {
     /// Link between two zones of the same region. Default: the same as `within_zone`.
     #[serde(default)]
     pub within_region: Option<LinkConfig>,
-    /// Link between regions. Its `latency` is jitter, added to the base latency from `rtt`.
+    /// Link between regions. Its `latency` is added, as jitter, to the base latency computed from `rtt`.
     pub between_regions: LinkConfig,
-    /// Round-trip times between pairs of regions, in either order. Messages take the shortest route over these pairs,
-    /// at half the round-trip time of each hop.
+    /// Round-trip times between regions: (region, region, time). The order of the two regions does not matter. Messages
+    /// take the shortest route over these pairs, and each hop takes half its round-trip time.
     pub rtt: Vec<(String, String, SimDuration)>,
     /// One-way latencies from one region to another, for asymmetric routes. They replace half the round-trip time in
     /// that direction. Default: none.
@@ -92,7 +92,8 @@ impl Topology {
         exact.or_else(first).map(|index| index as ZoneId)
     }
 
-    /// Returns the link settings within a zone, within a region and between regions: [`ResolvedLink::kind`] 1, 2 and 3.
+    /// Returns the link settings within a zone, within a region and between regions, in that order. They correspond to
+    /// [`ResolvedLink::kind`] 1, 2 and 3.
     pub(crate) fn kinds(&self) -> [&LinkConfig; 3] {
         let within_region = self.within_region.as_ref().unwrap_or(&self.within_zone);
         [&self.within_zone, within_region, &self.between_regions]
@@ -110,7 +111,8 @@ impl Topology {
     /// # Errors
     /// Fails if `rtt` or `one_way` names an unknown region, or if two regions have no route between them.
     pub fn distances(&self) -> Result<Vec<SimDuration>, String> {
-        // Edge weights are twice the one-way latency, so halving rounds only once per route.
+        // Use twice the one-way latency as the edge weight, and halve each route's total. That rounds once per route
+        // instead of once per hop.
         let mut graph: DiGraphMap<u16, u64> = DiGraphMap::new();
         for index in 0..self.regions.len() as u16 {
             graph.add_node(index);
@@ -310,7 +312,7 @@ mod tests {
         let mut topology = three_regions();
         topology.one_way.push(("east".into(), "west".into(), SimDuration::ms(70)));
         let distances = topology.distances().expect("valid");
-        // The regions are east, west and far. Only routes that go from east to west get longer.
+        // Regions 0, 1 and 2 are east, west and far. Only routes that use the hop from east to west get longer.
         let ms = |from: usize, to: usize| distances[3 * from + to];
         assert_eq!((ms(0, 1), ms(1, 0)), (SimDuration::ms(70), SimDuration::ms(30)));
         assert_eq!((ms(0, 2), ms(2, 0)), (SimDuration::ms(120), SimDuration::ms(80)));

@@ -1,7 +1,8 @@
 //! Probability distributions of durations, used in scenario files for latencies, service times and timeouts.
 //!
-//! Sampling uses the inverse transform with `libm` and a fixed number of random draws. Values are therefore equal on
-//! every platform, and random streams stay aligned. Golden vectors in the tests pin them.
+//! Sampling uses the inverse transform with `libm`, so values are equal on every platform. Each distribution consumes a
+//! fixed number of random draws, so one sample's value never shifts later draws. The tests compare samples with
+//! recorded values.
 
 use serde::{Deserialize, Serialize};
 
@@ -74,7 +75,8 @@ impl Distribution {
     /// Zero duration.
     pub const ZERO: Distribution = Distribution::Fixed(SimDuration::ZERO);
 
-    /// Samples a duration. A mixture consumes two random draws, and every other distribution one. `Shifted` adds none.
+    /// Samples a duration. A mixture consumes two random draws, `Shifted` as many as its inner distribution, and every
+    /// other distribution one.
     #[inline(always)]
     pub fn sample(&self, rng: &mut Rng) -> SimDuration {
         match self {
@@ -106,7 +108,8 @@ impl Distribution {
             Distribution::Pareto { scale, shape } => scale.times(libm::pow(rng.open_unit(), -1.0 / shape)),
             Distribution::Mixture(parts) => {
                 let choice = rng.unit();
-                // Seed an inner stream with one draw, so the number of draws is the same for every component.
+                // Sample the component from a separate generator, seeded with one draw. `rng` then advances equally
+                // whichever component is picked.
                 let mut inner = Rng::from_key(rng.bits());
                 pick(parts, choice).map_or(SimDuration::ZERO, |part| part.sample(&mut inner))
             }

@@ -1,9 +1,9 @@
-//! Keyed random streams. Each `(seed, purpose, entity)` has an independent stream, so adding a node, client, fault or
-//! observer does not change anyone else's draws.
+//! Keyed random streams. Each `(seed, purpose, entity)` has an independent stream, where an entity is a node, link,
+//! client or fault. Adding a node, client, fault or observer therefore does not change anyone else's draws.
 //!
-//! Keys are derived from the seed with ChaCha8. The streams are counter-based: a draw is a keyed hash of (block, lane),
-//! where the lane is the draw's position in its block. A draw takes a few nanoseconds and needs no state but the
-//! counter. Unused draws cost nothing and do not shift later ones.
+//! Keys are derived from the seed with ChaCha8. A stream is divided into numbered blocks, such as one per message, and
+//! a draw's position in its block is its lane. A draw is a keyed hash of (block, lane), so it takes a few nanoseconds
+//! and needs no state but a counter. Unused draws cost nothing and do not shift later ones.
 //!
 //! We avoid the samplers of `rand` and `rand_distr`, whose values may change between versions and build features. See
 //! `distribution` for ours.
@@ -40,7 +40,7 @@ pub enum Purpose {
     Processor = 7,
     /// The order of simultaneous events, if the run randomizes it.
     TieBreak = 8,
-    /// Choices made before the run starts: swarm subsets and randomized settings.
+    /// Choices made before the run starts: which faults the run includes (swarm testing), and randomized settings.
     Scenario = 9,
 }
 
@@ -91,7 +91,7 @@ impl Streams {
         other.next().unwrap_or(self.keys[purpose as usize])
     }
 
-    /// Returns a peer's stream for `purpose`, starting at its first block.
+    /// Returns a generator for block 0 of a peer's stream for `purpose`. See `block`.
     #[must_use]
     pub fn of(&self, purpose: Purpose, peer: Peer) -> Rng {
         self.block(purpose, u64::from(peer.raw()), 0)
@@ -104,7 +104,8 @@ impl Streams {
         self.block(Purpose::Link, (u64::from(from.raw()) << 32) | u64::from(to.raw()), count)
     }
 
-    /// Returns a generator for one block of an entity's stream. Blocks are independent of each other.
+    /// Returns a generator for one block of an entity's stream. A block is a numbered sequence of draws, such as those
+    /// for one message. Blocks are independent of each other.
     #[inline]
     #[must_use]
     pub fn block(&self, purpose: Purpose, entity: u64, block: u64) -> Rng {
@@ -156,7 +157,8 @@ impl Rng {
     /// Returns the next 64 random bits.
     #[inline]
     pub fn bits(&mut self) -> u64 {
-        // SplitMix64 with a keyed start: a Weyl sequence over the counter, followed by the avalanching finalizer.
+        // SplitMix64, starting from the key: add a multiple of a constant for the counter (a Weyl sequence), then mix
+        // the bits.
         self.lane = self.lane.wrapping_add(1);
         mix(self.key.wrapping_add(self.lane.wrapping_mul(0x9e37_79b9_7f4a_7c15)))
     }
@@ -220,7 +222,7 @@ mod tests {
     use super::{Purpose, Rng, Streams, mix, unmix};
     use crate::types::peer::Peer;
 
-    /// Golden vectors: a change here changes every run of every user.
+    /// Compares draws with recorded values. If they change, every run of every user changes.
     #[test]
     fn streams_are_what_they_always_were() {
         let streams = Streams::new(1);
@@ -256,8 +258,8 @@ mod tests {
 
     #[test]
     fn bounded_numbers_are_uniform() {
-        // Chi-square test of 100,000 single-draw streams, as the network uses them, over 10 cells. With 9 degrees of
-        // freedom, the 99.9th percentile is 27.9.
+        // Chi-square test over 10 cells of the first draws of 100,000 streams; the network likewise uses a new
+        // generator per message. With 9 degrees of freedom, the 99.9th percentile is 27.9.
         let streams = Streams::new(42);
         let mut cells = [0u32; 10];
         for i in 0..100_000 {

@@ -1,8 +1,8 @@
 //! The quantile function of the standard normal distribution, by Wichura's algorithm AS 241 (PPND16; Applied Statistics
 //! 37, 1988). It is accurate to about one part in 10¹⁶.
 //!
-//! Inverse transform sampling makes each sample monotone in its uniform draw, so policies compared on the same seed see
-//! correlated values.
+//! With inverse transform sampling, a larger uniform draw always gives a larger sample. Two configurations compared on
+//! the same seed therefore see correlated values.
 
 /// Evaluates a polynomial whose coefficients are given from the highest power down.
 #[inline]

@@ -1,5 +1,5 @@
-//! Sampling of Zipf-distributed ranks by inverting an exact cumulative table. Each sample takes one draw and is
-//! monotone in it.
+//! Sampling of Zipf-distributed ranks by searching an exact table of cumulative probabilities. Each sample takes one
+//! draw, and a larger draw never gives a smaller rank.
 
 use crate::env::random::Rng;
 
@@ -41,7 +41,7 @@ mod tests {
 
     #[test]
     fn the_first_of_three_has_its_share() {
-        // Exponent 1 over three items: 6/11, 3/11, 2/11.
+        // With exponent 1, three ranks have the probabilities 6/11, 3/11 and 2/11.
         let zipf = Zipf::new(3, 1.0);
         let mut rng = Rng::from_key(5);
         let mut seen = [0u32; 3];

@@ -18,7 +18,7 @@ pub struct Call {
     pub deadline: Time,
 }
 
-/// An action that a policy stack requires its owner to perform.
+/// An action that a policy stack asks its owner (the client or node that makes the calls) to perform.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PolicyAction {
     /// Send an attempt, and report its outcome to [`Stack::ended`](crate::policy::Stack::ended).
@@ -31,7 +31,7 @@ pub enum PolicyAction {
         number: u32,
         /// Deadline to pass to the callee; [`Time::NEVER`] for none.
         deadline: Time,
-        /// The tied copy, if there is one.
+        /// Whether this attempt is one of a pair of tied requests, and if so, which attempt is the other.
         twin: TiedRequest,
     },
     /// Cancel an attempt whose result is no longer needed.
@@ -75,7 +75,7 @@ pub enum TiedRequest {
 pub enum CancelReason {
     /// The attempt timed out, so the caller regards the callee as failed.
     Late,
-    /// Another hedged request got its reply first.
+    /// The attempt was hedged, and another request of the same call got its reply first.
     Lost,
     /// The other tied request got its reply first. The callee should cancel this request.
     Tied,

@@ -6,7 +6,7 @@ use crate::types::time::{SimDuration, Time};
 /// Sentinel index that means "no frame".
 pub(crate) const NONE: u32 = u32::MAX;
 
-/// A handle to a frame: its slab index and generation. Tokens are never reused.
+/// A handle to a pending call or attempt: the slab index and generation of its frame. Tokens are never reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Token(u64);
 
@@ -42,8 +42,8 @@ impl Token {
 pub(crate) struct Frame {
     generation: u32,
     live: bool,
-    /// A flag whose meaning depends on the layer. Usually: the frame occupies a slot. In `Retry`: the last retry
-    /// followed a timeout. In `Hedge`: a tied request has started.
+    /// A flag whose meaning depends on the layer. In a `Retry` layer, true if the last retry followed a timeout. In a
+    /// `Hedge` layer, true if a tied request has started. In other layers, true if the call occupies a slot.
     pub(crate) held: bool,
     pub(crate) layer: u8,
     pub(crate) parent: u32,
@@ -201,7 +201,8 @@ impl Frames {
         index
     }
 
-    /// Finds a descendant of frame `index` in `layer`, the innermost layer, other than `except`.
+    /// Finds an attempt below frame `index`, other than `except`. Attempts are the leaves of the tree, and `layer` must
+    /// be their layer number, which is the stack's number of layers.
     pub(crate) fn other_leaf(&self, index: u32, layer: u8, except: u32) -> Option<u32> {
         let frame = &self.list[index as usize];
         if frame.layer == layer {

@@ -5,7 +5,8 @@
 //! The stack's owner picks the destination of each attempt and runs the timers.
 //!
 //! When a layer gives up on a call (a timeout, or a hedge that lost), the stack cancels everything inside that layer.
-//! Inner layers see a cancellation, not a failure. To make a breaker count timeouts, put it before the timeout.
+//! Inner layers see a cancellation, not a failure. To make a breaker count timeouts, list the `Breaker` before the
+//! `Timeout`.
 
 pub(crate) mod actions;
 pub(crate) mod frames;
@@ -171,7 +172,8 @@ impl Stack {
         self.frames.live()
     }
 
-    /// Returns the state in which a call arriving at `now` would find the first breaker. `None` if there is no breaker.
+    /// Returns the state of the outermost breaker, as a call arriving at `now` would find it. `None` if there is no
+    /// breaker.
     #[must_use]
     pub fn breaker(&self, now: Time) -> Option<BreakerState> {
         self.layers.iter().find_map(|layer| match layer {
@@ -253,7 +255,7 @@ impl Stack {
         }
     }
 
-    /// Finds the other request that an attempt is tied to.
+    /// Returns whether an attempt is tied, with the token of the other request if that one is in flight.
     fn tied_request(&self, attempt: u32) -> TiedRequest {
         let Some(layer) = self.tied_layer else { return TiedRequest::None };
         let hedge = self.frames.ancestor(attempt, layer);
@@ -413,7 +415,7 @@ impl Stack {
         None
     }
 
-    /// Cancels a call and releases the resources of its first layer.
+    /// Cancels a whole call, given its root frame, and releases what that frame holds in the outermost layer.
     fn cancel_call(&mut self, root: u32, reason: CancelReason, actions: &mut PolicyActions) {
         self.cancel_children(root, reason, actions);
         let state = *self.frames.get(root);

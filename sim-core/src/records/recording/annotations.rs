@@ -1,4 +1,5 @@
-//! Annotations that tell the player how to interpret a recording's texts, such as message kinds and log entries.
+//! Annotations that tell the player (the web page that replays a run) how to interpret a recording's texts, such as
+//! message kinds and log entries.
 
 use std::collections::BTreeMap;
 
@@ -52,7 +53,7 @@ impl Annotations {
         }
     }
 
-    /// The conventional meaning, for a recording that comes without annotations.
+    /// Infers annotations from the recording's texts by naming conventions, for a recording that has none.
     #[must_use]
     pub fn conventional(record: &Record, recording: &Recording) -> Annotations {
         let entries = (0..).zip(&recording.texts).filter_map(|(index, text)| {

@@ -48,13 +48,15 @@ pub struct Recording {
     pub texts: IndexSet<String>,
     /// The events, in order.
     pub events: Events,
-    /// The state fields that nodes report, as (name, item). The item is empty for a single-valued field.
+    /// The state fields that nodes report, as (name, item). A multi-valued field has one entry per item, such as
+    /// (`members`, `n2`); a single-valued field has an empty item.
     pub fields: IndexSet<(String, String)>,
     /// Names of the state fields whose changes are key events in a replay.
     pub headlines: IndexSet<String>,
     /// For each node, the history of each of its state fields.
     pub nodes: Vec<Vec<Track>>,
-    /// Counts of the messages sent before `from`: (sender, receiver, kind, count).
+    /// Counts of the messages sent before `from`: (sender, receiver, kind, count). Peers are encoded as in `Events`,
+    /// and the kind is an index into `texts`.
     pub sent_before: Vec<(i64, i64, u32, u32)>,
 }
 
@@ -78,9 +80,11 @@ pub struct Events {
     pub word: Vec<u32>,
     /// The event's content, as an index into `Recording::texts`. Empty if it would repeat the content of its cause.
     pub text: Vec<u32>,
-    /// A number that depends on the event's kind. Operations, attempts, requests and replies: position in the history.
-    /// Faults: position in the record's faults. Sent messages: sequence number by link and kind. All these count from 1.
-    /// Status changes: the epoch.
+    /// A number whose meaning depends on the event's kind:
+    /// - Operation, attempt, request or reply: the operation's position in the history, from 1.
+    /// - Fault: its position in the record's faults, from 1.
+    /// - Sent message: its sequence number among the messages of that kind on that link, from 1.
+    /// - Status change: the epoch.
     pub number: Vec<u64>,
     /// For a sent message: 1 plus the nanoseconds until its first arrival, or 0 if it never arrived.
     pub arrived: Vec<u64>,

@@ -38,17 +38,17 @@ pub struct Recorder<L> {
     now: Time,
     /// Time and trace line number of the last recorded event.
     last: (Time, u64),
-    /// The trace line just before the first recorded one. `events` maps each later line to its event number, from 1.
+    /// The trace line just before the first recorded one. Line `base + 1 + i` belongs to the event whose number is
+    /// `events[i]`.
     base: Option<u64>,
     events: Vec<u32>,
     /// Number of the event whose effects are being recorded.
     step: u32,
-    /// Number of operations invoked. `running` has each process's current operation, and `sent` its last two as
-    /// (serial, operation).
+    /// Number of operations invoked so far, which is also the number given to the latest one.
     operations: u64,
     running: BTreeMap<u32, u64>,
     sent: BTreeMap<u32, [(u32, u64); 2]>,
-    /// Number of faults injected. `struck` has the numbers of the active ones, by plan entry and start time.
+    /// Number of faults injected so far, which is also the number given to the latest one.
     faults: u64,
     struck: BTreeMap<(usize, Time), u64>,
     /// Number of messages sent, by sender, receiver and kind.
@@ -169,7 +169,8 @@ impl<L> Recorder<L> {
         self.events.push(number);
     }
 
-    /// Maps a trace line that is not recorded as an event to the event of its step.
+    /// Handles a trace line that gets no event of its own, by mapping the line to the event whose effects are being
+    /// recorded.
     fn skip(&mut self) {
         if self.base.is_some() {
             self.events.push(self.step);

@@ -22,7 +22,7 @@ pub struct Track {
 #[derive(Debug, Default)]
 pub(super) struct Tracks {
     tracks: BTreeMap<u32, (Track, u32)>,
-    /// The fields in the previous snapshot. `seen` has those of the current snapshot.
+    /// The fields that the previous snapshot reported.
     shown: Vec<u32>,
     seen: Vec<u32>,
 }
@@ -43,7 +43,7 @@ impl Tracks {
         self.seen.push(field);
     }
 
-    /// Finishes a snapshot, marking the fields that it did not report as absent.
+    /// Finishes a snapshot. Records as absent each field that the previous snapshot reported and this one did not.
     pub(super) fn end_snapshot(&mut self, event: u32) {
         let gone = std::mem::take(&mut self.shown);
         for field in &gone {

@@ -69,7 +69,8 @@ impl LogEntry {
         LogEntry { index, is_committed, term: None, name: None }
     }
 
-    /// Sets the term, in a protocol with Raft's log matching property. The player infers earlier entries from it.
+    /// Sets the entry's term. Use it only in a protocol with Raft's log matching property, because the player assumes
+    /// that logs with the same term at an index also agree on all earlier entries.
     #[must_use]
     pub fn term(self, term: u64) -> LogEntry {
         LogEntry { term: Some(term), ..self }
@@ -83,9 +84,10 @@ impl LogEntry {
 }
 
 impl StateSnapshot {
-    /// The text of a field that names a node, when it names none. Explanations treat it as absent.
+    /// The text for a field that normally names a node, such as a vote, but currently names none. Failure explanations
+    /// treat such a field as absent.
     pub const NOBODY: &str = "nobody";
-    /// The text of an object that has no value. Explanations treat it as absent.
+    /// The text for an object that has no value. Failure explanations treat such an object as absent.
     pub const NO_VALUE: &str = "–";
 
     /// Creates an empty snapshot. `keys` selects the objects that a key-value store should report.
@@ -94,8 +96,8 @@ impl StateSnapshot {
         StateSnapshot { keys, ..StateSnapshot::default() }
     }
 
-    /// Requests a more expensive snapshot that also has the values on which nodes should agree, and the log entries in
-    /// `entries`, however old.
+    /// Turns this into a detailed snapshot, which costs more to fill. It keeps the values passed to `agreement`, and
+    /// asks the model to report the log entries at the indexes `entries`, however old they are.
     #[must_use]
     pub fn detailed(self, entries: Vec<u64>) -> StateSnapshot {
         StateSnapshot { is_detailed: true, entries, ..self }
@@ -145,7 +147,8 @@ impl StateSnapshot {
     /// Adds one item of a multi-valued field, such as the state of `n2` in `members`.
     pub fn item(&mut self, name: &'static str, item: impl Display, value: impl Display) {
         let field = self.add(name, item.to_string(), value, false);
-        // Models that do not call `indexed` and `log_entry` put these facts into the text.
+        // A model that uses `item` instead of `indexed` or `log_entry` writes the index, term and commit mark as text,
+        // so parse them.
         field.index = conventions::index_of(&field.item);
         let (content, term) = conventions::log_entry(&field.value);
         (field.content_bytes, field.term) = (content.len(), term);

@@ -1,4 +1,5 @@
-//! The fallback for models and records without declarations: meaning inferred from names and sentences.
+//! Infers the meaning of roles, marks and log entries from their names and texts. This is the fallback for models and
+//! records that declare no `Terminology`.
 //!
 //! No other module may infer meaning from a model's text.
 
@@ -39,7 +40,8 @@ pub(super) fn epoch_name<'a>(roles: impl Iterator<Item = &'a str>) -> EpochName 
     let mut first = None;
     for role in roles {
         let name = match role {
-            // The leaders of a partitioned log and of Zab have epochs.
+            // A `controller` (partitioned log) or `looking` (Zab) role implies epochs, although these protocols also
+            // have a `leader`.
             "controller" | "looking" => return EpochName::Epoch,
             "leader" | "candidate" | "pre-candidate" | "follower" => EpochName::Term,
             "acceptor" => EpochName::Ballot,

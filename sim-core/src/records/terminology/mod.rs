@@ -25,14 +25,14 @@ pub struct Terminology {
     roles: Vec<(&'static str, RoleClass)>,
     epoch: Option<EpochName>,
     election_marks: Vec<&'static str>,
-    /// Message kind and label.
+    /// Pairs of a message kind and the label that people see for it.
     labels: Vec<(&'static str, &'static str)>,
-    /// The kinds of a reply and of its request.
+    /// Pairs of a reply's message kind and the kind of request that it answers.
     replies: Vec<(&'static str, &'static str)>,
 }
 
 impl Terminology {
-    /// No declarations.
+    /// Creates a terminology without declarations, in which every name has its conventional meaning.
     #[must_use]
     pub fn new() -> Terminology {
         Terminology::default()
@@ -54,14 +54,16 @@ impl Terminology {
         self
     }
 
-    /// Declares the marks that only accompany an election. A diagnosis omits them and reports the election's result.
+    /// Declares the marks that are routine steps of an election. A diagnosis omits these marks and reports only the
+    /// election's result.
     #[must_use]
     pub fn election_marks(mut self, marks: &[&'static str]) -> Terminology {
         self.election_marks.extend(marks);
         self
     }
 
-    /// Declares the name that people see for a message kind, usually the paper's. Files and JSON contain the kind.
+    /// Declares the name that people see for a message kind, usually the one in the protocol's paper. Files and JSON
+    /// output still use the kind itself.
     #[must_use]
     pub fn label(mut self, kind: &'static str, label: &'static str) -> Terminology {
         self.labels.push((kind, label));
@@ -95,7 +97,7 @@ impl Terminology {
         declared.map_or_else(|| conventions::role_class(role), |(_, class)| *class)
     }
 
-    /// Whether a mark only accompanies an election.
+    /// Returns true if the mark is a routine step of an election, which a diagnosis omits.
     #[must_use]
     pub fn is_election_mark(&self, mark: &str) -> bool {
         if self.election_marks.is_empty() {

@@ -1,4 +1,5 @@
-//! Classes of roles, and how a record carries them.
+//! Role classes, which say what a protocol's role does (lead, follow, campaign and so on), and their storage in a
+//! record.
 
 use super::{Terminology, conventions};
 use crate::records::{Measure, Record};
@@ -13,9 +14,9 @@ pub enum RoleClass {
     Other = 0,
     /// Leads the replicas of the data. The leadership metrics count this class.
     Leader = 1,
-    /// Manages other nodes, as a chain's master does. It counts as the leader in a run without a `Leader`.
+    /// Manages other nodes, like the master in chain replication. Counts as the leader in a run without a `Leader`.
     Coordinator = 2,
-    /// Has a function that one node holds at a time, but does not lead: a chain's tail.
+    /// Has a function that one node holds at a time, but does not lead, like the tail in chain replication.
     Singleton = 3,
     /// Holds a lock, and normally releases it soon.
     LockHolder = 4,
@@ -33,7 +34,8 @@ pub enum RoleClass {
     Starting = 10,
     /// Finishes its work before it stops.
     Leaving = 11,
-    /// Replaces instances. An error budget attributes the failures of that time to the deployment.
+    /// Replaces instances during a deployment. Error budgets attribute failures to the deployment while a node has this
+    /// role.
     Deploying = 12,
 }
 
@@ -54,7 +56,8 @@ pub enum EpochName {
     Token = 4,
 }
 
-/// The classes of the roles in a record. The default knows only conventional names.
+/// The class of each role in a record. The default has no declarations, so it classifies roles by their conventional
+/// names.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Roles {
     declared: Vec<(String, RoleClass)>,
@@ -62,7 +65,7 @@ pub struct Roles {
 }
 
 // `Record` cannot gain a field without breaking its users, so it stores declarations as measures with reserved names.
-/// The prefix of the measure with a role's class. The role's name follows.
+/// Prefix of the name of the measure that stores a role's class. The role's name follows the prefix.
 const CLASS_OF: &str = "squall: class of ";
 const EPOCH_NAME: &str = "squall: epoch name";
 
@@ -132,12 +135,14 @@ impl Roles {
         Roles { declared: declared.collect(), epoch: epoch.unwrap_or_else(|| conventional_epoch(record)) }
     }
 
-    /// The conventional meaning of these roles, in their order of appearance.
+    /// Creates a `Roles` without declarations. The protocol's name for its epochs is guessed from `roles`, given in
+    /// order of appearance.
     pub fn conventional<'a>(roles: impl Iterator<Item = &'a str>) -> Roles {
         Roles { declared: Vec::new(), epoch: conventions::epoch_name(roles) }
     }
 
-    /// Stores a model's declarations in a record. It omits those that equal the convention.
+    /// Stores a model's role classes and epoch name in a record, except those that the naming conventions would give
+    /// anyway.
     pub fn store(terminology: &Terminology, record: &mut Record) {
         if record.statuses.is_empty() {
             return;

@@ -1,7 +1,8 @@
 //! Causality tracking, which finds the cause of each trace line.
 //!
-//! Messages, replies, requests and syncs are matched by their event queue id. Timers are matched by node and value,
-//! which is unique. Operations are matched by process, and the end of a fault by its start.
+//! A message, reply, request or sync is linked to the line that scheduled it by its id in the event queue. A timer is
+//! linked to the line that set it by its node and value, which together are unique. The lines of an operation are
+//! linked by their client process. The end of a fault is linked to its start.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -26,7 +27,8 @@ pub(crate) struct CauseTracker {
     scheduled_by: BTreeMap<u64, u64>,
     /// Id of the current event, until its line is emitted.
     event_id: Option<u64>,
-    /// The latest step's effects that have not been executed yet: (line, sets a timer). Timers need no event id.
+    /// The latest step's effects that have not been executed yet, each as its trace line and whether it sets a timer.
+    /// Timers are tracked in `timers`, not by event id.
     effects: VecDeque<(u64, bool)>,
     is_arming: bool,
     /// The line of a pending `Halt` effect.

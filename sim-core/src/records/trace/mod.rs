@@ -24,8 +24,8 @@ use causality::CauseTracker;
 pub struct TraceLine {
     /// Line number in the whole trace, from 1.
     pub id: u64,
-    /// Id of the line that caused this one: the send of a delivered or dropped message, the setting of a timer, the
-    /// event whose handler emitted an effect, or a fault.
+    /// Id of the line that caused this one. For a delivered or dropped message, that is its send; for a timer, the line
+    /// that set it; for an effect, the event whose handler emitted it. A fault can also be a cause.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<u64>,
     /// For an invocation or completion: the operation's `invoked_index` in the history.

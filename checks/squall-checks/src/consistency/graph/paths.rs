@@ -21,8 +21,8 @@ impl<'g> Searcher<'g> {
         Searcher { graph, parent: vec![0; nodes], seen: vec![0; nodes], round: 0, queue: Vec::new(), work: 0 }
     }
 
-    /// Returns a shortest non-empty path from `from` to `to`, including both ends. Uses only edges that `allow`
-    /// accepts, and fewer than `limit` of them.
+    /// Returns a shortest non-empty path from `from` to `to`, including both ends. The path has fewer than `limit`
+    /// edges, and `allow` accepts each of them.
     pub fn path(
         &mut self,
         from: u32,

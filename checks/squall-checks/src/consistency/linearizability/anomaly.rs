@@ -42,7 +42,8 @@ impl Explainer<'_> {
         self.options.names.process_label(self.entry(index).process)
     }
 
-    /// Detects a read of a value that was never written, whose writes all failed, or that was written only later.
+    /// Detects a read of a value that no write explains: the value was never written, all its writes failed, or it was
+    /// written only after the read.
     fn unwritten_value(&self) -> Option<Diagnosis> {
         let object = self.object();
         for (index, op) in self.deeds.iter().enumerate().rev() {
@@ -176,7 +177,7 @@ impl Explainer<'_> {
         )
     }
 
-    /// Detects a read that returned a list of siblings, although only single values were written.
+    /// Detects a read that returned a list of conflicting values (siblings), although only single values were written.
     fn siblings(&self) -> Option<Diagnosis> {
         if !matches!(self.model, Model::Register | Model::KeyValue) {
             return None;

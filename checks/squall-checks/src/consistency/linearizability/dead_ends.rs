@@ -1,4 +1,5 @@
-//! Enumerates the partial linearizations of a few operations that cannot be extended, to explain a violation.
+//! Explains a violation by listing its dead ends: valid orders of some of the operations, to which no remaining
+//! operation can be added.
 
 use super::solve::{Task, with_spec};
 use super::spec::{Op, PENDING, Spec};

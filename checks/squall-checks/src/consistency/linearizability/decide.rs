@@ -23,7 +23,8 @@ pub struct Decision<'a> {
 #[derive(Debug)]
 enum Finding<'a> {
     Holds,
-    /// A part of the history is not linearizable, and its prefix up to this position already shows that.
+    /// This part of the history is not linearizable. The events up to this history position are enough to show the
+    /// violation.
     Violated(Part<'a>, u64),
     Undecided(String),
 }

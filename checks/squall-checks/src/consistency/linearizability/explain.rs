@@ -62,7 +62,8 @@ pub(super) fn explain(history: &History, model: Model, key: Option<Key>, shrunk:
         entries: Vec::new(),
         edges: explainer.edges(&edges),
     };
-    // If a single result contradicts the preceding state, add the write that produced that state to the witness.
+    // If only one completed operation is left, and it contradicts the value of one earlier write, add that write to the
+    // witness.
     let required: Vec<_> = (0..deeds.len()).filter(|index| deeds[*index].is_required()).collect();
     if let (&[only], &[change], "not linearizable") =
         (required.as_slice(), changes.as_slice(), witness.anomaly.as_str())
@@ -80,8 +81,8 @@ pub(super) fn explain(history: &History, model: Model, key: Option<Key>, shrunk:
     Witness { headline, ..witness }
 }
 
-/// Returns the candidates for a register's last write: those completed by `position` that no other such write follows
-/// in real time.
+/// Returns the writes that may have been a register's last at `position`. Each completed by then, and no other write
+/// that completed by then began after it ended.
 fn last_changes(history: &History, key: Option<Key>, position: u64) -> Vec<usize> {
     let changes = |entry: &Entry| match entry.operation.call {
         Call::Read => false,

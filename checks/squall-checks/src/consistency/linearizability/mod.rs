@@ -67,7 +67,7 @@ pub enum Model {
 pub struct Options {
     /// The initial value of each object.
     pub initial: Value,
-    /// Maximum number of configurations to search per object before returning [`Verdict::Unknown`].
+    /// Maximum number of search states to visit per object before returning [`Verdict::Unknown`].
     pub configurations_max: u64,
     /// The names of keys, for messages.
     pub names: KeyNames,

@@ -140,7 +140,7 @@ impl<O: Object> Spec for ObjectSpec<'_, O> {
         false
     }
 
-    // A custom object may have infinitely many states, so assume that it does.
+    // A custom object may have infinitely many states, so always return false.
     fn is_finite(&self) -> bool {
         false
     }

@@ -26,9 +26,9 @@ pub(super) fn compare(a: &Value, b: &Value) -> Ordering {
     }
 }
 
-/// Returns the reason why the enqueued values have no clear order, or `None` if they do. Fractional numbers are stored
-/// as text, so they are ambiguous among other strings. Equal priorities such as 1 and 1.0 may be dequeued in either
-/// order.
+/// Returns the reason why the enqueued values have no clear order, or `None` if their order is clear. There are two
+/// reasons. Fractional numbers are stored as text, so they cannot be ordered against other strings. Distinct values
+/// with equal priority, such as 1 and 1.0, could be dequeued in either order.
 pub(crate) fn ambiguous_order(history: &History) -> Option<String> {
     let added = history.entries.iter().filter_map(|entry| match &entry.operation.call {
         Call::Enqueue(value) => Some(value),

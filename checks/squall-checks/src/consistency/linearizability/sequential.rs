@@ -20,7 +20,7 @@ use crate::verdict::{Verdict, Witness};
 
 /// Violations with more operations than this are not shrunk.
 const SHRINK_MAX: usize = 400;
-/// Configuration budget of one shrinking attempt.
+/// Maximum number of configurations that one shrinking attempt may search.
 const ATTEMPT_MAX: u64 = 20_000;
 
 /// Checks that a history is sequentially consistent with respect to `model`.
@@ -29,7 +29,7 @@ pub fn check(history: &History, model: Model, options: &Options) -> Verdict {
     verdict(history, model, options).unwrap_or_else(|| explain(history, model, options))
 }
 
-/// Returns the verdict, or `None` for a violation. Call [`explain`] to get the witness.
+/// Returns a pass or unknown verdict, or `None` for a violation. In that case, call [`explain`] to get the witness.
 pub(crate) fn verdict(history: &History, model: Model, options: &Options) -> Option<Verdict> {
     if decide(history, model, options).word() == "pass" {
         return Some(Verdict::Pass);
@@ -158,7 +158,7 @@ impl<S: Spec> Search<'_, S> {
             if self.seen.len() as u64 >= budget || weight > 1 << 28 {
                 return SearchResult::Exhausted;
             }
-            // Reverse the successors so that the stack pops processes in order, then pending operations.
+            // Reverse the successors, so that the search tries the processes in order and the pending operations last.
             let from = left.len();
             self.successors(&configuration, &mut left);
             left[from..].reverse();

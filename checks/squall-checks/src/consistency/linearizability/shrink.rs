@@ -1,9 +1,14 @@
 //! Shrinks a non-linearizable history of one object to a small witness.
 //!
-//! Every step is sound: if the original were linearizable, the result would be too. The steps are: cut off everything
-//! after the contradiction, remove a read, make an operation's outcome unknown, remove a pending operation whose value
-//! nobody observes, and remove all operations on one value if values are independent. The result is a local minimum,
-//! not necessarily the smallest witness.
+//! No step can create a violation: if the original were linearizable, the result would be too. The steps are:
+//!
+//! - Cut off everything after the contradiction.
+//! - Remove a read.
+//! - Make an operation's outcome unknown.
+//! - Remove a pending operation whose value nobody observes.
+//! - Remove all operations on one value, if the model's values are independent.
+//!
+//! The result is a local minimum, not necessarily the smallest witness.
 
 use indexmap::IndexSet;
 use sim_core::{Answer, Call, MicroOp, Value};
@@ -13,10 +18,11 @@ use super::solve::{final_value, solve};
 use super::spec::{Op, SearchResult};
 use super::{Model, Options};
 
-/// Configuration budget of one shrinking attempt. Four more are added per operation.
+/// Base number of configurations that one shrinking attempt may search. The limit grows by four for each operation.
 const ATTEMPT_MAX: u64 = 20_000;
 
-/// For a witness with more operations than this, shrinking also tries to start the history at a quiescent point.
+/// If a witness has more operations than this, shrinking also tries to drop everything before a quiescent point: a
+/// moment when only pending operations are in progress.
 const LONG_WITNESS: usize = 10;
 
 /// Maximum number of quiescent points to try.
@@ -69,8 +75,9 @@ fn minimize<'a>(model: Model, mut left: Vec<Op<'a>>, options: &Options) -> Vec<O
     }
 }
 
-/// Tries to drop a prefix of the history. Finds the latest point where only pending operations are open, the object has
-/// exactly one possible state, and the rest of the history still fails.
+/// Tries to drop a prefix of the history. Cuts at the latest point that meets three conditions: only operations with
+/// unknown outcomes are in progress, the object has exactly one possible state, and the rest of the history still
+/// fails.
 fn drop_prefix<'a>(model: Model, deeds: &[Op<'a>], options: &Options) -> Option<Shrunk<'a>> {
     let mut ends: Vec<u64> =
         deeds.iter().filter(|deed| deed.is_required()).map(|deed| deed.returned).collect();
@@ -198,7 +205,8 @@ fn is_observed(observed: &IndexSet<Value, BuildQuickHasher>, value: &Value) -> b
         })
 }
 
-/// Returns the values in an operation's reply or precondition.
+/// Returns the values that an operation observed: those in its reply, the expected value of a compare-and-set, and the
+/// element of a successful set operation.
 fn observed_values(deed: &Op<'_>) -> Vec<Value> {
     let mut values: Vec<Value> = match deed.answer {
         Some(Answer::Value(value)) => vec![value.clone()],
@@ -247,7 +255,8 @@ fn independent(model: Model, deeds: &[Op<'_>]) -> bool {
         Model::Register | Model::KeyValue => {
             deeds.iter().all(|deed| matches!(deed.call, Call::Read | Call::Write(_) | Call::Delete))
         }
-        // A pending dequeue or pop of the removed value need not have happened, so removal is safe.
+        // An unknown-outcome dequeue or pop that took the value can be treated as never having happened, so it can
+        // stay.
         Model::Queue | Model::Stack | Model::PriorityQueue => true,
         _ => false,
     }

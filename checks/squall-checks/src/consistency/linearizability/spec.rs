@@ -1,5 +1,5 @@
-//! The input of the linearizability search: one object's operations (call, reply, start and end position) and the trait
-//! for its sequential specification.
+//! The inputs of the linearizability search: one object's operations (call, reply, start and end position), and the
+//! trait that specifies the object's sequential behavior.
 //!
 //! Failed operations are omitted because they had no effect. Reads without a reply are omitted because they constrain
 //! nothing.
@@ -47,7 +47,8 @@ pub(crate) trait Spec {
     /// Returns true if the action never changes the state.
     fn is_observation(action: Self::Action) -> bool;
 
-    /// Returns the initial value that would start an object in this state, if there is one.
+    /// Converts a state to a value that, as `Options::initial`, would start an object in that state. Returns `None` if
+    /// there is no such value.
     fn as_initial(&self, _state: u32) -> Option<Value> {
         None
     }
@@ -64,8 +65,8 @@ pub(crate) trait Spec {
         false
     }
 
-    /// Returns true if the pending action need not take effect just before the next action, because it could equally
-    /// take effect later or never. `before` is the state without the pending action.
+    /// Returns true if the search can skip applying the pending action just before the next action, because applying it
+    /// later or never works equally well. `before` is the state without the pending action.
     fn can_defer(
         &self,
         _before: u32,
@@ -100,7 +101,8 @@ pub(crate) trait Spec {
         true
     }
 
-    /// Returns true if, without a reset, the state can evolve into one that allows the observing action.
+    /// Returns true if the state can still become one in which the observing action gets its result, assuming that no
+    /// action overwrites the state (see `resets`).
     fn leads_to(&self, _state: u32, _observer: Self::Action) -> bool {
         true
     }

@@ -9,10 +9,10 @@ use sim_core::Value;
 
 use super::hash::BuildQuickHasher;
 
-/// Upper bound on the integers that are looked up by direct indexing.
+/// Upper bound on the integers that are used as vector indexes instead of being hashed.
 const DIRECT_MAX: u64 = 1 << 20;
-/// Initial limit for direct indexing. It grows by `DIRECT_PER_VALUE` per value interned in earlier rounds, so the
-/// vector stays proportional to the input.
+/// At first, only integers below this limit are used as vector indexes. The limit grows by `DIRECT_PER_VALUE` for each
+/// value interned for earlier objects, so the vector stays proportional to the input.
 const DIRECT_MIN: u64 = 1 << 10;
 const DIRECT_PER_VALUE: u64 = 8;
 

@@ -1,8 +1,8 @@
-//! Turns inferred transaction dependencies into a verdict: finds the strongly connected components, their cycles, and
-//! the consistency models that the anomalies rule out.
+//! Turns inferred transaction dependencies into a verdict. Finds the cycles in each strongly connected component,
+//! classifies them as anomalies, and determines which consistency models the anomalies rule out.
 //!
-//! As in Elle, a history is invalid if it has an anomaly that a model or the caller forbids. A history without any
-//! dependencies proves nothing, so its validity is unknown.
+//! As in Elle, a history is invalid if it has an anomaly that an expected model or the caller forbids. A history
+//! without any dependencies proves nothing, so its validity is unknown.
 
 use serde::Serialize;
 
@@ -15,7 +15,7 @@ use super::{Inferred, Log, Options, TxnOutcome, cycles, explain, order};
 use crate::consistency::graph::{Edge, Graph, components, topological};
 use crate::verdict::{Verdict, Witness};
 
-/// Whether a history satisfies the expected consistency models.
+/// The result of comparing a history with the expected consistency models: valid, invalid or unknown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Validity {
@@ -31,7 +31,7 @@ pub enum Validity {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Finding {
     pub anomaly: Anomaly,
-    /// Number of occurrences. For cycles, the number of components that contain one.
+    /// Number of occurrences. For a cycle anomaly, the number of strongly connected components that contain one.
     pub count: usize,
     /// A few examples, shortest first.
     pub witnesses: Vec<Witness>,
@@ -85,8 +85,8 @@ pub(super) fn conclude(log: &Log<'_>, inferred: Inferred<'_>, order: Kind, optio
             ..Witness::default()
         });
     }
-    // Fast path: most histories are acyclic, which a topological sort shows without building the graph. A cycle through
-    // auxiliary nodes may still be spurious.
+    // Fast path: most histories are acyclic, which a topological sort shows without building the graph. If the sort
+    // fails, the history can still be valid, because auxiliary nodes can create harmless cycles.
     if topological(nodes, &edges).is_some() {
         return judge(findings, options.prohibited());
     }
@@ -150,8 +150,8 @@ impl Search<'_> {
         Graph::new(members.len(), &edges)
     }
 
-    /// Tries to shorten a cycle with direct real-time edges, keeping its anomaly type. The component's graph has only
-    /// the transitive reduction of the real-time order.
+    /// Tries to shorten a cycle with direct real-time edges, keeping its anomaly type. The component's graph lacks
+    /// these shortcuts, because it omits real-time edges that other real-time edges imply.
     fn shortened(&self, graph: &Graph, plan: &Plan, members: &[u32], cycle: LabeledCycle) -> LabeledCycle {
         let (anomaly, nodes, labels) = cycle;
         if self.order != Kind::Realtime || !(3..1_000).contains(&nodes.len()) {

@@ -1,8 +1,8 @@
-//! Backtracking state for the search for a write order: decides which of two writes came first, propagates the
-//! consequences, and undoes decisions.
+//! Backtracking state for the search for a write order. Each choice is about which of two writes came first. This
+//! module records decisions, propagates their consequences, and undoes them.
 //!
-//! Only newly ordered pairs of transactions can force another decision, so propagation revisits only the choices that
-//! watch those pairs. The set of forced choices does not depend on the order of propagation.
+//! A choice can become forced only when a pair of transactions is newly ordered, so propagation revisits only the
+//! choices that depend on such pairs. The set of forced choices does not depend on the order of propagation.
 
 use super::closure;
 use super::closure::Order;
@@ -32,10 +32,11 @@ pub(super) struct Mark {
     closed: usize,
 }
 
-/// Watch lists: the node pairs whose ordering would rule out one side of a choice.
+/// An index from each pair of nodes to the choices that watch it. A choice watches a pair if ordering that pair would
+/// rule out one of the choice's two options.
 #[derive(Default)]
 struct Watches {
-    /// Bitmask of the watched pairs, laid out like the order's reachability matrix.
+    /// One bit per pair of nodes, set if some choice watches the pair. Indexed by `Order::bit_index`.
     pairs: Vec<u64>,
     /// Sorted `(bit index of a pair, choice that watches it)` entries.
     choices: Vec<(u32, u32)>,

@@ -2,8 +2,9 @@
 
 use crate::consistency::graph::Edge;
 
-/// A partial order of transactions, with reachability. Under snapshot isolation, each transaction has two nodes:
-/// anti-dependencies enter the odd node and cannot leave it, so no path takes two in a row.
+/// A partial order of transactions, with reachability. Under snapshot isolation, each transaction has an even and an
+/// odd node. Anti-dependencies lead only to odd nodes and start only at even nodes, so no path has two
+/// anti-dependencies in a row.
 pub(super) struct Order {
     pub(super) snapshot: bool,
     pub(super) nodes: usize,
@@ -49,7 +50,8 @@ impl Order {
         self.changes.clear();
     }
 
-    /// Returns the one or two node-level arcs for a dependency, and their count.
+    /// Returns the edges between nodes that represent a dependency between transactions, and how many there are (one or
+    /// two).
     pub(super) fn arcs(&self, edge: Edge) -> ([(u32, u32); 2], usize) {
         let (from, to) = (edge.from, edge.to);
         match (self.snapshot, edge.labels == self.anti) {
@@ -69,7 +71,8 @@ impl Order {
         from * self.words as u32 * 64 + to
     }
 
-    /// Returns the index and newly set bits of the next word changed since `at`, and advances `at`.
+    /// Reads the next undo-log entry after `at`, and advances `at`. Returns the index of the matrix word that changed,
+    /// and the bits that were newly set in it.
     pub(super) fn next_change(&self, at: &mut Mark) -> Option<(usize, u64)> {
         let (word, was) = *self.changes.get(at.changes)?;
         at.changes += 1;
@@ -107,7 +110,8 @@ impl Order {
         let mut ahead: Vec<u64> = self.reach[begin..begin + self.words].to_vec();
         ahead[to as usize / 64] |= 1 << (to % 64);
         for node in 0..self.nodes as u32 {
-            // Update only nodes that reach `from`. A node that already reaches `to` also reaches its successors.
+            // Update only `from` and the nodes that reach it. Skip a node that already reaches `to`, because it then
+            // reaches everything that `to` reaches.
             if (node != from && !self.reaches(node, from)) || self.reaches(node, to) {
                 continue;
             }

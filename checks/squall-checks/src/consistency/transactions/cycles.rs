@@ -17,15 +17,15 @@ use crate::consistency::graph::{Edge, Graph, Searcher, components, shortest_cycl
 pub(crate) enum Cycle {
     /// A concrete cycle. `labels` has the dependency type of each edge, and the last edge returns to the first node.
     Found { anomaly: Anomaly, nodes: Vec<u32>, labels: Vec<u8> },
-    /// These nodes contain a cycle that the model `LEVELS[level]` forbids.
+    /// These nodes contain an unclassified cycle that the model `LEVELS[level]` forbids.
     Exists { anomaly: Anomaly, level: usize, nodes: Vec<u32> },
 }
 
 /// Maximum number of edges that one search may visit.
 const EDGE_VISITS_MAX: u64 = 20_000_000;
 
-/// A consistency model, and the edge labels (`mask`) whose subgraph it requires to be acyclic. With `hops`, cycles may
-/// also use anti-dependencies, but not two in a row.
+/// A consistency model and the cycles that violate it: those whose edges all have a label in `mask`. With `hops`, a
+/// cycle that also has anti-dependencies is a violation too, unless two of them are adjacent.
 struct Level {
     name: &'static str,
     anomaly: &'static str,
@@ -83,7 +83,7 @@ struct CycleQuery {
     anomaly: Anomaly,
     implied: AnomalySet,
     shape: Shape,
-    /// The ordering edge that the cycle must include: 0 (none), `PROCESS` or `REALTIME`.
+    /// The label of an edge that the cycle must include: `PROCESS`, `REALTIME`, or 0 if none is required.
     order: u8,
 }
 
@@ -200,7 +200,8 @@ pub(crate) fn shorter(graph: &Graph, plan: &Plan, anomaly: Anomaly) -> Option<(V
     (found == anomaly && nodes.len() < graph.nodes()).then_some((nodes, labels))
 }
 
-/// Returns a finding for each violated level, and a bitmask of those levels.
+/// Checks the graph against each entry of `LEVELS`. Returns a finding for each violated entry, and a bitmask of their
+/// indexes.
 fn levels(graph: &Graph, plan: &Plan) -> (Vec<Cycle>, u16) {
     let (mut found, mut failed) = (Vec::new(), 0);
     let mut ruled_out = ModelSet::default();
@@ -341,8 +342,9 @@ impl Component<'_> {
         Some((classify(&labels), nodes, labels))
     }
 
-    /// Returns true if, in the first cycle found through an anti-dependency, that edge also has a stronger label. Elle
-    /// then reports only the more severe anomaly for the component. The search starts at the lowest node.
+    /// Finds the first cycle through an anti-dependency, searching from the lowest node. Returns true if that
+    /// anti-dependency's edge also has a higher-priority label. Elle then reports only the more severe anomaly for the
+    /// component.
     fn first_is_more_severe(&self, mask: u8) -> bool {
         *self.more_severe.get_or_init(|| self.test_first_cycle(mask))
     }

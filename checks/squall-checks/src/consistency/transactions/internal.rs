@@ -9,7 +9,8 @@ use super::log::{elements, register, shorten};
 use super::{Log, TxnOutcome};
 use crate::verdict::{Witness, WitnessEdge};
 
-/// The contents that a transaction expects a list to have. Unless `whole` is set, `elements` is only a suffix.
+/// The contents that a transaction expects a list to have. If `whole` is false, only the end of the list is known, and
+/// `elements` is that end.
 struct ExpectedList {
     key: u32,
     whole: bool,

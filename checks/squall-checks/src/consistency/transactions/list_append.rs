@@ -38,7 +38,7 @@ struct Lists<'l> {
     log: &'l Log<'l>,
     elements: Elements<'l>,
     versions: Vec<Versions<'l>>,
-    /// Reading transactions, indexed by the last element that they saw. See [`IsDuplicate::readers_of`].
+    /// For each element ID, the transactions with a read that ended at that element. See `readers_of`.
     readers: Rows,
 }
 
@@ -188,7 +188,8 @@ impl<'l> Lists<'l> {
         self.readers = Rows::new(self.elements.len() + self.versions.len(), &readers);
     }
 
-    /// Reports duplicate, aborted and never-written elements in a read that failed the fast check.
+    /// Reports the duplicate, aborted and never-written elements in one read. Only needed if the read is not a prefix
+    /// of the longest read, or covers a faulty part of it.
     fn check_elements(&self, txn: u32, key: u32, step: &MicroOp, saw: &[Value], findings: &mut Findings) {
         let mut seen: Table<&Value, u32> = Table::default();
         let doubled = saw.iter().find(|value| {

@@ -27,7 +27,7 @@ pub(crate) struct Txn<'h> {
     pub process: u32,
     /// True for a compare-and-set, which is modeled as an atomic read and write.
     pub is_cas: bool,
-    /// History positions of the invocation and the completion. `completed` is `u64::MAX` if the outcome is unknown.
+    /// History position of the invocation.
     pub invoked: u64,
     pub completed: u64,
     pub steps: Cow<'h, [MicroOp]>,

@@ -111,13 +111,15 @@ pub fn check<'h>(history: impl Into<NamedHistory<'h>>, options: &Options) -> Ana
 pub(crate) struct Inferred<'l> {
     /// Dependencies between transactions, with the labels defined in [`order`].
     pub edges: Vec<crate::consistency::graph::Edge>,
-    /// True if some read depends on a writer that cannot be identified, so the dependency has no edge.
+    /// True if some read saw a write whose transaction cannot be identified. A dependency then exists, although `edges`
+    /// has no edge for it.
     pub depends: bool,
     /// The auxiliary nodes that `edges` uses.
     pub hubs: auxiliary_nodes::Hubs,
     /// The non-cycle anomalies found.
     pub findings: findings::Findings,
-    /// The data labels in order of preference, for edges that have several.
+    /// The labels `WW`, `WR` and `RW` in order of priority. An edge with several labels is classified by the first that
+    /// it has.
     pub priority: [u8; 3],
     /// Explains dependencies in witnesses.
     pub explainer: Box<dyn explain::Explain + 'l>,

@@ -1,8 +1,9 @@
 //! Dependency labels, and the process-order and real-time edges between transactions.
 //!
-//! Real time orders almost all pairs, so it has two compact encodings. The component search uses a chain of auxiliary
-//! nodes, linear in the history, through which each completion reaches every later invocation. Within a component, the
-//! transitive reduction is used, as in Elle §6. Only the order of events in the history matters, not timestamps.
+//! Real time orders almost all pairs of transactions, which is too many edges, so there are two compact encodings. To
+//! find strongly connected components, a chain of auxiliary nodes connects each completion to every later invocation,
+//! using a linear number of edges. Within a component, only the edges that no other edges imply are kept (the
+//! transitive reduction), as in Elle §6. Only the order of events in the history matters, not timestamps.
 
 use super::lattice::AnomalySet;
 use super::{Log, TxnOutcome, lattice};
@@ -30,7 +31,7 @@ pub(crate) enum Kind {
 }
 
 impl Kind {
-    /// Returns the strongest order needed to detect the `wanted` anomalies.
+    /// Returns the kind of ordering edges needed to detect all `wanted` anomalies.
     pub fn needed(wanted: AnomalySet) -> Kind {
         let any = |ending: &str| {
             let cycles =

@@ -16,7 +16,8 @@ pub(super) struct Version {
     pub intermediate: u32,
 }
 
-/// The external read and final write of one key by a transaction that may have committed.
+/// How one transaction that may have committed accessed one key: what it read before writing the key, and what it wrote
+/// last.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct External {
     pub txn: u32,
@@ -32,7 +33,7 @@ pub(super) struct Registers<'l> {
     pub log: &'l Log<'l>,
     pub versions: Table<(u32, &'l Value), Version>,
     pub external: Vec<External>,
-    /// For each version, the committed transactions whose final write it is. `readers` lists those that read it.
+    /// For each version, the committed transactions that wrote it as their last write of the key.
     pub writers: Rows,
     pub readers: Rows,
     /// Pairs of versions `(earlier, later)` whose order is known.
@@ -40,7 +41,7 @@ pub(super) struct Registers<'l> {
 }
 
 impl<'l> Registers<'l> {
-    /// Returns the initial version of the same key. Its ID equals the key's ID.
+    /// Returns the ID of the initial version of `version`'s key. An initial version has the same ID as its key.
     pub fn initial(&self, version: u32) -> u32 {
         self.versions[version as usize].key
     }

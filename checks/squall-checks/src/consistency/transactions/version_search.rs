@@ -102,7 +102,7 @@ fn judge(
 }
 
 /// Fast path: returns true if running the transactions in completion order explains every read. That order respects
-/// sessions and real time, so it satisfies every level. Most correct systems pass this test.
+/// sessions and real time, so it satisfies every isolation level. The histories of most correct systems pass this test.
 fn is_in_order(seen: &ReadsFrom<'_>) -> bool {
     let ended = |txn: u32| seen.log.txns[seen.txns[txn as usize] as usize].completed;
     let mut order: Vec<u32> = (1..seen.len() as u32).collect();
@@ -135,8 +135,8 @@ fn drop_busiest_keys(writers: &mut [Vec<(u32, bool)>], free: bool) -> Option<Str
     Some(format!("{all} pairs of writes without a known order; {PAIRS_MAX} are tried"))
 }
 
-/// Returns the dependencies that need no search: the required order, write-read edges, and the edges implied by the
-/// initial state coming first.
+/// Returns the dependencies that need no search: the order that `respect` requires, write-read edges, and the edges
+/// that follow because the initial state precedes all writes.
 fn known(seen: &ReadsFrom<'_>, respect: OrderConstraint) -> Vec<Edge> {
     let mut edges: Vec<Edge> = (1..seen.len() as u32).map(|txn| Edge::new(INITIAL, txn, SO)).collect();
     match respect {
@@ -167,7 +167,8 @@ fn known(seen: &ReadsFrom<'_>, respect: OrderConstraint) -> Vec<Edge> {
     edges
 }
 
-/// Returns the writers of each key in history order, each flagged if its version was read.
+/// Returns the writers of each key in history order, each with a flag that is true if some transaction read what it
+/// wrote.
 fn writers(seen: &ReadsFrom<'_>) -> Vec<Vec<(u32, bool)>> {
     let mut writers: Vec<Vec<(u32, bool)>> = vec![Vec::new(); seen.log.keys.len()];
     for txn in 1..seen.len() as u32 {
@@ -249,7 +250,7 @@ fn search(seen: &ReadsFrom<'_>, start: Order, choices: &[Choice], name: &str) ->
                 return Verdict::Fail(Box::new(exhausted(seen, choices, name)));
             };
             trial.undo(before);
-            // All earlier choices were already decided when this one was made.
+            // Resume the scan for open choices here: all earlier ones were already decided when this one was made.
             from = choice;
             taken = trial.decide(choice, 1);
         }

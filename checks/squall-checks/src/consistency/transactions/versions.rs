@@ -1,8 +1,8 @@
 //! Infers the order of a register's versions (Elle §5). The initial version always comes first. The caller can enable
-//! more sources: writes follow reads within a transaction, process order, real-time order, and a commit order that the
-//! system reported.
+//! more sources of ordering: a transaction's write following its read, process order, real-time order, and a commit
+//! order that the system reported.
 //!
-//! As in Elle, a source that contradicts the earlier ones is reported as `cyclic-versions` and ignored.
+//! As in Elle, if a source contradicts the sources applied before it, it is reported as `cyclic-versions` and ignored.
 
 use super::findings::Findings;
 use super::log::shorten;
@@ -11,12 +11,14 @@ use super::{Options, TxnOutcome, order};
 use crate::consistency::graph::{Edge, Graph, components};
 use crate::verdict::Witness;
 
-/// Real-time order is reduced per key, which is then cheaper, if the keys' total lifetime (in transactions) exceeds
-/// both this value and `SPANS_SHARE` times the number of key accesses.
+/// The threshold for building one real-time graph per key instead of a global one. A key's span is the number of
+/// transactions from its first access to its last. Per-key graphs are used if the sum of all spans exceeds both this
+/// value and `SPANS_SHARE` times the number of key accesses.
 const SPANS_MIN: usize = 20_000;
 const SPANS_SHARE: usize = 4;
 
-/// Maximum number of second-hop successors that `pairs_by_key_graph` follows past a writer.
+/// When a transaction's direct successor wrote the key, `pairs_by_key_graph` also follows at most this many of that
+/// writer's own successors.
 const NEIGHBOURS: usize = 16;
 
 /// A pair of versions of one key, the earlier first.
@@ -106,7 +108,8 @@ fn writes_follow_reads(registers: &Registers<'_>, _: &Options) -> Vec<Pair> {
     both.filter(|(read, _)| !registers.is_initial(*read)).collect()
 }
 
-/// Returns the last version that `earlier` wrote or read, and the first that `later` read or wrote, if both exist.
+/// Returns a pair of versions: the last that `earlier` wrote or read, and the first that `later` read or wrote. Returns
+/// `None` if either is missing.
 fn pair(registers: &Registers<'_>, earlier: &External, later: &External) -> Option<Pair> {
     let last = earlier.wrote.or(earlier.read)?;
     let first = later.read.filter(|v| !registers.is_initial(*v)).or(later.wrote).or(later.read)?;
@@ -122,7 +125,8 @@ fn sequential(registers: &Registers<'_>, _: &Options) -> Vec<Pair> {
     ok.windows(2).filter(|w| same(w[0], w[1])).filter_map(|w| pair(registers, w[0], w[1])).collect()
 }
 
-/// Orders the versions accessed by transactions that are consecutive in real time among those on the key.
+/// Orders versions by real time. Looks at each two transactions that access the same key with no other access of that
+/// key between them.
 fn linearizable(registers: &Registers<'_>, _: &Options) -> Vec<Pair> {
     let mut touches: Vec<&External> = registers.external.iter().collect();
     touches.sort_by_key(|e| (e.key, e.txn));
@@ -141,9 +145,9 @@ fn linearizable(registers: &Registers<'_>, _: &Options) -> Vec<Pair> {
     pairs
 }
 
-/// Pairs each transaction on a key with its real-time successors on that key, ignoring all other transactions. If a
-/// successor wrote the key, also pairs with the transactions after it, because its read and write are not known to be
-/// ordered.
+/// Adds version pairs for each transaction that accesses one key and its direct real-time successors, using a graph of
+/// only that key's transactions. If a successor wrote the key, the successor's own successors are paired with the
+/// transaction too, because the successor's read and write are not known to be ordered.
 fn pairs_by_key_graph(registers: &Registers<'_>, key: &[&External], pairs: &mut Vec<Pair>) {
     let members: Vec<u32> = key.iter().map(|e| e.txn).collect();
     let mut edges = Vec::new();
@@ -161,8 +165,8 @@ fn pairs_by_key_graph(registers: &Registers<'_>, key: &[&External], pairs: &mut 
     }
 }
 
-/// Pairs each transaction on a key with its next real-time successors on that key, walking the global graph. Real-time
-/// edges always lead to higher transaction indexes.
+/// Adds version pairs for each transaction that accesses one key and the next transactions in real time that access it,
+/// by walking the graph of all transactions. Real-time edges always lead to higher transaction indexes.
 fn pairs_by_full_graph(registers: &Registers<'_>, graph: &Graph, key: &[&External], pairs: &mut Vec<Pair>) {
     let (Some(first), Some(last)) = (key.first(), key.last()) else { return };
     let (low, high) = (first.txn, last.txn);

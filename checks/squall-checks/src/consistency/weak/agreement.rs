@@ -1,5 +1,6 @@
 //! Checks that replicas converge, using the simulator's periodic samples of their state. In contrast,
-//! [`super::convergence`] checks only reads, which agree under R + W > N even if replicas are never repaired.
+//! [`super::convergence`] checks only reads. With overlapping read and write quorums (R + W > N), reads can agree even
+//! if replicas are never repaired.
 
 use sim_core::{Entry, Measure, Record, SimDuration, Time};
 

@@ -2,9 +2,9 @@
 //! `elements.rs`) and registers with unique values.
 //!
 //! A key's last acknowledged write is lost if no read ever saw it, and reads after the settling time return an older
-//! version (lost update) or none (lost write). An old version is resurrected if it is back at the end after a newer one
-//! was read. A history cannot show the loss of a version that was later overwritten. For reads that are merely late,
-//! see [`super::staleness`].
+//! version (lost update) or none (lost write). An old version is resurrected if the key returns to it at the end, after
+//! a newer one was read. A history cannot show the loss of a version that was later overwritten. For reads that are
+//! only temporarily out of date, see [`super::staleness`].
 
 use sim_core::{Call, Entry, MicroOp, Record, SimDuration, Time, Value};
 
@@ -66,7 +66,8 @@ fn late_write(witness: Witness, settle: SimDuration) -> Verdict {
     Verdict::Fail(Box::new(Witness { anomaly: "late write".to_string(), headline, ..witness }))
 }
 
-/// Reports lost writes that later writes overwrote, so that only the model's log reveals the loss.
+/// Reports acknowledged writes that are missing from every node's log. Reads cannot show such a loss if a later write
+/// overwrote the value.
 fn overwritten_losses(record: &Record) -> Option<Verdict> {
     let lost = kept_by_log(record)?;
     let (invoked, at) = lost.last()?;
@@ -170,7 +171,8 @@ fn written<'l>(log: &'l Log<'_>) -> Table<(u32, &'l Value), ()> {
     known
 }
 
-/// Returns the versions that a read saw. A list that was never written as one value is treated as siblings.
+/// Returns the versions that a read saw. If the read returned a list that was never written as one value, each item is
+/// a separate, concurrent version (a sibling).
 fn versions_read<'l>(known: &Table<(u32, &Value), ()>, key: u32, value: &'l Value) -> &'l [Value] {
     match value {
         Value::List(siblings) if !siblings.is_empty() && !known.contains_key(&(key, value)) => siblings,

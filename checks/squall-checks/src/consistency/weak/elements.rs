@@ -22,10 +22,10 @@ pub(super) fn changed(entry: &Entry) -> Option<&Value> {
 /// The latest insertion and removal of one set element.
 #[derive(Default)]
 struct Element {
-    /// History indexes of the last acknowledged insertion and removal.
+    /// History index of the last acknowledged insertion.
     inserted: Option<usize>,
     removed: Option<usize>,
-    /// Latest completion times among the insertions, and the removals, that did not fail.
+    /// Latest completion time among the insertions that did not fail.
     may_insert: Option<Time>,
     may_remove: Option<Time>,
 }

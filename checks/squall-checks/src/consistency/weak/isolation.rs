@@ -16,7 +16,8 @@ use crate::verdict::{Verdict, Witness, WitnessEdge};
 /// The isolation level to check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
-    /// Once a transaction has read from a transaction T, its later reads return nothing older than T's writes.
+    /// Once a transaction has read a write of another transaction T, its later reads return nothing older than T's
+    /// writes.
     ReadCommitted,
     /// A transaction sees all or none of another's writes, and sees all earlier writes of its session.
     ReadAtomic,
@@ -106,12 +107,13 @@ impl StampedMap {
     }
 }
 
-/// Returns the edges that read committed forces: once a reader has seen transaction T, T precedes the source of the
-/// reader's next read of any key that T wrote.
+/// Returns the commit-order edges that read committed forces. Suppose a reader saw transaction T, and later read a key
+/// that T wrote from another transaction U. Then T must precede U.
 fn read_committed(seen: &ReadsFrom<'_>) -> Vec<Forced> {
     let mut forced = Vec::new();
     let keys = seen.log.keys.len();
-    // Per key, `next` is the source of the next read, and `other` that of the next read with a different source.
+    // Reads are scanned backwards. Per key, `next` is the transaction that the next read saw, and `other` is the first
+    // different transaction that a read after that saw.
     let (mut met, mut next, mut other) =
         (StampedMap::new(seen.len()), StampedMap::new(keys), StampedMap::new(keys));
     let mut first: Vec<bool> = Vec::new();
@@ -149,7 +151,8 @@ fn read_committed(seen: &ReadsFrom<'_>) -> Vec<Forced> {
     forced
 }
 
-/// Visits a superset of the keys that are both written by `txn` and in `keys`, iterating over the shorter list.
+/// Calls `visit` for every key in `keys` that `txn` wrote, and possibly for other keys too. Iterates over `keys` or the
+/// keys that `txn` wrote, whichever list is shorter.
 fn visit_common_keys(seen: &ReadsFrom<'_>, txn: u32, keys: &[u32], mut visit: impl FnMut(u32)) {
     if seen.writes(txn).len() <= keys.len() {
         seen.writes(txn).iter().for_each(|key| visit(*key));
@@ -158,8 +161,8 @@ fn visit_common_keys(seen: &ReadsFrom<'_>, txn: u32, keys: &[u32], mut visit: im
     }
 }
 
-/// Returns the edges that read atomic forces. A transaction that a reader saw, or that came earlier in its session,
-/// precedes the source of each of the reader's reads of a key that it wrote.
+/// Returns the commit-order edges that read atomic forces. Suppose a reader saw transaction T, or follows T in its
+/// session. If the reader read a key that T wrote from another transaction U, then T must precede U.
 fn read_atomic(seen: &ReadsFrom<'_>) -> Vec<Forced> {
     let mut forced = Vec::new();
     let keys = seen.log.keys.len();
@@ -208,8 +211,9 @@ fn read_atomic(seen: &ReadsFrom<'_>) -> Vec<Forced> {
 /// Number of sessions whose vector-clock entries are computed in one pass.
 const SESSIONS_PER_PASS: usize = 32;
 
-/// Returns the edges that causal consistency forces: in each session, the last writer of a key that happened before a
-/// read precedes the read's source. `order` is a topological order of happens-before.
+/// Returns the commit-order edges that causal consistency forces. For each read and each session, take the session's
+/// last writer of the key that happened before the read. That writer must precede the transaction whose write was read.
+/// `order` is a topological order of happens-before.
 fn causal(seen: &ReadsFrom<'_>, order: &[u32]) -> Vec<Forced> {
     let writers = Writers::new(seen);
     let mut forced = Vec::new();

@@ -1,13 +1,13 @@
 //! Finds lost updates in multi-version stores: acknowledged writes overwritten by a write that had not seen them. It
-//! requires registers with unique values, and reads may return siblings.
+//! requires registers with unique values. A read may return several concurrent versions (siblings).
 //!
 //! A write's causal context is what its session previously read or wrote on the key, transitively (DeCandia et al.,
 //! SOSP'07, §4.4; Preguiça et al., "Dotted Version Vectors", 2010). Once a key has settled, each acknowledged write
-//! must be present, or in the context of a present version. A blind write has an empty context, so a single-version
-//! store loses updates even if it is linearizable.
+//! must be present, or in the context of a present version. A write by a session that has not accessed the key has an
+//! empty context, so a single-version store loses updates even if it is linearizable.
 //!
-//! Takes O(n) time. Deletions are not supported, because they have no unique value. A loss that a later write made up
-//! for is not detected.
+//! Takes O(n) time. Deletions are not supported, because they have no unique value. A loss goes undetected if a later
+//! write has the lost write in its context.
 
 use sim_core::{MicroOp, SimDuration, Time, Value};
 
@@ -65,11 +65,13 @@ struct Write {
 struct CausalGraph<'l> {
     writes: Vec<Write>,
     by_value: Table<(u32, &'l Value), usize>,
-    /// For each write, the versions of its key that its session accessed since its previous write, inclusive.
+    /// For each write, its direct predecessors: the session's previous write of the key, and the writes that the
+    /// session has read from the key since.
     predecessors: Vec<Vec<usize>>,
 }
 
-/// The reads of a key after it settled: the writes that they saw, and the last reading transaction.
+/// What the reads of a key saw once the settling time after its last write had passed, and the last transaction that
+/// made such a read.
 #[derive(Clone, Default)]
 struct SettledReads {
     saw: Vec<usize>,

@@ -1,5 +1,5 @@
-//! Finds acknowledged writes that no replica stores any more, in registers with unique values. It uses samples of
-//! replica state instead of reads, which may be stale.
+//! Finds acknowledged writes that no replica stores any more, in registers with unique values. The check uses samples
+//! of replica state, because reads may be stale.
 //!
 //! A write is lost if, in a sample taken after it completed, all replicas of its key had older versions or none. A
 //! version is older than another if its write completed before the other's began.
@@ -47,7 +47,8 @@ pub(crate) fn older(entries: &[Entry], version: Version, than: Version) -> bool 
     }
 }
 
-/// Returns the versions in a replica's value. A list that was never written as one value is treated as siblings.
+/// Returns the versions in a replica's value. If the value is a list that was never written as one value, each item is
+/// a separate, concurrent version (a sibling).
 fn siblings<'v>(writers: &Writers<'_>, key: Option<Key>, value: &'v Value) -> &'v [Value] {
     match value {
         Value::List(all) if !all.is_empty() && !writers.contains_key(&(key, value)) => all,
@@ -55,8 +56,8 @@ fn siblings<'v>(writers: &Writers<'_>, key: Option<Key>, value: &'v Value) -> &'
     }
 }
 
-/// Returns the history index of each acknowledged write that a later replica sample covers, and whether the write is
-/// lost. `counts` selects the samples to use.
+/// Returns `(history index, is lost)` for each acknowledged write whose key was sampled after the write completed. Uses
+/// only the replica samples for which `counts` returns true.
 pub(crate) fn classify_writes(
     record: &Record,
     writers: &Writers<'_>,
@@ -87,8 +88,9 @@ pub(crate) fn classify_writes(
     entries.iter().enumerate().filter_map(fate).collect()
 }
 
-/// Checks the final replica state for lost writes. Considers only keys whose last write, and the last fault, ended at
-/// least `settle` before that sample. Returns `None` if there is nothing to check.
+/// Checks the last sample of replica state for lost writes. The sample must be taken at least `settle` after the last
+/// fault, and a key counts only if its last write also ended at least `settle` before the sample. Returns `None` if
+/// there is nothing to check.
 #[must_use]
 pub fn check(record: &Record, settle: SimDuration) -> Option<Verdict> {
     let writers = writers(&record.history.entries)?;

@@ -28,11 +28,12 @@ pub(crate) struct ReadsFrom<'h> {
     pub log: Log<'h>,
     /// Maps a transaction ID to its index in `log`. `u32::MAX` for the initial transaction.
     pub txns: Vec<u32>,
-    /// The session of each transaction. `place` is its position in that session.
+    /// The session of each transaction.
     pub session: Vec<u32>,
     pub place: Vec<u32>,
-    /// The transactions of each session, in order. An unknown-outcome transaction whose process continued gets a
-    /// separate session, because it may have committed after its successors.
+    /// The transactions of each session, in order. A session is normally one process. If a process continued after a
+    /// transaction with an unknown outcome, that transaction gets a session of its own, because it may have committed
+    /// after the process's later ones.
     pub sessions: Vec<Vec<u32>>,
     /// For an unknown-outcome transaction in a separate session, its predecessor in the original session. Otherwise
     /// `u32::MAX`.
@@ -111,8 +112,8 @@ impl<'h> ReadsFrom<'h> {
         Ok(seen)
     }
 
-    /// Records one transaction's reads and writes. The last argument tracks, per key, the latest write processed from
-    /// any transaction.
+    /// Records one transaction's reads and writes. `own_writes` holds the latest write processed for each key, and is
+    /// used to recognize reads of the transaction's own writes.
     fn add_steps(
         &mut self,
         log: &Log<'_>,
@@ -248,7 +249,7 @@ const INITIAL_WRITE: u32 = u32::MAX - 1;
 struct Writers<'l> {
     /// The ID of each transaction's first write.
     starts: Vec<u32>,
-    /// Per write: its transaction, its value, and whether it is that transaction's final write of the key.
+    /// The transaction that made each write, by write ID.
     txns: Vec<u32>,
     values: Vec<&'l Value>,
     last: Vec<bool>,

@@ -2,9 +2,9 @@
 //! (PDIS'94), on registers with unique values. Each guarantee constrains the order of a key's versions, and is violated
 //! if the constraints form a cycle.
 //!
-//! The check assumes that a write that a session has read is part of every state that it reads later. This makes write
-//! order observable to clients. The cost is linear in reads and writes, times the logarithm of the accesses per key.
-//! Monotonic writes and writes-follow-reads cost reads × sessions.
+//! The check assumes that once a session has read a write, every later state that the session reads includes that
+//! write. This makes write order observable to clients. The cost is linear in reads and writes, times the logarithm of
+//! the accesses per key. Monotonic writes and writes-follow-reads cost reads × sessions.
 
 use std::ops::Range;
 
@@ -95,7 +95,7 @@ struct SessionConstraints<'s, 'h> {
 }
 
 impl Accesses {
-    /// Groups `(key, access)` pairs by key. They must be sorted by session and position.
+    /// Groups `(key, access)` pairs by key. The pairs must already be sorted by session and position.
     fn new(keys: usize, accesses: &[(u32, Access)]) -> Accesses {
         let mut starts = vec![0u32; keys + 1];
         accesses.iter().for_each(|(key, _)| starts[*key as usize + 1] += 1);
@@ -220,14 +220,15 @@ impl<'s, 'h> SessionConstraints<'s, 'h> {
         }
     }
 
-    /// Emits the constraints of monotonic writes and writes-follow-reads: after seeing a write, a session's reads are
-    /// no older than the earlier accesses of the writer's session. For writes-follow-reads, these include the writing
-    /// transaction's reads.
+    /// Emits the constraints of monotonic writes and writes-follow-reads. Once a session has seen a write, its reads
+    /// must be no older than the versions that the writer's session accessed before that write. For
+    /// writes-follow-reads, those versions include the ones that the writing transaction itself read.
     fn after_seen(&self, sink: &mut impl FnMut(u32, Link)) {
         let seen = self.seen;
         let reads = self.guarantee == Guarantee::WritesFollowReads;
         let limit = |txn: u32| seen.place[txn as usize] + u32::from(reads);
-        // `clock` is how much of each session the reader has seen. `known` lists its nonzero entries.
+        // `clock` holds, per session, how many of its first transactions the reader must be up to date with. `known`
+        // lists the sessions with a nonzero count.
         let mut clock = vec![0u32; seen.sessions.len()];
         let mut known: Vec<u32> = Vec::new();
         for (session, members) in (0..).zip(&seen.sessions) {
@@ -259,7 +260,8 @@ impl<'s, 'h> SessionConstraints<'s, 'h> {
         }
     }
 
-    /// Calls `found` with each session's last access to `key` within the prefix that `clock` covers.
+    /// Calls `found` with the last access to `key` of each session, among that session's first `clock[session]`
+    /// transactions.
     fn visit(&self, clock: &[u32], known: &[u32], key: u32, found: &mut impl FnMut(usize)) {
         let range = self.touches.of(key);
         if known.len() * 4 < range.len() {

@@ -2,8 +2,9 @@
 //! Availability of Non-strict Quorum Systems", DISC'05) and in time (Δ-atomicity: Golab, Li & Shah, "Analyzing
 //! Consistency Properties for Fun and Profit", PODC'11).
 //!
-//! Both are lower bounds. A write makes a read stale only if it began after the observed write ended, and ended before
-//! the read began. The smallest k for which the whole history is k-atomic can be larger. Takes O(n log n) time.
+//! Both measures are lower bounds. A write makes a read stale only if that write began after the observed write ended,
+//! and ended before the read began. The smallest k for which the whole history is k-atomic can be larger. Takes O(n log
+//! n) time.
 
 use serde::Serialize;
 use sim_core::{SimDuration, Time, Value};

@@ -38,8 +38,8 @@ pub(super) trait Constraints {
 /// A cycle of distinct versions of one key, each constrained to be no newer than the next.
 pub(super) struct VersionCycle {
     pub key: u32,
-    /// The links between consecutive versions. `because` is [`NONE`] for a link that only says that the initial version
-    /// comes first.
+    /// The links between consecutive versions. A link has `because` set to [`NONE`] if it only states that the initial
+    /// version comes first.
     pub steps: Vec<Link>,
 }
 
@@ -83,7 +83,7 @@ struct KeyGraph {
     is_version: Vec<bool>,
 }
 
-/// A search state: a node, and whether the path has passed a version other than the start.
+/// A search state: a node, and whether the path to it has gone through any version other than the starting one.
 type SearchState = (u32, bool);
 
 impl KeyGraph {

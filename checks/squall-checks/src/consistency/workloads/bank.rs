@@ -22,8 +22,9 @@ pub struct Bank {
 }
 
 impl Bank {
-    /// Infers the bank from a history. The accounts are the keys of its transactions, or else the entries of its first
-    /// list read. `total` defaults to the sum of the first full read. Returns `None` if inference fails.
+    /// Infers the bank from a history. The accounts are the keys that the history's transactions use, or else the
+    /// entries of the first read that returned a list. `total` defaults to the sum of the first read of all accounts.
+    /// Returns `None` if inference fails.
     #[must_use]
     pub fn of(history: &History, total: Option<i64>, negative_allowed: bool) -> Option<Bank> {
         let mut accounts: BTreeSet<Key> = BTreeSet::new();

@@ -1,9 +1,9 @@
 //! Checks how often, and in which order, each consumer group processes the records that clients append.
 //!
-//! A consumer records the measure `handled`, with the record's value, when the record takes effect. If a consumer loses
-//! its partition or crashes before it commits, its successor may repeat or miss records. The anomalies match those of
-//! Jepsen's Kafka workload: lost writes, duplicates, nonmonotonic polls and aborted reads. Each consumer group is one
-//! node group.
+//! When a consumer has processed a record, it reports the measure `handled` with the record's value. This is called an
+//! effect of the record. If a consumer loses its partition or crashes before it commits, its successor may repeat or
+//! miss records. The anomalies match those of Jepsen's Kafka workload: lost writes, duplicates, nonmonotonic polls and
+//! aborted reads. Each node group is treated as one consumer group.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,7 +26,7 @@ pub struct DeliveryGuarantee {
     pub may_lose: bool,
 }
 
-/// The effects of one record in one consumer group.
+/// The effects of one record in one consumer group. Each time a consumer processes the record is one effect.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Effects<'r> {
     pub(crate) first: &'r Measure,

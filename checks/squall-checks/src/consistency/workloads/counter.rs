@@ -1,8 +1,8 @@
 //! Checks that each read of a concurrently updated counter lies within the possible bounds.
 //!
 //! The lower bound counts the increments acknowledged before the read began and the decrements attempted before it
-//! ended. The upper bound counts acknowledged decrements and attempted increments. The check is one pass over the
-//! events.
+//! ended. The upper bound counts the decrements acknowledged before the read began and the increments attempted before
+//! it ended. The check is one pass over the events.
 
 use sim_core::{Call, Entry, History, Key, Outcome, Value};
 
@@ -107,8 +107,8 @@ const LOST_INCREMENT: &str = "lost increment";
 /// Maximum number of additions that a witness lists.
 const SHOWN_MAX: usize = 5;
 
-/// Adds the last relevant increments to a witness: those acknowledged before the read began if it was too low,
-/// otherwise those attempted before it ended.
+/// Adds the last few relevant increments to a witness. If the read was too low, these are the ones acknowledged before
+/// the read began. Otherwise they are the ones attempted before the read ended.
 fn show_additions(history: &History, read: usize, witness: &mut Witness) {
     let it = &history.entries[read];
     let too_little = witness.anomaly == LOST_INCREMENT;

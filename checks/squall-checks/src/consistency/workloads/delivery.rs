@@ -1,9 +1,9 @@
 //! Checks append-only logs for lost, duplicated and reordered records, using reads of the whole log.
 //!
-//! An acknowledged record is lost if the last read lacks it, or if a read lacks it but has a record sent after its
-//! acknowledgement. Each record must appear once, in an order consistent with real time, and all reads must be prefixes
-//! of each other. Reads may be stale, as a consumer's are, so this is weaker than linearizability. It follows Jepsen's
-//! Kafka checks, and takes time linear in the data read.
+//! An acknowledged record is lost if the last read lacks it. It is also lost if any read lacks it but contains a record
+//! that was sent after the acknowledgement. Each record must appear once, in an order consistent with real time. Of any
+//! two reads, one must be a prefix of the other. Reads may be stale, as a consumer's are, so this is weaker than
+//! linearizability. The rules follow Jepsen's Kafka checks, and take time linear in the data read.
 
 use sim_core::{Call, Entry, History, Key, Record, SimDuration, Time, Value};
 
@@ -102,8 +102,8 @@ fn items(entry: &Entry) -> &[Value] {
 }
 
 impl<'h> Log<'h> {
-    /// Checks one log. Returns `Ok(false)` if it found nothing but no read was late enough to show a loss. `lost` is
-    /// the total of lost records over all logs, for the headline.
+    /// Checks one log. Returns `Ok(false)` if there is no anomaly, but also no read late enough to show a loss. `lost`
+    /// is the total of lost records over all logs, for the headline.
     fn judge(
         &self,
         history: &'h History,
@@ -223,7 +223,8 @@ impl<'h> Log<'h> {
         ))
     }
 
-    /// Fails if a record appears after one that was sent after its acknowledgement, or that the same client sent later.
+    /// Fails if a record A appears after a record B that should follow it: B was sent after A was acknowledged, or the
+    /// same client sent B after A.
     pub(super) fn check_order(
         &self,
         history: &'h History,

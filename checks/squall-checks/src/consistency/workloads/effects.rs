@@ -84,7 +84,8 @@ pub fn check_run(record: &Record, settle: SimDuration, repeats: bool) -> Verdict
     judge((&record.history).into(), healed(record), settle, repeats, &Progress::of(record))
 }
 
-/// Data for distinguishing late operations from lost ones: the final backlog and the times of effects.
+/// Data for telling late operations from lost ones: the operations still waiting to be processed at the end of the run,
+/// and when each operation last took effect.
 #[derive(Default)]
 struct Progress {
     backlog: BTreeSet<i64>,

@@ -1,4 +1,5 @@
-//! An eventually consistent counter, as in Maelstrom's g-counter and pn-counter: only final reads count.
+//! Checks an eventually consistent counter, as in Maelstrom's g-counter and pn-counter. Only the final reads, made
+//! after the system had time to converge, are checked.
 //!
 //! A final read must return the sum of all acknowledged additions and any subset of those with an unknown outcome.
 

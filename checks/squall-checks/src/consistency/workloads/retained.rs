@@ -1,8 +1,9 @@
 //! Checks that logs with a retention policy do not drop records early.
 //!
-//! A record may be removed once it is old enough, or once enough records may follow it. Before that, it is lost if a
-//! read lacks it and either began `settle` after the log's last append or has a record sent after its acknowledgement.
-//! The other rules are those of [`super::delivery`]. The cost per log is reads × appends.
+//! A policy allows a record's removal once the record is old enough, or once enough other records could have been
+//! appended after it. Until then, the record is lost if either kind of read lacks it: one that began `settle` after the
+//! log's last append, or one that contains a record sent after this one was acknowledged. The other rules are those of
+//! [`super::delivery`]. The cost per log is reads × appends.
 
 use sim_core::{History, Record, SimDuration, Time};
 
@@ -77,8 +78,8 @@ fn judge_named(
     )))
 }
 
-/// Checks one log. Returns `Ok(true)` if some final read was required to contain a record. `gone` gives the time from
-/// which an append's record may be missing.
+/// Checks one log. Returns `Ok(true)` if there is no anomaly and some final read had to contain at least one record.
+/// `gone` gives the time from which an append's record is allowed to be missing.
 fn judge(
     history: &History,
     log: &Log<'_>,
@@ -124,7 +125,7 @@ fn judge(
     Ok(has_required)
 }
 
-/// An index of the appends that did not fail, for counting those that may follow a given append in the log.
+/// An index of the appends that did not fail, for counting how many could be stored after a given append in the log.
 struct Followers {
     /// `(invocation position, history index)` of each append, sorted.
     invoked: Vec<(u64, usize)>,
@@ -146,12 +147,12 @@ impl Followers {
         Followers { invoked, completed }
     }
 
-    /// Returns the earliest time at which `count` other appends may follow `append` in the log.
+    /// Returns the earliest time at which the log could hold `count` other records after that of `append`.
     fn nth(&self, history: &History, append: usize, count: usize) -> Time {
         let entry = &history.entries[append];
         let before = self.invoked.partition_point(|(index, _)| *index < entry.invoked_index);
         let done = self.completed.partition_point(|index| *index < entry.invoked_index);
-        // Appends that were in flight at this append's invocation may also follow it.
+        // Appends that were in flight when this append was invoked could also be stored after it.
         match count.checked_sub(before - done) {
             None | Some(0) => entry.invoked,
             Some(more) => self

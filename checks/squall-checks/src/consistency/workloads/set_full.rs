@@ -2,7 +2,7 @@
 //!
 //! An element is known once its addition is acknowledged or a read sees it. A known element is lost if it is missing
 //! from some later read and all reads after that. It is stale if it is missing but reappears. Takes time linear in the
-//! data read. For removals, see [`crate::consistency::weak::durability`].
+//! data read. For sets that also support removal, see [`crate::consistency::weak::durability`].
 
 use serde::Serialize;
 use sim_core::{Call, Entry, History, Key, Value};
@@ -22,7 +22,8 @@ pub struct Elements {
     pub never_read: usize,
     /// Number of elements that were known to be present and then disappeared permanently.
     pub lost: usize,
-    /// Number of stable elements that were missing from a read that began after they were known to be present.
+    /// Number of elements that are present at the end, but were missing from a read that began after they were known to
+    /// be present.
     pub stale: usize,
     /// Number of elements that some read returned more than once.
     pub duplicated: usize,
@@ -39,7 +40,7 @@ struct Element {
     known: Option<u64>,
     /// The first and last read that saw the element, by rank (index among the set's reads).
     seen: Option<(u32, u32)>,
-    /// Rank of the last read that missed the element before its last sighting.
+    /// Index, among the set's reads, of the last read that missed the element although a later read saw it.
     missed: Option<u32>,
     duplicated: bool,
 }

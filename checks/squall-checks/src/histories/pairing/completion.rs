@@ -83,8 +83,7 @@ fn ok_outcome(entry: &mut Entry, event: &mut Event, dialect: Dialect) -> Outcome
         Payload::Absent | Payload::Plain(Datum::Nil) => Value::Nil,
         reported => {
             if dialect.format == Format::JepsenEdn && !dialect.is_native {
-                // Knossos takes the argument from the completion, so that value wins if it differs from the
-                // invocation's.
+                // If the completion's argument differs from the invocation's, use the completion's, as Knossos does.
                 calls::amend(call, &reported);
             }
             match reported {

@@ -9,8 +9,8 @@ use crate::histories::independent_keys::Tuples;
 use crate::histories::syntax::edn_fast_path::{RegisterEvent, RegisterOp, RegisterValue};
 
 impl HistoryBuilder {
-    /// Adds a register event from an external EDN file without `[key value]` pairs. Returns `false` if the event must
-    /// go through [`HistoryBuilder::event`] instead.
+    /// Adds a register event directly. Applies only to EDN files that Squall did not write and that have no
+    /// `[key value]` pairs. Returns `false` if the event must go through [`HistoryBuilder::event`] instead.
     #[inline]
     pub(crate) fn try_fast_path(&mut self, event: RegisterEvent) -> bool {
         if !matches!(self.tuples, Tuples::No)

@@ -129,7 +129,8 @@ fn renumber_keys(entry: &mut Entry, shift: u64) {
     }
 }
 
-/// Returns whether `:add` means set insertion, which is the case if some read returned a list.
+/// Returns whether some read returned a list. If so, `:add` means insertion into a set instead of addition to a
+/// counter.
 fn reads_lists(entries: &[Entry]) -> bool {
     let adds = entries.iter().any(|entry| matches!(entry.operation.call, Call::Add(_)));
     adds && entries

@@ -42,7 +42,8 @@ impl MissingProcess {
         }
     }
 
-    /// Returns whether nodes can identify the clients: all events name only a node, and there are several nodes.
+    /// Returns whether the `node` field can identify the clients: no event names a process or client, every event other
+    /// than `:info` names a node, and there are several nodes.
     pub(crate) fn can_use_nodes(&self) -> bool {
         self.has_several_nodes && !self.lacks_node && !self.has_others
     }

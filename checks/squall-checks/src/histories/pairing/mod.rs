@@ -1,8 +1,9 @@
 //! Builds a history from events by pairing each completion with its invocation.
 //!
-//! A completion without an invocation may have begun before every other operation. Elle's tests and excerpts of longer
-//! histories contain these. If a process invokes while it has a pending operation, that operation's outcome becomes
-//! unknown. Transactions are the exception, because their completions are matched by content.
+//! A completion without an invocation is treated as having begun before every other operation. Elle's tests and
+//! excerpts of longer histories contain such completions. If a process invokes a new operation while an earlier one is
+//! pending, the earlier one's outcome becomes unknown. Transactions are the exception: several can be pending, and
+//! their completions are matched by their steps.
 //!
 //! It is an error if a completion's function or key differs from its invocation's, or if a process has more completions
 //! than invocations.
@@ -51,7 +52,7 @@ pub(crate) struct HistoryBuilder {
     pub(crate) finals: Vec<usize>,
     /// Tracks whether the file's lines are in event order.
     pub(crate) order_check: OrderTracker,
-    /// If the file needs sorting: the sort key and the buffered events.
+    /// Set if the file's events must be sorted: the field to sort by, and the events buffered so far.
     pub(crate) sorting: Option<(SortField, Vec<Event>)>,
     /// Tracks the events that name no process.
     pub(crate) nameless: MissingProcess,
@@ -102,7 +103,8 @@ impl HistoryBuilder {
         Ok(())
     }
 
-    /// Consumes the next event in history order. Buffers it while it is unclear whether values are `[key value]` pairs.
+    /// Consumes the next event in history order. Buffers the event if it is not yet known whether values are
+    /// `[key value]` pairs.
     #[inline]
     pub(crate) fn next(&mut self, event: &mut Event) -> Result<(), ParseError> {
         if let Tuples::Undecided(waiting) = &mut self.tuples {
@@ -202,7 +204,8 @@ impl HistoryBuilder {
         Ok(())
     }
 
-    /// Returns a substitute process for an event that names none, and whether the event also lacks a client name.
+    /// Returns the process to use for an event without a `process` field, taken from a field such as `client` or
+    /// `node`. The flag is true if the event has no such field other than `node`.
     #[cold]
     fn fallback_process(&mut self, event: &mut Event) -> (Process, bool) {
         let (client, name) = std::mem::take(&mut event.client);
@@ -329,7 +332,8 @@ impl HistoryBuilder {
         Ok(())
     }
 
-    /// Returns the event's position in the history, and advances the position if `counts` is true.
+    /// Returns the event's position in the history. If `counts` is true, also increments the position counter for the
+    /// next event.
     #[inline]
     fn next_position(&mut self, event: &Event, counts: bool) -> u64 {
         let position = self.position;

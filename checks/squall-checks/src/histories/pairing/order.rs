@@ -32,7 +32,7 @@ struct FieldStats {
     min: u64,
     max: u64,
     is_missing: bool,
-    /// File offset of the first event that repeats the highest value so far.
+    /// File offset of the first event whose value equals the highest value before it.
     first_repeat: Option<usize>,
     /// File offset of the first event whose value is lower than an earlier one.
     first_decrease: Option<usize>,
@@ -68,7 +68,8 @@ impl OrderTracker {
     pub(crate) fn observe(&mut self, event: &Event) {
         self.lacks_time |=
             event.time.is_none() && event.kind != Some(Kind::Info) && event.process != Process::Nemesis;
-        // Skip nemesis events, and `:info` events without an index, which older Squall files put last.
+        // Skip nemesis events. Also skip `:info` events without an index, which older Squall files put at the end
+        // regardless of their time.
         if event.process == Process::Nemesis || (event.kind == Some(Kind::Info) && event.index.is_none()) {
             return;
         }
@@ -136,10 +137,11 @@ impl OrderTracker {
     }
 }
 
-/// Detects concatenated histories and returns the offset at which the second starts.
+/// Detects a file that holds several histories one after another, and returns the offset at which the second starts.
 ///
-/// Each part must be in order and start no later than the first part. The first two parts must share a client and a
-/// key, which rules out files that are sorted by client or by key.
+/// The events are split into parts wherever the field `by` decreases. Each part must start with an invocation, at a
+/// value no higher than the first part's start. The first two parts must share a client and a key, which rules out a
+/// single history sorted by client or by key.
 pub(crate) fn second_history(events: &[Event], by: SortField) -> Option<usize> {
     let ordered: Vec<&Event> = events.iter().filter(|event| by.sort_key(event) < u64::MAX).collect();
     let first = by.sort_key(ordered.first()?);
@@ -155,10 +157,10 @@ pub(crate) fn second_history(events: &[Event], by: SortField) -> Option<usize> {
     are_joined.then(|| two[0].at)
 }
 
-/// Returns the offset of the first duplicate index. Such an index counts per client or per operation, and gives no
-/// global order.
+/// Returns the offset of the first event whose `:index` was already used. Duplicates suggest that the file numbers
+/// events per client or per operation, so `:index` gives no global order.
 ///
-/// Returns `None` if the duplicates come from concatenated histories.
+/// Returns `None` if there are no duplicates, or if they come from concatenated histories.
 pub(crate) fn repeated_index(events: &[Event]) -> Option<usize> {
     let mut seen: Table<u64, ()> = Table::default();
     let mut last: Table<(&Process, &Process), u64> = Table::default();
@@ -187,8 +189,8 @@ pub(crate) fn is_by_client(events: &[Event]) -> bool {
     all.len() > 1 && stretches == all.len()
 }
 
-/// Sorts events by index or time. Ties in time get the most permissive order: invocations as early, and completions as
-/// late, as each client's own order allows.
+/// Sorts events by index or time. Events with equal times are ordered so that operations overlap as much as possible:
+/// invocations go first and completions last, as far as each client's own order allows.
 pub(crate) fn sorted(mut events: Vec<Event>, by: SortField) -> Vec<Event> {
     events.sort_by_key(|event| by.sort_key(event));
     if by == SortField::Index {

@@ -12,7 +12,8 @@ pub(crate) struct Clients {
     sparse: Table<u32, PendingOps>,
 }
 
-/// The pending operations of one client, oldest first. Only transactions can overlap.
+/// The pending operations of one client, oldest first. There can be several only if the client runs overlapping
+/// transactions.
 #[derive(Debug, Default)]
 pub(crate) struct PendingOps {
     first: Option<usize>,

@@ -59,7 +59,7 @@ impl Decimal {
     }
 }
 
-/// Formats a value as its file had it: numbers that are stored as text get no quotes.
+/// Formats a value as it appeared in the history file: a number that is stored as text is printed without quotes.
 pub(crate) fn as_written(value: &Value) -> String {
     match value {
         Value::Text(text) if Decimal::of_value(value).is_some() => text.to_string(),

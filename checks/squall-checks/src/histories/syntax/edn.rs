@@ -1,6 +1,6 @@
 //! A byte-level parser for EDN values.
 //!
-//! It covers the subset that histories use, and tolerates tags, characters, ratios and discards.
+//! It covers the subset that histories use. It also accepts tags, characters, ratios and values discarded with `#_`.
 
 use sim_core::Value;
 

@@ -118,7 +118,8 @@ fn field(scanner: &mut Scanner<'_>) -> Option<Field> {
     }
 }
 
-/// Finds the entry of `texts` that is a prefix of the eight bytes. Returns its length and value.
+/// Finds the literal in `texts` with which the eight bytes packed in `eight` start. Returns the literal's length and
+/// its associated value.
 #[inline(always)]
 fn match_prefix<T: Copy, const COUNT: usize>(
     eight: u64,
@@ -127,7 +128,8 @@ fn match_prefix<T: Copy, const COUNT: usize>(
     texts.iter().find(|(text, _)| text.is_prefix_of(eight)).map(|(text, meaning)| (text.length, *meaning))
 }
 
-/// Fast path for a field value in its common form. Otherwise returns `false` and consumes nothing.
+/// Fast path: parses a field's value into `event` if the value has its usual form. Otherwise returns `false` and
+/// consumes nothing.
 #[inline]
 fn try_fast_field(event: &mut Event, field: Field, scanner: &mut Scanner<'_>, keys: &mut KeyTable) -> bool {
     match field {
@@ -190,7 +192,7 @@ fn try_fast_field(event: &mut Event, field: Field, scanner: &mut Scanner<'_>, ke
     true
 }
 
-/// Consumes the next keyword if it is in `words`, and returns its value.
+/// If the next keyword is in `words`, consumes it and returns the value paired with it.
 #[inline(always)]
 fn keyword<T: Copy, const COUNT: usize>(
     scanner: &mut Scanner<'_>,
@@ -267,8 +269,8 @@ fn pair(scanner: &mut Scanner<'_>) -> Option<(i64, i64)> {
     None
 }
 
-/// Parses transaction steps: a list of lists that each start with a keyword. Otherwise returns `None` and consumes
-/// nothing.
+/// Parses transaction steps: a list of lists that each start with a keyword. Returns `None` and consumes nothing if the
+/// input has another form.
 fn steps(scanner: &mut Scanner<'_>, keys: &mut KeyTable) -> Result<Option<Vec<MicroOp>>, ParseError> {
     let start = scanner.at;
     let Some(close) = open_bracket(scanner) else { return Ok(None) };

@@ -138,7 +138,8 @@ fn name<'a>(scanner: &mut Scanner<'a>) -> Result<Cow<'a, str>, ParseError> {
     Ok(name)
 }
 
-/// Fast path for a field value in its common form. Otherwise returns `false` and consumes nothing.
+/// Fast path: parses a field's value into `event` if the value has its usual form. Otherwise returns `false` and
+/// consumes nothing.
 #[inline]
 fn try_fast_field(event: &mut Event, field: Field, scanner: &mut Scanner<'_>, keys: &mut KeyTable) -> bool {
     let start = scanner.at;
@@ -173,7 +174,8 @@ fn try_fast_field(event: &mut Event, field: Field, scanner: &mut Scanner<'_>, ke
     done
 }
 
-/// Parses the `"value"` field, directly into steps if an earlier `"f"` field named a transaction.
+/// Parses the `"value"` field. If an earlier `"f"` field named a transaction, parses the value directly into
+/// transaction steps.
 #[inline]
 fn payload(
     scanner: &mut Scanner<'_>,
@@ -184,7 +186,7 @@ fn payload(
     if function == Some(&Function::Txn) {
         match try_fast_steps(scanner, keys) {
             Some(steps) => return Ok(Payload::Steps(steps)),
-            // Rewind and parse it as a generic value, which reports any error.
+            // Rewind and parse the field as a generic value. That parser reports any syntax error.
             None => (scanner.at, scanner.depth) = (start, 1),
         }
     } else if scanner.eat(b'[') {

@@ -85,7 +85,8 @@ impl<'a> Scanner<'a> {
         &rest[..length]
     }
 
-    /// Fast path for a list of integers separated by single `gap` bytes. Otherwise consumes nothing.
+    /// Fast path: parses a list of integers, each separated from the next by exactly one `gap` byte. Consumes nothing
+    /// if the input has another form.
     ///
     /// The result has no spare capacity, because allocation dominates the cost of reading a large history.
     #[inline]

@@ -3,7 +3,8 @@
 
 use super::scan::ParseError;
 
-/// Rejects a bare word with a lookalike character. EDN would read `“a”` as a symbol, which differs from `"a"`.
+/// Rejects a bare word that contains a Unicode lookalike of an ASCII character, such as a curly quote. EDN would read
+/// `“a”` as a symbol, which differs from `"a"`.
 #[inline]
 pub(crate) fn check_word(word: &[u8], at: usize) -> Result<(), ParseError> {
     if word.is_ascii() {
@@ -39,7 +40,7 @@ fn on_line(text: &str, at: usize) -> Option<(usize, String)> {
     let (mut is_quoted, mut is_escaped, mut quoted) = (false, false, None);
     for (offset, c) in line.char_indices() {
         if is_quoted {
-            // A smart quote may be the intended end of this string. It counts only if nothing else is wrong.
+            // A curly quote here may have been meant to end the string. Report it only if the line has no other typo.
             quoted = quoted.or_else(|| Some((start + offset, files::lookalike(c)?)));
         } else if let Some(help) = foreign_syntax_hint(&line[..offset], &line[offset..]).map(str::to_owned) {
             return Some((start + offset, help));

@@ -1,9 +1,10 @@
-//! Measures the longest outage that clients saw, with bounds that are valid at any request rate.
+//! Measures the longest outage that clients saw, with lower and upper bounds that hold at any request rate.
 //!
-//! Operations only sample the service. An outage lies in a gap between two successes: it begins with the gap's first
-//! invocation and ends with the next success. Idle time after a failure counts as outage; idle time after a success
-//! does not. If a fault began in that idle time and clients then noticed it, the outage begins with the fault. The wait
-//! for a run's first success counts as start-up, unless a fault came first or nothing ever succeeded.
+//! Clients learn whether the service is up only when they send an operation. An outage lies in a gap between two
+//! successes: it begins with the first invocation in the gap and ends with the second success. Time in which no client
+//! waits counts as outage after a failure, but not after a success. As an exception, if a fault began in the idle time
+//! after a success and clients then noticed the fault, the outage begins with the fault. The wait for a run's first
+//! success counts as start-up, unless a fault came first or nothing ever succeeded.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
@@ -12,8 +13,8 @@ use sim_core::{Call, Entry, Record, SimDuration, Time};
 
 use crate::metric::availability::in_flight::{InFlight, is_open};
 
-/// A silence of this many mean inter-arrival times counts as a pause in the workload. Poisson arrivals produce such a
-/// gap once in 10⁹.
+/// If no operation is invoked for this many times the mean interval between invocations, the workload counts as paused.
+/// With Poisson arrivals, only one interval in 10⁹ is that long.
 const PAUSE_INTERVALS: u64 = 21;
 
 /// The longest outage seen by a set of operations.
@@ -56,7 +57,8 @@ pub(crate) struct Timeline<'r> {
     /// The time at which clients stop sending requests. Later waiting does not count as an outage.
     end: Time,
     in_flight: InFlight,
-    /// The start of each effective fault, in order, with the running maximum of the faults' end times.
+    /// For each fault that took effect, in order: its start time, and the latest end time among this fault and all
+    /// earlier ones.
     faults: Vec<(Time, Time)>,
 }
 
@@ -86,8 +88,8 @@ impl<'r> Timeline<'r> {
         self.sweep_classes(2 * clients, class).map(Sweep::finish).reduce(Downtime::longer)
     }
 
-    /// Returns the longest outage of writes. Each service method counts separately, because each may use a different
-    /// database.
+    /// Returns the longest outage of writes. Outages are measured separately for each service method, because each
+    /// method may use a different database.
     pub(crate) fn write_downtime(&self) -> Option<Downtime> {
         let mut methods: BTreeMap<u32, usize> = BTreeMap::new();
         let class = |entry: &Entry| match entry.operation.call {
@@ -101,7 +103,7 @@ impl<'r> Timeline<'r> {
         sweeps.map(Sweep::finish).reduce(Downtime::longer)
     }
 
-    /// Runs one sweep for each class of operations that occurs in the run.
+    /// Scans for the longest outage separately in each class of operations that occurs in the run.
     fn sweep_classes(
         &self,
         classes: usize,
@@ -156,7 +158,8 @@ struct Gap {
 /// A scan over operations in invocation order that tracks the longest outage.
 struct Sweep<'t> {
     timeline: &'t Timeline<'t>,
-    /// Successful operations whose completion the scan has not reached, earliest first.
+    /// Successful operations that have been invoked at the scan's current time but complete later, earliest completion
+    /// first.
     ahead: BinaryHeap<Reverse<Success>>,
     gap: Gap,
     start: Time,
@@ -194,7 +197,7 @@ impl<'t> Sweep<'t> {
         }
     }
 
-    /// Closes a gap at each success up to `until`.
+    /// Advances the scan to `until`. Each success that completes by then ends the current gap and starts a new one.
     fn advance(&mut self, until: Time) {
         while let Some(&Reverse(success)) = self.ahead.peek().filter(|next| next.0.completed <= until) {
             self.ahead.pop();
@@ -241,7 +244,8 @@ impl<'t> Sweep<'t> {
         let is_noticed = |fault: &Time| gap.failed.is_some() || until.since(waits) >= waits.since(*fault);
         let from = timeline.first_fault(since, waits).filter(is_noticed).unwrap_or(waits);
         let length = until.since(from);
-        // In a run with faults, only a gap that has a fault or a failure may hide a longer outage.
+        // Decide whether the whole gap could have been an outage, for the upper bound. In a run with faults, that
+        // requires a fault or a failed operation in the gap.
         let is_suspect = gap.failed.is_some()
             || timeline.is_faulty(since, end)
             || timeline.faults.is_empty() && recovered.is_some();

@@ -36,8 +36,8 @@ pub(crate) const METRICS: &[MetricDescriptor] = &[
     ),
 ];
 
-/// Returns whether a role is a leader by its conventional name. `Roles::of` also knows the classes that a run's model
-/// declares.
+/// Returns whether `role` is one of the conventional names for a leader. To also recognize the roles that a run's model
+/// declares, use `Roles::of`.
 #[must_use]
 pub fn leads(role: &str) -> bool {
     Roles::default().class_of(role).leads()
@@ -116,7 +116,9 @@ impl<'r> Leadership<'r> {
         let mut crashes = crashes.peekable();
         let mut leadership = Leadership::default();
         for status in &record.statuses {
-            // Order events with equal timestamps: a node may become leader and then crash, or crash and then restart.
+            // Process the crashes that come before this status. At equal times, a current leader's crash comes first,
+            // since the status is from its restart. Any other node's status comes first, since it may become leader and
+            // then crash.
             while let Some(crash) = crashes.next_if(|crash| {
                 crash.at < status.at || crash.at == status.at && leadership.leading.contains_key(&crash.node)
             }) {
@@ -135,8 +137,8 @@ impl<'r> Leadership<'r> {
 
     fn claim(&mut self, record: &Record, status: &'r StatusChange) {
         let before = self.leading.insert(status.node, status.epoch);
-        // For a single leader, a new epoch is only a reconfiguration. With sharded leadership, it means that the node
-        // took over another shard.
+        // If a node that already leads reports a new epoch, that is normally a reconfiguration, not an election. With
+        // sharded leadership, it means that the node took over another shard.
         if before.is_some_and(|epoch| !self.is_sharded || epoch >= status.epoch) {
             return;
         }

@@ -94,7 +94,8 @@ pub(super) fn measure(
     }
     let [ok_in_calm, not_ok] = walk.quiet_outcomes;
     put("availability_calm", share_of(ok_in_calm, ok_in_calm + not_ok));
-    // A burst of work may take long after its clients have stopped.
+    // Extend the load period to the last success, up to `stop_at`, because a burst of requests may complete long after
+    // it was sent.
     let last_success = walk.successes.iter().map(|done| done.completed).max().unwrap_or(Time::ZERO);
     let load_seconds =
         load.end.max(last_success.min(phases.stop_at)).min(record.ended).since(load.start).as_secs_f64();

@@ -57,7 +57,7 @@ pub fn longest(record: &Record) -> Option<Outage> {
     Some(Outage { from: first.invoked, lasts, is_open: best.end == last + 1 })
 }
 
-/// Returns, for each client, the longest time from one of its invocations to its next success.
+/// Returns, for each client, the longest time from an invocation by that client to the client's next success.
 #[must_use]
 pub fn longest_per_client(record: &Record) -> Vec<SimDuration> {
     let mut invoked: Vec<(Vec<Time>, Vec<Time>)> = vec![Default::default(); record.clients.len()];

@@ -130,8 +130,10 @@ fn first_success_since(entries: &[Entry]) -> Vec<Time> {
     times
 }
 
-/// Returns the time from `at` to the first success of an operation invoked since. As for outages, idle time before the
-/// first invocation counts only if an operation failed or the wait was at least as long as the idle time.
+/// Returns the time from `at` to the first success of an operation invoked at or after `at`.
+///
+/// Clients may be idle before the first such invocation. That idle time is subtracted if no operation failed and it
+/// makes up more than half of the total.
 fn recovery(entries: &[Entry], firsts: &[Time], in_flight: InFlight, at: Time) -> Option<SimDuration> {
     let next = entries.partition_point(|entry| entry.invoked < at);
     let success = firsts.get(next).copied().filter(|first| *first != Time::NEVER)?;
@@ -143,8 +145,8 @@ fn recovery(entries: &[Entry], firsts: &[Time], in_flight: InFlight, at: Time) -
     Some(if is_noticed { whole } else { SimDuration(whole.0 - idle.0) })
 }
 
-/// Returns the time from the end of the last fault until at least 90% of operations succeed in every later 250 ms
-/// window. Returns `None` if that never happens or there were no operations.
+/// Returns the time from the end of the last fault until recovery is sustained: at least 90% of operations succeed in
+/// every later 250 ms window. Returns `None` if that never happens or there were no operations.
 #[must_use]
 pub fn sustained_recovery(record: &Record, phases: &Phases) -> Option<SimDuration> {
     sustained(record, phases, InFlight::of(record))

@@ -184,7 +184,8 @@ pub fn suspicions(record: &Record) -> Vec<Suspicion> {
 
 fn mistakes(record: &Record, outages: &Outages, metrics: &mut Metrics) {
     let Some(watched) = observed_ns(record, outages).filter(|watched| *watched > 0) else { return };
-    // A suspicion is a mistake if the node was up when it began. The mistake ends early if the node goes down.
+    // A suspicion is a mistake if the suspected node was up when the suspicion began. The mistake ends early if that
+    // node goes down.
     let (mut mistakes, mut mistaken, mut wrong) = (0_u64, 0, 0);
     for suspicion in suspicions(record) {
         let of = outages.get(&suspicion.of);
@@ -226,14 +227,14 @@ fn declarations(record: &Record, outages: &Outages, metrics: &mut Metrics) {
     metrics.insert("false_positive_members".into(), members.len() as f64);
 }
 
-/// Records the mean times from a crash to the first probe, suspicion and declaration of death, and until the last node
-/// knew.
+/// Records the mean times from a crash to the first probe, the first and last suspicion, and the first declaration of
+/// death. Also records how fast and how far that declaration spread.
 fn detections(record: &Record, outages: &Outages, metrics: &mut Metrics) {
     let mut found: BTreeMap<&str, Vec<f64>> = BTreeMap::new();
     for (node, spans) in outages {
         for (from, until) in spans {
-            // Use each watcher's first suspicion that it does not retract: a heartbeat in flight can end a suspicion
-            // after the crash.
+            // Use each watcher's first suspicion that is not retracted later. A heartbeat sent before the crash can
+            // still arrive and end a suspicion.
             let is_about = |m: &&Measure| m.value == *node && (*from..*until).contains(&m.at);
             let trusted: BTreeMap<_, _> =
                 list(record, "trusted").iter().filter(is_about).map(|m| (m.node, m.at)).collect();
@@ -267,8 +268,8 @@ fn detections(record: &Record, outages: &Outages, metrics: &mut Metrics) {
     }
 }
 
-/// Returns the start of the first probe of `node` that went unanswered during the outage. A prober with a fast clock
-/// may overstate a probe's age.
+/// Returns the start of the first unanswered probe of `node` that began between `from` and `until`. The start is
+/// computed from the probe's age, which a prober with a fast clock overstates.
 fn first_probe(record: &Record, node: i64, from: Time, until: Time) -> Option<Time> {
     let pairs = list(record, "unanswered").iter().zip(list(record, "unanswered_for_ns"));
     let begun = pairs

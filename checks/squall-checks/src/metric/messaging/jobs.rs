@@ -36,9 +36,11 @@ pub(crate) fn measure(record: &Record, in_flight: InFlight, metrics: &mut Metric
         ends.entry(measure.value).or_insert(measure.at);
     }
     let backlog = backlog::values(record);
-    // `None` if the entry is not a trackable job, otherwise its completion time if it finished.
+    // Returns `None` if the entry is not a job that can be tracked, `Some(None)` if the job did not finish, and
+    // otherwise the job's completion time.
     let end = |entry: &Entry| match call_value(&entry.operation.call)? {
-        // A service with a backlog goes on working after its reply, and the record does not link that work to the call.
+        // If the model reports a backlog, a service may keep working after it replies. The record does not link that
+        // work to the call, so the call cannot be tracked.
         _ if matches!(entry.operation.call, Call::Invoke { .. }) => {
             backlog.is_none().then(|| entry.is_ok().then_some(entry.completed))
         }

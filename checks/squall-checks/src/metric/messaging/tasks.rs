@@ -45,7 +45,7 @@ pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
     let mut put = |name: &str, value: f64| _ = metrics.insert(name.to_string(), value);
     let depths: Vec<f64> = measures_of("queue_depth").iter().map(|measure| measure.value as f64).collect();
     let marks = |name: &str| record.marks.get(name).copied().unwrap_or(0) as f64;
-    // Topics have dead letters too, and none of the other measures.
+    // Publish-subscribe topics record no queue depth, but they do have redeliveries and dead letters.
     if !depths.is_empty() || ["delivered", "dead letter"].iter().any(|mark| marks(mark) > 0.0) {
         put("redeliveries", marks("returned") + marks("redelivered"));
         put("dead_letters", marks("dead letter"));

@@ -1,9 +1,9 @@
 //! Metrics that count session anomalies (reads older than what the session already saw) and lost acknowledged writes,
 //! per run and per phase. They require registers with unique written values.
 //!
-//! Only certain cases count ([`crate::consistency::weak::lost_writes`], [`super::lost_writes`]). A metric is absent if
-//! there was nothing to check: no session touched a key twice, or no replica was sampled after a write.
-//! `weak::sessions` and `weak::durability` produce the witnesses.
+//! An anomaly or loss counts only if the record proves it ([`crate::consistency::weak::lost_writes`],
+//! [`super::lost_writes`]). A metric is absent if there was nothing to check: no session touched a key twice, or no
+//! replica was sampled after a write. `weak::sessions` and `weak::durability` produce the witnesses.
 
 use std::collections::BTreeMap;
 
@@ -60,8 +60,8 @@ pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
 struct Lost {
     /// Invocation and completion time of each lost write.
     all: Vec<(Time, Time)>,
-    /// The invocation time of each acknowledged write, and whether a replica sample covered it. `None` if a log was
-    /// available to check all writes.
+    /// For each acknowledged write, its invocation time and whether the sampled replica states show if it was lost.
+    /// `None` if the losses come from a log, which covers all writes.
     judged: Option<Vec<(Time, bool)>>,
 }
 
@@ -71,7 +71,8 @@ impl Lost {
         Lost { all, judged: None }
     }
 
-    /// Finds the writes that no replica had when sampled. Returns `None` if no sample covered any write.
+    /// Finds the writes that no replica had when its state was sampled. Returns `None` if the samples do not show for
+    /// any write whether it was lost.
     fn from_samples(record: &Record, writers: &Writers<'_>) -> Option<Lost> {
         let fates = classify_writes(record, writers, |_| true);
         let entry = |write: usize| &record.history.entries[write];
@@ -109,7 +110,7 @@ impl Lost {
 /// Records the `session_anomalies` metrics: reads older than what their session already saw.
 fn sessions(record: &Record, writers: &Writers<'_>, metrics: &mut Metrics) {
     let entries = &record.history.entries;
-    // A read that returns siblings counts as its newest sibling.
+    // A read that returns several concurrent values (siblings) counts as reading the one whose write completed last.
     let source = |entry: &Entry| -> Option<Version> {
         let write = |value: &Value| writers.get(&(entry.operation.key, value)).copied();
         match entry.value()? {
@@ -139,8 +140,8 @@ fn sessions(record: &Record, writers: &Writers<'_>, metrics: &mut Metrics) {
 fn longest_loss(record: &Record, lost: &[(Time, Time)]) -> SimDuration {
     let mut takeovers = elections(record);
     if takeovers.is_empty() {
-        // Without elections, group by faults: a crash loses the writes before it, and any other fault loses the writes
-        // during it.
+        // Without elections, faults take the place of failovers. A crash ends a group of lost writes when it is
+        // injected, and any other fault does so when it ends.
         let end = |fault: &Injection| {
             if fault.fault == "Crash" { fault.at } else { fault.until.unwrap_or(record.ended) }
         };
@@ -156,7 +157,8 @@ fn longest_loss(record: &Record, lost: &[(Time, Time)]) -> SimDuration {
     stretches.values().map(|(from, to)| to.since(*from)).max().unwrap_or_default()
 }
 
-/// Returns each read of a key that its session had already read or written, flagged if it returned an older version.
+/// Returns each read of a key that the same session had already read or written. A read is flagged if it returned an
+/// older version than the session had seen.
 fn check_session_reads(entries: &[Entry], source: &impl Fn(&Entry) -> Option<Version>) -> Vec<CheckedRead> {
     let mut newest: BTreeMap<(u32, Option<Key>), Version> = BTreeMap::new();
     let mut seen = Vec::new();

@@ -1,5 +1,5 @@
-//! Stores and reads the acknowledged writes that the model finds in no log at the end of a run. Unlike sampling
-//! replicas, a log also reveals a loss that a later write overwrote.
+//! Stores and reads the lost writes that a model reports: acknowledged writes that are in no replica's log at the end
+//! of a run. Unlike samples of replica states, logs reveal a lost write even if its key was written again later.
 
 use std::collections::BTreeMap;
 

@@ -42,8 +42,8 @@ pub(crate) const METRICS: &[MetricDescriptor] = &[
 /// A key and the value that a write or compare-and-set stored in it.
 type Written<'r> = (Option<Key>, &'r Value);
 
-/// Returns true if a read saw a value that only a compare-and-set stored. Staleness cannot be measured then, and this
-/// test is much cheaper than finding out in the full analysis.
+/// Returns true if a read saw a value that only a compare-and-set stored, in which case staleness cannot be measured.
+/// This test is much cheaper than the full analysis, which would find the same.
 fn reads_cas_value<'r>(
     entries: &'r [Entry],
     wrote: &[Written<'r>],

@@ -1,5 +1,5 @@
 //! Per-edge and per-service metrics of a service graph. They are computed from counters that nodes record for each time
-//! window: `calls a→b`, `attempts a→b`, `failures a→b`, `lesser a→b`, `requests` and `errors`.
+//! window: `calls a→b`, `attempts a→b`, `failures a→b`, `lesser a→b` (degraded replies), `requests` and `errors`.
 
 use indexmap::IndexMap;
 use sim_core::Record;

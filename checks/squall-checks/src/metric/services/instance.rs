@@ -1,4 +1,4 @@
-//! The service of a node.
+//! Finds the service to which a node belongs.
 
 use sim_core::{Peer, Record};
 

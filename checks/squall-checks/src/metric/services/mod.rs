@@ -43,8 +43,8 @@ pub struct ServiceStats {
     pub instances: usize,
     /// Number of requests completed.
     pub requests: i64,
-    /// Requests per second, over the time in which clients sent requests or the service worked off its queue. Over the
-    /// whole run if there are no client operations.
+    /// Requests per second, averaged over the time in which clients sent requests or the service was still draining its
+    /// queue. If there are no client operations, averaged over the whole run.
     pub rate: f64,
     /// Number of requests that ended in an error.
     pub errors: i64,
@@ -190,7 +190,7 @@ fn services(record: &Record) -> Vec<ServiceStats> {
     names.into_iter().filter_map(one).collect()
 }
 
-/// Returns the start of the window in which a service reached 99% of its completed requests. For a queue consumer, this
+/// Returns the start of the window by whose end a service had completed 99% of its requests. For a queue consumer, this
 /// can be long after the last client request.
 fn served_until(windows: &[Measure]) -> Time {
     let mut windows: Vec<(Time, i64)> = windows.iter().map(|measure| (measure.at, measure.value)).collect();

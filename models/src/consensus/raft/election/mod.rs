@@ -39,7 +39,7 @@ impl RaftNode {
 
     pub(super) fn on_election_timer(&mut self, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
-        // The `Timeout` intervention fires the timer early.
+        // If the timer fires before it is due, a `Timeout` intervention forced it.
         let is_forced = self.election_timer_at.take().is_some_and(|due| now < due);
         if self.role == Role::Leader {
             return;
@@ -72,7 +72,8 @@ impl RaftNode {
         self.shared.raft.is_eligible(index.unwrap_or(usize::MAX))
     }
 
-    /// Starts a pre-vote, which checks whether this server could win without incrementing the term.
+    /// Starts a pre-vote, which checks whether this server could win an election. A pre-vote does not increment the
+    /// term.
     fn pre_campaign(&mut self, ctx: &mut Ctx<'_>) {
         assert_ne!(self.role, Role::Leader);
         self.role = Role::PreCandidate;
@@ -130,8 +131,8 @@ impl RaftNode {
         recent || self.role == Role::Leader
     }
 
-    /// Returns whether this server may grant votes. Learners may, because the candidate can have a newer membership in
-    /// which they are voters.
+    /// Returns whether this server may grant votes. A learner may grant them, because the candidate can have a newer
+    /// membership in which that learner is a voter.
     fn may_vote(&self) -> bool {
         self.shared.raft.bug != Some(Bug::LearnersRefuse) || self.membership().is_voter(self.me)
     }
@@ -256,8 +257,8 @@ impl RaftNode {
         assert!(term >= self.term);
         if term > self.term {
             self.reset(term, None);
-            // Replies in this term wait for a sync that covers this write, so granting a vote costs one sync instead of
-            // two.
+            // Write the new term without starting a sync. Any reply in this term waits for a sync that covers this
+            // write, so granting a vote costs one sync instead of two.
             self.storage.save_hard_state(term, None, ctx);
         }
         let was_leader = self.role == Role::Leader;

@@ -1,8 +1,8 @@
-//! Leadership transfer (dissertation §3.10). The leader stops accepting writes, brings the target up to date, and sends
-//! it `TimeoutNow` to start an election.
+//! Leadership transfer (dissertation §3.10). The leader stops accepting writes and brings the target up to date. It
+//! then sends `TimeoutNow`, which makes the target start an election.
 //!
-//! If the transfer does not succeed within an election timeout, the leader resumes. After sending `TimeoutNow`, it
-//! serves no more lease reads in its term.
+//! If the transfer does not succeed within an election timeout, the leader accepts writes again. A leader that has sent
+//! `TimeoutNow` serves no more lease reads in that term.
 
 use sim_core::{Context, Peer, Time};
 

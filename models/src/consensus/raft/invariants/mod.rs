@@ -1,9 +1,9 @@
 //! Checks the five safety properties of the Raft paper's figure 3 after every step: election safety, leader
 //! append-only, log matching, leader completeness and state machine safety. The first violation stops the run.
 //!
-//! Only changes are examined. Each log index has a cumulative digest, so one comparison shows whether two logs agree up
-//! to that index. Liveness is not checked, because no single step can violate it. Durability is checked indirectly:
-//! lost data violates one of the five.
+//! Only the state that a step changed is examined. Each log index has a cumulative digest (a hash of all entries up to
+//! that index), so one comparison shows whether two logs agree up to that index. Liveness is not checked, because no
+//! single step can violate it. Durability is checked indirectly: lost data violates one of the five.
 
 mod prefix;
 mod seen_entries;
@@ -151,7 +151,7 @@ impl Invariants {
     /// server.
     ///
     /// # Errors
-    /// Breaks with the violated property.
+    /// Returns `ControlFlow::Break` with the violated property.
     #[inline(always)]
     pub fn check_step<'a>(
         &mut self,
@@ -242,8 +242,8 @@ impl Invariants {
         ControlFlow::Continue(())
     }
 
-    /// Returns the last unchanged index and its digest after a compaction, truncation or restart. Breaks if a leader
-    /// lost entries.
+    /// Returns the last unchanged index and its digest after a compaction, truncation or restart. Returns
+    /// `ControlFlow::Break` with a violation if a leader lost entries.
     #[cold]
     #[inline(never)]
     fn log_rewritten(
@@ -316,7 +316,7 @@ impl Invariants {
         if self.commit_terms.last().is_none_or(|(_, term)| *term != now.state.term()) {
             self.commit_terms.push((known + 1, now.state.term()));
         }
-        // A leader of a later term may have been elected already.
+        // A leader of a later term may have been elected already. If so, check that it has the newly committed entries.
         let Some((&term, &leader)) = self.leaders.last_key_value() else { return ControlFlow::Continue(()) };
         let state = others(leader).filter(|state| state.role() == Role::Leader);
         match state {

@@ -23,7 +23,7 @@ impl Prefix {
     pub(super) fn first_server(&self, index: Index) -> Peer {
         self.0[index as usize - 1].1
     }
-    /// Extends the prefix up to `end` from the log of server `first_server`.
+    /// Extends the prefix up to `end` from `log`, the log of server `by`.
     #[inline(always)]
     pub(super) fn extend(&mut self, log: &Log, end: Index, by: Peer) {
         let known = self.len();

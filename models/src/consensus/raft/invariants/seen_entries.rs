@@ -1,8 +1,8 @@
 //! History of all entries seen in any log, used to check log matching. Entries are identified by index and cumulative
 //! digest.
 //!
-//! Logs usually agree, so the first digest seen at each index is kept in a compact array. The other data is read only
-//! when a log differs.
+//! Logs usually agree, so the first digest seen at each index is kept in a compact array. The remaining details of the
+//! entries are read only when a log differs from that array.
 
 use std::collections::BTreeMap;
 
@@ -36,7 +36,7 @@ pub(super) struct EntryInfo {
 pub(super) enum MatchResult {
     /// The entry matches, or is the first with its index and term.
     Matches,
-    /// This server had an entry with the same index and term but a different cumulative digest.
+    /// The given server had an entry with the same index and term but a different cumulative digest.
     Differs(Peer),
 }
 

@@ -1,8 +1,8 @@
 //! Log entries and their payloads.
 //!
-//! An entry is allocated once; logs, messages and snapshots share it by reference. Each entry has a digest, so hashing
-//! a message does not walk payloads. Each log position has a cumulative digest, so two logs are compared in constant
-//! time.
+//! An entry is allocated once; logs, messages and snapshots share it by reference. Each entry stores its own hash
+//! (digest), so hashing a message need not read the payloads. Each log position has a cumulative digest of all entries
+//! up to it, so two logs are compared in constant time.
 
 use std::hash::{Hash, Hasher};
 use std::ops::Deref;
@@ -131,7 +131,8 @@ impl Entry {
         self.on_disk.load(Ordering::Relaxed)
     }
 
-    /// Returns the cumulative log digest at this entry, given the digest `before` it.
+    /// Returns the cumulative digest of the log up to and including this entry. `before` is the cumulative digest of
+    /// the preceding entries.
     #[must_use]
     #[inline]
     pub fn chain(&self, before: u64) -> u64 {

@@ -1,7 +1,8 @@
 //! Administrative commands for a Raft cluster: adding and removing members, and transferring leadership.
 //!
 //! Every node knows the list of commands. The leader runs the next command once its clock reaches the command's time.
-//! The membership entry in the log counts the completed commands, so a new leader resumes where the old leader stopped.
+//! Each membership entry in the log stores the number of completed commands, so a new leader resumes where the old
+//! leader stopped.
 
 use serde::{Deserialize, Serialize};
 use sim_core::{Describe, SimDuration};
@@ -15,7 +16,8 @@ pub struct Admin {
     /// Command to execute.
     #[serde(rename = "do")]
     pub action: Action,
-    /// Index of the only node that may run the command; any other leader skips it. Default: any leader.
+    /// If set, the command runs only if the node with this index is the leader; any other leader skips the command.
+    /// Default: any leader.
     #[serde(default)]
     pub by: Option<u32>,
 }
@@ -26,8 +28,8 @@ pub struct Admin {
 pub enum Action {
     /// Adds a learner, which receives the log but does not vote (dissertation §4.2.1).
     AddLearner(u32),
-    /// Adds a voter. The node is a learner until it has caught up; the change is aborted if it cannot (dissertation
-    /// §4.2.1).
+    /// Adds a voter. The node is a learner until it has caught up with the leader's log. If it cannot catch up, the
+    /// change is aborted (dissertation §4.2.1).
     AddServer(u32),
     /// Removes a voter or learner.
     RemoveServer(u32),

@@ -1,11 +1,12 @@
 //! Catch-up of new servers before they become voters (dissertation §4.2.1).
 //!
 //! Catch-up proceeds in rounds. A round ends when the server has every entry that the leader had at the round's start.
-//! After a round shorter than an election timeout, the server is close enough not to delay commits.
+//! A round is short if it takes less than an election timeout. After a short round, the server is close enough not to
+//! delay commits.
 //!
-//! The dissertation uses a fixed number of rounds, such as 10, of which the last must be short. Here the first short
-//! round suffices, provided the current round is still short at promotion. The change is aborted after 10 consecutive
-//! long rounds.
+//! The dissertation uses a fixed number of rounds, such as 10, of which the last must be short. Here the server is
+//! promoted after the first short round, unless the round in progress has already become long. The change is aborted
+//! after 10 consecutive long rounds.
 
 use sim_core::{Peer, SimDuration, Time};
 
@@ -36,7 +37,7 @@ pub(crate) struct CatchUp {
 /// An admin command's wait for learners to catch up.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct CatchUpWait {
-    /// Number of admin commands completed when the wait began; identifies the waiting command.
+    /// Number of admin commands that were completed when the wait began. This number identifies the command that waits.
     lines_done: u32,
     since: Time,
 }
@@ -58,7 +59,8 @@ impl CatchUp {
         CatchUp { goal, since, last_round_short: false, slow_rounds: 0 }
     }
 
-    /// Records that the learner matches up to `matched`. If that ends the round, starts a new round ending at `last`.
+    /// Records that the learner's log matches the leader's up to index `matched`. If that ends the round, starts a new
+    /// round whose goal is index `last`.
     pub(crate) fn on_matched(&mut self, matched: Index, last: Index, now: Time, timeout: SimDuration) {
         if matched < self.goal {
             return;
@@ -103,7 +105,8 @@ impl RaftNode {
         all
     }
 
-    /// Returns the membership without `learners`, except those that an earlier `AddLearner` command added.
+    /// Returns the membership `now` with `learners` removed. Keeps any of them that an earlier `AddLearner` command
+    /// added.
     pub(crate) fn without_learners(&self, learners: &[Peer], now: &Membership) -> Membership {
         let done = self.shared.raft.admin.iter().take(now.lines_done as usize);
         let permanent: Vec<Peer> = done

@@ -91,7 +91,8 @@ impl Membership {
         holds(&self.voters) && (!self.is_joint() || holds(&self.outgoing))
     }
 
-    /// Returns the highest index that a commit quorum has reached; `of` gives each voter's index.
+    /// Returns the highest log index that a commit quorum has reached. `of` returns the log index that a given voter
+    /// has reached.
     pub fn quorum_index(
         &self,
         quorums: Option<Quorums>,

@@ -4,8 +4,9 @@
 //! New servers first catch up as learners (dissertation §4.2.1). A removed leader steps down once its removal commits
 //! (dissertation §4.2.2).
 //!
-//! A change starts only after the previous change and an entry of the leader's term are committed. Without the second
-//! rule, two leaders could commit with disjoint quorums (Ongaro's note of 2015).
+//! A change starts only after the previous change is committed and the leader has committed an entry of its own term.
+//! Without the second condition, two leaders could commit with disjoint quorums (Ongaro's note to the raft-dev list,
+//! 2015).
 
 use std::sync::Arc;
 
@@ -99,8 +100,8 @@ impl RaftNode {
         (!target.voters.is_empty()).then_some(target)
     }
 
-    /// Takes one step from the current membership towards `target_membership`: adds learners first, then changes the
-    /// voters.
+    /// Takes one step from the current membership `now` towards `target`. New servers are first added as learners;
+    /// later steps change the voters.
     fn step_towards(&mut self, target: Membership, now: &Membership, ctx: &mut Ctx<'_>) {
         let missing: Vec<Peer> =
             target.voters.iter().copied().filter(|peer| !now.voters.contains(peer)).collect();
@@ -158,7 +159,8 @@ impl RaftNode {
         self.append_entry(Payload::Membership(Arc::new(next)), ctx);
         self.update_followers(ctx.now());
         self.sync_and_replicate(ctx);
-        // The acknowledgements of the current read round may already be a quorum of the new membership.
+        // The servers that have acknowledged the current heartbeat round for reads may already form a quorum of the new
+        // membership.
         self.check_rounds(ctx);
     }
 

@@ -1,5 +1,5 @@
-//! A description of a leader's read lease (dissertation §6.4.1) for debugging views: its expiry, the leader's clock,
-//! and the drift bound that it relies on.
+//! A description of a leader's read lease (dissertation §6.4.1) for debugging views. It shows when the lease expires,
+//! the leader's clock, and the bound on clock drift that the lease relies on.
 
 use std::fmt;
 

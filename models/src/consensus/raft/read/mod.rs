@@ -33,8 +33,8 @@ pub(super) struct ReadRounds {
     waiting: VecDeque<PendingRead>,
 }
 
-/// Whether heartbeat rounds renew the lease. A lease relies on followers refusing votes, and a leadership transfer
-/// overrides that.
+/// The state of lease renewal by heartbeat rounds. A leadership transfer suspends renewal, because it lets followers
+/// vote while the lease is still running.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum LeaseRenewal {
     #[default]
@@ -48,9 +48,9 @@ enum LeaseRenewal {
 /// A read that is waiting at the leader.
 #[derive(Debug)]
 struct PendingRead {
-    /// Round that a quorum must acknowledge first.
+    /// Heartbeat round that a quorum must acknowledge before the read is served.
     round: u64,
-    /// Log index that must be applied first.
+    /// Log index that must be applied before the read is served.
     index: Index,
     from: Reader,
 }
@@ -64,8 +64,8 @@ enum Reader {
 /// A follower's reads that are waiting for a read index, or for that index to be applied.
 #[derive(Debug)]
 pub(super) struct FollowerReads {
-    /// ID of the latest `ReadIndex` request. It starts at a random value, so that replies to a previous incarnation are
-    /// ignored regardless of the clock.
+    /// ID of the latest `ReadIndex` request. IDs start at a random value after each boot, so that replies to requests
+    /// from before a restart are ignored, without relying on the clock.
     number: u64,
     reads: VecDeque<FollowerRead>,
 }
@@ -155,7 +155,8 @@ impl RaftNode {
         })
     }
 
-    /// Queues a read until a new heartbeat round completes and the current commit index is applied.
+    /// Queues a read until a quorum has acknowledged a new heartbeat round and the log is applied up to the current
+    /// commit index.
     fn await_round(&mut self, from: Reader, ctx: &mut Ctx<'_>) {
         assert_eq!(self.role, Role::Leader);
         let now = ctx.now();
@@ -186,7 +187,7 @@ impl RaftNode {
     }
 
     /// Returns the lease duration on the leader's clock. The lease must expire before any follower's minimum election
-    /// timeout, even if the leader's clock is slow and the follower's fast by the drift bound.
+    /// timeout, even if the leader's clock runs slow and the follower's runs fast, each by the full drift bound.
     pub(super) fn lease_length(&self) -> SimDuration {
         let Reads::Lease { drift_ppm } = self.shared.raft.reads else { return SimDuration::ZERO };
         let drift = drift_ppm / 1e6;
@@ -202,8 +203,8 @@ impl RaftNode {
         }
     }
 
-    /// If a quorum has acknowledged a new round, extends the lease, serves reads, and starts another round if reads
-    /// still wait.
+    /// If a quorum has acknowledged a new round, extends the lease and serves the reads that waited for that round.
+    /// Then starts another round if any reads still wait.
     #[inline(never)]
     fn check_round(&mut self, ctx: &mut Ctx<'_>) {
         let Some(leading) = self.leading.as_ref() else { return };
@@ -310,7 +311,8 @@ impl RaftNode {
         };
         match index {
             Some(_) => {
-                // Move an out-of-order reply's read to the front, so that earlier unanswered reads do not block it.
+                // If this reply arrived out of order, move its read to the front, so that earlier unanswered reads do
+                // not block that read.
                 self.follower_reads.reads[slot].index = index;
                 if slot > 0
                     && let Some(read) = self.follower_reads.reads.remove(slot)

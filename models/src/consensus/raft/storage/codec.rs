@@ -17,7 +17,8 @@ use crate::kit::{Command, wal};
 pub(crate) enum Record {
     /// The current term and the vote cast in it (etcd's `HardState`).
     Promise(Term, Option<Peer>),
-    /// A log entry. It replaces any earlier record at the same or a higher index.
+    /// A log entry. When the log is replayed, it replaces all previously written entries with the same or a higher
+    /// index.
     Entry(Entry),
     /// A snapshot. It replaces all entries up to its last index.
     Snapshot(Snapshot),

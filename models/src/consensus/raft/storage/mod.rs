@@ -35,13 +35,13 @@ pub(super) enum Deferred {
 /// A server's write-ahead log, and the actions waiting for it to sync.
 #[derive(Debug)]
 pub(super) struct Storage {
-    /// `None` under `Persistence::Memory`.
+    /// The write-ahead log, or `None` under `Persistence::Memory`.
     wal: Option<Wal<Entry>>,
     /// Whether writes are acknowledged without waiting for a sync.
     skip_sync_wait: bool,
     forgets_votes: bool,
     deferred: SyncQueue<Deferred>,
-    /// Last log index after each append that is not yet durable.
+    /// For each append that is not yet durable, the index of its last entry.
     ends: SyncQueue<Index>,
     durable_index: Index,
 }
@@ -192,7 +192,8 @@ impl Storage {
         self.deferred.pop_durable(durable)
     }
 
-    /// Records the durable length in the log, so that recovery can tell corruption from a torn write.
+    /// Writes a marker into the write-ahead log that says how much of it is durable, so that recovery can tell
+    /// corruption from a torn write.
     pub(super) fn mark_durable(&mut self, ctx: &mut Ctx<'_>) {
         if let Some(wal) = &mut self.wal {
             wal.mark(ctx);

@@ -126,7 +126,8 @@ impl RaftNode {
         }
     }
 
-    /// Fills in the per-step state snapshot: role, term, vote, log tail, membership and the tracked objects.
+    /// Fills in the state snapshot that is recorded after each step: role, term, vote, last log entries, membership,
+    /// and the values of the keys that the snapshot asks for.
     pub fn glance(&self, snapshot: &mut StateSnapshot) {
         let name = |peer: Option<Peer>| {
             peer.map_or_else(|| StateSnapshot::NOBODY.to_string(), |peer| peer.to_string())

@@ -40,7 +40,8 @@ impl Lattice for OrSet {
             });
         };
         if let Some(seen) = other.seen.singles() {
-            // Fast path for a delta with a small context: remove the dots that it has seen but does not contain.
+            // Fast path for a delta with a small causal context: remove the local dots that `other` has seen but no
+            // longer contains.
             let is_live = |dot: &&Dot| other.elements.values().any(|theirs| theirs.contains(dot));
             let gone: Vec<&Dot> = seen.iter().filter(|dot| !is_live(dot)).collect();
             if !gone.is_empty() {

@@ -38,7 +38,8 @@ impl Rga {
     /// Returns the elements that are not removed, in list order.
     #[must_use]
     pub fn visible(&self) -> Vec<(Id, &Value)> {
-        // Positions start at 1. Position 0 is the list head, and also terminates a sibling chain.
+        // Elements are numbered from 1. Number 0 stands for the list head, and also means "none" in `latest` and
+        // `older`.
         let all: Vec<(&Id, &(Option<Id>, Value))> = self.elements.iter().collect();
         let slot_of = |id: &Id| all.binary_search_by_key(&id, |(other, _)| other).ok().map(|at| at + 1);
         // Build the insertion tree: `latest` holds each element's newest child, and `older` its next older sibling.

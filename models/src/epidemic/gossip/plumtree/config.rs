@@ -22,8 +22,8 @@ pub struct Plumtree {
     #[serde(alias = "interval")]
     #[describe(prefer_alias)]
     pub every: SimDuration,
-    /// Time at which broadcasts start. Each node's first broadcast happens at a random time within one interval after
-    /// it.
+    /// Time at which broadcasts start. Each node's first broadcast follows after a random delay of up to one broadcast
+    /// interval.
     pub from: SimDuration,
     /// Time after which nodes stop broadcasting. Default: never.
     #[serde(default)]
@@ -76,20 +76,20 @@ impl Plumtree {
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Tree {
-    /// Size of the active view, at least 1.
+    /// Size of the active view: the neighbours with which a node exchanges broadcasts. At least 1.
     pub active: u32,
-    /// Size of the passive view.
+    /// Size of the passive view: the backup peers that can replace failed neighbours.
     pub passive: u32,
     /// Length of a new node's random walk (active random walk length, ARWL).
     pub walk_active: u8,
-    /// Remaining walk length at which a node adds the new node to its passive view (passive random walk length, PRWL).
-    /// At most `walk_active`.
+    /// Number of steps left in a new node's random walk at which the visited node adds the new node to its passive view
+    /// (passive random walk length, PRWL). At most `walk_active`.
     pub walk_passive: u8,
-    /// Interval between shuffles of the passive views.
+    /// Interval between shuffles, in which two nodes exchange samples of their peers to refresh their passive views.
     #[serde(alias = "shuffle_interval")]
     #[describe(prefer_alias)]
     pub shuffle: SimDuration,
-    /// Number of peers in a shuffle: (active, passive).
+    /// Number of peers that a node sends in a shuffle: (from its active view, from its passive view).
     #[serde(alias = "shuffle_size")]
     #[describe(prefer_alias)]
     pub shuffled: (u32, u32),
@@ -107,7 +107,8 @@ pub struct Tree {
     #[serde(alias = "graft_retry_timeout")]
     #[describe(prefer_alias)]
     pub refetch: SimDuration,
-    /// Whether the tree is pruned. Without pruning, payloads flood the active views. Default: true.
+    /// Whether a node stops receiving payloads over links that deliver duplicates, which prunes the links to a tree. If
+    /// false, every node forwards each payload to all its neighbours. Default: true.
     #[serde(default = "yes")]
     pub prune: bool,
     /// Minimum number of hops that an announced route must save to replace the current tree link (§3.8). Default: none,

@@ -43,7 +43,7 @@ pub enum Message {
     Accept,
     /// Rejects a `Neighbor` request because the sender's active view is full.
     Refuse,
-    /// Notifies the receiver that it is not in the sender's active view any more.
+    /// Notifies the receiver that the sender no longer has it as a neighbour.
     Disconnect,
     /// One step of a shuffle's random walk: (origin, peers for the passive view, remaining steps, message ID for
     /// detecting duplicates).
@@ -54,13 +54,14 @@ pub enum Message {
     Keepalive(u64),
     /// A broadcast payload: (ID, hops travelled, size in bytes).
     Payload(u64, u16, u32),
-    /// Announces a payload by ID, with the hop count that it would have via the sender.
+    /// Announces a payload by ID, with the hop count that the payload would have if fetched from the sender.
     IHave(u64, Hops),
-    /// Requests this payload, and makes the link eager so that future payloads follow.
+    /// Requests this payload, and makes the link eager: the receiver should send future payloads in full instead of
+    /// announcing them.
     Graft(u64),
     /// Makes the link lazy: the receiver should send announcements instead of payloads.
     Prune,
-    /// Makes the link eager without requesting a payload.
+    /// Makes the link eager, like `Graft`, but requests no payload.
     Link,
 }
 

@@ -1,14 +1,14 @@
 //! Plumtree over HyParView: broadcast along a tree that gossip repairs (Leitão, Pereira & Rodrigues, SRDS'07 and
 //! DSN'07).
 //!
-//! `views` contains HyParView's active and passive views, and `node` the tree. Payloads go to eager neighbours and
-//! announcements to lazy ones. A node fetches a missing payload from a neighbour that announced it, which grafts that
-//! link into the tree. If [`Tree::threshold`] is set, a node switches to a link that saves at least that many hops
-//! (§3.8).
+//! `views` contains HyParView's active and passive views, and `node` the tree. A node sends full payloads to its
+//! neighbours in the tree ("eager"), and only announces payload IDs to its other neighbours ("lazy"). A node fetches a
+//! missing payload from a neighbour that announced it, which grafts that link into the tree. If [`Tree::threshold`] is
+//! set, a node switches to a link that saves at least that many hops (§3.8).
 //!
-//! The engine does not simulate broken connections, so neighbours send keep-alives to a `kit::detector`.
-//! `config` contains the settings. Other models, such as `epidemic::crdt`, broadcast over a [`Tree`] by
-//! implementing `transport`. Not modelled: batching of announcements.
+//! The engine does not simulate broken connections, so neighbours exchange keep-alives, which a failure detector from
+//! `kit::detector` evaluates. `config` contains the settings. Other models, such as `epidemic::crdt`, broadcast over a
+//! [`Tree`] by implementing `transport`. Not modelled: batching of announcements.
 
 mod config;
 pub(crate) mod message;

@@ -36,7 +36,7 @@ pub struct PlumtreeNode {
     announced: BTreeMap<u64, Vec<(u32, Hops)>>,
     /// ID of the last payload that this node originated.
     last_payload_id: u64,
-    /// IDs of recently received random-walk messages, and the last ID that this node assigned.
+    /// IDs of recently received random-walk messages, used to ignore duplicates.
     seen_walks: DuplicateFilter,
     last_walk_id: u64,
 }
@@ -219,8 +219,8 @@ impl PlumtreeNode {
         &self.views
     }
 
-    /// Sends `Join` to a random node with a lower index, since those nodes join first. Node 0 sends nothing at time
-    /// zero, and contacts node 1 after that.
+    /// Sends `Join` to a random node with a lower index, since those nodes join first. Node 0 has no such node: it
+    /// sends nothing at time zero, and contacts node 1 if it has to join later.
     fn join(&mut self, ctx: &mut impl Transport) {
         let me = ctx.me().raw();
         if me == 0 && ctx.now() == Time::ZERO {
@@ -282,7 +282,8 @@ impl PlumtreeNode {
         }
     }
 
-    /// Returns a peer that refused to the passive view, and replies `Disconnect` to a keep-alive from a non-neighbour.
+    /// Handles `Refuse` by putting the sender back into the passive view. Replies to a keep-alive with `Disconnect` if
+    /// the sender is not a neighbour.
     fn on_non_neighbor(&mut self, from: Peer, message: &Message, ctx: &mut impl Transport) {
         let peer = from.raw();
         if matches!(message, Message::Refuse) {
@@ -375,7 +376,7 @@ impl PlumtreeNode {
 
     fn on_payload(&mut self, from: u32, id: u64, hops: u16, ctx: &mut impl Transport) {
         if let Some((_, first)) = self.received.get(&id) {
-            // A duplicate from the original sender does not show a redundant link, so do not prune it.
+            // Prune the link as redundant, unless the duplicate comes from the neighbour that delivered the first copy.
             if self.shared.settings.tree.prune && *first != Some(from) {
                 self.lazy.insert(from);
                 ctx.send(Peer::node(from), Message::Prune);

@@ -75,7 +75,7 @@ mod tests {
     }
 
     /// Sends node 0 the announcements in `announced` (sender, hops), then the payload from node 9. Checks which peers
-    /// it grafts and prunes.
+    /// node 0 grafts and prunes.
     fn check(threshold: &str, announced: &[(u32, u16)], hops: u16, expected: &[(u32, &str)]) {
         let tree: Tree = ron::from_str(&format!(
             "(active: 9, passive: 9, walk_active: 3, walk_passive: 2, shuffle: \"1s\", shuffled: (1, 1), \
@@ -130,7 +130,7 @@ mod tests {
         node.broadcast(&mut desk);
         let to = |peer: u32| desk.sent.iter().find(|(to, _)| *to == peer).map(|(_, message)| message.kind());
         assert_eq!((to(3), to(9)), (Some("payload"), Some("ihave")));
-        // After a `Link` message from node 9, that node is sent full payloads again.
+        // After node 9 sends `Link`, it receives full payloads again.
         node.receive(Peer::node(9), Message::Link, &mut desk);
         desk.sent.clear();
         node.broadcast(&mut desk);

@@ -15,7 +15,7 @@ pub struct Views {
 }
 
 impl Views {
-    /// Adds a neighbour. If the active view is full, evicts a random neighbour and returns it.
+    /// Adds a neighbour. If the active view is full, evicts a random neighbour and returns the evicted one.
     pub fn add_active(&mut self, peer: u32, me: u32, limit: u32, rng: &mut Rng) -> Option<u32> {
         let pick = rng.below(self.active.len() as u64) as usize;
         if peer == me || self.active.contains(&peer) {

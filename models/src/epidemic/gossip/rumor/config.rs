@@ -46,7 +46,8 @@ pub struct Rumor {
 pub enum Exchange {
     /// Push: the caller passes the rumor on. Only nodes that are spreading it call.
     Push,
-    /// Pull: the called node passes the rumor on. Every node calls, because it cannot know what it has missed.
+    /// Pull: the called node passes the rumor on. Every node calls, because no node can know whether it has missed a
+    /// rumor.
     Pull,
     /// Push and pull: both directions.
     PushPull,

@@ -1,13 +1,12 @@
 //! Rumor mongering: one update spreads through calls between random nodes (Demers et al., PODC'87, §1.4).
 //!
 //! Every variant in the paper is a setting: push or pull ([`Exchange`]), blind or with feedback ([`Feedback`]), the
-//! stop rule ([`StopRule`]), the connection limit and the hunt limit. Nodes call in synchronous cycles or at random
-//! intervals ([`CallSchedule`]).
+//! stop rule ([`StopRule`]), the number of calls that a node accepts per cycle, and the number of retries after a
+//! rejected call. Nodes call in synchronous cycles or at random intervals ([`CallSchedule`]).
 //!
-//! With cycles, nodes act on their state at the start of the cycle. A node spreads a rumor from the cycle after it
-//! hears it, and a second caller in the same cycle still finds it uninformed. Each node stores the cycle in which it
-//! heard the rumor, so the order of events does not matter. This requires that a whole contact (call, reply and
-//! feedback) fits in one cycle.
+//! With cycles, nodes act on their state at the start of the cycle. A node that hears the rumor starts to spread it in
+//! the next cycle, and counts as uninformed until then. Each node stores the cycle in which it heard the rumor, so the
+//! order of events does not matter. This requires that a whole contact (call, reply and feedback) fits in one cycle.
 //!
 //! `config` contains the settings and `node` the protocol. Not modelled: multiple rumors (see
 //! `epidemic::gossip::anti_entropy`) and membership. Every node can call every other node.

@@ -37,7 +37,7 @@ pub enum Message {
     Answer {
         /// Size of the rumor in bytes, or 0 if the reply does not carry it.
         rumor: u32,
-        /// Feedback on a pushed rumor: whether the called node already knew it. `None` if no feedback is due.
+        /// Feedback on a pushed rumor: whether the called node already knew the rumor. `None` if no feedback is due.
         knew: Option<bool>,
     },
     /// The caller's feedback on a pulled rumor.
@@ -75,7 +75,8 @@ pub struct RumorNode {
     accepted_calls: u16,
     /// Remaining retries in this cycle for calls that are rejected.
     hunts: u8,
-    /// Number of sent rumors that await feedback. Any further feedback is a network duplicate.
+    /// Number of times that this node has sent the rumor and not yet received feedback. Feedback that arrives while
+    /// this is 0 is a network duplicate.
     awaited: u8,
     flags: u8,
     /// Number of calls made, modulo 2¹⁶.
@@ -276,7 +277,7 @@ impl RumorNode {
         self.shared.settings.interest.on_useful_contact(&mut self.count);
     }
 
-    /// Handles feedback on a sent rumor. Ignores duplicates, which exceed the number of rumors sent.
+    /// Handles feedback on a sent rumor. Ignores it as a duplicate if no feedback is outstanding.
     fn on_feedback(&mut self, knew: bool, ctx: &mut Ctx<'_>) {
         if self.awaited > 0 {
             self.awaited -= 1;

@@ -8,13 +8,14 @@ use sim_core::{NodeHarness, Peer, Rng, SyncId, SyncResult};
 use super::{Script, Text, sync_of};
 use crate::kit::wal::{Lsn, Recovery, Wal, frame};
 
-/// A log under random operations, with the contents that the next recovery may return.
+/// A log under random operations, with the contents that the next recovery is allowed to return.
 struct Driven {
     node: Script,
     syncs: VecDeque<SyncId>,
     /// Records written since the last checkpoint.
     written: Vec<String>,
-    /// Log contents at successive positions. The first entry is durable; recovery may return it or any later one.
+    /// The log's contents at successive log positions, starting with the latest durable contents. Recovery must return
+    /// one of them.
     held: VecDeque<(Lsn, Vec<String>)>,
 }
 

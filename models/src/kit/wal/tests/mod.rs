@@ -162,8 +162,8 @@ fn damage_to_what_was_promised_is_refused_wherever_it_is() {
     }
 }
 
-/// Writes the same records lazily on one node and eagerly on another. Both disks must match after any sequence of reads
-/// and faults.
+/// Writes the same records lazily on one node and eagerly on another. The two disks must be identical after any
+/// sequence of reads and faults.
 #[test]
 fn a_record_that_is_written_later_is_on_disk_what_any_other_is() {
     let mut found = [0; 4];
@@ -338,7 +338,8 @@ fn checkpoints_faster_than_syncs_never_write_over_the_last_that_is_durable() {
 
 #[test]
 fn what_a_dead_life_left_behind_a_torn_tail_never_comes_back() {
-    // "two" is lost, but "tre" survives after it. "new" then overwrites "two" with a record of the same length.
+    // The record "two" is lost, but the next record, "tre", survives. "new" has the same length as "two" and takes its
+    // place.
     let start = wrote(&["one"]).disk().expect("written").read_durable(3).len();
     let mut node: Script = wrote(&["one"]);
     node.message(Peer::node(0), "two");

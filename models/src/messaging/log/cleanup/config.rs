@@ -11,14 +11,14 @@ pub struct Cleanup {
     /// Time for which brokers retain records (`retention.ms`). Consumers must read them within this time. Default: no
     /// limit; Kafka's own default is 7 days.
     pub retention: Option<SimDuration>,
-    /// Number of records that a partition retains. Kafka's `retention.bytes` counts bytes. Default: no limit.
+    /// Number of records that a partition retains. Like Kafka's `retention.bytes`, but in records. Default: no limit.
     pub retention_records: Option<u64>,
     /// Compaction: brokers keep the latest record of each key (`cleanup.policy=compact`). Default: none.
     pub compaction: Option<Compaction>,
     /// Time after which brokers begin a new segment (`segment.ms`). Default: 7 days.
     pub segment_time: SimDuration,
-    /// Number of records after which brokers begin a new segment. Kafka's `segment.bytes` counts bytes. Default: 1
-    /// million.
+    /// Number of records after which brokers begin a new segment. Like Kafka's `segment.bytes`, but in records.
+    /// Default: 1 million.
     pub segment_records: u64,
     /// Interval at which brokers check for records to remove (`log.retention.check.interval.ms`). Default: 5 min.
     pub interval: SimDuration,

@@ -29,8 +29,8 @@ fn newest(segment: &[Entry]) -> Time {
     segment.iter().map(|entry| entry.at).max().unwrap_or(Time::ZERO)
 }
 
-/// Returns the new log start offset if segments exceed the retention time or record count. Only committed records are
-/// removed.
+/// Returns the log start offset after removing the segments that exceed the retention time or record count, or `None`
+/// if there are none. Only committed records are removed.
 pub(super) fn retention_start(log: &Log, config: &Cleanup, committed: u64, now: Time) -> Option<u64> {
     let (mut start, end) = (log.start(), log.end());
     for segment in segments(log, config) {
@@ -67,9 +67,9 @@ pub(super) fn compaction_end(log: &Log, config: &Cleanup, committed: u64, now: T
     (dirty > 0 && share >= compaction.dirty_ratio.get()).then_some(until)
 }
 
-/// Compacts the log up to offset `until`: removes expired tombstones, and records that a later record with the same key
-/// replaces in that range. A tombstone seen for the first time expires at `horizon`. Returns the number of records
-/// removed.
+/// Compacts the log up to offset `until`, and returns the number of records removed. Removes expired tombstones, and
+/// every record that is followed by one with the same key before `until`. A tombstone seen for the first time will
+/// expire at time `horizon`.
 pub(in crate::messaging::log) fn compact(log: &mut Log, until: u64, now: Time, horizon: Time) -> usize {
     let mut deletions = mem::take(&mut log.tombstones);
     let records = || {

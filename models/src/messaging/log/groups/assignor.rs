@@ -24,7 +24,8 @@ pub(super) fn sticky(owned: &[Vec<u32>], partitions: Range<u32>) -> Vec<Vec<u32>
     let mut assigned: Vec<Vec<u32>> = vec![Vec::new(); owned.len()];
     let mut free: BTreeSet<u32> = partitions.collect();
     for member in order {
-        // Partitions that this member must revoke are not free yet.
+        // Remove all of this member's partitions from `free`, even those beyond its quota: they cannot be reassigned
+        // until the member has revoked them.
         assigned[member] = owned[member].iter().copied().filter(|partition| free.remove(partition)).collect();
         assigned[member].truncate(quota[member]);
     }

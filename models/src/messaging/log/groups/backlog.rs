@@ -33,7 +33,7 @@ pub(in crate::messaging::log) fn unprocessed(nodes: &[(Peer, &Member)]) -> Optio
     };
     let mut backlog = Vec::new();
     for (group, config) in settings.groups.iter().enumerate().filter(|(_, config)| config.output.is_none()) {
-        // The backlog of an upstream group, which writes to this group's topic, counts for this group too.
+        // If another group writes to this group's topic, that group's backlog counts for this group too.
         let (mut values, mut topics) = (of_group(group), vec![config.topic]);
         let mut upstream: Vec<usize> = (0..settings.groups.len()).collect();
         while let Some(topic) = topics.pop() {

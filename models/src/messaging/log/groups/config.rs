@@ -15,8 +15,8 @@ pub struct ConsumerGroup {
     pub members: u32,
     /// Topic that the group consumes. Default: 0.
     pub topic: u32,
-    /// Topic to which the group copies each record that it has processed. Without it, processing has an external side
-    /// effect, which the `Effects` check counts. Default: none.
+    /// Topic to which the group copies each record that it has processed. If there is no such topic, processing a
+    /// record has an external side effect instead, which the `Effects` check counts. Default: none.
     pub output: Option<u32>,
     /// Processing time per record. Default: 1 ms.
     pub work: Distribution,
@@ -51,7 +51,7 @@ pub struct ConsumerGroup {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Commit {
-    /// In a poll, if the last commit was at least `auto_commit_interval` ago, and before a rebalance
+    /// During a poll, if the last commit was at least `auto_commit_interval` ago; also before each rebalance
     /// (`enable.auto.commit=true`). Consumers do not wait for the result.
     #[default]
     Auto,
@@ -78,8 +78,8 @@ pub enum Isolation {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Assignor {
-    /// Consecutive partitions (`RangeAssignor`). Rebalances are eager: all members stop and revoke all partitions
-    /// before the coordinator reassigns them.
+    /// Each member gets consecutive partitions (`RangeAssignor`). In a rebalance, all members stop and give up all
+    /// their partitions before the coordinator reassigns them.
     #[default]
     Range,
     /// Moves as few partitions as possible (`CooperativeStickyAssignor`). Members continue with the partitions that

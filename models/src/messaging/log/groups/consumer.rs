@@ -1,8 +1,8 @@
 //! A consumer group member: it polls, processes records, commits offsets, and takes part in rebalances.
 //!
 //! As in Kafka's consumer, one thread alternates between polling and processing, and another sends heartbeats. A
-//! consumer learns of a rebalance or of its removal from a heartbeat, but reacts only at its next poll. Until then it
-//! processes records that another member may also have.
+//! heartbeat reply tells a consumer that a rebalance has begun or that the consumer was removed, but the consumer
+//! reacts only at its next poll. Until then it processes records that another member may also be processing.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -53,7 +53,8 @@ pub struct Consumer {
 enum Stage {
     /// Waiting for records or for an assignment.
     Idle,
-    /// Processing one record with this value, or (`None`) several records without observable effects.
+    /// Processing records. `Some` holds the value of the single record in progress; `None` stands for several records
+    /// that have no observable effects.
     Working(Option<i64>, ScheduledWork),
     /// Waiting for the coordinator to confirm an offset commit.
     Committing(AfterCommit),
@@ -249,7 +250,7 @@ impl Consumer {
         self.join(ctx);
     }
 
-    /// Joins a rebalance. With an eager assignor, revokes all partitions first.
+    /// Joins a rebalance. Unless the assignor is cooperative, revokes all partitions first.
     fn join(&mut self, ctx: &mut Ctx<'_>) {
         if self.config().assignor == Assignor::Range {
             self.fetcher.retain(|_| false);
@@ -420,8 +421,8 @@ impl Consumer {
         }
     }
 
-    /// Leaves the group after `max_poll_interval` passes without a poll. A static member only stops its heartbeats, and
-    /// keeps its partitions until its session expires.
+    /// Leaves the group after `max_poll_interval` passes without a poll. A static member does not leave: it stops its
+    /// heartbeats, and keeps its partitions until its session expires.
     fn on_poll_missed(&mut self, ctx: &mut Ctx<'_>) {
         ctx.mark("poll interval exceeded");
         self.lost_membership = true;

@@ -1,13 +1,13 @@
 //! The consumer group coordinator: members, generations, and committed offsets.
 //!
-//! It runs inside the controller, and so survives the same failures. In Kafka, the coordinator is the leader of the
-//! group's `__consumer_offsets` partition, and the first member computes the assignment. Here the coordinator computes
-//! it, which saves a round trip.
+//! The coordinator runs inside the controller, and so survives the same failures. In Kafka, the coordinator is the
+//! leader of the group's `__consumer_offsets` partition, and the first member computes the assignment. Here the
+//! coordinator computes the assignment, which saves a round trip.
 //!
 //! A rebalance begins when a member joins, leaves or requests one. Other members learn of it from their next heartbeat.
-//! It ends when all members have rejoined, or after `max_poll_interval`, when the missing members are removed. The
-//! first rebalance of an empty group waits for `initial_rebalance_delay`, so that members that start together share one
-//! rebalance.
+//! The rebalance ends when all members have rejoined, or after `max_poll_interval`; members that have not rejoined by
+//! then are removed. Each completed rebalance starts a new generation. The first rebalance of an empty group waits for
+//! `initial_rebalance_delay`, so that members that start together share one rebalance.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -92,18 +92,19 @@ impl Group {
     }
 
     /// Returns whether a message comes from before a static member's latest restart. Kafka rejects such messages
-    /// (`FENCED_INSTANCE_ID`), because the restarted member may still be processing the records that they commit.
+    /// (`FENCED_INSTANCE_ID`), because an old commit could cover records that the restarted member is still processing.
     fn is_fenced(&self, id: MemberId, life: u32) -> bool {
         self.members.get(&id).is_some_and(|member| life < member.incarnation)
     }
 
-    /// Returns whether any of the topic's `partitions` partitions is unassigned.
+    /// Returns whether any partition of the topic is unassigned. `partitions` is the topic's partition count.
     fn has_unassigned(&self, partitions: u32) -> bool {
         let assigned: usize = self.members.values().map(|member| member.partitions.len()).sum();
         assigned < partitions as usize
     }
 
-    /// Starts the next generation and assigns the topic's `partitions` partitions to the members.
+    /// Starts the next generation and assigns the topic's partitions to the members. `partitions` is the topic's
+    /// partition count.
     fn assign(&mut self, config: &ConsumerGroup, partitions: u32) {
         let partitions = config.topic * partitions..(config.topic + 1) * partitions;
         let owned: Vec<Vec<u32>> =
@@ -173,7 +174,8 @@ impl Controller {
             // The member missed its assignment, or is a static member that restarted.
             self.send_assignment(number, id, ctx);
             if has_restarted && self.groups[number].has_unassigned(self.shared.settings.partitions) {
-                // Before its restart, the member was due to request the rebalance that assigns the revoked partitions.
+                // The member may have revoked partitions and then restarted before it could request the rebalance that
+                // reassigns them. Start that rebalance now.
                 self.rebalance(number, ctx);
             }
             return;

@@ -17,7 +17,8 @@ const MAX_BATCHES: usize = 256;
 pub(in crate::messaging::log) type Pulls = BTreeMap<Peer, u64>;
 
 impl Broker {
-    /// Handles a consumer's fetch. If there are no new records, parks the fetch, or sends an empty reply if `is_late`.
+    /// Handles a consumer's fetch. If there are no new records, the fetch waits for some, unless `is_late` is set: then
+    /// it gets an empty reply at once.
     pub(in crate::messaging::log) fn on_pull(
         &mut self,
         from: Peer,
@@ -46,7 +47,7 @@ impl Broker {
         }
     }
 
-    /// Replies to the parked consumer fetches that can be served.
+    /// Replies to the waiting consumer fetches that can now be served.
     pub(in crate::messaging::log) fn serve_consumers(&mut self, partition: u32, ctx: &mut Ctx<'_>) {
         let Some(replica) = self.replicas.get_mut(&partition) else { return };
         let Some(leading) = &mut replica.leading else { return };

@@ -1,8 +1,8 @@
 //! A consumer's fetcher, which requests records from partition leaders and buffers them until the application takes
 //! them.
 //!
-//! As in Kafka's consumer, it fetches a partition again only after all buffered records are taken. The leader parks a
-//! fetch until it has records, or until the consumer has waited for `fetch_wait` (`fetch.max.wait.ms`).
+//! As in Kafka's consumer, it fetches a partition again only after all buffered records are taken. The leader delays
+//! its reply until there are records, or until the consumer has waited for `fetch_wait` (`fetch.max.wait.ms`).
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -50,7 +50,7 @@ struct PartitionFetch {
 pub(in crate::messaging::log) struct PolledRecords {
     pub(in crate::messaging::log) partition: u32,
     entry: Entry,
-    /// The remaining records have the offsets `next..end`.
+    /// Offset of the first remaining record.
     next: u64,
     end: u64,
 }
@@ -94,8 +94,8 @@ impl Fetcher {
         }
     }
 
-    /// Iterates over (partition, offset of the application's next record). Skips partitions that start at the end and
-    /// do not know that offset yet.
+    /// Iterates over (partition, offset of the application's next record). Skips a partition that is to be read from
+    /// its end if the leader has not reported the end offset yet.
     pub(in crate::messaging::log) fn positions(&self) -> impl Iterator<Item = (u32, u64)> {
         let known = self.sources.iter().filter(|(_, source)| source.position < u64::MAX);
         known.map(|(partition, source)| (*partition, source.position))
@@ -124,8 +124,8 @@ impl Fetcher {
         self.sources.retain(|partition, _| partitions(*partition));
     }
 
-    /// Starts fetching a partition from `offset`, or as `reset` specifies if there is none. Does nothing if the
-    /// partition is already assigned.
+    /// Starts fetching a partition from `offset`. If `offset` is `None`, the fetcher's `reset` policy chooses the
+    /// start. Does nothing if the partition is already assigned.
     pub(in crate::messaging::log) fn add(&mut self, partition: u32, offset: Option<u64>, ctx: &mut Ctx<'_>) {
         if self.sources.contains_key(&partition) {
             return;

@@ -64,8 +64,8 @@ pub enum GroupMessage {
     Committed {
         /// ID of the `Commit` request.
         number: u64,
-        /// `Member`: the offsets are stored. `Rebalancing`: retry in the new generation. `Unknown`: the commit is
-        /// rejected.
+        /// Outcome of the commit. `Member`: the offsets are stored. `Rebalancing`: retry in the new generation.
+        /// `Unknown`: the commit is rejected.
         standing: MemberStatus,
     },
     /// A consumer fetches records from a partition leader.
@@ -163,7 +163,7 @@ impl GroupMessage {
         }
     }
 
-    /// Passes the log ranges that this message delivers or commits to the callback.
+    /// Calls `visit` with each log range that this message delivers or commits.
     pub(in crate::messaging::log) fn carries(&self, visit: &mut dyn FnMut(PayloadItem<'_>)) {
         match self {
             GroupMessage::Commit { offsets, .. } => report_consumed(offsets, visit),

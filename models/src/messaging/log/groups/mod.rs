@@ -12,8 +12,8 @@
 //! consumers (`ConsumerConfig`, `CommonClientConfigs`) and of the coordinator (`GroupCoordinatorConfig`); its design
 //! documentation on delivery semantics and static membership; KIP-134 on the first rebalance.
 //!
-//! A starting consumer may get stale metadata from a partitioned former leader. It then finds its offset out of range,
-//! and resets it according to `offset_reset`.
+//! A starting consumer may get stale metadata from a former leader that is cut off from the controller. The consumer
+//! then finds its offset out of range, and resets the offset according to `offset_reset`.
 
 mod assignor;
 pub(crate) mod backlog;

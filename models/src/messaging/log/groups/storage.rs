@@ -23,7 +23,8 @@ impl Change {
     /// Encodes this change as a disk record for the group at index `group`.
     pub(super) fn write(&self, group: usize, out: &mut Vec<u8>) {
         let mut writer = Writer(out);
-        // Two leading zeros mark a group record. A metadata record starts with only one.
+        // The first number of a disk record is 0 for all of the controller's records. The second is 0 here, and nonzero
+        // in a metadata record.
         [0, 0, group as u64].into_iter().for_each(|number| writer.number(number));
         match self {
             Change::Offsets(offsets) => {

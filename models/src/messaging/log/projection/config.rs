@@ -3,20 +3,21 @@
 use serde::{Deserialize, Serialize};
 use sim_core::{Describe, Distribution, SimDuration};
 
-/// A read model (CQRS). Clients write events to topic 0, and the projection's nodes apply them in order. The latest
-/// event of a key is its state. Each read goes to one of these nodes, which are named `view0`, `view1` and so on.
+/// A read model (CQRS). Clients write events to topic 0, and the projection's nodes apply them in order. A key's state
+/// is its latest event. Each read goes to one of these nodes, which are named `view0`, `view1` and so on.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 pub struct Projection {
-    /// Number of nodes, each with the whole read model. A client uses the same node as long as it responds. Default: 1.
+    /// Number of nodes, each with the whole read model. A client uses the same node as long as that node responds.
+    /// Default: 1.
     #[describe(size)]
     pub replicas: u32,
     /// Time that a node needs to apply an event. Default: 1 ms.
     pub apply: Distribution,
     /// Consistency of reads. Default: `Present`.
     pub reads: Reads,
-    /// Interval between snapshots. A restarted node resumes from its latest snapshot, or replays all events if there is
-    /// none. Default: none.
+    /// Interval between snapshots. A restarted node resumes from its latest snapshot, or replays all events if it has
+    /// no snapshot. Default: none.
     pub snapshots: Option<SimDuration>,
     /// A scheduled rebuild of the read model, for which nodes replay all events. Default: none.
     pub rebuild: Option<Rebuild>,

@@ -8,7 +8,7 @@
 //! | `query` | the application side of queries |
 //!
 //! A node lags behind the log by the time that it needs to fetch and apply events. While it replays events, it rejects
-//! queries and applications try another node, unless `serve_while_rebuilding` is set.
+//! queries unless `serve_while_rebuilding` is set. An application whose query is rejected tries another node.
 
 pub(crate) mod config;
 pub(crate) mod message;

@@ -29,9 +29,9 @@ pub struct ProjectionNode {
     model: ReadModel,
     /// Events that are fetched but not applied yet.
     polled: VecDeque<PolledRecords>,
-    /// The event being applied, with its partition, offset and processing progress.
+    /// The event being applied, as (partition, offset, record, processing progress).
     event: Option<(u32, u64, Record, ScheduledWork)>,
-    /// Queries that wait until their minimum offset is applied.
+    /// Queries that wait until this node has applied the events up to the offset that they require.
     waiting: Vec<Query>,
     /// Start time of the current replay; `None` once the node has caught up.
     replaying_since: Option<Time>,
@@ -228,8 +228,8 @@ impl ProjectionNode {
         }
     }
 
-    /// Replies to a query, or parks it until its minimum offset is applied. Replies "not ready" during a replay, unless
-    /// `answers_early` is set.
+    /// Replies to a query, or holds it until this node has applied the events up to the offset that the query requires.
+    /// Replies "not ready" during a replay, unless `answers_early` is set.
     fn serve_query(&mut self, query: Query, ctx: &mut Ctx<'_>) {
         let Query { from, number, key, partition, at_least } = query;
         let position = self.model.position(partition);

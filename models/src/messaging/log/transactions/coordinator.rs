@@ -1,4 +1,5 @@
-//! The transaction coordinator, which assigns each transaction an epoch, decides its outcome, and writes the markers.
+//! The transaction coordinator, which assigns each transaction an epoch, decides its outcome, and writes a commit or
+//! abort marker to each of the transaction's partitions.
 //!
 //! Like the group coordinator, it runs inside the controller, so a decision and the offsets that it commits are one
 //! disk record. In Kafka, the offsets first go to the group coordinator and wait there for the marker.
@@ -26,7 +27,7 @@ pub(in crate::messaging::log) struct Transaction {
     partitions: BTreeSet<u32>,
     /// Time at which the first partition was added. The transaction timeout counts from here.
     since: Time,
-    /// Whether the latest transaction was committed, once it has ended.
+    /// Whether the transaction that ended last was committed.
     is_committed: bool,
     /// Whether the transaction is decided and its markers are being written.
     is_ending: bool,
@@ -34,7 +35,8 @@ pub(in crate::messaging::log) struct Transaction {
     waiting: Option<TransactionMessage>,
 }
 
-/// Returns a transactional producer's ID. Its low 32 bits are 0, whereas other producers put their boot count there.
+/// Returns a transactional producer's ID. The low 32 bits are 0, so the ID survives restarts; other producers put their
+/// boot count there.
 pub(super) fn producer_id(producer: Peer) -> u64 {
     (producer.index() as u64) << 32
 }

@@ -6,7 +6,7 @@ use sim_core::PayloadItem;
 
 use crate::messaging::log::groups::message::report_consumed;
 
-/// Transaction messages. Each request carries the producer's boot count, so the coordinator can fence requests from
+/// Transaction messages. Each request carries the producer's boot count, so the coordinator can reject requests from
 /// before a restart.
 #[derive(Clone, PartialEq, Hash)]
 pub enum TransactionMessage {
@@ -45,7 +45,7 @@ pub enum TransactionMessage {
     /// The coordinator's reply to `End`.
     Ended {
         epoch: u64,
-        /// Whether the transaction committed, aborted or is still open.
+        /// Outcome of the transaction: committed, aborted or still open.
         result: TransactionResult,
     },
     /// The coordinator rejects a request because it knows a later epoch or boot count.
@@ -80,7 +80,7 @@ impl TransactionMessage {
         }
     }
 
-    /// Passes the log ranges that this message commits to the callback.
+    /// Calls `visit` with each log range that this message commits.
     pub(in crate::messaging::log) fn carries(&self, visit: &mut dyn FnMut(PayloadItem<'_>)) {
         if let TransactionMessage::End { offsets, .. } = self {
             report_consumed(offsets, visit);

@@ -39,7 +39,8 @@ impl Step {
 
     pub(super) fn write(&self, out: &mut Vec<u8>) {
         let mut writer = Writer(out);
-        // `u64::MAX` distinguishes this from a group record, which has a small group index in that position.
+        // A group record also starts with two zeros, followed by a small group index. `u64::MAX` in that position marks
+        // a transaction record.
         [0, 0, u64::MAX, self.producer.index() as u64].into_iter().for_each(|number| writer.number(number));
         writer.number(u64::from(self.life));
         writer.number(self.epoch);

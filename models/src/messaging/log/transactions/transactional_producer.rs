@@ -102,7 +102,7 @@ impl OutputProducer {
         }
     }
 
-    /// Seals the buffered records into batches with sequence numbers.
+    /// Turns the buffered records into batches with sequence numbers.
     fn seal_batches(&mut self) {
         let kind = if self.is_transactional { Kind::Transactional } else { Kind::Plain };
         self.requests += 1;

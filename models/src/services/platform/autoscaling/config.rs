@@ -52,13 +52,14 @@ pub enum ScaleRule {
     /// Target tracking, as in Kubernetes' HorizontalPodAutoscaler: the desired count is ready instances × mean load /
     /// target, rounded up. With several targets, the highest count wins.
     Target(Vec<Level>),
-    /// Step scaling, with steps as (load level, number of instances). While the mean load is beyond a level, each
-    /// decision adds or removes that many instances. If several steps apply, the largest wins.
+    /// Step scaling, with steps as (load level, number of instances). While the mean load is above an `up` level or
+    /// below a `down` level, each decision adds or removes that many instances. If several steps apply, the largest
+    /// wins.
     Steps {
         /// Steps that add instances when the load is above their level.
         up: Vec<(Level, u32)>,
-        /// Steps that remove instances when the load is below their level. They apply only if no step up does. Default:
-        /// none.
+        /// Steps that remove instances when the load is below their level. They apply only if no step in `up` applies.
+        /// Default: none.
         #[serde(default)]
         down: Vec<(Level, u32)>,
     },
@@ -95,7 +96,8 @@ pub struct ScalingBehavior {
     pub window: Option<SimDuration>,
     /// Cooldown: time after any scaling during which the service does not scale in this direction. Default: 0.
     pub cooldown: SimDuration,
-    /// Tolerance: share by which the load must differ from a target before the number changes. Default: 10%.
+    /// Tolerance: share by which the load must differ from a target before the number of instances changes. Default:
+    /// 10%.
     pub tolerance: Ratio,
     /// Rate limits; the most permissive applies. Default: for `up`, 100% or 4 instances per 15 s, as in Kubernetes; for
     /// `down`, none.

@@ -89,7 +89,8 @@ fn track_target(config: &Autoscale, level: &Level, current: u32, metrics: &[Inst
         return Some(current);
     }
     let number = libm::ceil(damped * counted as f64 - EPSILON) as u32;
-    // `counted` may differ from `current`. That must never reverse the direction of scaling.
+    // `counted` may differ from `current`, so clamp the result: a scale-up must not remove instances, nor a scale-down
+    // add any.
     Some(if grows { number.max(current) } else { number.min(current) })
 }
 
@@ -130,8 +131,8 @@ mod tests {
     use super::{InstanceMetric, Load, desired_replicas};
     use crate::services::platform::autoscaling::config::Autoscale;
 
-    /// Checks the desired replica count. `metrics` lists each instance's CPU load in percent, which is also its
-    /// requests per second. `m` means missing metrics and `u` unready.
+    /// Checks the desired replica count. `metrics` has one entry per instance: a number, `m` for missing metrics, or
+    /// `u` for unready. A number is both the CPU load in percent and the requests per second.
     fn check(rule: &str, current: u32, metrics: &str, expected: Option<u32>) {
         let text = format!("(max: 1000, start: Fixed(\"1s\"), rule: {rule})");
         let config: Autoscale = ron::from_str(&text).expect("autoscaling");
@@ -158,7 +159,8 @@ mod tests {
         check(HALF, 4, "25 25 25 25", Some(2));
         // It rounds up: 3 · 0.7 / 0.5 = 4.2.
         check(HALF, 3, "60 70 80", Some(5));
-        // 50 instances at 90% with a target of 75% become 60 (the announcement of configurable tolerances).
+        // 50 instances at 90% with a target of 75% become 60, as in Kubernetes' announcement of configurable
+        // tolerances.
         check("Target([Cpu(\"75%\")])", 50, &"90 ".repeat(50), Some(60));
     }
 
@@ -174,7 +176,8 @@ mod tests {
     fn instances_without_metrics_dampen() {
         // When scaling up, instances without metrics count as idle: 3 · 100% / 4 = 75%, so 1.5 × 4 replicas.
         check(HALF, 4, "100 100 100 m", Some(6));
-        // When scaling down, they count as on target: (2 · 10% + 2 · 50%) / 4 = 30%, so 0.6 × 4 replicas.
+        // When scaling down, instances without metrics count as on target: (2 · 10% + 2 · 50%) / 4 = 30%, so 0.6 × 4
+        // replicas.
         check(HALF, 4, "10 10 m m", Some(3));
         // If counting the missing instances would reverse the direction of scaling, nothing changes.
         check(HALF, 4, "60 m m m", Some(4));

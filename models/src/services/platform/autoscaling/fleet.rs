@@ -37,9 +37,9 @@ pub struct Member {
     pub condition: Condition,
     /// Incarnation number, incremented each time the instance becomes ready. Used to ignore stale load reports.
     pub life: u32,
-    /// Whether the instance has booted before, so that another boot means a crash.
+    /// Whether the instance has booted before. If so, another boot is a restart after a crash.
     booted: bool,
-    /// Number of calls being processed. `in_transit` lists the calls assigned but still in transit.
+    /// Number of calls that the instance is processing, excluding those still in transit to it.
     active_calls: u32,
     in_transit: BTreeSet<CallId>,
     /// Logical time at which the instance was last started or assigned a call.
@@ -94,7 +94,7 @@ impl Clone for Fleet {
 }
 
 impl Fleet {
-    /// Creates a fleet with `initial` ready instances, clamped to `min` and `max`. Each instance has `workers` workers.
+    /// Creates a fleet with `first` ready instances, clamped to `min` and `max`. Each instance has `workers` workers.
     #[must_use]
     pub fn new(config: &Autoscale, workers: u32, first: u32, tariff: PriceSchedule) -> Fleet {
         let member = |i: u32| Member {
@@ -228,8 +228,8 @@ impl Fleet {
 
 /// Operations for on-demand scaling.
 impl Fleet {
-    /// Assigns an instance to a call, keeping as few in use as possible. Prefers the most recently used ready instance
-    /// with a free worker, then a starting instance, then a stopped instance.
+    /// Assigns an instance to a call, keeping as few instances in use as possible. Prefers the most recently used ready
+    /// instance with a free worker, then a starting instance, then a stopped instance.
     pub fn claim(&self, call: CallId) -> Option<u32> {
         let mut state = self.state();
         let has_capacity =
@@ -358,7 +358,8 @@ mod tests {
             fleet.done(instance, (caller, 0, call), false);
         }
         assert_eq!((claim(8), claim(9), claim(10)), (Some(2), Some(0), None));
-        // An instance that never received its call is off. Forgetting the caller releases all its claims.
+        // An instance that never received its call is marked as off. Forgetting the caller frees the workers reserved
+        // for its calls in transit.
         fleet.done(1, (caller, 0, 3), true);
         assert_eq!(fleet.members()[1].condition, Condition::Off);
         fleet.forget(caller);

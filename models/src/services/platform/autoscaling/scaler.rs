@@ -1,8 +1,8 @@
 //! The autoscaler node, which collects load reports and starts and stops a service's instances.
 //!
-//! The platform stores every decision ([`super::fleet`]). Each round resends the commands that have not taken effect,
-//! so a lost message only causes a delay. A crash loses the reports and stabilisation windows, as in Kubernetes'
-//! controller.
+//! The platform stores every decision ([`super::fleet`]). At each decision, the autoscaler resends the commands that
+//! have not taken effect, so a lost message only causes a delay. A crash loses the reports and stabilisation windows,
+//! as in Kubernetes' controller.
 
 use std::collections::VecDeque;
 
@@ -28,7 +28,7 @@ pub(in crate::services) struct Scaler {
 struct InstanceReports {
     /// Reports with the time at which each becomes visible to the autoscaler, oldest first.
     reports: VecDeque<(Time, Load)>,
-    /// The incarnation of the instance that sent the reports. `since` is when the autoscaler first saw it.
+    /// Incarnation number of the instance that sent the reports.
     incarnation: u32,
     since: Time,
 }

@@ -30,8 +30,8 @@ impl History {
         History { recommendations: VecDeque::from([(now, current)]), changes: VecDeque::new() }
     }
 
-    /// Returns the number of instances to run, after applying windows, cooldowns and limits to the recommendation
-    /// `recommendations`.
+    /// Returns the number of instances to run, after applying windows, cooldowns and limits to the recommended number,
+    /// `wanted`.
     pub fn next(&mut self, config: &Autoscale, current: u32, wanted: u32, now: Time) -> u32 {
         let next = self.stabilize(config, current, wanted, now);
         let next = match next {
@@ -50,7 +50,9 @@ impl History {
         next
     }
 
-    /// Records the recommendation, and stabilises it against the other recommendations in the windows.
+    /// Records the recommendation `wanted` and returns the stabilised number of instances. Scaling up goes no higher
+    /// than the lowest recommendation in the `up` window, and scaling down no lower than the highest in the `down`
+    /// window.
     fn stabilize(&mut self, config: &Autoscale, current: u32, wanted: u32, now: Time) -> u32 {
         let (up, down) = (config.up.window.unwrap_or_default(), config.down.window.unwrap_or(DOWN_WINDOW));
         self.recommendations.retain(|(at, _)| *at + up.max(down) > now);

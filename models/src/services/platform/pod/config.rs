@@ -27,8 +27,8 @@ pub struct ContainerProbe {
     /// Default: 1.
     #[serde(default = "one")]
     pub success_threshold: u32,
-    /// Grace period when this probe stops an instance. Not allowed for readiness probes. Default: the value in
-    /// `lifecycle`.
+    /// Grace period before the process is killed, when a failure of this probe stops an instance. Not allowed for
+    /// readiness probes. Default: the value in `lifecycle`.
     #[serde(default)]
     pub termination_grace_period: Option<SimDuration>,
 }
@@ -58,8 +58,9 @@ pub struct Lifecycle {
     pub start: Distribution,
     /// Duration of the `preStop` hook, which delays SIGTERM. The process still accepts calls during it. Default: 0.
     pub pre_stop: SimDuration,
-    /// Time from the decision to stop a process until it is killed and its unfinished work is lost. It includes the
-    /// `preStop` hook; a longer hook extends it by 2 s. With 0, the hook is skipped. Default: 30 s.
+    /// Time from the decision to stop a process until it is killed and its unfinished work is lost. This time includes
+    /// the `preStop` hook; if the hook takes longer, the process gets 2 s more. With 0, the hook is skipped. Default:
+    /// 30 s.
     pub termination_grace_period: SimDuration,
 }
 

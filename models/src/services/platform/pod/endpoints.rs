@@ -33,7 +33,7 @@ pub struct Machine {
     pub since: Time,
     /// Time at which the instance became ready; `None` if it is not ready.
     pub ready: Option<Time>,
-    /// Whether the machine has booted before, so that another boot means a crash.
+    /// Whether the machine has booted before. If so, another boot is a restart after a crash.
     booted: bool,
     /// Logical time at which the machine last gained or lost an instance.
     last_used: u64,
@@ -149,7 +149,8 @@ impl Endpoints {
         (state.progress, state.version) = (progress, state.version + 1);
     }
 
-    /// Schedules up to `count` instances of `revision` on free machines, longest free first.
+    /// Schedules up to `count` instances of `revision` on free machines, starting with the machine that has been free
+    /// for longest.
     pub fn start(&self, count: u32, revision: Revision, now: Time) {
         let mut state = self.state();
         for _ in 0..count {
@@ -171,7 +172,7 @@ impl Endpoints {
         (machine.runs, machine.last_used) = (false, used);
     }
 
-    /// Counts a request's outcome towards the rollback analysis.
+    /// Counts a request as good or bad, for the decision whether to roll back the current rollout.
     pub fn count(&self, instance: u32, is_good: bool) {
         let mut state = self.state();
         let revision = state.machines[instance as usize].revision;
@@ -211,7 +212,7 @@ mod tests {
         assert_eq!((running(), endpoints.machine(2).revision), (vec![1, 1, 1, 0], new));
         endpoints.stop(0);
         assert_eq!(running(), [0, 1, 1, 0]);
-        // The process on the first machine has not ended.
+        // The process on the first machine has not ended, so only one of the two new instances finds a free machine.
         endpoints.start(2, new, SECOND);
         assert_eq!(running(), [0, 1, 1, 1]);
         endpoints.set_taken(0, false, SECOND);

@@ -70,7 +70,8 @@ impl Prober {
         self.is_pending && self.round == round
     }
 
-    /// Records a probe's result. Returns the result once it has reached its success or failure threshold.
+    /// Records a probe's result. Returns `Some(ok)` once the number of consecutive equal results has reached the
+    /// success or failure threshold.
     pub(in crate::services) fn ended(&mut self, ok: bool, config: &ContainerProbe) -> Option<bool> {
         self.is_pending = false;
         self.in_a_row = if self.in_a_row > 0 && self.last_result == ok { self.in_a_row + 1 } else { 1 };

@@ -40,7 +40,7 @@ pub struct Rollout {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Strategy {
-    /// Replaces a few instances at a time: Kubernetes' `RollingUpdate`. One of the two limits must be above 0.
+    /// Replaces a few instances at a time: Kubernetes' `RollingUpdate`. `max_surge` or `max_unavailable` must be above 0.
     Rolling {
         /// Maximum number of additional instances, rounded up. Default: 25%.
         #[serde(default = "Amount::quarter")]
@@ -51,7 +51,8 @@ pub enum Strategy {
     },
     /// All old instances stop before the first new one starts: Kubernetes' `Recreate`.
     Recreate,
-    /// All new instances start beside the old ones. Once they are all available, service discovery switches to them.
+    /// All new instances start beside the old ones. Once all new instances are available, service discovery switches to
+    /// them.
     BlueGreen {
         /// Time after the switch at which the old instances stop. Until then, a rollback switches back at once.
         /// Default: 30 s.
@@ -99,11 +100,12 @@ pub struct Version {
     pub leak: Option<u32>,
 }
 
-/// Automatic rollback if requests to the new instances miss an objective during a rollout.
+/// Automatic rollback: a rollout is reversed if too few requests to the new instances succeed, or if it stops making
+/// progress.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Rollback {
-    /// Minimum share of requests that must succeed, within the time `within` if it is set.
+    /// Minimum share of requests that must succeed. If `within` is set, slower requests count as failed.
     pub share: Ratio,
     /// Latency limit for a request to count as successful. Default: none.
     #[serde(default)]
@@ -111,7 +113,8 @@ pub struct Rollback {
     /// Interval between evaluations of the objective. Default: 30 s.
     #[serde(default = "half_a_minute")]
     pub interval: SimDuration,
-    /// Minimum number of requests for an evaluation; with fewer, it is postponed to the next interval. Default: 10.
+    /// Minimum number of requests for an evaluation; with fewer, the evaluation is postponed to the next interval.
+    /// Default: 10.
     #[serde(default = "ten")]
     pub requests: u32,
     /// Time without progress after which the rollout has failed. This is Kubernetes' `progressDeadlineSeconds`.
@@ -120,8 +123,8 @@ pub struct Rollback {
     pub progress_deadline: SimDuration,
 }
 
-/// Number of instances that must stay ready while machines are drained. It does not limit rollouts or failures, but
-/// instances lost to them count against it.
+/// Number of instances that must stay ready while machines are drained. The budget limits only drains, but instances
+/// that are down because of a rollout or a failure also use it up.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum DisruptionBudget {
@@ -234,7 +237,8 @@ mod tests {
 
     #[test]
     fn budgets_round_up() {
-        // The example of Kubernetes' documentation: 50% of 7 pods are 4, in both fields.
+        // The example of Kubernetes' documentation: 50% of 7 pods rounds up to 4, for both `MinAvailable` and
+        // `MaxUnavailable`.
         let half = Amount::Share(sim_core::Ratio::HALF);
         assert_eq!(DisruptionBudget::MinAvailable(half).min_ready(7), 4);
         assert_eq!(DisruptionBudget::MaxUnavailable(half).min_ready(7), 3);

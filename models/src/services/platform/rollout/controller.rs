@@ -1,7 +1,7 @@
 //! The controller node of a service: it runs rollouts, and drains machines within a disruption budget.
 //!
-//! The platform stores its decisions (`pod/endpoints.rs`). The controller resends each command until the machine
-//! complies, so a lost message only causes a delay.
+//! The platform stores the controller's decisions (`pod/endpoints.rs`). The controller resends each command until the
+//! machine complies, so a lost message only causes a delay.
 
 use sim_core::records::recording::StateSnapshot;
 use sim_core::{Peer, SimDuration, Time};
@@ -164,7 +164,7 @@ impl Controller {
         self.next = next;
     }
 
-    /// Handles the reconciliation timer for time `at`, unless it has been rescheduled.
+    /// Handles the reconciliation timer for time `at`. Ignores the timer if the reconciliation has been rescheduled.
     pub(in crate::services) fn on_reconcile_timer(
         &mut self,
         at: Time,

@@ -1,4 +1,4 @@
-//! The state machine of a service's rollout. The platform stores its state, so no crash loses it.
+//! The state machine of a service's rollout. The platform stores the state outside all nodes, so no crash loses it.
 
 use sim_core::Time;
 
@@ -37,15 +37,15 @@ pub struct Progress {
     pub(super) begun: u32,
     /// The only version that service discovery lists, in a blue-green rollout.
     serving: Option<Revision>,
-    /// Index of the current canary step. `reached` is the time at which the step's target was met.
+    /// Index of the current canary step.
     step: usize,
     reached: Option<Time>,
     /// Time at which all instances had the new version and were available.
     complete: Option<Time>,
-    /// Instance counts when the rollout last made progress, at time `advanced`.
+    /// Instance counts when the rollout last made progress.
     latest: Counts,
     advanced: Time,
-    /// Time of the last rollback evaluation. `good` and `bad` count the requests to new instances not yet evaluated.
+    /// Time of the last evaluation of the rollback objective.
     evaluated_at: Time,
     good: u32,
     bad: u32,
@@ -186,8 +186,8 @@ impl Progress {
         Orders { start, stop }
     }
 
-    /// Finishes the rollout and returns true if all instances run the target version and are available. With
-    /// `rollback`, one more evaluation must pass first.
+    /// Finishes the rollout and returns true if all instances run the target version and are available. If automatic
+    /// rollback is configured, the new version must first pass one more evaluation.
     pub(super) fn try_finish(
         &mut self,
         rollout: Option<&Rollout>,
@@ -240,10 +240,10 @@ mod tests {
     struct Trial {
         rollout: Rollout,
         progress: Progress,
-        /// The second at which each new instance becomes available. `old` counts the old instances.
+        /// The second at which each new instance becomes available.
         new: Vec<u64>,
         old: u32,
-        /// Whether requests to new instances succeed. `starts_in` is their startup time in seconds.
+        /// Whether requests to new instances succeed.
         is_good: bool,
         starts_in: u64,
     }

@@ -45,8 +45,8 @@ impl Limits {
     }
 }
 
-/// Returns the number of new instances for a canary step, rounded to the nearest. A partial share gives at least one
-/// and, if possible, not all.
+/// Returns the number of new instances for a canary step, rounded to the nearest. A share strictly between 0% and 100%
+/// gives at least one new instance and, if possible, leaves at least one old instance.
 pub(super) fn canary_count(share: Ratio, instances: u32) -> u32 {
     match share.get() {
         0.0 => 0,
@@ -89,7 +89,7 @@ mod tests {
 
     #[test]
     fn limits_are_rounded_as_in_the_documentation() {
-        // By default, between 75% and 125% of the instances.
+        // With the default limits, at least 75% of the instances stay available and at most 125% run.
         assert_eq!(limits(4, "25%", "25%").next(4, counts((0, 0), (4, 4))), (1, 1));
         assert_eq!(limits(3, "25%", "25%").next(3, counts((0, 0), (3, 3))), (1, 0));
         assert_eq!(limits(3, "0", "25%").next(3, counts((0, 0), (3, 3))), (0, 1), "else nothing would go on");

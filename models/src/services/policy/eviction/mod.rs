@@ -31,7 +31,7 @@ pub enum Evict {
 pub(super) enum EvictionOrder {
     /// A list in order of last use (LRU) if `uses` is true, and in order of insertion (FIFO) otherwise.
     Line { line: LruList, uses: bool },
-    /// The number of entries, and the random state for the next eviction.
+    /// Random eviction, which tracks the number of entries and the random state for the next eviction.
     Random { count: u32, state: u64 },
     /// Slots ordered by use count (LFU).
     Frequency(LfuOrder),

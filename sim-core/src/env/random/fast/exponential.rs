@@ -10,8 +10,8 @@ use crate::types::time::SimDuration;
 const PART_BITS: u32 = 7;
 const PARTS: usize = 1 << PART_BITS;
 
-/// Upper bound on the difference between the fast and the exact logarithm. Each is off by a few ulps of 40, and the
-/// polynomial by (2⁻⁸)⁶/6.
+/// Upper bound on the difference between the fast and the exact logarithm. Logarithms here have magnitudes up to 40,
+/// and rounding costs each a few units in the last place. The polynomial adds an error of up to (2⁻⁸)⁶/6.
 const ERROR: f64 = 4e-14;
 /// Upper bound on the relative rounding error of the final product.
 const ROUNDING: f64 = 5e-16;
@@ -53,7 +53,7 @@ fn logarithm(parts: &[LogEntry; PARTS], p: f64) -> f64 {
     let rest = f64::from_bits(bits & (u64::MAX >> 12) | 1.0f64.to_bits()) * inverse - 1.0;
     let square = rest * rest;
     let of_rest = rest + square * ((rest * (1.0 / 3.0) - 0.5) + square * (rest * (1.0 / 5.0) - 0.25));
-    // Add the terms that are ready first, to shorten the dependency chain.
+    // Add `of_rest` last, because it takes longest to compute. The CPU can sum the other terms meanwhile.
     (exponent as f64 * std::f64::consts::LN_2 + logarithm) + of_rest
 }
 

@@ -1,7 +1,8 @@
 //! Fast sampling of log-normal durations, with an approximation accurate to about ten digits.
 //!
-//! Each binade (power-of-two range) of the tail probability is split into eight intervals. On each, a degree-five
-//! polynomial interpolates [`normal::quantile`] at the Chebyshev nodes. The exponential is a table of 2^(i/32) times a
+//! A sample needs a normal quantile and then an exponential. For the quantile, each binade (power-of-two range) of the
+//! tail probability is split into eight intervals. On each interval, a degree-five polynomial interpolates
+//! [`normal::quantile`] at the Chebyshev nodes. The exponential is computed as a table value 2^(i/32) times a
 //! degree-four polynomial. Tail probabilities below 2⁻²¹ use the exact functions.
 
 use std::sync::OnceLock;
@@ -16,14 +17,16 @@ pub(super) const PART_BITS: u32 = 3;
 pub(super) const TERMS: usize = 6;
 /// Number of binades (power-of-two ranges) that the table covers, from 2⁻²¹ to 1/2.
 const BINADES: usize = 20;
-/// The exponent and leading mantissa bits of 2⁻²¹, the start of the table.
+/// The leading bits (exponent and `PART_BITS` mantissa bits) of the `f64` 2⁻²¹, the smallest tail probability in the
+/// table.
 const FIRST: u64 = (1023 - 21) << PART_BITS;
 /// Number of intervals in the table.
 const PARTS: usize = BINADES << PART_BITS;
 
 /// Upper bound on the error of the fitted quantile. The worst error on a dense grid is 9.2e-11.
 const QUANTILE_ERROR: f64 = 4e-10;
-/// Upper bound on the relative error of the exponential. The first omitted term is below 1.3e-12.
+/// Upper bound on the relative error of the fast exponential. The first term that its polynomial omits is below
+/// 1.3e-12.
 const EXPONENTIAL_ERROR: f64 = 4e-12;
 
 /// Number of entries in the exponential's table per factor of two.
@@ -73,7 +76,7 @@ fn approximate(tables: &Tables, median: f64, sigma: f64, p: f64) -> Option<u64> 
     round_if_certain(value, error)
 }
 
-/// Evaluates a polynomial with its terms in pairs, which shortens the dependency chain.
+/// Evaluates a polynomial with its terms grouped in pairs, so the CPU can compute the pairs in parallel.
 #[inline]
 pub(super) fn polynomial(terms: &[f64; TERMS], x: f64) -> f64 {
     let [a, b, c, d, e, f] = *terms;
@@ -111,7 +114,8 @@ impl ChebyshevNodes {
         ChebyshevNodes(nodes)
     }
 
-    /// Returns the nodes' positions in the interval whose exponent and leading mantissa bits are `top`.
+    /// Returns the positions of the Chebyshev nodes in one interval. `top` identifies the interval by the exponent and
+    /// leading mantissa bits that its `f64` values share.
     pub(super) fn of_part(&self, top: u64) -> [f64; TERMS] {
         let first = f64::from_bits(top << (52 - PART_BITS));
         let binade = f64::from_bits(first.to_bits() >> 52 << 52);

@@ -1,6 +1,6 @@
 //! Fast samplers for durations in whole nanoseconds. They use approximations with known error bounds, and fall back to
-//! the exact functions when the rounding is uncertain. Results therefore always equal those of the exact functions, on
-//! every platform.
+//! the exact functions when the error could change the rounded result. Results therefore always equal those of the
+//! exact functions, on every platform.
 //!
 //! [`log_normal`] and [`exponential`] each implement one distribution. [`table`] precomputes a log-normal distribution
 //! that is sampled very often. The tests compare each with the exact functions.

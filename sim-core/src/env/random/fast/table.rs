@@ -1,10 +1,12 @@
 //! A precomputed table for one log-normal distribution, which maps a draw directly to a duration, accurate to about
 //! nine digits.
 //!
-//! [`super::log_normal`] computes a quantile and then an exponential. This table needs only one degree-five polynomial,
-//! interpolated at the Chebyshev nodes on eight intervals per binade of each tail. Building it takes 15 µs, as long as
-//! about 600 draws, so it suits distributions that are sampled very often. Tail probabilities below 2⁻¹¹ and wide
-//! distributions fall back to [`super::log_normal`].
+//! [`super::log_normal`] computes a quantile and then an exponential; this table evaluates just one degree-five
+//! polynomial. In each tail, every binade (power-of-two range) of the probability is split into eight intervals. Each
+//! interval has its own polynomial, interpolated at the Chebyshev nodes.
+//!
+//! Building the table takes 15 µs, the time of about 600 draws, so it suits distributions that are sampled very often.
+//! Tail probabilities below 2⁻¹¹ and distributions with a large `sigma` fall back to [`super::log_normal`].
 
 use std::sync::OnceLock;
 
@@ -19,7 +21,8 @@ const BINADES: usize = 10;
 const PARTS: usize = BINADES << PART_BITS;
 /// Number of random bits in a draw.
 const DRAW_BITS: u32 = 53;
-/// The exponent and leading mantissa bits of the smallest draw that the table covers, at tail probability 2⁻¹¹.
+/// The leading bits (exponent and `PART_BITS` mantissa bits) of the smallest draw that the table covers, as an `f64`.
+/// That draw has tail probability 2⁻¹¹.
 const FIRST: u64 = (1023 + (DRAW_BITS as u64 - 11)) << PART_BITS;
 /// Largest `sigma` for which a table is built.
 const SIGMA_MAX: f64 = 2.0;
@@ -92,8 +95,8 @@ impl LogNormalTable {
     }
 }
 
-/// Returns an upper bound on the relative error: at least 1.7 times the worst error on a dense grid, plus the error of
-/// the exact functions.
+/// Returns an upper bound on the relative error of a table value. The bound is at least 1.7 times the worst error
+/// measured on a dense grid, plus the error of the exact functions.
 fn error(sigma: f64) -> f64 {
     6e-10 * sigma * (1.0 + sigma) + 4e-12
 }

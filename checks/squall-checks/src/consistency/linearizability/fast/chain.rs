@@ -1,4 +1,5 @@
-//! Data types of the zone algorithm for registers: value zones, compare-and-set chains, and failed compare-and-sets.
+//! Data types of the register algorithm in the `zones` module: each value's time bounds, chains of compare-and-sets,
+//! and failed compare-and-sets.
 
 /// Sentinel for a missing value index.
 pub(super) const NONE: u32 = u32::MAX;
@@ -11,15 +12,15 @@ pub(super) struct Zone {
     pub written: u64,
     /// Completion position of the value's write.
     pub write_end: u64,
-    /// The earliest completion among the value's reads. `read_start` is their latest invocation.
+    /// The earliest completion position among the value's reads.
     pub read_end: u64,
     pub read_start: u64,
     /// The value that a compare-and-set replaced with this value, or `NONE`.
     pub from: u32,
     /// The value with which a compare-and-set replaced this value, or `NONE`.
     pub next: u32,
-    /// Whether the register must have held the value: it was read, its write succeeded, or a compare-and-set replaced
-    /// it with such a value.
+    /// Whether the register must have held the value. This is so if the value was read, if its write succeeded, or if a
+    /// compare-and-set replaced it with a value that is itself `certain`.
     pub certain: bool,
 }
 

@@ -1,12 +1,14 @@
-//! Greedy placement of compare-and-set chains in time, such that every failed compare-and-set sees a value other than
-//! the one it expected.
+//! Chooses when each chain (a write and the compare-and-sets that build on it) takes effect, such that every failed
+//! compare-and-set sees a value other than the one it expected.
 //!
-//! Each chain is placed as late as possible. A value stays until the next chain's deadline, or until the end of a
-//! failed compare-and-set that expected this value and began after it was written. It is then replaced by the most
-//! urgent chain that can take effect at once, or by a pending write that nobody read.
+//! The algorithm is greedy and places each chain as late as possible. A value stays in the register until the next
+//! chain's deadline. It must leave sooner if a failed compare-and-set that expected it began after it was written: by
+//! the end of that operation. Its replacement is the most urgent chain that can take effect at once, or a pending write
+//! that nobody read.
 //!
-//! For a given order, late placement is best: a failed compare-and-set that began before its value was written adds no
-//! constraint. If nothing can replace a value, its chain moves before the previous chain and placement restarts.
+//! For a given order, late placement is best: a failed compare-and-set that began before its expected value was written
+//! adds no constraint. If nothing can replace a value, the value's chain moves before the previous chain and placement
+//! restarts.
 
 use super::chain::{Chain, FailedCas, NONE, Zone};
 use crate::consistency::linearizability::spec::PENDING;
@@ -46,7 +48,7 @@ struct DueChain {
 /// The result of one placement attempt.
 enum Outcome {
     Placed(Vec<Step>),
-    /// No write could replace the last chain's value. Holds the root value and time of each chain placed so far.
+    /// No write could replace the last chain's value. Holds the first value and start time of each chain placed so far.
     Stuck(Vec<Step>),
     Failed,
 }
@@ -56,10 +58,10 @@ struct Placement<'a> {
     zones: &'a [Zone],
     refusals: &'a [FailedCas],
     steps: Vec<Step>,
-    /// All chains, sorted by deadline. `first` indexes the first one not yet placed.
+    /// All chains, placed or not, sorted by deadline.
     due: Vec<DueChain>,
     first: usize,
-    /// The root value and time of each chain placed so far.
+    /// The first value and start time of each chain placed so far.
     roots: Vec<Step>,
     /// Unread pending writes that can serve as replacements, latest first.
     spares: Vec<u32>,
@@ -112,8 +114,8 @@ fn move_earlier(due: &mut [DueChain], roots: &[Step]) -> Option<()> {
     Some(())
 }
 
-/// Returns each chain with its deadline. A backward chain that ends inside a forward chain must be placed before that
-/// chain.
+/// Returns each chain with its deadline. If a backward chain ends inside a forward chain, it must be placed before the
+/// forward one. The `zones` module defines forward and backward.
 fn chain_deadlines(forward: &[Chain], backward: &[Chain]) -> Vec<DueChain> {
     let forward_due = forward.iter().map(|chain| chain.first_end.saturating_sub(1));
     let backward_due = backward.iter().map(|chain| {
@@ -196,7 +198,8 @@ impl Placement<'_> {
             self.settled = at;
             return Some(());
         }
-        // A chain that has only started can be used if no other chain is due before it ends.
+        // A chain can also be used once its first write has been invoked, if no other chain is due before the chain's
+        // last invocation.
         let mut waiting = open.clone().filter(|&index| !self.due[index].placed);
         let (one, other) = (waiting.next(), waiting.next());
         let begun = |&index: &usize| {

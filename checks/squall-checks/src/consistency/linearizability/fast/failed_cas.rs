@@ -7,8 +7,8 @@ use super::chain::{Chain, FailedCas, NONE, Zone};
 use super::chain_placement::{Prefer, Step, place_chains};
 use crate::consistency::linearizability::spec::{PENDING, SearchResult};
 
-/// Decides a history whose zones are linearizable apart from its failed compare-and-sets. Returns `None` if the general
-/// search is needed.
+/// Checks the failed compare-and-sets of a history whose other operations are linearizable. Returns `None` if the
+/// general search is needed.
 pub(super) fn check_failed_cas(
     zones: &[Zone],
     forward: &[Chain],
@@ -31,8 +31,8 @@ pub(super) fn check_failed_cas(
     firm.then_some(SearchResult::No(PENDING - 1))
 }
 
-/// Returns whether every order that the zones allow explains all failed compare-and-sets, assuming that optional writes
-/// never take effect.
+/// Returns whether every valid order of the other operations explains all failed compare-and-sets. Assumes that only
+/// values marked `certain` are ever written.
 ///
 /// This holds if each expected value was never written, was written after the compare-and-set began, or had certainly
 /// been overwritten by then.
@@ -80,8 +80,8 @@ fn verify(zones: &[Zone], refusals: &[FailedCas], steps: &[Step]) -> bool {
     })
 }
 
-/// Returns whether one failed compare-and-set, taken alone, could have seen another value. Its expected value must have
-/// arrived after it began or left before it ended.
+/// Returns whether one failed compare-and-set, taken alone, could have seen another value. For that, the expected value
+/// must have been written after the operation began, or overwritten before the operation ended.
 fn is_explicable(zones: &[Zone], forward: &[Chain], backward: &[Chain], refusal: &FailedCas) -> bool {
     let mut at = refusal.value;
     let mut came_before = zones[at as usize].write_end;

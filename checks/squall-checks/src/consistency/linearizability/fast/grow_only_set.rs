@@ -1,8 +1,8 @@
 //! Linearizability of grow-only sets with unique elements and whole-set reads, in O(n log n + total size of the reads).
 //!
-//! The sets that were read must form a chain under inclusion. Each read must take effect after the last invocation of
-//! an add that it saw, and before the first completion of an add that it missed. The algorithm places the reads from
-//! smallest to largest, each as early as possible.
+//! Of any two sets that were read, one must contain the other. Each read must take effect after every add that it saw
+//! was invoked, and before any add that it missed completed. The algorithm places the reads from smallest to largest,
+//! each as early as possible.
 //!
 //! Histories with removals, membership tests or duplicate adds use the general search instead.
 
@@ -12,7 +12,7 @@ use sim_core::{Call, Value};
 use crate::consistency::linearizability::hash::BuildQuickHasher;
 use crate::consistency::linearizability::spec::{Op, PENDING, SearchResult};
 
-/// One read: the indexes of the elements that it saw, and the range of gaps in which it can take effect.
+/// One read: the indexes of the elements that it saw, and the range of gaps between events in which it can take effect.
 struct Read {
     saw: Vec<u32>,
     first: u64,
@@ -66,14 +66,15 @@ pub(super) fn solve(deeds: &[Op<'_>]) -> Option<SearchResult> {
     Some(if chain(reads, &ends) { SearchResult::Yes } else { SearchResult::No(PENDING - 1) })
 }
 
-/// Returns whether the reads form a chain under inclusion and can take effect in that order.
+/// Returns whether the reads, sorted by size, each contain the previous one and can take effect in that order.
 fn chain(mut reads: Vec<Read>, ends: &[u64]) -> bool {
     let mut by_end: Vec<u32> = (0..ends.len() as u32).collect();
     by_end.sort_by_key(|&element| ends[element as usize]);
     reads.sort_by_key(|read| read.saw.len());
-    // For each element, the 1-based rank of the last read that saw it.
+    // For each element, the last read that saw it, counted from 1 in order of size. 0 means none so far.
     let mut seen_by = vec![0usize; ends.len()];
-    // The latest gap used by a strictly smaller read, and the latest gap used by any read so far.
+    // `before` is the latest gap in which a read with fewer elements takes effect. `now` is the latest gap of any read
+    // so far.
     let (mut before, mut now) = (0, 0);
     for (rank, read) in reads.iter().enumerate() {
         read.saw.iter().for_each(|&element| seen_by[element as usize] = rank + 1);

@@ -76,8 +76,8 @@ impl Lifetimes {
         self.values[index].taken = Interval { invoked: invoked.max(added.invoked), returned: self.end + 1 };
     }
 
-    /// Returns relaxed lifetimes, in which any value with no known removal may be removed from the first pending
-    /// removal on.
+    /// Returns a copy with looser constraints: every value with no known removal can be removed at any time after the
+    /// first pending removal was invoked.
     pub(super) fn relaxed(&self) -> Lifetimes {
         let mut freed = self.clone();
         let first = self.pending_takes.iter().copied().min().unwrap_or(self.end);
@@ -87,9 +87,9 @@ impl Lifetimes {
 
     /// Returns the deadline by which each value must be removed.
     ///
-    /// This is the earliest completion of a removal that began after the value was added, and that either found nothing
-    /// or returned a value that must come out later. In a stack, that is a value added earlier; in a priority queue, a
-    /// greater value.
+    /// A value's deadline is the earliest completion among the removals that prove it gone. Such a removal began after
+    /// the value was added, and either found nothing or returned a value that must come out later. In a stack, values
+    /// added earlier come out later; in a priority queue, greater values do.
     fn removal_deadlines(&self, in_stack: bool) -> Vec<u64> {
         let count = self.values.len();
         // Index removals by invocation, latest first, for prefix queries of the earliest completion.
@@ -141,8 +141,8 @@ impl Lifetimes {
             unremoved.into_iter().zip(takes).for_each(|(index, invoked)| guessed.take(index, invoked));
             return guessed;
         }
-        // `coming` is sorted by the add's invocation. `there` holds the values that may be present, best candidate
-        // first.
+        // `coming` holds the values not yet added, with the earliest add last. `there` holds the values that may be in
+        // the container, best candidate first.
         let mut coming = unremoved;
         coming.sort_by_key(|&index| Reverse(self.values[index].added.invoked));
         let mut there: BinaryHeap<(Reverse<u64>, usize)> = BinaryHeap::new();

@@ -56,8 +56,8 @@ pub(super) fn solve<'a>(
 /// Decides a history in which removals with unknown results may have taken values. Returns `None` if the general search
 /// is needed.
 ///
-/// If even the relaxed history fails, the history fails. Otherwise this tries several assignments of values to
-/// removals. For a queue, the oldest-first assignment is exact.
+/// First lets those removals take any number of values: if even that is not linearizable, the history is not. Otherwise
+/// tries several assignments of values to removals. For a queue, trying the oldest-first assignment is enough.
 fn with_pending_takes(
     model: Model,
     lives: &Lifetimes,

@@ -1,7 +1,8 @@
 //! Linearizability of FIFO queues with unique values, in O(n log n).
 //!
-//! Besides dequeuing an absent value, a history can fail in two ways: VOrd and VWit (Henzinger, Sezgin & Vafeiadis,
-//! "Aspect-oriented linearizability proofs", 2013, §3). Sweeps detect both, as in Lee & Mathur (arXiv 2410.04581, §5).
+//! Besides dequeuing an absent value, a history can fail in two ways: values leave out of order (VOrd), or a dequeue
+//! finds nothing although the queue was never empty during it (VWit). The names are from Henzinger, Sezgin & Vafeiadis,
+//! "Aspect-oriented linearizability proofs", 2013, §3. Sweeps detect both, as in Lee & Mathur (arXiv 2410.04581, §5).
 //! Repeated values are not supported.
 
 use super::lifetimes::{Interval, Lifetime, Lifetimes};
@@ -40,8 +41,8 @@ fn out_of_order(lives: &Lifetimes) -> Option<u64> {
     None
 }
 
-/// Detects a removal that found the container empty although the half-open intervals in `present_interval` cover its
-/// whole duration (VWit).
+/// Detects a removal that found the container empty, although some value was present throughout the removal (VWit).
+/// `certain` has the half-open interval in which each value must be present.
 pub(super) fn never_empty(certain: impl Iterator<Item = (u64, u64)>, empties: &[Interval]) -> Option<u64> {
     if empties.is_empty() {
         return None;

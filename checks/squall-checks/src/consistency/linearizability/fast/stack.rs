@@ -1,12 +1,12 @@
 //! Linearizability of stacks with unique values, in O(n log² n).
 //!
 //! The algorithm removes one value at a time in a way that preserves linearizability (the idea of Lee & Mathur, arXiv
-//! 2410.04581, §4). In a gap where no value must be present, the stack can be assumed empty. These gaps split the
-//! history into independent segments.
+//! 2410.04581, §4). In a gap between events where no value must be present, the stack can be assumed empty. These gaps
+//! split the history into independent segments.
 //!
-//! The bottom value of a segment must be pushed before it and popped after it. If no value qualifies, the history is
-//! not linearizable; if several do, any will do. Removing that value splits the segment further. Repeated values are
-//! not supported.
+//! Each segment needs a bottom value, which can be pushed before the segment starts and popped after the segment ends.
+//! If no value qualifies, the history is not linearizable; if several do, any will do. Removing that value splits the
+//! segment further. Repeated values are not supported.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -31,7 +31,7 @@ pub(super) fn violation(lives: &Lifetimes) -> Option<u64> {
 struct Segment {
     first: usize,
     last: usize,
-    /// The segment's values are the index range `from..to`, sorted by push completion.
+    /// Index of the segment's first value, among all values sorted by push completion.
     from: usize,
     to: usize,
     /// Values not yet known to be pushable before the segment, earliest push first.
@@ -40,7 +40,7 @@ struct Segment {
     lower: BinaryHeap<(usize, usize)>,
 }
 
-/// The ranks of the invocation and completion of a value's push and pop.
+/// When a value's push and pop were invoked and completed, as indexes into the sorted list of all such positions.
 #[derive(Clone, Copy)]
 struct Ranks {
     pushing: usize,
@@ -153,7 +153,8 @@ impl Peeling {
         }
     }
 
-    /// Splits a segment at an uncovered gap. The larger part reuses the heaps, and the smaller part builds new ones.
+    /// Splits a segment at a gap in which no value must be present. The larger part reuses the heaps, and the smaller
+    /// part builds new ones.
     fn split(
         &mut self,
         number: u32,

@@ -1,13 +1,14 @@
 //! Linearizability of registers with unique values by the zone algorithm, in O(n log n) (Gibbons & Korach, "Testing
 //! shared memories", 1997, §4).
 //!
-//! A value's zone runs from the first completion to the last invocation among its write and reads. If the zone runs
-//! forward in time, the register holds the value throughout, so forward zones must not overlap. If it runs backward,
-//! all its operations can take effect at one instant within it, so it must not lie inside a forward zone.
+//! A value's zone runs from the first completion to the last invocation among its write and reads. The zone is forward
+//! if that completion comes first, and backward otherwise. The register holds the value throughout a forward zone, so
+//! forward zones must not overlap. The operations of a backward zone can all take effect at one instant in the zone, so
+//! a backward zone must not lie inside a forward one.
 //!
 //! A successful compare-and-set makes its new value directly follow the old one. Values thus form chains that each
 //! start with a write, and a chain has a single zone. The order within a chain is fixed and must agree with real time.
-//! A pending operation counts if its value was read.
+//! A pending operation is taken to have happened if its value was read.
 //!
 //! [`super::failed_cas`] handles failed compare-and-sets. Histories with appends or repeated values use the general
 //! search.
@@ -118,8 +119,8 @@ fn collect<'a>(
     Some((zones, failed_cas))
 }
 
-/// Links each value that must have been present to the value it replaced, which then must have been present too.
-/// Returns `false` if a value was replaced twice.
+/// Links each value that the register must have held to the value that it replaced, and marks the replaced value as
+/// `certain` too. Returns `false` if a value was replaced twice.
 fn link(zones: &mut [Zone]) -> bool {
     for index in 0..zones.len() {
         let mut at = index;

@@ -7,7 +7,8 @@ use sim_core::{Call, Value};
 
 use crate::consistency::linearizability::spec::{Op, Spec};
 
-/// The sequential specification of a lock. The field says whether it starts held. State 0 is free, and 1 is held.
+/// The sequential specification of a lock. The field is true if the lock is initially held. State 0 is free, and 1 is
+/// held.
 #[derive(Debug)]
 pub(crate) struct Mutex(pub(crate) bool);
 

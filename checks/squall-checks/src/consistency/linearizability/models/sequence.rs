@@ -36,8 +36,8 @@ pub(crate) struct Sequence {
     queues: Interner<Vec<u32>>,
     steps: IndexMap<(u32, u32), u32, BuildQuickHasher>,
     initial: Vec<Value>,
-    /// The elements of a recent log read, each with the state up to it. Caches the prefix that the next read usually
-    /// shares.
+    /// A cache of a recent log read: each element's id, with the state of the log up to that element. The next read
+    /// usually starts with the same elements.
     read: Vec<(u32, u32)>,
     /// By element id, whether some operation removed or read the element.
     seen: Vec<bool>,
@@ -245,8 +245,8 @@ impl Spec for Sequence {
         matches!(action, Action::Empty | Action::Read(_))
     }
 
-    /// Returns whether an add can be ignored because nobody saw its element. That is never so if log appends return
-    /// positions.
+    /// Returns whether an add can be ignored because nobody saw its element. If log appends return positions, no add
+    /// can be ignored, because each one shifts the later positions.
     fn is_irrelevant(&self, action: Action) -> bool {
         let Action::Add(element) = action else { return false };
         !self.has_positions && !self.seen.get(element as usize).is_some_and(|&seen| seen)
@@ -263,7 +263,7 @@ impl Spec for Sequence {
             (Kind::Queue | Kind::Stack, Action::MayTake, Action::Add(_)) => true,
             (Kind::Priority, Action::MayTake, Action::Add(element)) => {
                 let added = self.elements.get(element);
-                // In an empty queue, the added element counts as greater.
+                // If the queue is empty, treat the added element as greater than the minimum.
                 let order = self
                     .paths
                     .last(before)

@@ -21,9 +21,10 @@ pub(crate) struct Set {
 /// An operation on a set, with elements as interned ids.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Action {
-    /// An insert, with whether the element was new if the result says so.
+    /// An insert of this element. The flag says whether the element was new, and is `None` if the result does not tell.
     Insert(u32, Option<bool>),
-    /// A removal, with whether the element was present if the result says so.
+    /// A removal of this element. The flag says whether the element was present, and is `None` if the result does not
+    /// tell.
     Remove(u32, Option<bool>),
     /// A membership test with its result.
     Contains(u32, bool),

@@ -1,6 +1,9 @@
-//! The cache of configurations that the linearizability search has visited, stored as incrementally hashed bit sets.
+//! The configurations (search states) that the linearizability search has visited, stored as incrementally hashed bit
+//! sets.
 //!
-//! A configuration also counts as visited if an otherwise equal one used a subset of its pending operations.
+//! An operation is open if it is in progress at the search's current position, and pending if its outcome is unknown. A
+//! configuration also counts as visited if a visited one differs only by having used a subset of the same pending
+//! operations.
 
 use crate::consistency::linearizability::hash::mix;
 
@@ -10,7 +13,8 @@ const NONE: u32 = u32::MAX;
 /// The visited configurations, and the search's current configuration.
 #[derive(Debug)]
 pub(crate) struct VisitedCache {
-    /// The current configuration as a bit set: linearized open operations first, then used pending operations.
+    /// The current configuration as a bit set. The first `open_words` words mark the open operations that are already
+    /// linearized. The rest mark the pending operations that were used.
     words: Vec<u64>,
     /// Number of words that hold the bits of open operations.
     open_words: usize,
@@ -46,7 +50,8 @@ impl VisitedCache {
         }
     }
 
-    /// Toggles an open operation's bit when the search linearizes it, backtracks, or passes its completion.
+    /// Toggles an open operation's bit. Called when the search linearizes the operation, undoes that, or moves past the
+    /// operation's completion.
     #[inline]
     pub(crate) fn flip(&mut self, slot: u32) {
         self.words[slot as usize / 64] ^= 1 << (slot % 64);

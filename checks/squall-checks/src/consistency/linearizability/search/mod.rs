@@ -20,7 +20,7 @@ use super::spec::{Op, SearchResult, Spec};
 use cache::VisitedCache;
 use plan::{NONE, Plan, Required, plan};
 
-/// Configuration budget of the first, short search. Four more are added per operation.
+/// Base number of configurations that the first, short search may visit. The limit grows by four for each operation.
 const SHORT_BUDGET: u64 = 20_000;
 
 /// Memory limit for one object's states and configurations, in 8-byte words (1 GiB).
@@ -28,7 +28,7 @@ const MEMORY_WORDS_MAX: u64 = 1 << 27;
 
 /// One choice point on the backtracking stack.
 struct Frame {
-    /// Length of the trail before this choice.
+    /// Length of the undo log, `Search::trail`, before this choice.
     trail: usize,
     end: u32,
     state: u32,
@@ -53,8 +53,8 @@ enum Cursor {
 struct Search<'s, S: Spec> {
     spec: &'s mut S,
     plan: Plan<S::Action>,
-    /// Doubly linked list of the required operations not yet linearized, in invocation order. The last index is the
-    /// list head.
+    /// The forward links of a doubly linked list of the required operations not yet linearized, in invocation order.
+    /// The last index is the list head.
     next: Vec<u32>,
     previous: Vec<u32>,
     done: Vec<bool>,
@@ -63,7 +63,8 @@ struct Search<'s, S: Spec> {
     reuse_pending: bool,
     /// If `Some`, the search collects all final states instead of stopping at the first linearization.
     finals: Option<Vec<u32>>,
-    /// Undo log of the linearized required operations. A `NONE` entry records a step past a completion.
+    /// Undo log of the required operations linearized so far. A `NONE` entry means that the search advanced to the next
+    /// completion.
     trail: Vec<u32>,
     memory: VisitedCache,
     end: u32,
@@ -197,9 +198,11 @@ impl<'s, S: Spec> Search<'s, S> {
         }
     }
 
-    /// Linearizes every read-only operation that `state` allows, and advances past satisfied completions. Returns false
-    /// if the configuration is a dead end. Clears `prior_state` once a read observes the effect of the last pending
-    /// operation.
+    /// Linearizes every read-only operation that `state` allows, and advances past the completions of linearized
+    /// operations. Returns false if the configuration is a dead end.
+    ///
+    /// `shadow` is the state before the pending operation that was just used, if any. It is set to `NONE` once a read
+    /// observes that operation's effect.
     fn linearize_reads(&mut self, state: u32, shadow: &mut u32) -> bool {
         loop {
             while let Some(&index) = self.plan.ends.get(self.end as usize)
@@ -231,8 +234,8 @@ impl<'s, S: Spec> Search<'s, S> {
         }
     }
 
-    /// Returns false if the next read of the whole state can no longer be satisfied from `state`. Reads that a reset
-    /// may precede are ignored.
+    /// Returns false if the next read of the whole state can no longer be satisfied from `state`. Ignores a read if an
+    /// operation that overwrites the state may take effect before it.
     fn look_ahead(&self, state: u32) -> bool {
         let reset = self.plan.resets[self.end as usize];
         let mut observer = self.plan.observers[self.end as usize];
@@ -247,7 +250,7 @@ impl<'s, S: Spec> Search<'s, S> {
     }
 
     /// Returns the next operation that can be linearized, with the resulting state. If the previous step used a pending
-    /// operation, `before` contains the state before it and its index.
+    /// operation, `before` is (the state before that operation, that operation's index).
     fn candidate(&mut self, state: u32, before: Option<(u32, u32)>, cursor: &mut Cursor) -> Option<Choice> {
         let position = self.plan.positions[self.end as usize];
         let target = self.plan.ends[self.end as usize];
@@ -313,8 +316,8 @@ impl<'s, S: Spec> Search<'s, S> {
         false
     }
 
-    /// Returns the state after `action`, or `None` if the action is impossible or did not need the pending operation
-    /// just before it.
+    /// Returns the state after `action`, or `None` if the action is impossible. Also returns `None` if the previous
+    /// step used a pending operation that this action does not need.
     #[inline]
     fn effect(
         &mut self,

@@ -39,9 +39,10 @@ pub(super) struct Plan<A> {
     /// History position of each completion in `ends`.
     pub(super) positions: Vec<u64>,
     pub(super) slots: u32,
-    /// For each completion, the next completion of an operation that reads the whole state.
+    /// For each index into `ends`, the first index from there on whose operation reads the whole state, or `NONE`.
     pub(super) observers: Vec<u32>,
-    /// For each completion, the earliest invocation of a reset that is pending or does not complete earlier.
+    /// For each index into `ends`, the earliest invocation position of an operation that can still overwrite the state:
+    /// one that is pending, or completes at that index or later.
     pub(super) resets: Vec<u64>,
 }
 

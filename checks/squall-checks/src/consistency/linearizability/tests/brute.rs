@@ -164,8 +164,8 @@ fn brute(history: &History, model: Model, options: &Options) -> bool {
     })
 }
 
-/// The plan for one operation of a random history: its call, timing, linearization point, outcome and optional false
-/// result.
+/// The plan for one operation of a random history: its call, timing, linearization point and outcome, and optionally a
+/// wrong result to report.
 #[derive(Clone, Debug)]
 pub(super) struct Sketch {
     pub(super) call: Call,

@@ -1,6 +1,6 @@
-//! Tests of registers whose unique values are chained by compare-and-sets, many of which fail or never complete. Small
-//! histories are compared with brute force, and longer ones with the search. Highly concurrent ones must rarely need
-//! the search.
+//! Tests of registers whose unique values are chained by compare-and-sets, many of which fail or never complete.
+//! Verdicts are compared with brute force for small histories, and with the general search for longer ones. For highly
+//! concurrent histories, the fast algorithm must rarely fall back to the search.
 
 use proptest::prelude::any;
 use proptest::strategy::{Strategy, ValueTree};
@@ -81,7 +81,8 @@ proptest! {
     }
 }
 
-/// The histories have about thirty concurrent operations. A third never complete, and no result is falsified.
+/// The histories have about thirty concurrent operations. A third of the operations never complete, and all reported
+/// results are correct.
 #[test]
 fn wide_ones_hardly_need_a_search() {
     let mut runner = TestRunner::deterministic();

@@ -16,7 +16,7 @@ fn answered(model: Model, state: &mut State, call: &Call) -> Answer {
     }
 }
 
-/// Returns a false result to use instead of `answer`.
+/// Returns a wrong result to report instead of `answer`.
 fn falsified(answer: &Answer, lie: &Value) -> Answer {
     Answer::Value(match answer {
         Answer::Value(Value::Bool(false)) => Value::Nil,

@@ -57,7 +57,7 @@ impl Anomaly {
         (0..ANOMALIES.len()).map(|i| Anomaly(i as u8))
     }
 
-    /// Returns true if the checker detects this anomaly or a special case of it.
+    /// Returns true if the checker is able to detect this anomaly or a special case of it.
     #[must_use]
     pub fn is_detectable(self) -> bool {
         let sought = |anomaly: Anomaly| {
@@ -122,7 +122,7 @@ impl Model {
         Model::all().map(Model::name).chain(ALIASES.iter().map(|(alias, _)| *alias))
     }
 
-    /// Returns true if the checker detects at least one anomaly that this model forbids.
+    /// Returns true if the checker is able to detect at least one anomaly that this model forbids.
     #[must_use]
     pub fn is_checkable(self) -> bool {
         std::iter::once(self).collect::<ModelSet>().forbidden().iter().any(Anomaly::is_detectable)

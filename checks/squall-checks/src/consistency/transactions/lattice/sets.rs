@@ -27,7 +27,7 @@ impl AnomalySet {
     pub fn intersects(self, other: AnomalySet) -> bool {
         self.0 & other.0 != 0
     }
-    /// Iterates over the members in table order.
+    /// Iterates over the members, in the order of the anomaly table in `tables.rs`.
     pub fn iter(self) -> impl Iterator<Item = Anomaly> {
         (0..ANOMALIES.len() as u8).map(Anomaly).filter(move |a| self.contains(*a))
     }
@@ -63,7 +63,7 @@ impl ModelSet {
     pub fn union(self, other: ModelSet) -> ModelSet {
         ModelSet(self.0 | other.0)
     }
-    /// Iterates over the members in table order.
+    /// Iterates over the members, in the order of the model table in `tables.rs`.
     pub fn iter(self) -> impl Iterator<Item = Model> {
         Model::all().filter(move |m| self.contains(*m))
     }
@@ -88,8 +88,8 @@ impl ModelSet {
     pub fn strongest(self) -> ModelSet {
         self.iter().filter(|m| ModelSet(1 << m.0).with_stronger().0 & self.0 == 1 << m.0).collect()
     }
-    /// Returns the models not in this set, except those that forbid no transactional anomaly and so cannot be ruled
-    /// out.
+    /// Returns the models not in this set. Omits models that forbid no transactional anomaly, because the checker can
+    /// never rule them out.
     #[must_use]
     pub fn complement(self) -> ModelSet {
         let judged = |m: &Model| ModelSet(1 << m.0).forbidden() != AnomalySet::default();

@@ -5,8 +5,7 @@ use super::Findings;
 use super::log::{Logs, Record};
 use crate::consistency::graph::{Edge, Graph, components, shortest_cycle};
 
-/// Edge labels. `POLLED`: the target polled a record that the source sent. `REALTIME`: the source ended before the
-/// target began.
+/// Edge label: the target polled a record that the source sent.
 const POLLED: u8 = 1;
 const REALTIME: u8 = 2;
 

@@ -30,7 +30,7 @@ pub(super) struct Operation<'h> {
     pub(super) method: Option<Method>,
     pub(super) sent: Vec<Record<'h>>,
     pub(super) polled: Vec<Record<'h>>,
-    /// The keys that the operation assigned, or that were rebalanced during its poll.
+    /// The keys that the operation assigned to its consumer, or that were rebalanced during its poll.
     pub(super) keys: Vec<Key<'h>>,
 }
 
@@ -84,8 +84,8 @@ impl<'h> Logs<'h> {
         Ok(logs)
     }
 
-    /// Indexes records by offset. Polled offsets always count, even in an aborted transaction. Sent offsets count only
-    /// if the send committed.
+    /// Indexes records by offset. Includes all polled records, even those of an aborted transaction, but sent records
+    /// only if the send committed.
     fn index_offsets(&mut self) {
         for (index, operation) in self.operations.iter().enumerate() {
             let sent = if self.is_committed(index) { operation.sent.as_slice() } else { &[] };

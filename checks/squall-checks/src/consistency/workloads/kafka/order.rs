@@ -7,7 +7,8 @@ use super::Findings;
 use super::log::{Key, Logs, Operation, Record};
 use crate::histories::Method;
 
-/// The last record of each key that a client sent or polled, with its operation. Each record has an offset.
+/// For each key, the last record that a client sent or polled, with the history index of the operation. Every stored
+/// record has a known offset.
 type Positions<'h> = BTreeMap<Key<'h>, (usize, Record<'h>)>;
 
 #[derive(Default)]

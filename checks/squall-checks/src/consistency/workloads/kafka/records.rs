@@ -1,4 +1,5 @@
-//! Anomalies of single records: their offsets, their origin, and whether any consumer received them.
+//! Finds anomalies of single records: conflicting offsets, polled records without a valid send, and sent records that
+//! no consumer received.
 
 use sim_core::Value;
 
@@ -32,7 +33,8 @@ pub(super) fn check_offsets<'h>(logs: &Logs<'h>, findings: &mut Findings<'_>) {
     }
 }
 
-/// Checks that each polled record was sent by a different operation that did not fail.
+/// Checks that each polled record was sent, that the send did not fail, and that the polling transaction did not send
+/// the record itself.
 pub(super) fn check_reads(logs: &Logs<'_>, findings: &mut Findings<'_>) {
     for (index, operation) in logs.operations.iter().enumerate() {
         for record in &operation.polled {
