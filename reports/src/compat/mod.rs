@@ -6,25 +6,37 @@ pub(crate) mod player;
 pub(crate) mod roles;
 
 #[cfg(feature = "pictures")]
+#[doc(hidden)]
 pub use crate::charts::run_charts::run_pictures;
 #[cfg(feature = "pictures")]
+#[doc(hidden)]
 pub use crate::compat::player::{write_live, write_played};
 #[cfg(feature = "pictures")]
+#[doc(hidden)]
 pub use crate::data::comparison::{ComparedMetric, ComparedPolicy, Comparison};
 #[cfg(feature = "pictures")]
+#[doc(hidden)]
 pub use crate::data::stability::{LoadPoint, Stability, TriggerThreshold as Tipping};
 #[cfg(feature = "pictures")]
+#[doc(hidden)]
 pub use crate::data::sweep::{Parameter as SweepParameter, Point as SweepPoint, Sensitivity, Sweep};
+#[doc(hidden)]
 pub use crate::data::violation_context::ViolationContext as Case;
+#[doc(hidden)]
 pub use crate::pages::atomic_write::PAGE;
 #[cfg(feature = "pictures")]
+#[doc(hidden)]
 pub use crate::pages::fleet::{Fleet, FleetFailure, fleet_page};
+#[doc(hidden)]
 pub use crate::pages::player::{PlayerData as Played, Source};
 #[cfg(feature = "pictures")]
+#[doc(hidden)]
 pub use crate::pages::study::{CampaignReport as Study, write_campaign as write_study};
 #[cfg(feature = "pictures")]
+#[doc(hidden)]
 pub use crate::pages::table::Table;
 #[cfg(feature = "pictures")]
+#[doc(hidden)]
 pub use crate::pages::write_reports::{
     is_picture, write_comparison, write_comparison_slides, write_slides, write_stability, write_sweep,
     write_violation,

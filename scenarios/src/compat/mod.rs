@@ -4,12 +4,19 @@ pub(crate) mod fault_lines;
 mod methods;
 pub(crate) mod sizes;
 
+#[doc(hidden)]
 pub use crate::compat::schema::registry;
+#[doc(hidden)]
 pub use crate::format::validated::ValidScenario as Loaded;
+#[doc(hidden)]
 pub use checks::verdict;
+#[doc(hidden)]
 pub use sim_core::change;
+#[doc(hidden)]
 pub use sim_core::client;
+#[doc(hidden)]
 pub use sim_core::time;
+#[doc(hidden)]
 pub use sim_core::units;
 
 pub mod advise {

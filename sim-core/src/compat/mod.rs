@@ -188,8 +188,11 @@ pub mod places {
 }
 
 pub(crate) mod prelude {
+    #[doc(hidden)]
     pub use crate::nodes::Vocabulary as Words;
+    #[doc(hidden)]
     pub use crate::nodes::payload::PayloadItem as Carried;
+    #[doc(hidden)]
     pub use crate::types::time::SimDuration as Span;
 }
 

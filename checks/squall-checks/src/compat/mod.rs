@@ -4,6 +4,7 @@
 mod methods;
 mod waiting;
 
+#[doc(hidden)]
 pub use crate::histories::key_names::NamedHistory as Named;
 
 pub mod anomalies {
@@ -181,6 +182,7 @@ pub mod transactions {
 }
 
 pub(crate) mod verdict {
+    #[doc(hidden)]
     pub use crate::verdict::{DetailedVerdict as Judged, with_detail as told};
 }
 
