@@ -5,12 +5,11 @@ use reports::pages::player::{Player, PlayerData};
 use scenarios::format::library;
 use scenarios::runner::probe::one_request;
 use scenarios::runner::{recording, replay, run};
+use scenarios::sim_core::{SimDuration, Time};
 use scenarios::studies::explore::SeedSummary;
 use scenarios::{Capsule, Outcome, RunOptions, ValidScenario};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use sim_core::SimDuration;
-use sim_core::Time;
 
 /// Placeholder file name for a pasted capsule (a self-contained description of a run). The capsule contains the
 /// scenario's real name.
