@@ -15,9 +15,10 @@ pub fn run(sh: &Shell) -> Result<()> {
     let cargo_home = project::variable(sh, "CARGO_HOME")
         .or_else(|| Some(project::variable(sh, "HOME")?.join(".cargo")))
         .context("neither CARGO_HOME nor HOME is set")?;
-    // The module's bytes must not depend on where it is compiled.
+    // The module's bytes must not depend on where it is compiled. Without the last flag, the linker pads every index
+    // and address to five bytes.
     let flags = format!(
-        "--remap-path-prefix={}=squall\x1f--remap-path-prefix={}=cargo",
+        "--remap-path-prefix={}=squall\x1f--remap-path-prefix={}=cargo\x1f-Clink-arg=--compress-relocations",
         root().display(),
         cargo_home.display()
     );
