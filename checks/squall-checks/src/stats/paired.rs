@@ -209,7 +209,7 @@ mod tests {
         // One loss as large as all gains together makes the means indistinguishable.
         differences[19] = -19.0;
         assert!(!Difference::of(&differences, &[0.0; 20]).is_significant());
-        assert!(!Difference::of(&[1.0; 5], &[0.0; 5]).is_significant(), "five heads in a row are luck");
+        assert!(!Difference::of(&[1.0; 5], &[0.0; 5]).is_significant(), "five heads in a row can be chance");
     }
 
     #[test]
