@@ -25,6 +25,9 @@ use spans::SpanKind;
 pub use state_view::{NodeState, StateView};
 use surviving_writes::SurvivingWrites;
 
+/// Whether this is a native build without debug assertions. Every model then gets an event loop of its own.
+pub const IS_RELEASE_BUILD: bool = !cfg!(any(debug_assertions, target_family = "wasm"));
+
 /// An event loop specialised for model `M`. It runs the simulation until the given time, and checks the invariants if
 /// any are passed.
 pub type Loop<M> =
@@ -259,9 +262,9 @@ pub trait Model:
 
     // Speed
 
-    /// An event loop specialised for this model's node type, for models whose speed is critical. The function must not
-    /// be generic, so that it is compiled in the model's crate. With `None`, the model runs on a shared, type-erased
-    /// loop.
+    /// An event loop for this model that is compiled in the model's crate, so the function must not be generic. Few
+    /// models need one: a release build compiles a loop for every model. With `None`, a debug build runs the model on a
+    /// shared, type-erased loop.
     const FAST: Option<Loop<Self>> = None;
 
     // Deprecated

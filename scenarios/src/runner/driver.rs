@@ -1,25 +1,26 @@
 //! Builds a scenario's `World` and runs it to the end.
 //!
-//! Nodes are type-erased, so this code is compiled once for all models. Models that opt in also get a monomorphized
-//! path, [`fast`], for plain runs. It produces the same events and fingerprint.
+//! A run without an observer gets a `World` of its model's own node type ([`typed`]). All other runs share one `World`
+//! of type-erased nodes. Both produce the same events and fingerprint.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use checks::metric::replicas::lost_writes;
+use models::interface::IS_RELEASE_BUILD;
 use models::interface::surviving_writes::Acknowledged;
 use models::{Model, SurvivingWrites};
 use sim_core::engine::limits::ProgressHandle;
-use sim_core::engine::observer::{self, DynObserver, ErasedObserver};
-use sim_core::nodes::Effect;
+use sim_core::engine::observer::{DynObserver, ErasedObserver};
 use sim_core::nodes::dispatch::EngineNode;
-use sim_core::nodes::erased::{AnyMessage, AnyNode, AnyTimer};
-use sim_core::{Fingerprint, NodeGroup, Observer, Peer, Record, SimEvent, Step, Time, Violation, World};
+use sim_core::nodes::erased::AnyNode;
+use sim_core::{Fingerprint, NodeGroup, Observer, Peer, Record, SimEvent, Time, Violation, World};
 
-use crate::format::schema::{AnyModel, CheckSpec, Scenario, Stop};
+use crate::format::schema::{AnyModel, CheckSpec, Scenario};
 use crate::format::{limits, mixed_versions};
 use crate::runner::convergence_sampler::{ReplicaSampler, holdings};
 use crate::runner::panics::catch;
+use crate::runner::stop::StopAt;
 
 /// An optional observer of a run.
 pub(crate) type OptionalObserver<'a> = Option<&'a mut dyn DynObserver<AnyNode>>;
@@ -27,8 +28,7 @@ pub(crate) type OptionalObserver<'a> = Option<&'a mut dyn DynObserver<AnyNode>>;
 /// Runs a scenario to the end. Other threads can follow its progress through `pulse`.
 pub(crate) fn run_to_end(scenario: &Scenario, seed: u64, pulse: Option<&Arc<ProgressHandle>>) -> Record {
     let model = scenario.model.get();
-    let is_plain = scenario.run.stop.is_none() && scenario.cluster.versions.is_empty();
-    let fast = if is_plain { model.run_fast(scenario, seed, pulse) } else { None };
+    let fast = if scenario.cluster.versions.is_empty() { model.run_fast(scenario, seed, pulse) } else { None };
     fast.unwrap_or_else(|| {
         let mut looks = ReplicaSampler::of(scenario).with_pulse(pulse.cloned());
         let world = drive_to(scenario, model, seed, Time::NEVER, (None, &mut looks));
@@ -130,8 +130,7 @@ fn advance(
     let see = |world: &World<AnyNode>, look| model.holdings(world.states(), world.now(), look);
     let mut invariants = (checks_invariants(scenario) && model.constants().has_invariants)
         .then(|| model.invariants(&machines));
-    let stop = scenario.run.stop.as_ref().map(|stop| StopAt::new(stop, scenario.cluster.nodes));
-    if observer.is_none() && stop.is_none() {
+    if observer.is_none() && scenario.run.stop.is_none() {
         let mut go_on = |world: &mut World<AnyNode>, until: Time| match &mut invariants {
             Some(checker) => world.run_erased(until, Some(&mut **checker)),
             None => world.run_erased(until, None),
@@ -140,38 +139,71 @@ fn advance(
     } else {
         let mut all = (
             observer.map(ErasedObserver),
-            (invariants.as_mut().map(|checker| ErasedObserver(&mut **checker)), stop),
+            (invariants.as_mut().map(|checker| ErasedObserver(&mut **checker)), StopAt::of(scenario)),
         );
         looks.drive(world, end, &mut |world, until| world.run_erased(until, Some(&mut all)), &see);
     }
 }
 
-/// Runs a scenario to the end in a `World` monomorphized for the model's node type. Returns `None` if the model does
-/// not opt in.
+/// Whether [`typed`] runs the model. Each such model adds seconds to a build, so debug builds and the page's engine use
+/// it only for models with [`Model::FAST`].
+pub(crate) const fn is_typed<M: Model>() -> bool {
+    IS_RELEASE_BUILD || M::FAST.is_some()
+}
+
+/// Runs a scenario to the end in a `World` of the model's node type. Returns `None` if this build has no event loop
+/// for the run.
 pub(crate) fn fast<M: Model>(
     scenario: &Scenario,
     model: &M,
     seed: u64,
     pulse: Option<&Arc<ProgressHandle>>,
 ) -> Option<Record> {
-    let go_on = M::FAST?;
+    if let (Some(run), None) = (M::FAST, &scenario.run.stop) {
+        return Some(typed(scenario, model, (seed, pulse), &mut |world, until, checker| run(world, until, checker)));
+    }
+    if const { IS_RELEASE_BUILD } { Some(typed_with_stop(scenario, model, seed, pulse)) } else { None }
+}
+
+/// Runs [`typed`] with the generic event loop, which also watches the scenario's stop condition.
+fn typed_with_stop<M: Model>(
+    scenario: &Scenario,
+    model: &M,
+    seed: u64,
+    pulse: Option<&Arc<ProgressHandle>>,
+) -> Record {
+    let mut stop = StopAt::of(scenario);
+    typed(scenario, model, (seed, pulse), &mut |world, until, checker| {
+        let mut both = (checker, stop);
+        let flow = world.run(until, &mut both);
+        stop = both.1;
+        flow
+    })
+}
+
+/// An event loop for model `M`, which runs until the given time and checks the invariants if there are any.
+type EventLoop<'a, M> = dyn FnMut(&mut World<<M as Model>::Node>, Time, Option<&mut <M as Model>::Invariants>) -> ControlFlow<Violation>
+    + 'a;
+
+/// Runs a scenario to the end in a `World` of the model's node type.
+fn typed<M: Model>(
+    scenario: &Scenario,
+    model: &M,
+    (seed, pulse): (u64, Option<&Arc<ProgressHandle>>),
+    run: &mut EventLoop<'_, M>,
+) -> Record {
     let machines = scenario.cluster.machines();
     let mut looks = ReplicaSampler::of(scenario).with_pulse(pulse.cloned());
     let mut world: World<M::Node> = build_world(scenario, model.groups(&machines), seed, &mut looks);
     let see = |world: &World<M::Node>, look| holdings::<M>(world.states(), world.now(), look);
     let mut invariants = checks_invariants(scenario).then(|| model.invariants(&machines));
-    looks.drive(
-        &mut world,
-        end(scenario),
-        &mut |world, until| go_on(world, until, invariants.as_mut()),
-        &see,
-    );
+    looks.drive(&mut world, end(scenario), &mut |world, until| run(world, until, invariants.as_mut()), &see);
     let states = world.states();
     let last = FinalState {
         cost: M::cost(states.live(), world.now()),
         survivors: M::survivors(states.live(), world.now()),
     };
-    Some(record(scenario, world, looks, last))
+    record(scenario, world, looks, last)
 }
 
 /// Returns the names of a scenario's nodes.
@@ -253,53 +285,6 @@ fn record<N: EngineNode>(
         );
     }
     record
-}
-
-/// An observer that ends the run once the stop condition is met. It stops at the following event, so that the record
-/// includes the triggering event.
-struct StopAt<'a> {
-    stop: &'a Stop,
-    /// Occurrences remaining before the run stops.
-    remaining: u64,
-    has_stopped: bool,
-}
-
-impl StopAt<'_> {
-    fn new(stop: &Stop, nodes: u32) -> StopAt<'_> {
-        let left = match stop {
-            Stop::Times(_, times) => *times,
-            Stop::All(_) => u64::from(nodes),
-            Stop::Mark(_) | Stop::Becomes(_) => 1,
-        };
-        StopAt { stop, remaining: left, has_stopped: false }
-    }
-}
-
-impl Observer<AnyNode> for StopAt<'_> {
-    fn before(&mut self, at: Time, _: Fingerprint, _: &SimEvent<'_, AnyNode>) -> ControlFlow<Violation> {
-        if self.remaining > 0 {
-            return ControlFlow::Continue(());
-        }
-        self.has_stopped = true;
-        observer::stop(at)
-    }
-
-    fn has_stopped(&self) -> bool {
-        self.has_stopped
-    }
-
-    fn after(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
-        let is_trigger = |effect: &&Effect<AnyMessage, AnyTimer>| match (*effect, self.stop) {
-            (Effect::Mark(mark), Stop::Mark(wanted) | Stop::Times(wanted, _) | Stop::All(wanted)) => {
-                mark == wanted
-            }
-            (Effect::Status(status), Stop::Becomes(role)) => status.role == role,
-            _ => false,
-        };
-        let times = step.effects.iter().filter(is_trigger).count() as u64;
-        self.remaining = self.remaining.saturating_sub(times);
-        ControlFlow::Continue(())
-    }
 }
 
 #[cfg(test)]

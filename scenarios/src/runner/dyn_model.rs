@@ -15,7 +15,7 @@ use sim_core::{
 
 use crate::format::schema::{AnyModel, ClusterSample, ModelConstants, SampleKind, Scenario};
 use crate::runner::convergence_sampler::holdings;
-use crate::runner::driver::fast;
+use crate::runner::driver::{fast, is_typed};
 
 impl<M: Model> AnyModel for M {
     fn constants(&self) -> ModelConstants {
@@ -98,6 +98,6 @@ impl<M: Model> AnyModel for M {
         pulse: Option<&Arc<ProgressHandle>>,
     ) -> Option<Record> {
         // The condition is constant, so `fast` is not instantiated for other models.
-        if const { M::FAST.is_some() } { fast(scenario, self, seed, pulse) } else { None }
+        if const { is_typed::<M>() } { fast(scenario, self, seed, pulse) } else { None }
     }
 }

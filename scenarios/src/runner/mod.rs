@@ -17,6 +17,7 @@ pub mod parallel;
 pub mod probe;
 pub mod recording;
 pub mod replay;
+mod stop;
 mod truncated_run;
 
 use std::sync::Arc;

@@ -132,7 +132,7 @@ impl<N: EngineNode> World<N> {
         node: Peer,
         observer: &mut O,
     ) -> Flow {
-        *self.counts.marks.entry(reason).or_insert(0) += 1;
+        self.counts.mark(reason);
         self.crash(node, Crash::LoseUnsynced, ProcessEvent::Halted, observer)
     }
 
@@ -150,18 +150,14 @@ impl<N: EngineNode> World<N> {
             Effect::Halt(reason) => return self.halt(reason, node, observer),
             Effect::Disarm { timer } => self.slots[node.index()].timers.disarm(timer),
             Effect::Mark(name) => {
-                *self.counts.marks.entry(name).or_insert(0) += 1;
+                self.counts.mark(name);
                 if self.plan.listens() {
                     self.check_triggers(TriggerEvent::Mark(name), node);
                 }
             }
             Effect::Status(status) => self.status(node, status.role, status.epoch),
             Effect::Measure(name, value) => {
-                let measure = Measure { at: self.now, node, value };
-                match self.record.measures.get_mut(name) {
-                    Some(list) => list.push(measure),
-                    None => drop(self.record.measures.insert(name.to_string(), vec![measure])),
-                }
+                self.counts.measures.entry(name).push(Measure { at: self.now, node, value });
             }
             Effect::Span(span) => self.record.spans.push(*span),
         }

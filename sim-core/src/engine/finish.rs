@@ -38,13 +38,14 @@ impl<N: EngineNode> World<N> {
         }
         self.mark_unnoticed_faults();
         let mut record = std::mem::take(&mut self.record);
+        record.measures.extend(std::mem::take(&mut self.counts.measures).into_owned());
         self.record_overrides(&mut record);
         record.set_groups(&self.plan.names.groups);
         record.ended = self.now;
         record.events = self.counts.events;
         record.fingerprint = self.counts.fingerprint;
         record.network = self.network.counts;
-        record.marks = self.counts.marks.iter().map(|(name, count)| ((*name).to_string(), *count)).collect();
+        record.marks = self.counts.marks.into_owned().collect();
         record
     }
 }

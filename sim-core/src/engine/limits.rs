@@ -212,7 +212,7 @@ impl<N: EngineNode> World<N> {
     /// heap allocations.
     fn estimate_memory(&self) -> u64 {
         let (record, sizes) = (&self.record, &self.node_traits.sizes);
-        let measures: usize = record.measures.values().map(Vec::len).sum();
+        let measures: usize = self.counts.measures.values().map(Vec::len).sum();
         let lists = [
             (self.slots.len(), sizes.slot + size_of::<ColdSlot>()),
             (self.queue.len(), size_of::<queue::Entry>()),

@@ -26,6 +26,7 @@ mod timers;
 use std::ops::ControlFlow;
 
 use crate::clients::session::Clients;
+use crate::collections::name_map::NameMap;
 use crate::collections::slab::Slab;
 use crate::env::clock::Clock;
 use crate::env::cpu::{Processor, ProcessorConfig, QueuedTask};
@@ -36,7 +37,7 @@ use crate::nodes::dispatch::{EngineNode, NodeTraits};
 use crate::nodes::erased::AnyNode;
 use crate::nodes::{Effect, Reply, Request, RequestId};
 use crate::records::fingerprint::Fingerprint;
-use crate::records::{NodeInfo, Record, Violation};
+use crate::records::{Measure, NodeInfo, Record, Violation};
 use crate::types::peer::Peer;
 use crate::types::time::Time;
 use event_encoding::{DecodedEntry, Event, MESSAGE, TIMER, expand_sync_id};
@@ -88,12 +89,18 @@ pub struct World<N: EngineNode> {
 struct Counts {
     events: u64,
     fingerprint: Fingerprint,
-    marks: indexmap::IndexMap<&'static str, u64>,
+    marks: NameMap<u64>,
+    measures: NameMap<Vec<Measure>>,
     /// Number of operation invocations and completions so far.
     history_events: u64,
 }
 
 impl Counts {
+    #[inline]
+    fn mark(&mut self, name: &'static str) {
+        *self.marks.entry(name) += 1;
+    }
+
     /// Allocates the history position for the next invocation or completion.
     fn next_history_position(&mut self) -> u64 {
         self.history_events += 1;

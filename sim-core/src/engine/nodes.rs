@@ -225,7 +225,7 @@ impl<N: EngineNode> World<N> {
         let Task::Input(NodeInput::Request(request)) = task else { return false };
         let late = request.deadline.is_some_and(|deadline| deadline <= self.now);
         if late {
-            *self.counts.marks.entry("too late to begin").or_insert(0) += 1;
+            self.counts.mark("too late to begin");
         }
         late
     }

@@ -1,11 +1,9 @@
 //! Storage for a node's armed timers. A single timer is stored inline, a few in a list, and many in an index. The index
 //! matters because a coordinator has one timeout per operation, so a linear search would slow down with load.
 
-use std::collections::BTreeMap;
 use std::hash::Hash;
 
-use indexmap::IndexMap;
-
+use crate::collections::FxIndexMap;
 use crate::types::time::Time;
 
 /// Maximum length of the timer list. Up to this length, a linear search is as fast as an index.
@@ -45,8 +43,8 @@ pub(super) enum Timers<T> {
 /// A large set of timers, indexed both by value and by arming number.
 #[derive(Debug)]
 pub(super) struct TimerIndex<T> {
-    timers: IndexMap<T, (Time, u32)>,
-    armings: BTreeMap<u32, T>,
+    timers: FxIndexMap<T, (Time, u32)>,
+    armings: FxIndexMap<u32, T>,
 }
 
 impl<T: Clone + Eq + Hash> TimerIndex<T> {
@@ -59,26 +57,26 @@ impl<T: Clone + Eq + Hash> TimerIndex<T> {
 
     fn arm(&mut self, armed: Armed<T>) {
         if let Some((_, arming)) = self.timers.insert(armed.timer.clone(), (armed.due, armed.arming)) {
-            self.armings.remove(&arming);
+            self.armings.swap_remove(&arming);
         }
         self.armings.insert(armed.arming, armed.timer);
     }
 
     fn fire(&mut self, arming: u32) -> Option<T> {
-        let timer = self.armings.remove(&arming)?;
+        let timer = self.armings.swap_remove(&arming)?;
         self.timers.swap_remove(&timer);
         Some(timer)
     }
 
     fn disarm(&mut self, timer: T) {
         if let Some((_, arming)) = self.timers.swap_remove(&timer) {
-            self.armings.remove(&arming);
+            self.armings.swap_remove(&arming);
         }
     }
 
     fn rearm(&mut self, index: usize, arming: u32) -> Time {
         let (timer, (due, number)) = self.timers.get_index_mut(index).expect("a timer at each place");
-        self.armings.remove(number);
+        self.armings.swap_remove(number);
         self.armings.insert(arming, timer.clone());
         *number = arming;
         *due

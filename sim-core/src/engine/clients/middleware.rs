@@ -120,7 +120,7 @@ impl<N: EngineNode> World<N> {
                 PolicyAction::Done { tag, outcome } => {
                     self.leave_layers(client, tag, outcome, received, observer)?
                 }
-                PolicyAction::Mark(name) => *self.counts.marks.entry(name).or_insert(0) += 1,
+                PolicyAction::Mark(name) => self.counts.mark(name),
             }
         }
         ControlFlow::Continue(())
@@ -307,7 +307,7 @@ impl<N: EngineNode> World<N> {
         };
         let end = if op.may_have_applied() { Outcome::Unknown(reason) } else { Outcome::Failed(reason) };
         if outcome.is_local() {
-            *self.counts.marks.entry("held back by client").or_insert(0) += 1;
+            self.counts.mark("held back by client");
         }
         self.end_operation(client, process, serial, end, None, observer)
     }

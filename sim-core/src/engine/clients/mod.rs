@@ -134,10 +134,10 @@ impl<N: EngineNode> World<N> {
         let draws = self.clients.route_draws(client, &mut self.clients.policy_rng(client, number, attempt));
         let now = self.now;
         if !self.clients.client(client).guards.admit_copy(now) {
-            *self.counts.marks.entry("held back by client").or_insert(0) += 1;
+            self.counts.mark("held back by client");
             return ControlFlow::Continue(());
         }
-        *self.counts.marks.entry("hedged").or_insert(0) += 1;
+        self.counts.mark("hedged");
         let Some(to) = self.clients.route_copy(client, process, serial, draws) else {
             return ControlFlow::Continue(());
         };
@@ -195,7 +195,7 @@ impl<N: EngineNode> World<N> {
         let state = self.clients.client(client);
         let (in_flight, guards) = (state.in_flight, &mut state.guards);
         if !guards.is_empty() && !guards.admit(first, in_flight, now, &mut rng) {
-            *self.counts.marks.entry("held back by client").or_insert(0) += 1;
+            self.counts.mark("held back by client");
             let reason = Reason::Rejected;
             let outcome = if maybe_applied { Outcome::Unknown(reason) } else { Outcome::Failed(reason) };
             return self.end_operation(client, process, serial, outcome, None, observer);

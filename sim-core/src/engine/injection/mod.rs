@@ -132,14 +132,14 @@ impl<N: EngineNode> World<N> {
             return ControlFlow::Continue(());
         }
         if !self.plan.is_quiet(index, self.now) {
-            *self.counts.marks.entry(WITHOUT_TARGET).or_insert(0) += 1;
+            self.counts.mark(WITHOUT_TARGET);
             return ControlFlow::Continue(());
         }
         let mut rng = Rng::from_key(choice);
         let targets = self.choose_targets(&spec, (cause, strikes), &mut rng);
         if targets.is_empty() && spec.fault.needs_targets() {
             // No node has the role, all targets are already down, or `keep_up` spares them.
-            *self.counts.marks.entry(WITHOUT_TARGET).or_insert(0) += 1;
+            self.counts.mark(WITHOUT_TARGET);
             return ControlFlow::Continue(());
         }
         self.plan.ids += 1;

@@ -16,6 +16,7 @@ pub(crate) mod topology;
 
 use serde::{Deserialize, Serialize};
 
+use crate::collections::FxIndexMap;
 use crate::env::random::distribution::Distribution;
 use crate::env::random::{Purpose, Rng, Streams};
 use crate::records::NetworkCounts;
@@ -89,11 +90,11 @@ pub struct Network {
     config: NetworkConfig,
     placement: Placement,
     counters: Counters,
-    states: indexmap::IndexMap<(Peer, Peer), LinkState>,
+    states: FxIndexMap<(Peer, Peer), LinkState>,
     /// Active link faults, applied on top of the link settings.
     pub(crate) link_faults: Vec<LinkFault>,
     /// State of burst-loss faults, by (sender, receiver, fault id). True in the bad state.
-    bursts: indexmap::IndexMap<(Peer, Peer, u32), bool>,
+    bursts: FxIndexMap<(Peer, Peer, u32), bool>,
     /// Messages delayed by link faults, in the order sent.
     delayed: Vec<DelayedMessage>,
     /// Length of `delayed` at which delivered messages are next purged from it.
@@ -169,9 +170,9 @@ impl Network {
             counters: Counters::new(config.draws, nodes),
             config,
             placement,
-            states: indexmap::IndexMap::new(),
+            states: FxIndexMap::default(),
             link_faults: Vec::new(),
-            bursts: indexmap::IndexMap::new(),
+            bursts: FxIndexMap::default(),
             delayed: Vec::new(),
             delayed_purge_at: 0,
             cuts: PartitionRules::default(),
