@@ -3,8 +3,8 @@
 //! file. If you regenerate a file, say why in the commit message. SQUALL_GOLDEN=raft/ runs only scenarios with that
 //! prefix.
 //!
-//! A debug build checks the first seed; `cargo test --release --test all golden` checks all three. The project's gate
-//! (its full set of checks) runs both.
+//! A debug build checks the first seed; `cargo test --release --test golden` checks all three. The project's gate
+//! (its full set of checks) runs both, which compares each model's own event loop with the type-erased one.
 
 use std::fmt::Write as _;
 use std::path::PathBuf;

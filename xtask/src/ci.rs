@@ -106,7 +106,7 @@ impl Step {
             Step::Browser => browser::run(sh, &squall()?, None)?,
             Step::Readers => readers::run(sh, &squall()?)?,
             Step::Cluster => cluster::run(sh, &squall()?)?,
-            Step::Golden => cmd!(sh, "cargo test --release --locked --test all golden").run()?,
+            Step::Golden => cmd!(sh, "cargo test --release --locked --test golden").run()?,
             Step::Packages => packages::run(sh)?,
             Step::Examples => {
                 let _target = shared_target();

@@ -1,20 +1,21 @@
 //! The agreement invariant of consensus protocols: all nodes that learn a value for a log position learn the same
 //! value.
 
-use std::collections::BTreeMap;
 use std::hash::Hash;
 use std::ops::ControlFlow;
 
 use sim_core::records::fingerprint::content_hash;
 use sim_core::{Involved, Peer, Time, Violation};
 
+use crate::kit::DenseMap;
+
 /// Checks that no two nodes learn different values for the same log position.
 #[derive(Clone, Debug, Default)]
 pub struct Agreement {
     /// For each log position, the digest of its value and the first node that learned it.
-    known: BTreeMap<u64, (u64, Peer)>,
+    known: DenseMap<(u64, Peer)>,
     /// For each node, the last log position checked.
-    compared: BTreeMap<Peer, u64>,
+    compared: Vec<u64>,
     involved: Option<Involved>,
 }
 
@@ -35,13 +36,19 @@ impl Agreement {
         value: impl Fn(u64) -> Option<V>,
         describe: impl Fn(u64, V) -> String,
     ) -> ControlFlow<Violation> {
-        let compared = self.compared.insert(node, last).unwrap_or(0);
+        if self.compared.len() <= node.index() {
+            self.compared.resize(node.index() + 1, 0);
+        }
+        let compared = std::mem::replace(&mut self.compared[node.index()], last);
+        if compared == last {
+            return ControlFlow::Continue(());
+        }
         // If the last position went backwards, the node has restarted: check its log again from the start.
         let first = if last < compared { 1 } else { compared + 1 };
         for position in first..=last {
             let Some(value) = value(position) else { continue };
             let digest = content_hash(&value);
-            let (known, by) = *self.known.entry(position).or_insert((digest, node));
+            let (known, by) = *self.known.entry(position).get_or_insert((digest, node));
             if known != digest {
                 let detail = format!("{node} learned {}, and {by} another value", describe(position, value));
                 self.involved = Some(Involved::new([node, by], [position]));

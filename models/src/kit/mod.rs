@@ -6,6 +6,7 @@
 //! | `replicated_log` | a log with epochs, which a primary writes and replicas copy |
 //! | `wal`, `sync_queue` | a write-ahead log, and messages that wait for its sync |
 //! | `agreement` | the agreement invariant of consensus protocols |
+//! | `dense_map`, `voters` | a map from log positions, and a set of votes |
 //! | `detector` | failure detectors |
 //! | `lease` | a leased lock |
 //! | `incarnation` | request IDs that stay unique across restarts |
@@ -13,6 +14,7 @@
 
 pub(crate) mod agreement;
 mod command;
+mod dense_map;
 pub(crate) mod detector;
 pub(crate) mod hash;
 pub(crate) mod incarnation;
@@ -20,8 +22,11 @@ pub(crate) mod kv_store;
 pub(crate) mod lease;
 pub(crate) mod replicated_log;
 mod sync_queue;
+mod voters;
 pub(crate) mod wal;
 
 pub use command::Command;
+pub(crate) use dense_map::DenseMap;
 pub use kv_store::KvStore;
 pub(crate) use sync_queue::SyncQueue;
+pub(crate) use voters::Voters;

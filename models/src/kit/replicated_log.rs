@@ -7,10 +7,11 @@ use std::fmt;
 use std::sync::Arc;
 
 use sim_core::Token;
+use smallvec::SmallVec;
 
 use crate::interface::surviving_writes::WriteId;
 use crate::kit::Command;
-use crate::kit::wal::codec::{Reader, Writer};
+use crate::kit::wal::codec::{ByteCounter, Reader, Sink, Writer};
 
 /// A position in the log, ordered by epoch and then index. Of two logs, the one with the greater last position has
 /// every confirmed write.
@@ -56,7 +57,7 @@ impl Position {
     /// Encodes the position as a session token, which the client sends with its next request.
     #[must_use]
     pub fn token(self) -> Token {
-        [self.epoch.to_le_bytes(), self.index.to_le_bytes()].concat().into()
+        [self.epoch.to_le_bytes(), self.index.to_le_bytes()].as_flattened().into()
     }
 
     /// Decodes a session token. Returns `None` if it is malformed.
@@ -99,7 +100,8 @@ impl Log {
     /// Returns up to `max` entries after `index`.
     #[must_use]
     pub fn entries_after(&self, index: u64, max: usize) -> Vec<Arc<Entry>> {
-        self.entries.iter().skip(index as usize).take(max).cloned().collect()
+        let later = self.entries.get(index as usize..).unwrap_or_default();
+        later[..max.min(later.len())].to_vec()
     }
 
     /// Adds an entry at the end.
@@ -154,9 +156,17 @@ impl Log {
     }
 }
 
+/// Returns the highest index that at least `count` of the `indexes` have reached, or `None` if there are fewer. `count`
+/// must not be zero.
+pub(crate) fn reached_by(count: usize, indexes: impl Iterator<Item = u64>) -> Option<u64> {
+    let mut indexes: SmallVec<[u64; 8]> = indexes.collect();
+    indexes.sort_unstable();
+    indexes.get(indexes.len().checked_sub(count)?).copied()
+}
+
 impl Entry {
     /// Encodes this entry and its index as a disk record.
-    pub(crate) fn write(&self, index: u64, out: &mut Vec<u8>) {
+    pub(crate) fn write(&self, index: u64, out: &mut impl Sink) {
         let mut writer = Writer(out);
         writer.number(index);
         writer.number(self.epoch);
@@ -168,9 +178,9 @@ impl Entry {
 
     /// Returns the entry's size in a message.
     pub(crate) fn bytes(&self) -> u32 {
-        let mut bytes = Vec::new();
+        let mut bytes = ByteCounter(0);
         self.write(0, &mut bytes);
-        bytes.len() as u32
+        bytes.0 as u32
     }
 }
 

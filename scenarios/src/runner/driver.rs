@@ -28,7 +28,8 @@ pub(crate) type OptionalObserver<'a> = Option<&'a mut dyn DynObserver<AnyNode>>;
 /// Runs a scenario to the end. Other threads can follow its progress through `pulse`.
 pub(crate) fn run_to_end(scenario: &Scenario, seed: u64, pulse: Option<&Arc<ProgressHandle>>) -> Record {
     let model = scenario.model.get();
-    let fast = if scenario.cluster.versions.is_empty() { model.run_fast(scenario, seed, pulse) } else { None };
+    let fast =
+        if scenario.cluster.versions.is_empty() { model.run_fast(scenario, seed, pulse) } else { None };
     fast.unwrap_or_else(|| {
         let mut looks = ReplicaSampler::of(scenario).with_pulse(pulse.cloned());
         let world = drive_to(scenario, model, seed, Time::NEVER, (None, &mut looks));
@@ -160,7 +161,9 @@ pub(crate) fn fast<M: Model>(
     pulse: Option<&Arc<ProgressHandle>>,
 ) -> Option<Record> {
     if let (Some(run), None) = (M::FAST, &scenario.run.stop) {
-        return Some(typed(scenario, model, (seed, pulse), &mut |world, until, checker| run(world, until, checker)));
+        return Some(typed(scenario, model, (seed, pulse), &mut |world, until, checker| {
+            run(world, until, checker)
+        }));
     }
     if const { IS_RELEASE_BUILD } { Some(typed_with_stop(scenario, model, seed, pulse)) } else { None }
 }
@@ -182,7 +185,11 @@ fn typed_with_stop<M: Model>(
 }
 
 /// An event loop for model `M`, which runs until the given time and checks the invariants if there are any.
-type EventLoop<'a, M> = dyn FnMut(&mut World<<M as Model>::Node>, Time, Option<&mut <M as Model>::Invariants>) -> ControlFlow<Violation>
+type EventLoop<'a, M> = dyn FnMut(
+        &mut World<<M as Model>::Node>,
+        Time,
+        Option<&mut <M as Model>::Invariants>,
+    ) -> ControlFlow<Violation>
     + 'a;
 
 /// Runs a scenario to the end in a `World` of the model's node type.

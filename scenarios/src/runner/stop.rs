@@ -44,8 +44,14 @@ impl StopAt<'_> {
 }
 
 impl<N: EngineNode> Observer<N> for StopAt<'_> {
-    #[inline(always)]
+    const WANTS_DETAILS: bool = false;
+
     fn before(&mut self, at: Time, _: Fingerprint, _: &SimEvent<'_, N>) -> ControlFlow<Violation> {
+        Observer::<N>::before_any(self, at)
+    }
+
+    #[inline(always)]
+    fn before_any(&mut self, at: Time) -> ControlFlow<Violation> {
         if self.remaining > 0 {
             return ControlFlow::Continue(());
         }

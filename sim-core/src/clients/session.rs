@@ -11,7 +11,7 @@ use crate::clients::middleware::{Layers, OperationTokens};
 use crate::clients::operation::Op;
 use crate::clients::route::{RouteDraws, Router};
 use crate::clients::script::{self, Scripted};
-use crate::clients::timeouts::{Attempt, PendingTimeout, TimeoutList};
+use crate::clients::timeouts::{Attempt, PendingTimeout, TimeoutList, TimeoutSlot};
 use crate::clients::workload::{Generator, Values};
 use crate::collections::int_index::IntIndex;
 use crate::env::random::{Purpose, Rng, Streams};
@@ -192,6 +192,7 @@ impl Clients {
     }
 
     /// Returns the next operation of a scripted client.
+    #[inline]
     fn scripted(&self, client: usize) -> Option<&Scripted> {
         let group = self.group(client);
         group.script.as_ref()?.get(client - group.first)?.get(self.list[client].issued as usize)
@@ -332,10 +333,12 @@ impl Clients {
     }
 
     /// Returns true if an earlier attempt may already have taken effect when the client sent request `id`.
+    #[inline]
     pub(crate) fn may_be_duplicate(&self, id: &RequestId) -> bool {
-        let (client, process) = self.owner(id.process);
-        id.attempt > 1
-            && !self.op_of(client, process, id.serial).is_some_and(|op| op.is_clean_attempt(id.attempt))
+        id.attempt > 1 && {
+            let (client, process) = self.owner(id.process);
+            !self.op_of(client, process, id.serial).is_some_and(|op| op.is_clean_attempt(id.attempt))
+        }
     }
 
     /// Returns the index of a client's group.
@@ -344,9 +347,20 @@ impl Clients {
         self.list[client].group
     }
 
+    /// Adds a timeout to a client group's list.
     #[inline]
-    pub(crate) fn timeouts(&mut self, group: usize) -> &mut TimeoutList {
-        &mut self.groups[group].timeouts
+    pub(crate) fn add_timeout(&mut self, group: usize, timeout: PendingTimeout) -> TimeoutSlot {
+        if self.groups[group].timeouts.is_full() {
+            self.purge_timeouts(group);
+        }
+        self.groups[group].timeouts.add(timeout)
+    }
+
+    #[cold]
+    fn purge_timeouts(&mut self, group: usize) {
+        let mut timeouts = std::mem::take(&mut self.groups[group].timeouts);
+        timeouts.purge(|attempt| self.is_waited_for(attempt));
+        self.groups[group].timeouts = timeouts;
     }
 
     /// Removes a client group's expired timeout. Returns the attempt that timed out, and the next timeout whose attempt

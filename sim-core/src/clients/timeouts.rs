@@ -55,7 +55,25 @@ pub(crate) enum TimeoutSlot {
 #[derive(Debug, Default)]
 pub(crate) struct TimeoutList(VecDeque<PendingTimeout>);
 
+/// Length from which a full list is purged before it grows.
+const PURGE_LEN_MIN: usize = 256;
+
 impl TimeoutList {
+    /// Returns whether the list is long, and must grow to take another timeout.
+    #[inline]
+    pub(crate) fn is_full(&self) -> bool {
+        self.0.len() == self.0.capacity() && self.0.len() >= PURGE_LEN_MIN
+    }
+
+    /// Drops the timeouts that no longer matter, so that a long timeout does not keep every attempt of a run. The head
+    /// stays, because it is on the event queue, and so does the tail, which decides what is in order.
+    pub(crate) fn purge(&mut self, mut matters: impl FnMut(Attempt) -> bool) {
+        let (mut indexes, len) = (0.., self.0.len());
+        self.0.retain(|wait| indexes.next().is_some_and(|i| i == 0 || i + 1 == len) || matters(wait.attempt));
+        // Leave room for as many again, so that purging takes constant time per timeout.
+        self.0.reserve(self.0.len());
+    }
+
     /// Appends a timeout if it expires after all others in the list, and returns where it was stored.
     #[inline(always)]
     pub(crate) fn add(&mut self, wait: PendingTimeout) -> TimeoutSlot {
@@ -121,6 +139,9 @@ mod tests {
             match (coming, first) {
                 (Some(&(at, seq, takes)), first) if first.is_none_or(|(due, ..)| at <= due) => {
                     let wait = wait(at + takes, seq);
+                    if seq % 4 == 0 {
+                        patience.purge(|attempt| matters(attempt.serial, Time(at)));
+                    }
                     match if all { TimeoutSlot::OutOfOrder } else { patience.add(wait) } {
                         TimeoutSlot::Appended => {}
                         slot => queue.extend([(wait.order(), slot == TimeoutSlot::OutOfOrder)]),

@@ -55,6 +55,7 @@ impl<T> Slab<T> {
     }
 
     /// Returns the value in a slot, or `None` if the slot is free.
+    #[inline(always)]
     pub(crate) fn get(&self, slot: u32) -> Option<&T> {
         match self.slots.get(slot as usize)? {
             Slot::Full(value) => Some(value),
@@ -77,15 +78,25 @@ impl<T> Slab<T> {
     ///
     /// # Panics
     /// Panics if the slot is free, which would mean that an event is handled twice.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn take(&mut self, slot: u32) -> T {
-        match std::mem::replace(&mut self.slots[slot as usize], Slot::Free(self.free)) {
-            Slot::Full(value) => {
-                self.free = slot;
-                value
-            }
-            Slot::Free(_) => unreachable!("a slot is taken once"),
+        let entry = &mut self.slots[slot as usize];
+        // Checking first lets the compiler move the value straight to its destination.
+        assert!(matches!(entry, Slot::Full(_)), "a slot is taken once");
+        let next = std::mem::replace(&mut self.free, slot);
+        match std::mem::replace(entry, Slot::Free(next)) {
+            Slot::Full(value) => value,
+            Slot::Free(_) => unreachable!(),
         }
+    }
+}
+
+impl<T> std::ops::Index<u32> for Slab<T> {
+    type Output = T;
+
+    #[inline(always)]
+    fn index(&self, slot: u32) -> &T {
+        self.get(slot).expect("a slot is read before it is taken")
     }
 }
 

@@ -7,7 +7,6 @@ use std::ops::ControlFlow;
 
 use crate::engine::observer::{CausalLink, Observer};
 use crate::engine::{Flow, World};
-use crate::nodes::Effect;
 use crate::nodes::dispatch::EngineNode;
 use crate::types::peer::Peer;
 
@@ -23,7 +22,7 @@ impl<N: EngineNode> World<N> {
 
     #[inline(always)]
     pub(super) fn link<O: Observer<N>>(&self, observer: &mut O, link: CausalLink) {
-        if O::ACTIVE && self.reports_links {
+        if O::WANTS_DETAILS && self.reports_links {
             observer.link(link);
         }
     }
@@ -38,7 +37,7 @@ impl<N: EngineNode> World<N> {
     /// Reports to the observer every event that the node or the engine has scheduled since the checkpoint `before`.
     #[inline]
     pub(super) fn link_since<O: Observer<N>>(&self, node: Peer, before: SeqCheckpoint, observer: &mut O) {
-        if O::ACTIVE && self.reports_links {
+        if O::WANTS_DETAILS && self.reports_links {
             let from_node = (before.0 + 1..=self.slots[node.index()].seq).map(|seq| self.tie_key(node, seq));
             let engine = (before.1 + 1..=self.engine_seq).map(|seq| self.tie_key(Peer::ENGINE, seq));
             from_node.chain(engine).for_each(|tie| observer.link(CausalLink::SetsOut(tie)));
@@ -50,18 +49,11 @@ impl<N: EngineNode> World<N> {
     pub(super) fn apply_effects_linked<O: Observer<N>>(&mut self, node: Peer, observer: &mut O) -> Flow {
         self.effects.reverse();
         let mut halted = None;
-        while let Some(effect) = self.effects.last() {
+        while let Some(rest) = self.effects.len().checked_sub(1) {
             observer.link(CausalLink::Effect);
-            if let Effect::Halt(reason) = effect {
-                // A halt applies after all other effects, wherever it is in the buffer.
-                halted = Some(*reason);
-                self.effects.pop();
-                continue;
-            }
             let before = self.seq_checkpoint(node);
-            if let ControlFlow::Break(violation) = self.apply_last_effect(node, observer) {
-                let _ = self.apply_reversed(node, &mut ());
-                return ControlFlow::Break(violation);
+            if let Some(interruption) = self.apply_down_to(rest, node) {
+                self.on_interruption(interruption, &mut halted, node, observer)?;
             }
             self.link_since(node, before, observer);
         }

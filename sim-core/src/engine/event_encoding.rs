@@ -18,6 +18,7 @@ use crate::engine::queue::Entry;
 use crate::engine::{World, clients};
 use crate::env::disk::{SyncId, SyncResult};
 use crate::env::random::{mix, unmix};
+use crate::nodes::Effect;
 use crate::nodes::dispatch::EngineNode;
 use crate::types::peer::Peer;
 use crate::types::time::Time;
@@ -137,21 +138,7 @@ impl<N: EngineNode> World<N> {
     /// scheduled.
     #[inline(always)]
     fn schedule_entry(&mut self, at: Time, source: Peer, seq: u32, what: DecodedEntry, target: u32) {
-        self.enqueue_other(at, source, seq, what.encode(), target);
-    }
-
-    /// Enqueues any entry other than a message or a timer. These entries share one copy of `enqueue`, because inlining
-    /// it at every call site would overflow the instruction cache.
-    #[inline(never)]
-    fn enqueue_other(&mut self, at: Time, source: Peer, seq: u32, slot: u32, target: u32) {
-        self.enqueue(at, source, seq, slot, target);
-    }
-
-    /// Pushes a queue entry on behalf of `source`. `seq` numbers it among the events that `source` has scheduled.
-    #[inline(always)]
-    fn enqueue(&mut self, at: Time, source: Peer, seq: u32, slot: u32, target: u32) {
-        let tie = self.tie_key(source, seq);
-        self.queue.push(Entry { at, tie, slot, target });
+        self.queue.push_shared(Entry { at, tie: self.tie_key(source, seq), slot: what.encode(), target });
     }
 
     /// Returns the key that orders simultaneous events. It combines the source and its sequence number, scrambled if
@@ -207,14 +194,23 @@ impl<N: EngineNode> World<N> {
         self.schedule(at, node, seq, event);
     }
 
-    /// Schedules the arrival of a message.
+    /// Stores a message, which `message` may take from the buffered effects, and returns the queue entry of its
+    /// arrival. Returns `None` if it never arrives.
     #[inline(always)]
-    pub(super) fn schedule_message(&mut self, at: Time, from: Peer, to: Peer, message: N::Message) {
+    pub(super) fn store_message(
+        &mut self,
+        at: Time,
+        from: Peer,
+        to: Peer,
+        message: impl FnOnce(&mut Vec<Effect<N::Message, N::Timer>>) -> N::Message,
+    ) -> Option<Entry> {
         let seq = self.node_seq(from);
-        if at != Time::NEVER {
-            let slot = self.messages.insert(|| message);
-            self.enqueue(at, from, seq, MESSAGE | slot, to.raw());
+        if at == Time::NEVER {
+            drop(message(&mut self.effects));
+            return None;
         }
+        let slot = self.messages.insert(|| message(&mut self.effects));
+        Some(Entry { at, tie: self.tie_key(from, seq), slot: MESSAGE | slot, target: to.raw() })
     }
 
     /// Schedules a timer to fire.
@@ -222,7 +218,12 @@ impl<N: EngineNode> World<N> {
     pub(super) fn schedule_timer(&mut self, at: Time, node: Peer, arming: u32) {
         let seq = self.node_seq(node);
         if at != Time::NEVER {
-            self.enqueue(at, node, seq, TIMER | arming, node.raw());
+            self.queue.push(Entry {
+                at,
+                tie: self.tie_key(node, seq),
+                slot: TIMER | arming,
+                target: node.raw(),
+            });
         }
     }
 

@@ -2,7 +2,7 @@
 //!
 //! The loop pops the earliest event, ordered by (time, source, the source's sequence number), processes it, and records
 //! its effects. The engine knows no protocol. Submodules cover the event queue, observers, configuration (`config`),
-//! startup, event encoding, prefetching, node events, handler effects, clients (with replies, timeouts and policies),
+//! startup, event encoding, prefetching, node events, handlers and their effects, sending, clients (with replies, timeouts and policies),
 //! fault injection, manual interventions, resource [`limits`], and the final record.
 
 mod apply_intervention;
@@ -13,6 +13,7 @@ mod config;
 mod effects;
 mod event_encoding;
 mod finish;
+mod handlers;
 mod injection;
 mod layout;
 pub mod limits;
@@ -20,6 +21,7 @@ mod nodes;
 pub mod observer;
 mod prefetch;
 pub(crate) mod queue;
+mod sending;
 pub(crate) mod shared_config;
 mod timers;
 
@@ -41,6 +43,7 @@ use crate::records::{Measure, NodeInfo, Record, Violation};
 use crate::types::peer::Peer;
 use crate::types::time::Time;
 use event_encoding::{DecodedEntry, Event, MESSAGE, TIMER, expand_sync_id};
+use handlers::{Handled, finished};
 use observer::{CausalLink, Observer, SimEvent};
 use queue::Queue;
 use timers::Timers;
@@ -99,6 +102,11 @@ impl Counts {
     #[inline]
     fn mark(&mut self, name: &'static str) {
         *self.marks.entry(name) += 1;
+    }
+
+    #[inline(never)]
+    fn measure(&mut self, name: &'static str, measure: Measure) {
+        self.measures.entry(name).push(measure);
     }
 
     /// Allocates the history position for the next invocation or completion.
@@ -329,34 +337,47 @@ impl<N: EngineNode> World<N> {
             };
             self.prefetch_next();
             self.now = entry.at;
-            self.until_limit_check -= 1;
+            self.until_limit_check = self.until_limit_check.wrapping_sub(1);
             if self.until_limit_check == 0 {
                 self.check_limits()?;
             }
             let (tie, slot) = (entry.tie, entry.slot);
             self.link(observer, CausalLink::Arrives(tie));
             self.link(observer, CausalLink::Reached(entry.at));
-            if slot >> 30 == MESSAGE >> 30 {
-                self.arrive(tie, slot & !MESSAGE, Peer::from_raw(entry.target), observer)?;
+            let handled = if slot >> 30 == MESSAGE >> 30 {
+                self.arrive(tie, slot & !MESSAGE, Peer::from_raw(entry.target), observer)?
             } else if slot >> 30 == TIMER >> 30 {
-                self.timer_due(tie, Peer::node(entry.target), slot & !TIMER, observer)?;
+                self.timer_due(tie, Peer::from_raw(entry.target), slot & !TIMER, observer)?
             } else {
-                self.dispatch_other(tie, slot, entry.target, observer)?;
+                self.dispatch_other(tie, slot, entry.target, observer)?
+            };
+            if let Some(node) = handled {
+                self.finish_handler(node, observer, |world, rest, node| {
+                    world.apply_down_to_inlined(rest, node)
+                })?;
             }
         }
     }
 
     /// Dispatches a queue entry that is neither a message nor a timer.
     #[inline(never)]
-    fn dispatch_other<O: Observer<N>>(&mut self, tie: u64, slot: u32, target: u32, observer: &mut O) -> Flow {
-        let slot = match DecodedEntry::decode(slot) {
-            DecodedEntry::Sync { low, result } => return self.synced(tie, target, low, result, observer),
-            DecodedEntry::Request(slot) => {
-                return self.request_arrives(tie, Peer::from_raw(target), slot, observer);
-            }
-            DecodedEntry::Reply(slot) => return self.deliver_reply(tie, slot, observer),
-            DecodedEntry::Event(slot) => slot,
-        };
+    fn dispatch_other<O: Observer<N>>(
+        &mut self,
+        tie: u64,
+        slot: u32,
+        target: u32,
+        observer: &mut O,
+    ) -> Handled {
+        match DecodedEntry::decode(slot) {
+            DecodedEntry::Sync { low, result } => self.synced(tie, target, low, result, observer),
+            DecodedEntry::Request(slot) => self.request_arrives(tie, Peer::from_raw(target), slot, observer),
+            DecodedEntry::Reply(slot) => finished(self.deliver_reply(tie, slot, observer)),
+            DecodedEntry::Event(slot) => finished(self.dispatch_event(tie, slot, observer)),
+        }
+    }
+
+    #[inline]
+    fn dispatch_event<O: Observer<N>>(&mut self, tie: u64, slot: u32, observer: &mut O) -> Flow {
         match self.events.take(slot) {
             Event::Done { node, boot, slot } => self.finish_task(tie, node, boot, slot, observer),
             Event::Client(due) => self.run_client_action(tie, due, observer),
@@ -378,12 +399,12 @@ impl<N: EngineNode> World<N> {
     }
 
     /// Notifies the observer of an event before the engine processes it.
-    #[inline]
+    #[inline(always)]
     fn notify_before<O: Observer<N>>(&self, observer: &mut O, happening: &SimEvent<'_, N>) -> Flow {
-        if O::ACTIVE {
+        if O::WANTS_DETAILS {
             observer.before(self.now, self.counts.fingerprint, happening)
         } else {
-            ControlFlow::Continue(())
+            observer.before_any(self.now)
         }
     }
 }

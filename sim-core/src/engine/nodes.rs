@@ -1,9 +1,10 @@
-//! Event handling at a node: boot, crash, message arrival, the CPU queue, and calls to handlers.
+//! Event handling at a node: boot, crash, message arrival, and the CPU queue.
 
 use std::ops::ControlFlow;
 
+use crate::engine::handlers::{Handled, finished};
 use crate::engine::injection::plan::TriggerEvent;
-use crate::engine::observer::{CausalLink, Observer, SimEvent, Step};
+use crate::engine::observer::{CausalLink, Observer, SimEvent};
 use crate::engine::{Event, Flow, Kind, World, expand_sync_id};
 use crate::env::cpu::{Overflow, QueuedTask, Task, apply_slowdowns};
 use crate::env::disk::{SyncId, SyncResult};
@@ -11,7 +12,7 @@ use crate::env::random::Purpose;
 use crate::env::usage::Activity;
 use crate::faults::Crash;
 use crate::nodes::dispatch::EngineNode;
-use crate::nodes::{Context, NodeInput, Reply};
+use crate::nodes::{NodeInput, Reply};
 use crate::records::fingerprint::content_hash;
 use crate::records::{ProcessChange, ProcessEvent};
 use crate::types::peer::Peer;
@@ -23,6 +24,7 @@ const FALSE_SYNC_BLOCKS: u64 = 1 << 61;
 
 impl<N: EngineNode> World<N> {
     /// Starts or restarts a node's process.
+    #[inline(never)]
     pub(super) fn boot<O: Observer<N>>(&mut self, node: Peer, observer: &mut O) -> Flow {
         let rest = &mut self.cold_slots[node.index()];
         rest.boot += 1;
@@ -35,8 +37,7 @@ impl<N: EngineNode> World<N> {
             self.record_process_event(node, ProcessEvent::Up, observer)?;
         }
         self.hash_event(u64::from(node.raw()), Kind::Boot, node, u64::from(boot));
-        self.notify_before(observer, &SimEvent::Work { node, work: &NodeInput::Boot })?;
-        self.run_handler(node, NodeInput::Boot, observer)?;
+        self.deliver(node, NodeInput::Boot, observer)?;
         self.check_triggers(TriggerEvent::Boots, node);
         ControlFlow::Continue(())
     }
@@ -110,32 +111,49 @@ impl<N: EngineNode> World<N> {
     }
 
     /// Handles the arrival of a message at its receiver.
-    #[inline]
+    #[inline(always)]
     pub(super) fn arrive<O: Observer<N>>(
         &mut self,
         tie: u64,
-        message: u32,
+        stored: u32,
         to: Peer,
         observer: &mut O,
-    ) -> Flow {
-        let message = self.messages.take(message);
+    ) -> Handled {
         let from = self.source(tie);
         let slot = &self.slots[to.index()];
         if slot.state.is_none() || self.network.blocks_arrival(from, to) {
-            return self.drop_on_arrival(tie, from, to, &message, observer);
+            return finished(self.drop_on_arrival(tie, from, to, stored, observer));
         }
-        let plain = slot.hardware.is_none();
+        let has_hardware = slot.hardware.is_some();
         self.network.counts.delivered = self.network.counts.delivered.wrapping_add(1);
-        self.hash_event(tie, Kind::Message, to, N::content(&message));
+        self.hash_event(tie, Kind::Message, to, N::content(&self.messages[stored]));
         if self.plan.watches_messages {
-            self.check_triggers(TriggerEvent::Receives(N::kind(&message)), to);
+            self.check_triggers(TriggerEvent::Receives(N::kind(&self.messages[stored])), to);
         }
-        let work = NodeInput::Message { from, message };
-        if plain {
-            self.deliver_now(to, work, observer)
-        } else {
-            self.submit_task(to, (tie, Task::Input(work)), observer)
+        if has_hardware {
+            return finished(self.submit_message(tie, from, to, stored, observer));
         }
+        let message = self.messages.take(stored);
+        self.deliver_as(
+            to,
+            message,
+            observer,
+            |message| NodeInput::Message { from, message },
+            |state, message, ctx| state.handle_message(from, message, ctx),
+        )
+    }
+
+    #[inline(never)]
+    fn submit_message<O: Observer<N>>(
+        &mut self,
+        tie: u64,
+        from: Peer,
+        to: Peer,
+        stored: u32,
+        observer: &mut O,
+    ) -> Flow {
+        let message = self.messages.take(stored);
+        self.submit_task(to, (tie, Task::Input(NodeInput::Message { from, message })), observer)
     }
 
     /// Drops an arriving message because a partition blocks it or the receiver is down.
@@ -145,9 +163,10 @@ impl<N: EngineNode> World<N> {
         tie: u64,
         from: Peer,
         to: Peer,
-        message: &N::Message,
+        stored: u32,
         observer: &mut O,
     ) -> Flow {
+        let message = &self.messages.take(stored);
         let kind = N::kind(message);
         let reason =
             self.network.blocks_arrival(from, to).then_some(crate::env::network::DropReason::Blocked);
@@ -185,19 +204,19 @@ impl<N: EngineNode> World<N> {
         to: Peer,
         slot: u32,
         observer: &mut O,
-    ) -> Flow {
+    ) -> Handled {
         let request = self.requests.take(slot);
         let client = request.id.client;
         if self.network.blocks_arrival(client, to) {
             self.network.counts.blocked += 1;
-            return self.record_drop(
+            return finished(self.record_drop(
                 tie,
                 client,
                 to,
                 "request",
                 Some(crate::env::network::DropReason::Blocked),
                 observer,
-            );
+            ));
         }
         self.hash_event(tie, Kind::Request, to, content_hash(&request));
         let slot = &self.slots[to.index()];
@@ -206,17 +225,16 @@ impl<N: EngineNode> World<N> {
             // The machine is up but the process is down, so the connection is refused.
             self.network.counts.to_dead += 1;
             self.send_reply(to, request.id, Reply::Rejected);
-            return self.notify_before(
+            return finished(self.notify_before(
                 observer,
                 &SimEvent::Dropped { from: client, to, kind: "request", why: None },
-            );
+            ));
         }
         self.network.counts.delivered += 1;
-        let work = NodeInput::Request(request);
         if plain {
-            self.deliver_now(to, work, observer)
+            self.deliver_request(to, request, observer)
         } else {
-            self.submit_task(to, (tie, Task::Input(work)), observer)
+            finished(self.submit_task(to, (tie, Task::Input(NodeInput::Request(request))), observer))
         }
     }
 
@@ -230,26 +248,26 @@ impl<N: EngineNode> World<N> {
         late
     }
 
-    #[inline]
+    #[inline(always)]
     pub(super) fn timer_due<O: Observer<N>>(
         &mut self,
         tie: u64,
         node: Peer,
         arming: u32,
         observer: &mut O,
-    ) -> Flow {
+    ) -> Handled {
         // Ignore a timer that was cancelled, re-armed, or armed before the last crash.
         let slot = &mut self.slots[node.index()];
         if slot.hardware.is_some() {
             if slot.state.is_none() || !slot.timers.is_armed(arming) {
-                return ControlFlow::Continue(());
+                return ControlFlow::Continue(None);
             }
             self.hash_event(tie, Kind::Timer, node, u64::from(arming));
-            return self.submit_task(node, (tie, Task::Timer(arming)), observer);
+            return finished(self.submit_task(node, (tie, Task::Timer(arming)), observer));
         }
-        let Some(timer) = slot.timers.fire(arming) else { return ControlFlow::Continue(()) };
+        let Some(timer) = slot.timers.fire(arming) else { return ControlFlow::Continue(None) };
         self.hash_event(tie, Kind::Timer, node, u64::from(arming));
-        self.deliver_now(node, NodeInput::Timer(timer), observer)
+        self.deliver_as(node, timer, observer, NodeInput::Timer, N::handle_timer)
     }
 
     pub(super) fn synced<O: Observer<N>>(
@@ -259,13 +277,13 @@ impl<N: EngineNode> World<N> {
         low: u32,
         result: SyncResult,
         observer: &mut O,
-    ) -> Flow {
+    ) -> Handled {
         let node = self.source(tie);
         let (slot, rest) = (&self.slots[node.index()], &mut self.cold_slots[node.index()]);
         if rest.boot != boot || slot.state.is_none() {
-            return ControlFlow::Continue(());
+            return ControlFlow::Continue(None);
         }
-        let Some(disk) = &mut rest.disk else { return ControlFlow::Continue(()) };
+        let Some(disk) = &mut rest.disk else { return ControlFlow::Continue(None) };
         let plain = slot.hardware.is_none();
         let sync = expand_sync_id(low, disk.latest_sync());
         // A sync scheduled to fail succeeds if the disk fault has ended in the meantime.
@@ -283,11 +301,13 @@ impl<N: EngineNode> World<N> {
             disk.complete_sync(sync);
         }
         self.hash_event(tie, Kind::Synced, node, content_hash(&(sync, result)));
-        let work = NodeInput::Synced(sync, result);
+        let to_work = |sync| NodeInput::Synced(sync, result);
         if plain {
-            self.deliver_now(node, work, observer)
+            self.deliver_as(node, sync, observer, to_work, |state, sync, ctx| {
+                state.handle_synced(sync, result, ctx)
+            })
         } else {
-            self.submit_task(node, (tie, Task::Input(work)), observer)
+            finished(self.submit_task(node, (tie, Task::Input(to_work(sync))), observer))
         }
     }
 
@@ -426,74 +446,14 @@ impl<N: EngineNode> World<N> {
                 NodeInput::Timer(timer)
             }
         };
-        self.deliver_now(node, work, observer)
+        self.deliver(node, work, observer)
     }
 
     /// Reports a failed sync to a node. If the node halts in response and the disk fault has already ended, the node
     /// restarts immediately.
     #[cold]
     fn report_sync_failure<O: Observer<N>>(&mut self, node: Peer, sync: SyncId, observer: &mut O) -> Flow {
-        self.deliver_now(node, NodeInput::Synced(sync, SyncResult::Failed), observer)?;
+        self.deliver(node, NodeInput::Synced(sync, SyncResult::Failed), observer)?;
         self.restart_if_disk_works(node, observer)
-    }
-
-    /// Notifies the observer and runs the handler immediately, without CPU queueing.
-    #[inline(always)]
-    fn deliver_now<O: Observer<N>>(&mut self, node: Peer, work: NodeInput<N>, observer: &mut O) -> Flow {
-        self.notify_before(observer, &SimEvent::Work { node, work: &work })?;
-        self.run_handler(node, work, observer)
-    }
-
-    /// Runs a node's handler and applies the effects that it requests.
-    #[inline(always)]
-    fn run_handler<O: Observer<N>>(&mut self, node: Peer, work: NodeInput<N>, observer: &mut O) -> Flow {
-        let (slot, rest) = (&mut self.slots[node.index()], &mut self.cold_slots[node.index()]);
-        let (now, wall, uncertainty) = match &slot.hardware {
-            None => (self.now, self.now, SimDuration::ZERO),
-            Some(body) => {
-                (body.clock.monotonic(self.now), body.clock.wall(self.now), body.clock.uncertainty())
-            }
-        };
-        let mut context = Context {
-            me: node,
-            life: rest.boot,
-            now,
-            wall,
-            uncertainty,
-            may_repeat: false,
-            slow: slot.hardware.as_ref().map_or(&[], |body| &body.processor.slow),
-            buggify: slot.hardware.as_ref().map_or(&[], |body| &body.buggify),
-            usage: slot.hardware.as_ref().and_then(|body| body.processor.usage.as_deref()),
-            rng: &mut slot.rng,
-            disk: &mut rest.disk,
-            effects: &mut self.effects,
-        };
-        let state = &mut slot.state;
-        match work {
-            NodeInput::Boot => {
-                *state = Some(N::start(&self.groups[usize::from(rest.group)].config, &mut context))
-            }
-            NodeInput::Request(mut request) => {
-                if let Some(deadline) = &mut request.deadline {
-                    *deadline = now + deadline.since(self.now);
-                }
-                context.may_repeat = self.clients.may_be_duplicate(&request.id);
-                if let Some(state) = state {
-                    state.work(NodeInput::Request(request), &mut context);
-                }
-            }
-            work => {
-                if let Some(state) = state {
-                    state.work(work, &mut context);
-                }
-            }
-        }
-        if O::ACTIVE {
-            let step = Step { at: self.now, node, effects: &self.effects, states: self.states() };
-            if let ControlFlow::Break(violation) = observer.after(&step) {
-                return self.apply_unobserved(node, violation);
-            }
-        }
-        self.apply_effects(node, observer)
     }
 }

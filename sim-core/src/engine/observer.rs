@@ -96,9 +96,20 @@ pub enum CausalLink {
 pub trait Observer<N: EngineNode> {
     /// False if the observer ignores all events, which lets the engine skip reporting them.
     const ACTIVE: bool = true;
-    /// True if the observer only inspects node state after each handler. With type-erased nodes, [`Observer::before`]
-    /// is then not called, and [`Step::effects`] is empty.
+    /// True if the observer only inspects node state after each handler. The engine then need not call
+    /// [`Observer::before`] or [`Observer::link`], and with type-erased nodes, [`Step::effects`] is empty.
     const NODES_ONLY: bool = false;
+    /// False if the engine may call `before_any` in place of [`Observer::before`], and report no links.
+    #[doc(hidden)]
+    const WANTS_DETAILS: bool = Self::ACTIVE && !Self::NODES_ONLY;
+
+    /// Called before an event takes effect, if no observer of the run wants details.
+    #[doc(hidden)]
+    #[inline(always)]
+    fn before_any(&mut self, at: Time) -> ControlFlow<Violation> {
+        let _ = at;
+        ControlFlow::Continue(())
+    }
 
     /// Called before an event takes effect. `fingerprint` already includes the event.
     fn before(
@@ -242,6 +253,12 @@ impl<N: EngineNode> Observer<N> for () {
 
 impl<N: EngineNode, A: Observer<N>, B: Observer<N>> Observer<N> for (A, B) {
     const ACTIVE: bool = A::ACTIVE || B::ACTIVE;
+    const WANTS_DETAILS: bool = A::WANTS_DETAILS || B::WANTS_DETAILS;
+    #[inline(always)]
+    fn before_any(&mut self, at: Time) -> ControlFlow<Violation> {
+        self.0.before_any(at)?;
+        self.1.before_any(at)
+    }
     #[inline]
     fn before(
         &mut self,
@@ -272,6 +289,11 @@ impl<N: EngineNode, A: Observer<N>, B: Observer<N>> Observer<N> for (A, B) {
 
 impl<N: EngineNode, A: Observer<N>> Observer<N> for Option<A> {
     const ACTIVE: bool = A::ACTIVE;
+    const WANTS_DETAILS: bool = A::WANTS_DETAILS;
+    #[inline(always)]
+    fn before_any(&mut self, at: Time) -> ControlFlow<Violation> {
+        self.as_mut().map_or(ControlFlow::Continue(()), |observer| observer.before_any(at))
+    }
     #[inline]
     fn before(
         &mut self,
@@ -281,9 +303,12 @@ impl<N: EngineNode, A: Observer<N>> Observer<N> for Option<A> {
     ) -> ControlFlow<Violation> {
         self.as_mut().map_or(ControlFlow::Continue(()), |observer| observer.before(at, fingerprint, event))
     }
-    #[inline]
+    #[inline(always)]
     fn after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
-        self.as_mut().map_or(ControlFlow::Continue(()), |observer| observer.after(step))
+        match self {
+            Some(observer) if A::ACTIVE => observer.after(step),
+            _ => ControlFlow::Continue(()),
+        }
     }
     #[inline]
     fn link(&mut self, link: CausalLink) {
@@ -301,6 +326,11 @@ impl<N: EngineNode, A: Observer<N>> Observer<N> for Option<A> {
 
 impl<N: EngineNode, A: Observer<N>> Observer<N> for &mut A {
     const ACTIVE: bool = A::ACTIVE;
+    const WANTS_DETAILS: bool = A::WANTS_DETAILS;
+    #[inline(always)]
+    fn before_any(&mut self, at: Time) -> ControlFlow<Violation> {
+        (**self).before_any(at)
+    }
     #[inline]
     fn before(
         &mut self,

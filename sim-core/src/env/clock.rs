@@ -63,6 +63,7 @@ impl Clock {
 
     /// Returns the monotonic reading at true time `now`.
     #[must_use]
+    #[inline]
     pub fn monotonic(&self, now: Time) -> Time {
         let elapsed = i128::from(now.since(self.since).0);
         if self.drift_ppb == 0 {
@@ -73,6 +74,7 @@ impl Clock {
 
     /// Returns the wall-clock reading at true time `now`, clamped at 0.
     #[must_use]
+    #[inline]
     pub fn wall(&self, now: Time) -> Time {
         let reading = i128::from(self.monotonic(now).0) + self.wall_offset;
         Time(u64::try_from(reading.max(0)).unwrap_or(u64::MAX))
@@ -103,7 +105,7 @@ impl Clock {
             return Time::NEVER;
         }
         // Round up, so a timer never fires early by its node's clock.
-        let elapsed = (left * BILLION + rate - 1) / rate;
+        let elapsed = if self.drift_ppb == 0 { left } else { (left * BILLION + rate - 1) / rate };
         let at = i128::from(self.since.0) + elapsed;
         Time(u64::try_from(at).unwrap_or(u64::MAX)).max(now)
     }

@@ -86,21 +86,40 @@ impl<M, T> Effect<M, T> {
 /// A handler's interface to the simulation: its node's clock, disk and random stream, and a buffer for its effects.
 pub struct Context<'a, M, T> {
     pub(crate) me: Peer,
-    pub(crate) life: u32,
+    /// A reference, so that only handlers that ask for it touch the node's cold state.
+    pub(crate) life: &'a u32,
     pub(crate) now: Time,
-    pub(crate) wall: Time,
-    pub(crate) uncertainty: SimDuration,
     pub(crate) may_repeat: bool,
-    pub(crate) slow: &'a [CpuSlowdown],
-    /// Active `Unusual` (buggify) faults: (fault id, probability).
-    pub(crate) buggify: &'a [(u32, f64)],
-    pub(crate) usage: Option<&'a ActivityCounters>,
+    /// `None` for a node with a perfect clock and a CPU that no fault has touched.
+    pub(crate) conditions: Option<&'a Conditions<'a>>,
     pub(crate) rng: &'a mut Rng,
     pub(crate) disk: &'a mut Option<Box<Disk>>,
     pub(crate) effects: &'a mut Vec<Effect<M, T>>,
 }
 
+/// The state of a node's clock and CPU during one handler.
+pub(crate) struct Conditions<'a> {
+    pub(crate) wall: Time,
+    pub(crate) uncertainty: SimDuration,
+    pub(crate) slow: &'a [CpuSlowdown],
+    /// Active `Unusual` (buggify) faults: (fault id, probability).
+    pub(crate) buggify: &'a [(u32, f64)],
+    pub(crate) usage: Option<&'a ActivityCounters>,
+}
+
 impl<M, T> Context<'_, M, T> {
+    #[inline]
+    fn slowdowns(&self) -> &[CpuSlowdown] {
+        self.conditions.map_or(&[], |conditions| conditions.slow)
+    }
+    #[inline]
+    fn buggify(&self) -> &[(u32, f64)] {
+        self.conditions.map_or(&[], |conditions| conditions.buggify)
+    }
+    #[inline]
+    fn count(&self, activity: Activity) {
+        usage::count(self.conditions.and_then(|conditions| conditions.usage), activity);
+    }
     /// Appends an effect. The closure runs after the capacity check, so the effect is built in place rather than
     /// copied.
     #[inline]
@@ -122,12 +141,8 @@ impl<M, T> Context<'_, M, T> {
             me,
             life: self.life,
             now: self.now,
-            wall: self.wall,
-            uncertainty: self.uncertainty,
             may_repeat: self.may_repeat,
-            slow: self.slow,
-            buggify: self.buggify,
-            usage: self.usage,
+            conditions: self.conditions,
             rng: self.rng,
             disk: self.disk,
             effects,
@@ -147,27 +162,28 @@ impl<M, T> Context<'_, M, T> {
     /// loss, as if an operator assigned the node a new id at each boot.
     #[must_use]
     pub fn life(&self) -> u32 {
-        self.life
+        *self.life
     }
     /// Returns the node's monotonic clock reading, for use with timeouts. It counts from the start of the run, not from
     /// boot.
     #[must_use]
     #[inline]
     pub fn now(&self) -> Time {
-        usage::count(self.usage, Activity::MonotonicClock);
+        self.count(Activity::MonotonicClock);
         self.now
     }
     /// Returns the node's wall-clock time, which can jump forward or backward. A clock fault counts as having had an
     /// effect once a handler calls this, so call it only where the value matters.
     #[must_use]
+    #[inline]
     pub fn wall(&self) -> Time {
-        usage::count(self.usage, Activity::WallClock);
-        self.wall
+        self.count(Activity::WallClock);
+        self.conditions.map_or(self.now, |conditions| conditions.wall)
     }
     /// Returns the assumed maximum error of the wall clock, or zero if none is configured.
     #[must_use]
     pub fn uncertainty(&self) -> SimDuration {
-        self.uncertainty
+        self.conditions.map_or(SimDuration::ZERO, |conditions| conditions.uncertainty)
     }
     /// Returns true if the current request may be a duplicate, because the client sent an earlier attempt that may have
     /// taken effect. Always false outside [`Node::on_request`](crate::nodes::Node::on_request).
@@ -185,12 +201,12 @@ impl<M, T> Context<'_, M, T> {
     /// `name`.
     #[inline]
     pub fn unusual(&mut self, name: &'static str) -> bool {
-        !self.buggify.is_empty() && self.draw_unusual(name)
+        !self.buggify().is_empty() && self.draw_unusual(name)
     }
     #[cold]
     fn draw_unusual(&mut self, name: &'static str) -> bool {
-        usage::count(self.usage, Activity::Unusual);
-        let share = self.buggify.iter().fold(0.0, |max: f64, (_, share)| max.max(*share));
+        self.count(Activity::Unusual);
+        let share = self.buggify().iter().fold(0.0, |max: f64, (_, share)| max.max(*share));
         let odd = self.rng.chance(share);
         if odd {
             self.mark(name);
@@ -213,6 +229,7 @@ impl<M, T> Context<'_, M, T> {
         self.push_effect(|| Effect::Arm { timer, after });
     }
     /// Cancels a timer. Does nothing if the timer is not set.
+    #[inline]
     pub fn disarm(&mut self, timer: T) {
         self.push_effect(|| Effect::Disarm { timer });
     }
@@ -278,6 +295,7 @@ impl<M, T> Context<'_, M, T> {
         sync
     }
     /// Records a named event, such as `leader elected` or `read repaired`. Marks are counted, and can trigger faults.
+    #[inline]
     pub fn mark(&mut self, name: &'static str) {
         self.push_effect(|| Effect::Mark(name));
     }
@@ -286,6 +304,7 @@ impl<M, T> Context<'_, M, T> {
         self.push_effect(|| Effect::Status(Status { role, epoch }));
     }
     /// Records a metric sample, such as a queue length or replication lag, with the current time and node.
+    #[inline]
     pub fn measure(&mut self, name: &'static str, value: i64) {
         self.push_effect(|| Effect::Measure(name, value));
     }
@@ -296,18 +315,21 @@ impl<M, T> Context<'_, M, T> {
     /// Returns how long `work` takes under the current CPU slowdown faults. Nodes that schedule their own work call
     /// this so that slowdowns affect them.
     #[must_use]
+    #[inline]
     pub fn slowed(&self, work: SimDuration) -> SimDuration {
+        let Some(conditions) = self.conditions else { return work };
         if work > SimDuration::ZERO {
-            usage::count(self.usage, Activity::OwnWork);
+            self.count(Activity::OwnWork);
         }
-        apply_slowdown(self.slow, work)
+        apply_slowdown(conditions.slow, work)
     }
     /// Starts work that the node schedules itself and that takes `cost` without faults. The work finishes at
     /// [`ScheduledWork::done`], on the node's clock. If [`ScheduledWork::is_slowed`] is true, keep the returned value
     /// and pass it to [`Context::speed_up_work`] in [`Node::on_faster`](crate::nodes::Node::on_faster).
     #[must_use]
+    #[inline]
     pub fn begin(&self, cost: SimDuration) -> ScheduledWork {
-        let newest = self.slow.last().map_or(0, |(id, ..)| *id);
+        let newest = self.slowdowns().last().map_or(0, |(id, ..)| *id);
         ScheduledWork {
             work: InProgress::new(self.now(), (self.now + self.slowed(cost)).min(LATEST_TIME), newest),
             cost,
@@ -327,7 +349,7 @@ impl<M, T> Context<'_, M, T> {
             scheduled.work.done = (scheduled.work.done + paused_for).min(LATEST_TIME);
             return;
         }
-        scheduled.work.newest_fault = self.slow.last().map_or(0, |(id, ..)| *id);
+        scheduled.work.newest_fault = self.slowdowns().last().map_or(0, |(id, ..)| *id);
         let begun = scheduled.work.begun;
         scheduled.work.reschedule(self.now, begun, self.slowed(scheduled.cost));
     }
@@ -336,7 +358,7 @@ impl<M, T> Context<'_, M, T> {
     #[must_use]
     pub fn speed_up_work(&self, scheduled: &mut ScheduledWork) -> bool {
         let was = scheduled.work.done;
-        let active = self.slow.iter().filter(|(id, ..)| *id <= scheduled.work.newest_fault);
+        let active = self.slowdowns().iter().filter(|(id, ..)| *id <= scheduled.work.newest_fault);
         let begun = scheduled.work.begun;
         scheduled.work.reschedule(self.now, begun, apply_slowdown(active, scheduled.cost));
         scheduled.work.done < was

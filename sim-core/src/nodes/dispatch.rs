@@ -8,7 +8,8 @@ use std::fmt::Debug;
 use std::hash::Hash;
 
 use crate::engine::limits::TypeSizes;
-use crate::nodes::{Context, Node, NodeInput, Vocabulary};
+use crate::env::disk::{SyncId, SyncResult};
+use crate::nodes::{Context, Node, NodeInput, Request, Vocabulary};
 use crate::records::fingerprint::content_hash;
 use crate::types::peer::Peer;
 
@@ -27,6 +28,36 @@ pub trait EngineNode: Sized {
     fn start(config: &Self::Config, ctx: &mut Context<'_, Self::Message, Self::Timer>) -> Self;
     /// Dispatches an input to the matching handler. Boots go through `start` instead.
     fn work(&mut self, work: NodeInput<Self>, ctx: &mut Context<'_, Self::Message, Self::Timer>);
+    /// See [`Node::on_message`].
+    #[doc(hidden)]
+    fn handle_message(
+        &mut self,
+        from: Peer,
+        message: Self::Message,
+        ctx: &mut Context<'_, Self::Message, Self::Timer>,
+    ) {
+        self.work(NodeInput::Message { from, message }, ctx);
+    }
+    /// See [`Node::on_timer`].
+    #[doc(hidden)]
+    fn handle_timer(&mut self, timer: Self::Timer, ctx: &mut Context<'_, Self::Message, Self::Timer>) {
+        self.work(NodeInput::Timer(timer), ctx);
+    }
+    /// See [`Node::on_request`].
+    #[doc(hidden)]
+    fn handle_request(&mut self, request: Request, ctx: &mut Context<'_, Self::Message, Self::Timer>) {
+        self.work(NodeInput::Request(request), ctx);
+    }
+    /// See [`Node::on_synced`].
+    #[doc(hidden)]
+    fn handle_synced(
+        &mut self,
+        sync: SyncId,
+        result: SyncResult,
+        ctx: &mut Context<'_, Self::Message, Self::Timer>,
+    ) {
+        self.work(NodeInput::Synced(sync, result), ctx);
+    }
     /// See [`Node::resets`].
     fn reset(&self, send: &mut dyn FnMut(Peer, Self::Message));
     /// See [`Node::progress`].
@@ -88,6 +119,32 @@ impl<N: Node> EngineNode for N {
             NodeInput::Faster => self.on_faster(ctx),
             NodeInput::Slower { stood: paused_for } => self.on_slower(paused_for, ctx),
         }
+    }
+    #[inline(always)]
+    fn handle_message(
+        &mut self,
+        from: Peer,
+        message: Self::Message,
+        ctx: &mut Context<'_, Self::Message, Self::Timer>,
+    ) {
+        self.on_message(from, message, ctx);
+    }
+    #[inline(always)]
+    fn handle_timer(&mut self, timer: Self::Timer, ctx: &mut Context<'_, Self::Message, Self::Timer>) {
+        self.on_timer(timer, ctx);
+    }
+    #[inline(always)]
+    fn handle_request(&mut self, request: Request, ctx: &mut Context<'_, Self::Message, Self::Timer>) {
+        self.on_request(request, ctx);
+    }
+    #[inline(always)]
+    fn handle_synced(
+        &mut self,
+        sync: SyncId,
+        result: SyncResult,
+        ctx: &mut Context<'_, Self::Message, Self::Timer>,
+    ) {
+        self.on_synced(sync, result, ctx);
     }
     fn reset(&self, send: &mut dyn FnMut(Peer, Self::Message)) {
         self.resets(send);

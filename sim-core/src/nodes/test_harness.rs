@@ -34,14 +34,10 @@ impl<N: Node> NodeHarness<N> {
         let mut effects = Vec::new();
         let mut context = Context {
             me: self.me,
-            life: self.incarnation,
+            life: &self.incarnation,
             now: self.now,
-            wall: self.now,
-            uncertainty: SimDuration::ZERO,
             may_repeat: false,
-            slow: &[],
-            buggify: &[],
-            usage: None,
+            conditions: None,
             rng: &mut self.rng,
             disk: &mut self.disk,
             effects: &mut effects,

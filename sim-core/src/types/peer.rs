@@ -21,6 +21,7 @@ impl Peer {
     /// # Panics
     /// Panics if `index` is 2³¹ or more.
     #[must_use]
+    #[inline]
     pub const fn node(index: u32) -> Peer {
         assert!(index < CLIENT, "a cluster has fewer than 2^31 nodes");
         Peer(index)
@@ -30,6 +31,7 @@ impl Peer {
     /// # Panics
     /// Panics if `index` is 2³¹ − 1 or more.
     #[must_use]
+    #[inline]
     pub const fn client(index: u32) -> Peer {
         assert!(index < CLIENT - 1, "a run has fewer than 2^31 - 1 clients");
         Peer(index | CLIENT)
@@ -41,16 +43,19 @@ impl Peer {
     }
     /// Returns true if this peer is a client.
     #[must_use]
+    #[inline]
     pub const fn is_client(self) -> bool {
         self.0 & CLIENT != 0
     }
     /// Returns the peer's index among the nodes or among the clients.
     #[must_use]
+    #[inline]
     pub const fn index(self) -> usize {
         (self.0 & !CLIENT) as usize
     }
     /// Returns the integer that represents this peer in keys and files.
     #[must_use]
+    #[inline]
     pub const fn raw(self) -> u32 {
         self.0
     }

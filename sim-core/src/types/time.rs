@@ -28,6 +28,7 @@ impl Time {
 
     /// Returns the duration from `earlier` to this instant, or zero if `earlier` is later.
     #[must_use]
+    #[inline]
     pub fn since(self, earlier: Time) -> SimDuration {
         SimDuration(self.0.saturating_sub(earlier.0))
     }
@@ -128,12 +129,14 @@ impl From<SimDuration> for Duration {
 impl Add<SimDuration> for Time {
     type Output = Time;
     /// Saturates at [`Time::NEVER`].
+    #[inline]
     fn add(self, span: SimDuration) -> Time {
         Time(self.0.saturating_add(span.0))
     }
 }
 
 impl AddAssign<SimDuration> for Time {
+    #[inline]
     fn add_assign(&mut self, span: SimDuration) {
         *self = *self + span;
     }
@@ -142,6 +145,7 @@ impl AddAssign<SimDuration> for Time {
 impl Sub<SimDuration> for Time {
     type Output = Time;
     /// Saturates at the start of the run.
+    #[inline]
     fn sub(self, span: SimDuration) -> Time {
         Time(self.0.saturating_sub(span.0))
     }
@@ -149,6 +153,7 @@ impl Sub<SimDuration> for Time {
 
 impl Add for SimDuration {
     type Output = SimDuration;
+    #[inline]
     fn add(self, other: SimDuration) -> SimDuration {
         self.saturating_add(other)
     }

@@ -6,8 +6,7 @@ use super::MetricDescriptor;
 use crate::metric::Metrics;
 use crate::metric::phases::fault_phases;
 use crate::metric::scan::SuccessfulOp;
-use crate::stats::radix_sort::radix_sort_by_key;
-use crate::stats::summary::percentile;
+use crate::stats::summary::select_percentiles;
 
 pub(super) const METRICS: &[MetricDescriptor] = &[
     MetricDescriptor::less("latency_ms_mean", "mean latency of successful operations, in ms"),
@@ -66,47 +65,53 @@ pub(super) fn measure(
     done: &[SuccessfulOp],
     metrics: &mut Metrics,
 ) {
-    let mut kinds: Vec<(&str, Vec<u64>)> = kinds.into_iter().map(|name| (name, Vec::new())).collect();
-    let mut clients: Vec<Vec<u64>> = vec![Vec::new(); record.clients.len().min(CLIENTS_MAX)];
-    let few = (2..=CLIENTS_MAX).contains(&record.clients.len());
-    // A process ID modulo the number of clients is the client's index.
-    let client = |process: u32| if few { process as usize % record.clients.len() } else { 0 };
-    // Tag each latency with its kind and client index, so that one sort serves all groups.
-    let mut sorted: Vec<(u64, u32, u32)> =
-        done.iter().map(|op| (op.latency().0, op.kind, client(op.process) as u32)).collect();
-    if sorted.is_empty() {
+    if done.is_empty() {
         return;
     }
-    radix_sort_by_key(&mut sorted, |(took, ..)| *took);
-    let all: Vec<u64> = sorted.iter().map(|(took, ..)| *took).collect();
-    for (took, kind, client) in sorted {
-        kinds[kind as usize].1.push(took);
-        if few {
-            clients[client as usize].push(took);
-        }
-    }
-    let sum: u128 = all.iter().map(|ns| u128::from(*ns)).sum();
-    metrics.insert("latency_ms_mean".into(), sum as f64 / all.len() as f64 / 1e6);
+    let mut all = latencies(done.iter());
+    metrics.insert("latency_ms_mean".into(), mean_ms(&all));
     put(
         metrics,
         "latency_ms",
-        &all,
+        &mut all,
         &[("p50", 0.5), ("p90", 0.9), ("p99", 0.99), ("p999", 0.999), ("max", 1.0)],
     );
-    by_phase(record, done, &kinds.iter().map(|(name, _)| *name).collect::<Vec<_>>(), metrics);
-    kinds.sort_by_key(|(name, _)| *name);
-    let named = record.clients.iter().zip(clients).filter(|(_, values)| !values.is_empty());
-    let mut clients: Vec<(&String, Vec<u64>)> = named.collect();
-    clients.sort_by_key(|(name, _)| (name.len(), *name));
-    for (client, values) in clients {
-        put(metrics, &format!("latency_{client}_ms"), &values, &[("p50", 0.5)]);
-    }
-    if kinds.len() > 1 {
-        for (kind, values) in kinds {
-            let shares = [("p50", 0.5), ("p99", 0.99), ("p999", 0.999)];
-            put(metrics, &format!("latency_{kind}_ms"), &values, &shares);
+    drop(all);
+    by_phase(record, done, &kinds, metrics);
+    let clients = &record.clients;
+    if (2..=CLIENTS_MAX).contains(&clients.len()) {
+        // A process ID modulo the number of clients is the client's index.
+        let groups = grouped(done, clients.len(), |op| op.process % clients.len() as u32);
+        let mut groups: Vec<(&String, Vec<u64>)> = clients.iter().zip(groups).collect();
+        groups.sort_by_key(|(name, _)| (name.len(), *name));
+        for (client, mut values) in groups {
+            put(metrics, &format!("latency_{client}_ms"), &mut values, &[("p50", 0.5)]);
         }
     }
+    if kinds.len() > 1 {
+        let groups = grouped(done, kinds.len(), |op| op.kind);
+        let mut groups: Vec<(&str, Vec<u64>)> = kinds.into_iter().zip(groups).collect();
+        groups.sort_by_key(|(name, _)| *name);
+        for (kind, mut values) in groups {
+            let shares = [("p50", 0.5), ("p99", 0.99), ("p999", 0.999)];
+            put(metrics, &format!("latency_{kind}_ms"), &mut values, &shares);
+        }
+    }
+}
+
+fn latencies<'a>(done: impl Iterator<Item = &'a SuccessfulOp>) -> Vec<u64> {
+    done.map(|op| op.latency().0).collect()
+}
+
+/// Returns the latencies of each of `count` groups.
+fn grouped(done: &[SuccessfulOp], count: usize, group_of: impl Fn(&SuccessfulOp) -> u32) -> Vec<Vec<u64>> {
+    let mut groups: Vec<Vec<u64>> = (0..count).map(|_| Vec::with_capacity(done.len() / count)).collect();
+    done.iter().for_each(|op| groups[group_of(op) as usize].push(op.latency().0));
+    groups
+}
+
+fn mean_ms(latencies: &[u64]) -> f64 {
+    latencies.iter().map(|ns| u128::from(*ns)).sum::<u128>() as f64 / latencies.len() as f64 / 1e6
 }
 
 /// Per-client metrics are reported only for runs with at most this many clients.
@@ -116,28 +121,29 @@ pub(super) const CLIENTS_MAX: usize = 16;
 /// baseline.
 fn by_phase(record: &Record, done: &[SuccessfulOp], kinds: &[&str], metrics: &mut Metrics) {
     for (part, from, to) in fault_phases(record) {
-        let within = done.iter().filter(|op| (from..to).contains(&op.invoked));
-        let mut took: Vec<u64> = within.map(|op| op.latency().0).collect();
-        radix_sort_by_key(&mut took, |took| *took);
-        put(metrics, "latency_ms", &took, &[(&format!("p50_{part}"), 0.5), (&format!("p99_{part}"), 0.99)]);
+        let mut took = latencies(done.iter().filter(|op| (from..to).contains(&op.invoked)));
+        put(
+            metrics,
+            "latency_ms",
+            &mut took,
+            &[(&format!("p50_{part}"), 0.5), (&format!("p99_{part}"), 0.99)],
+        );
         if part != "before" || took.is_empty() {
             continue;
         }
-        let sum: u128 = took.iter().map(|ns| u128::from(*ns)).sum();
-        metrics.insert("latency_ms_mean_before".into(), sum as f64 / took.len() as f64 / 1e6);
+        metrics.insert("latency_ms_mean_before".into(), mean_ms(&took));
         for (index, kind) in kinds.iter().enumerate().filter(|_| kinds.len() > 1) {
             let of_kind = |op: &&SuccessfulOp| op.kind as usize == index && op.invoked < to;
-            let mut took: Vec<u64> = done.iter().filter(of_kind).map(|op| op.latency().0).collect();
-            radix_sort_by_key(&mut took, |took| *took);
-            put(metrics, &format!("latency_{kind}_ms"), &took, &[("p99_before", 0.99)]);
+            let mut took = latencies(done.iter().filter(of_kind));
+            put(metrics, &format!("latency_{kind}_ms"), &mut took, &[("p99_before", 0.99)]);
         }
     }
 }
 
-fn put(metrics: &mut Metrics, name: &str, sorted: &[u64], shares: &[(&str, f64)]) {
-    for (suffix, share) in shares {
-        if let Some(ns) = percentile(sorted, *share) {
-            metrics.insert(format!("{name}_{suffix}"), ns as f64 / 1e6);
-        }
+/// Records percentiles, whose `shares` must ascend. Reorders `latencies`.
+fn put(metrics: &mut Metrics, name: &str, latencies: &mut [u64], shares: &[(&str, f64)]) {
+    let values = select_percentiles(latencies, shares.iter().map(|(_, share)| *share));
+    for ((suffix, _), ns) in shares.iter().zip(values) {
+        metrics.insert(format!("{name}_{suffix}"), ns as f64 / 1e6);
     }
 }

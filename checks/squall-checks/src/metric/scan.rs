@@ -86,10 +86,13 @@ impl HistoryScan {
     }
 
     fn kind(&mut self, name: &'static str) -> u32 {
-        let index = self.kinds.iter().position(|other| *other == name).unwrap_or_else(|| {
-            self.kinds.push(name);
-            self.kinds.len() - 1
-        });
+        let index =
+            self.kinds.iter().position(|other| std::ptr::eq(*other, name) || *other == name).unwrap_or_else(
+                || {
+                    self.kinds.push(name);
+                    self.kinds.len() - 1
+                },
+            );
         index as u32
     }
 }

@@ -6,7 +6,7 @@ use sim_core::records::terminology::Roles;
 
 use super::MetricDescriptor;
 use crate::metric::{IDENTITIES, Metrics};
-use crate::stats::summary::percentile;
+use crate::stats::summary::select_percentiles;
 
 pub(super) const METRICS: &[MetricDescriptor] = &[
     MetricDescriptor::neutral("mark_<name>", "number of occurrences of a mark, in `compare` and `sweep`"),
@@ -55,8 +55,8 @@ pub(super) fn measure(record: &Record, ok: u64, metrics: &mut Metrics) {
         .filter(|(name, _)| !IDENTITIES.contains(&name.as_str()) && !Roles::is_declaration(name));
     for (name, list) in quantities {
         let mut values: Vec<i64> = list.iter().map(|measure| measure.value).collect();
-        values.sort_unstable();
-        let Some(max) = values.last() else { continue };
+        let tail: Vec<i64> = select_percentiles(&mut values, [0.99, 1.0]).collect();
+        let [p99, max] = tail[..] else { continue };
         let sum: i128 = values.iter().map(|value| i128::from(*value)).sum();
         // Convert nanoseconds to milliseconds, the unit of all other duration metrics.
         let (name, unit) = match name.strip_suffix("_ns") {
@@ -64,7 +64,7 @@ pub(super) fn measure(record: &Record, ok: u64, metrics: &mut Metrics) {
             None => (name.to_string(), 1.0),
         };
         put(&format!("measure_{name}_mean"), sum as f64 / values.len() as f64 / unit);
-        put(&format!("measure_{name}_p99"), percentile(&values, 0.99).unwrap_or(*max) as f64 / unit);
-        put(&format!("measure_{name}_max"), *max as f64 / unit);
+        put(&format!("measure_{name}_p99"), p99 as f64 / unit);
+        put(&format!("measure_{name}_max"), max as f64 / unit);
     }
 }

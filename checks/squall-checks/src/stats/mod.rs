@@ -4,7 +4,6 @@
 
 pub mod paired;
 pub mod permutation_test;
-pub(crate) mod radix_sort;
 pub mod sensitivity;
 pub mod summary;
 pub(crate) mod t_distribution;

@@ -44,9 +44,30 @@ impl Summary {
 /// Returns the nearest-rank percentile of `sorted`, for `share` between 0 and 1. Returns `None` for an empty slice.
 #[must_use]
 pub fn percentile<T: Copy>(sorted: &[T], share: f64) -> Option<T> {
+    sorted.get(nearest_rank(sorted.len(), share)?).copied()
+}
+
+/// Returns the index of a percentile in a sorted list of this length.
+fn nearest_rank(len: usize, share: f64) -> Option<usize> {
     // Subtract an epsilon so that rounding error cannot turn 0.99 × 100 into rank 100.
-    let rank = libm::ceil(share * sorted.len() as f64 - 1e-9).max(1.0) as usize;
-    sorted.get(rank.min(sorted.len()).checked_sub(1)?).copied()
+    let rank = libm::ceil(share * len as f64 - 1e-9).max(1.0) as usize;
+    rank.min(len).checked_sub(1)
+}
+
+/// Returns the [`percentile`] of unsorted `values` for each of `shares`, which must ascend. Takes linear time, and
+/// reorders `values`. Yields nothing if there are none.
+pub(crate) fn select_percentiles<T: Copy + Ord>(
+    values: &mut [T],
+    shares: impl IntoIterator<Item = f64>,
+) -> impl Iterator<Item = T> {
+    // No value before `from` is larger than one after it.
+    let mut from = 0;
+    shares.into_iter().filter_map(move |share| {
+        let index = nearest_rank(values.len(), share)?;
+        values[from..].select_nth_unstable(index - from);
+        from = index;
+        Some(values[index])
+    })
 }
 
 /// Returns the Wilson score interval for the proportion `hits / runs`, at `z` standard errors (1.96 for 95%).
@@ -64,7 +85,17 @@ pub fn wilson(hits: u64, runs: u64, z: f64) -> (f64, f64) {
 
 #[cfg(test)]
 mod tests {
-    use super::{Summary, percentile, wilson};
+    use super::{Summary, percentile, select_percentiles, wilson};
+
+    proptest::proptest! {
+        #[test]
+        fn selecting_percentiles_equals_sorting(mut values in proptest::collection::vec(0u8..60, 0..300)) {
+            let shares = [0.0, 0.5, 0.5, 0.9, 0.99, 0.999, 1.0];
+            let selected: Vec<u8> = select_percentiles(&mut values, shares).collect();
+            values.sort_unstable();
+            assert!(shares.iter().filter_map(|share| percentile(&values, *share)).eq(selected));
+        }
+    }
 
     #[test]
     fn percentiles_are_nearest_ranks() {

@@ -15,7 +15,7 @@ impl Server {
         self.follow(from, ballot, ctx);
         self.promise(ballot, ctx);
         let votes: Vec<_> =
-            self.votes.range(first..).map(|(instance, vote)| (*instance, vote.clone())).collect();
+            self.votes.iter_from(first).map(|(instance, vote)| (instance, vote.clone())).collect();
         self.send_durably(from, Message::Promise { ballot, first, votes }, ctx);
     }
 
@@ -37,7 +37,7 @@ impl Server {
         }
         let count = values.len() as u64;
         for (instance, value) in (first..).zip(values) {
-            let is_known = self.votes.get(&instance).is_some_and(|vote| vote.ballot == ballot);
+            let is_known = self.votes.get(instance).is_some_and(|vote| vote.ballot == ballot);
             if instance > self.chosen && !is_known {
                 self.vote(instance, Vote { ballot, value }, ctx);
             }
@@ -57,7 +57,7 @@ impl Server {
     /// Records an accepted value in memory and in the on-disk log.
     pub(super) fn vote(&mut self, instance: Instance, vote: Vote, ctx: &mut Ctx<'_>) {
         assert!(instance > self.chosen, "a chosen value never changes");
-        self.votes.insert(instance, vote.clone());
+        *self.votes.entry(instance) = Some(vote.clone());
         let record = Record::Vote { instance, vote, chosen: self.chosen };
         self.journal.append(ctx, |out| record.write(out));
     }

@@ -24,7 +24,7 @@ impl Observer<Server> for Invariants {
         self.0.compare(
             (step.at, step.node),
             server.chosen,
-            |instance| Some(server.votes.get(&instance)?.value.as_ref()),
+            |instance| Some(server.votes.get(instance)?.value.as_ref()),
             |instance, value| format!("{} in instance {instance}", format_value(&value.cloned())),
         )
     }

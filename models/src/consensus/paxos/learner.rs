@@ -17,7 +17,7 @@ impl Server {
     pub(super) fn learn(&mut self, ballot: Ballot, chosen: Instance, ctx: &mut Ctx<'_>) -> bool {
         let before = self.chosen;
         while self.chosen < chosen
-            && let Some(vote) = self.votes.get(&(self.chosen + 1)).filter(|vote| vote.ballot == ballot)
+            && let Some(vote) = self.votes.get(self.chosen + 1).filter(|vote| vote.ballot == ballot)
         {
             self.choose(vote.value.clone(), ctx);
         }
@@ -30,7 +30,7 @@ impl Server {
     /// Applies `value` as the chosen value of the next instance, and replies to the waiting client, if any.
     pub(super) fn choose(&mut self, value: Value, ctx: &mut Ctx<'_>) {
         let instance = self.chosen + 1;
-        if self.votes.get(&instance).is_none_or(|vote| vote.value != value) {
+        if self.votes.get(instance).is_none_or(|vote| vote.value != value) {
             self.vote(instance, Vote { ballot: self.promised, value: value.clone() }, ctx);
         }
         self.chosen = instance;
@@ -60,7 +60,11 @@ impl Server {
     /// Sends a lagging server a batch of chosen values, starting at `first`.
     pub(super) fn on_missing(&mut self, from: Peer, first: Instance, ctx: &mut Ctx<'_>) {
         if first <= self.chosen {
-            let votes = self.votes.range(first..=self.chosen).take(MAX_BATCH);
+            let votes = self
+                .votes
+                .iter_from(first)
+                .take_while(|(instance, _)| *instance <= self.chosen)
+                .take(MAX_BATCH);
             let values: Vec<_> = votes.map(|(_, vote)| vote.value.clone()).collect();
             ctx.send(from, Message::Learn { first, values });
         }

@@ -1,7 +1,7 @@
 //! The Paxos proposer. It becomes leader by running phase 1 for all instances at once, then runs phase 2 for each
 //! command (§3).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use sim_core::Peer;
 
@@ -9,6 +9,7 @@ use super::config::{Bug, Proposers, Reads};
 use super::message::{Ballot, Instance, Message, Timer, Value, Vote};
 use super::read::PendingRead;
 use super::server::{Ctx, Server};
+use crate::kit::Voters;
 
 /// Maximum number of values that a leader retransmits at a time.
 const MAX_BATCH: usize = 256;
@@ -29,7 +30,7 @@ pub(super) enum Role {
 pub(super) struct Campaign {
     ballot: Ballot,
     first: Instance,
-    promised: BTreeSet<Peer>,
+    promised: Voters,
     /// For each instance, the accepted proposal with the highest ballot reported so far.
     votes: BTreeMap<Instance, Vote>,
 }
@@ -54,7 +55,7 @@ pub(super) struct LeaderState {
 #[derive(Debug)]
 pub(super) struct Proposal {
     value: Value,
-    accepted: BTreeSet<Peer>,
+    accepted: Voters,
 }
 
 impl Role {
@@ -131,8 +132,8 @@ impl Server {
         let ballot = (self.highest_seen / count + 1) * count + self.me.index() as u64;
         assert!(ballot > self.promised);
         let first = self.chosen + 1;
-        let votes = self.votes.range(first..).map(|(instance, vote)| (*instance, vote.clone())).collect();
-        self.role = Role::Candidate(Campaign { ballot, first, promised: BTreeSet::new(), votes });
+        let votes = self.votes.iter_from(first).map(|(instance, vote)| (instance, vote.clone())).collect();
+        self.role = Role::Candidate(Campaign { ballot, first, promised: Voters::default(), votes });
         ctx.mark("election started");
         ctx.status("candidate", ballot);
         self.reset_election_timer(ctx);
@@ -159,7 +160,7 @@ impl Server {
             }
         }
         // Wait until this server's own promise is durable. Otherwise it could reuse the ballot after a restart.
-        let (promised, has_own_promise) = (campaign.promised.len(), campaign.promised.contains(&self.me));
+        let (promised, has_own_promise) = (campaign.promised.len(), campaign.promised.contains(self.me));
         if has_own_promise && self.is_majority(promised) {
             self.become_leader(ctx);
         }
@@ -224,7 +225,7 @@ impl Server {
         }
         let (ballot, first) = (leading.ballot, leading.next);
         for value in &values {
-            let proposal = Proposal { value: value.clone(), accepted: BTreeSet::new() };
+            let proposal = Proposal { value: value.clone(), accepted: Voters::default() };
             leading.proposals.insert(leading.next, proposal);
             leading.next += 1;
         }
@@ -249,12 +250,10 @@ impl Server {
         }
         let before = self.chosen;
         while let Role::Leader(leading) = &mut self.role
-            && let Some((instance, proposal)) = leading.proposals.pop_first()
+            && let Some(oldest) = leading.proposals.first_entry()
+            && (*oldest.key() <= self.chosen || 2 * oldest.get().accepted.len() > self.shared.count as usize)
         {
-            if instance > self.chosen && 2 * proposal.accepted.len() <= self.shared.count as usize {
-                leading.proposals.insert(instance, proposal);
-                break;
-            }
+            let (instance, proposal) = oldest.remove_entry();
             if instance > self.chosen {
                 self.choose(proposal.value, ctx);
             }
@@ -284,7 +283,7 @@ impl Server {
         for peer in self.others() {
             ctx.send(peer, Message::Heartbeat { ballot, chosen });
             if let Some((accepted, message)) = &repeated
-                && !accepted.contains(&peer)
+                && !accepted.contains(peer)
             {
                 ctx.send(peer, message.clone());
             }

@@ -1,13 +1,12 @@
 //! `ReadIndex` reads, which bypass the log. The leader replies from its local state once a majority confirms that there
 //! is no higher ballot.
 
-use std::collections::BTreeSet;
-
 use sim_core::{Peer, Reply};
 
 use super::message::{Ballot, Instance, Message};
 use super::proposer::Role;
 use super::server::{Ctx, PendingCommand, Server};
+use crate::kit::Voters;
 
 /// A read that waits for a majority to confirm the leader.
 #[derive(Debug)]
@@ -16,7 +15,7 @@ pub(super) struct PendingRead {
     /// The last instance that may have been chosen before the read.
     read_index: Instance,
     pub(super) request: PendingCommand,
-    confirmed: BTreeSet<Peer>,
+    confirmed: Voters,
 }
 
 impl Server {
@@ -26,7 +25,7 @@ impl Server {
         leading.latest_read += 1;
         let (ballot, number) = (leading.ballot, leading.latest_read);
         let after = self.chosen.max(leading.adopted);
-        leading.reads.push(PendingRead { number, read_index: after, request, confirmed: BTreeSet::new() });
+        leading.reads.push(PendingRead { number, read_index: after, request, confirmed: Voters::default() });
         self.broadcast(Message::Confirm { ballot, read: number }, ctx);
     }
 
@@ -69,7 +68,7 @@ impl Server {
     pub(super) fn resend_confirms(&self, ctx: &mut Ctx<'_>) {
         let Role::Leader(leading) = &self.role else { return };
         for reading in &leading.reads {
-            for peer in self.others().filter(|peer| !reading.confirmed.contains(peer)) {
+            for peer in self.others().filter(|peer| !reading.confirmed.contains(*peer)) {
                 ctx.send(peer, Message::Confirm { ballot: leading.ballot, read: reading.number });
             }
         }

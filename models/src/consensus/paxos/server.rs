@@ -12,7 +12,7 @@ use super::config::{Paxos, Proposers};
 use super::message::{Ballot, Instance, Message, Record, Timer, Vote};
 use super::proposer::Role;
 use crate::kit::wal::Journal;
-use crate::kit::{Command, KvStore};
+use crate::kit::{Command, DenseMap, KvStore};
 
 /// Boot configuration shared by all servers.
 #[derive(Debug)]
@@ -32,7 +32,7 @@ pub struct Server {
     pub(super) journal: Journal<(Peer, Message)>,
     /// Acceptor state: the highest promised ballot.
     pub(super) promised: Ballot,
-    pub(super) votes: BTreeMap<Instance, Vote>,
+    pub(super) votes: DenseMap<Vote>,
     /// Learner state: all instances up to this one are chosen and applied to the state machine.
     pub(super) chosen: Instance,
     pub(super) machine: KvStore,
@@ -63,18 +63,17 @@ impl Node for Server {
     const MESSAGE_KINDS: &'static [&'static str] = Message::KINDS;
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Server {
-        let (mut promised, mut votes, mut known): (Ballot, BTreeMap<Instance, Vote>, Instance) =
-            Default::default();
+        let (mut promised, mut votes, mut known): (Ballot, DenseMap<Vote>, Instance) = Default::default();
         let journal = Journal::open(ctx, |record| match Record::read(record) {
             Some(Record::Promise(ballot)) => promised = ballot,
             Some(Record::Vote { instance, vote, chosen }) => {
-                votes.insert(instance, vote);
+                *votes.entry(instance) = Some(vote);
                 known = chosen;
             }
             None => {}
         });
         let mut machine = KvStore::new(true);
-        for (_, vote) in votes.range(..=known) {
+        for (_, vote) in votes.iter().take_while(|(instance, _)| *instance <= known) {
             vote.value.as_ref().map(|command| machine.apply(command, false));
         }
         let server = Server {

@@ -18,9 +18,9 @@ const SHOWN: usize = 6;
 /// Returns the most recently accepted proposals, oldest first, as (instance, text with ballot and value, whether it is
 /// chosen).
 fn latest(server: &Server) -> impl Iterator<Item = (u64, String, bool)> {
-    let skipped = server.votes.len().saturating_sub(SHOWN);
-    server.votes.iter().skip(skipped).map(|(instance, vote)| {
-        (*instance, format!("{}: {}", vote.ballot, format_value(&vote.value)), *instance <= server.chosen)
+    let latest: Vec<_> = server.votes.iter().rev().take(SHOWN).collect();
+    latest.into_iter().rev().map(|(instance, vote)| {
+        (instance, format!("{}: {}", vote.ballot, format_value(&vote.value)), instance <= server.chosen)
     })
 }
 

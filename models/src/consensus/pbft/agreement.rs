@@ -1,7 +1,6 @@
 //! PBFT's normal operation: three phases assign each request a sequence number, and replicas execute requests in that
 //! order (§4.2).
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_core::{Answer, Peer};
@@ -12,7 +11,23 @@ use super::replica::{Ctx, PendingRequest, Replica};
 use crate::kit::Command;
 
 /// The votes of one phase: each replica's latest (view, digest).
-pub(super) type Votes = BTreeMap<Peer, (View, u64)>;
+#[derive(Debug, Default)]
+pub(super) struct Votes(Vec<(Peer, (View, u64))>);
+
+impl Votes {
+    /// Records a replica's vote, in place of its earlier one.
+    fn insert(&mut self, from: Peer, vote: (View, u64)) {
+        match self.0.iter_mut().find(|(voter, _)| *voter == from) {
+            Some((_, earlier)) => *earlier = vote,
+            None => self.0.push((from, vote)),
+        }
+    }
+
+    /// Returns the replicas that cast this vote.
+    fn voters(&self, vote: (View, u64)) -> impl Iterator<Item = Peer> {
+        self.0.iter().filter(move |(_, cast)| *cast == vote).map(|(voter, _)| *voter)
+    }
+}
 
 /// A replica's state for one sequence number.
 #[derive(Debug, Default)]
@@ -96,7 +111,7 @@ impl Replica {
         while self.is_primary() {
             let last = self.slots.iter().rev().find(|(_, slot)| slot.accepted_in(view).is_some());
             let sequence =
-                last.map_or(0, |(last, _)| *last).max(self.checkpoints.stable).max(self.executed) + 1;
+                last.map_or(0, |(last, _)| last).max(self.checkpoints.stable).max(self.executed) + 1;
             let next =
                 self.waiting.iter().find(|pending| pending.view.is_none_or(|assigned| assigned < view));
             let Some(next) = next.filter(|_| self.is_in_window(sequence, 2)) else { return };
@@ -115,7 +130,7 @@ impl Replica {
         let proposal = Proposal::new(self.view, value);
         let digest = proposal.digest;
         self.persist(&Record::Accepted { sequence, proposal: proposal.clone() }, ctx);
-        self.slots.entry(sequence).or_default().accepted = Some(proposal);
+        self.slots.entry(sequence).get_or_insert_default().accepted = Some(proposal);
         digest
     }
 
@@ -131,7 +146,7 @@ impl Replica {
         if from != self.shared.primary(view) || view < self.view || !self.is_in_window(sequence, 4) {
             return;
         }
-        let slot = self.slots.entry(sequence).or_default();
+        let slot = self.slots.entry(sequence).get_or_insert_default();
         if view > self.view || self.is_changing {
             slot.early = Some(Proposal::new(view, value));
             return;
@@ -158,7 +173,7 @@ impl Replica {
         }
         self.highest_seen = self.highest_seen.max(sequence);
         if self.is_in_window(sequence, 4) {
-            phase(self.slots.entry(sequence).or_default()).insert(from, vote);
+            phase(self.slots.entry(sequence).get_or_insert_default()).insert(from, vote);
             self.tally_votes(sequence, ctx);
         }
     }
@@ -166,28 +181,26 @@ impl Replica {
     /// Advances a proposal to prepared (2f backups have accepted it) or committed (2f + 1 replicas have prepared it).
     fn tally_votes(&mut self, sequence: Sequence, ctx: &mut Ctx<'_>) {
         let (view, faulty, primary) = (self.view, self.faulty(), self.shared.primary(self.view));
-        let Some(slot) = self.slots.get_mut(&sequence).filter(|_| !self.is_changing) else { return };
-        let Some(accepted) = slot.accepted_in(view).cloned() else { return };
+        let Some(slot) = self.slots.get_mut(sequence).filter(|_| !self.is_changing) else { return };
+        let Some(accepted) = slot.accepted_in(view) else { return };
         let vote = (view, accepted.digest);
-        let is_matching = |(peer, cast): &(&Peer, &(View, u64))| **peer != primary && **cast == vote;
-        if slot.prepared_in(view).is_none() && slot.prepares.iter().filter(is_matching).count() >= 2 * faulty
+        let is_prepared = slot.prepared_in(view).is_some();
+        if !is_prepared && slot.prepares.voters(vote).filter(|voter| *voter != primary).count() >= 2 * faulty
         {
-            slot.prepared = Some(accepted);
+            slot.prepared = Some(accepted.clone());
             self.persist(&Record::Prepared { sequence }, ctx);
             return self.multicast(Message::Commit { view, sequence, digest: vote.1 }, ctx);
         }
-        let commits = slot.commits.values().filter(|cast| **cast == vote).count();
-        if slot.prepared_in(view).is_some() && slot.decided.is_none() && commits > 2 * faulty {
-            slot.decided = Some(accepted.value);
+        if is_prepared && slot.decided.is_none() && slot.commits.voters(vote).count() > 2 * faulty {
+            slot.decided = Some(accepted.value.clone());
             self.execute(ctx);
         }
     }
 
     /// Executes committed requests in sequence order, up to the first gap.
     pub(super) fn execute(&mut self, ctx: &mut Ctx<'_>) {
-        let next = |replica: &Replica| {
-            replica.slots.get(&(replica.executed + 1)).and_then(|slot| slot.decided.clone())
-        };
+        let next =
+            |replica: &Replica| replica.slots.get(replica.executed + 1).and_then(|slot| slot.decided.clone());
         while let Some(value) = next(self) {
             self.persist(&Record::Executed { value: value.clone() }, ctx);
             let answer = self.apply_next(&value);

@@ -29,7 +29,7 @@ impl Replica {
             message if self.shared.lie(to).is_some() => Some(message),
             Message::Prepare { .. } | Message::Commit { .. } => None,
             Message::PrePrepare { view, sequence, .. } if to.index() % 2 == 1 => {
-                let oldest = self.slots.values().find_map(|slot| slot.accepted.as_ref());
+                let oldest = self.slots.iter().find_map(|(_, slot)| slot.accepted.as_ref());
                 let value = oldest.and_then(|proposal| proposal.value.clone());
                 Some(Message::PrePrepare { view, sequence, value })
             }

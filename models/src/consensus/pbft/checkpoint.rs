@@ -85,7 +85,7 @@ impl Replica {
     /// checkpoint, so a slightly lagging replica can catch up without a state transfer.
     pub(super) fn collect_garbage(&mut self, sequence: Sequence) {
         let before = std::mem::replace(&mut self.checkpoints.stable, sequence);
-        self.slots = self.slots.split_off(&(before + 1));
+        self.slots.remove_through(before);
         self.checkpoints.states = self.checkpoints.states.split_off(&sequence);
     }
 

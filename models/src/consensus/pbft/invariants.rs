@@ -25,7 +25,7 @@ impl Observer<Member> for Invariants {
             Some(Member::Replica(replica)) if replica.shared.lie(step.node).is_none() => self.0.compare(
                 (step.at, step.node),
                 replica.executed,
-                |sequence| replica.slots.get(&sequence)?.decided.as_ref(),
+                |sequence| replica.slots.get(sequence)?.decided.as_ref(),
                 |sequence, value| format!("{} under sequence number {sequence}", format_value(value)),
             ),
             _ => ControlFlow::Continue(()),

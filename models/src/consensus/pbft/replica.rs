@@ -13,8 +13,8 @@ use super::checkpoint::Checkpoints;
 use super::config::{ByzantineBehavior, Pbft};
 use super::message::{Message, NewView, Request, Sequence, Timer, Value, View, ViewChange};
 use super::record::Record;
-use crate::kit::KvStore;
 use crate::kit::wal::Journal;
+use crate::kit::{DenseMap, KvStore};
 
 /// Boot configuration shared by all nodes.
 #[derive(Debug)]
@@ -59,7 +59,7 @@ pub struct Replica {
     /// Whether a view change is in progress: this replica has voted for `view`, which has not started yet.
     pub(super) is_changing: bool,
     /// The message log (§4): the state of each sequence number.
-    pub(super) slots: BTreeMap<Sequence, Slot>,
+    pub(super) slots: DenseMap<Slot>,
     /// Sequence number of the last executed request.
     pub(super) executed: Sequence,
     pub(super) machine: KvStore,
@@ -106,7 +106,7 @@ impl Node for Replica {
             journal,
             view: 0,
             is_changing: false,
-            slots: BTreeMap::new(),
+            slots: DenseMap::default(),
             executed: 0,
             machine: KvStore::new(true),
             checkpoints: Checkpoints::default(),
@@ -253,14 +253,14 @@ impl Replica {
         match record {
             Record::View { view, is_changing } => (self.view, self.is_changing) = (view, is_changing),
             Record::Accepted { sequence, proposal } => {
-                self.slots.entry(sequence).or_default().accepted = Some(proposal);
+                self.slots.entry(sequence).get_or_insert_default().accepted = Some(proposal);
             }
             Record::Prepared { sequence } => {
-                let slot = self.slots.entry(sequence).or_default();
+                let slot = self.slots.entry(sequence).get_or_insert_default();
                 slot.prepared = slot.accepted.clone();
             }
             Record::Executed { value } => {
-                self.slots.entry(self.executed + 1).or_default().decided = Some(value.clone());
+                self.slots.entry(self.executed + 1).get_or_insert_default().decided = Some(value.clone());
                 self.apply_next(&value);
             }
             Record::Stable { sequence } => self.collect_garbage(sequence),

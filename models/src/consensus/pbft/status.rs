@@ -53,8 +53,8 @@ impl Replica {
         }
         if executed < self.executed {
             let first = executed + 1;
-            let known = self.slots.range(first..).zip(first..=self.executed).take(MAX_BATCH);
-            let known = known.map_while(|((at, slot), due)| slot.decided.clone().filter(|_| *at == due));
+            let known = self.slots.iter_from(first).zip(first..=self.executed).take(MAX_BATCH);
+            let known = known.map_while(|((at, slot), due)| slot.decided.clone().filter(|_| at == due));
             let values: Vec<Value> = known.collect();
             let state = self.checkpoints.states.get(&self.checkpoints.stable);
             if !values.is_empty() {
@@ -77,8 +77,8 @@ impl Replica {
     fn retransmit(&mut self, to: Peer, first: Sequence, ctx: &mut Ctx<'_>) {
         let (view, is_primary) = (self.view, self.is_primary());
         let mut messages = Vec::new();
-        for (sequence, slot) in self.slots.range(first..).take(MAX_BATCH) {
-            let (sequence, Some(accepted)) = (*sequence, slot.accepted_in(view)) else { continue };
+        for (sequence, slot) in self.slots.iter_from(first).take(MAX_BATCH) {
+            let Some(accepted) = slot.accepted_in(view) else { continue };
             let digest = accepted.digest;
             messages.push(if is_primary {
                 Message::PrePrepare { view, sequence, value: accepted.value.clone() }
@@ -95,7 +95,7 @@ impl Replica {
     /// Stores and executes committed values received from another replica.
     pub(super) fn on_learn(&mut self, first: Sequence, values: Vec<Value>, ctx: &mut Ctx<'_>) {
         for (sequence, value) in (first..).zip(values).filter(|(sequence, _)| *sequence > self.executed) {
-            self.slots.entry(sequence).or_default().decided.get_or_insert(value);
+            self.slots.entry(sequence).get_or_insert_default().decided.get_or_insert(value);
         }
         self.execute(ctx);
     }

@@ -33,7 +33,7 @@ fn latest(replica: &Replica) -> impl Iterator<Item = (Sequence, String, &'static
     let known = replica.slots.iter().rev().filter_map(|(sequence, slot)| {
         let accepted = slot.accepted.as_ref().map(|proposal| &proposal.value);
         let value = slot.decided.as_ref().or(accepted)?;
-        Some((*sequence, format_value(value), phase(replica, *sequence, slot)))
+        Some((sequence, format_value(value), phase(replica, sequence, slot)))
     });
     let mut known: Vec<_> = known.take(SHOWN).collect();
     known.reverse();

@@ -35,8 +35,8 @@ impl Replica {
     pub(super) fn send_view_change(&mut self, ctx: &mut Ctx<'_>) {
         assert!(self.is_changing);
         let (view, stable) = (self.view, self.checkpoints.stable);
-        let prepared = self.slots.range(stable + 1..);
-        let prepared = prepared.filter_map(|(sequence, slot)| Some((*sequence, slot.prepared.clone()?)));
+        let prepared = self.slots.iter_from(stable + 1);
+        let prepared = prepared.filter_map(|(sequence, slot)| Some((sequence, slot.prepared.clone()?)));
         let change = ViewChange { view, replica: self.me, stable, prepared: prepared.collect() };
         self.multicast(Message::ViewChange(Arc::new(change)), ctx);
     }
@@ -81,7 +81,7 @@ impl Replica {
         for (sequence, digest) in self.enter_view(new, ctx) {
             self.multicast(Message::Prepare { view, sequence, digest }, ctx);
         }
-        let early = |(sequence, slot): (&Sequence, &mut Slot)| Some((*sequence, slot.early.take()?));
+        let early = |(sequence, slot): (Sequence, &mut Slot)| Some((sequence, slot.early.take()?));
         let early: Vec<_> = self.slots.iter_mut().filter_map(early).collect();
         for (sequence, Proposal { view, value, .. }) in early {
             self.on_pre_prepare(self.shared.primary(view), view, sequence, value, ctx);

@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use sim_core::nodes::Effect;
 use sim_core::{Call, Context, Node, Operation, Peer, SyncId, SyncResult, Value};
 
 use super::config::Raft;
@@ -18,6 +19,8 @@ use crate::kit::Command;
 pub(crate) struct EmbeddedRaft {
     server: RaftNode,
     consumed: Index,
+    /// An empty buffer for the server's effects.
+    effects: Vec<Effect<Message, Timer>>,
 }
 
 /// Index and term of a proposed log entry.
@@ -31,15 +34,15 @@ pub(crate) fn config(members: Vec<Peer>) -> Arc<RaftConfig> {
 /// Runs `act` in the embedded server's context, and forwards its effects through the host's context.
 fn with_raft_context<M, T, R>(
     ctx: &mut Context<'_, M, T>,
+    effects: &mut Vec<Effect<Message, Timer>>,
     act: impl FnOnce(&mut Context<'_, Message, Timer>) -> R,
 ) -> R
 where
     M: From<Message>,
     T: From<Timer>,
 {
-    let (me, mut effects) = (ctx.me(), Vec::new());
-    let result = ctx.host(me, &mut effects, act);
-    effects.into_iter().for_each(|effect| ctx.pass(effect.map(M::from, T::from)));
+    let result = ctx.host(ctx.me(), effects, act);
+    effects.drain(..).for_each(|effect| ctx.pass(effect.map(M::from, T::from)));
     result
 }
 
@@ -49,7 +52,9 @@ impl EmbeddedRaft {
         config: &Arc<RaftConfig>,
         ctx: &mut Context<'_, M, T>,
     ) -> EmbeddedRaft {
-        EmbeddedRaft { server: with_raft_context(ctx, |ctx| RaftNode::boot(config, ctx)), consumed: 0 }
+        let mut effects = Vec::new();
+        let server = with_raft_context(ctx, &mut effects, |ctx| RaftNode::boot(config, ctx));
+        EmbeddedRaft { server, consumed: 0, effects }
     }
 
     /// Handles a message from another Raft server.
@@ -59,7 +64,7 @@ impl EmbeddedRaft {
         message: Message,
         ctx: &mut Context<'_, M, T>,
     ) {
-        with_raft_context(ctx, |ctx| self.server.on_message(from, message, ctx));
+        with_raft_context(ctx, &mut self.effects, |ctx| self.server.on_message(from, message, ctx));
     }
 
     /// Handles a Raft timer.
@@ -68,7 +73,7 @@ impl EmbeddedRaft {
         timer: Timer,
         ctx: &mut Context<'_, M, T>,
     ) {
-        with_raft_context(ctx, |ctx| self.server.on_timer(timer, ctx));
+        with_raft_context(ctx, &mut self.effects, |ctx| self.server.on_timer(timer, ctx));
     }
 
     /// Handles a completed disk sync.
@@ -78,7 +83,7 @@ impl EmbeddedRaft {
         result: SyncResult,
         ctx: &mut Context<'_, M, T>,
     ) {
-        with_raft_context(ctx, |ctx| self.server.on_synced(sync, result, ctx));
+        with_raft_context(ctx, &mut self.effects, |ctx| self.server.on_synced(sync, result, ctx));
     }
 
     /// Proposes a record, or returns `None` if this server is not the leader. The record is committed once
@@ -93,7 +98,7 @@ impl EmbeddedRaft {
         }
         let operation = Operation { key: None, call: Call::Write(record) };
         let payload = Payload::Command(Command { process: 0, serial: 0, operation });
-        let index = with_raft_context(ctx, |ctx| {
+        let index = with_raft_context(ctx, &mut self.effects, |ctx| {
             let index = self.server.append_entry(payload, ctx);
             self.server.sync_and_replicate(ctx);
             index
@@ -119,7 +124,7 @@ impl EmbeddedRaft {
     /// Returns whether this server is a leader that has committed an entry in its term and whose host has consumed all
     /// committed records.
     pub(crate) fn is_ready_leader(&self) -> bool {
-        let EmbeddedRaft { server, consumed: taken } = self;
+        let EmbeddedRaft { server, consumed: taken, .. } = self;
         server.role == Role::Leader
             && server.log.term(server.commit) == Some(server.term)
             && *taken == server.commit

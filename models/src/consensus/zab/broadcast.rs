@@ -9,7 +9,7 @@ use sim_core::{Peer, Time};
 use super::message::{Message, Timer};
 use super::server::{Ctx, Role, Server};
 use crate::kit::Command;
-use crate::kit::replicated_log::{Entry, Position};
+use crate::kit::replicated_log::{Entry, Position, reached_by};
 
 /// Maximum number of transactions in one retransmission.
 const MAX_RESEND_BATCH: usize = 256;
@@ -159,13 +159,14 @@ impl Server {
         if !is_due {
             return;
         }
-        following.out_of_order.extend((after + 1..).zip(entries).filter(|(index, _)| *index > end));
-        let mut next = Vec::new();
-        while let Some(entry) = following.out_of_order.remove(&(end + 1 + next.len() as u64)) {
-            next.push(entry);
-        }
         let committed = following.committed;
-        self.append(next, ctx);
+        if after == end && following.out_of_order.is_empty() {
+            self.append(entries, ctx);
+        } else {
+            following.out_of_order.extend((after + 1..).zip(entries).filter(|(index, _)| *index > end));
+            let next: Vec<_> = (end + 1..).map_while(|index| following.out_of_order.remove(&index)).collect();
+            self.append(next, ctx);
+        }
         if self.log.end() > end || after < end {
             self.send_durably(from, Message::Ack { epoch, index: self.log.end() }, ctx);
         }
@@ -181,11 +182,9 @@ impl Server {
         };
         let is_joining = follower.acked.is_none();
         follower.acked = follower.acked.max(Some(index));
-        let mut acked: Vec<u64> = leading.followers.values().filter_map(|progress| progress.acked).collect();
-        acked.sort_unstable();
-        acked.reverse();
+        let acked = leading.followers.values().filter_map(|progress| progress.acked);
         let (before, initial) = (leading.committed, leading.initial);
-        leading.committed = before.max(acked.get(majority - 1).copied().filter(|index| *index >= initial));
+        leading.committed = before.max(reached_by(majority, acked).filter(|index| *index >= initial));
         let Some(committed) = leading.committed else { return };
         if before != Some(committed) {
             if before.is_none() {

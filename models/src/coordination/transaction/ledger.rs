@@ -58,14 +58,14 @@ impl Ledger {
 
     /// Appends a record. [`Ledger::next`] returns it once it is durable.
     pub(super) fn write(&mut self, record: Record, ctx: &mut Ctx<'_>) {
-        let mut bytes = Vec::new();
-        record.write(&mut bytes);
         match self {
             Ledger::Local(journal) => {
-                journal.append(ctx, |out| out.extend_from_slice(&bytes));
+                journal.append(ctx, |out| record.write(out));
                 journal.wait(record, ctx);
             }
             Ledger::Replicated(hosted) => {
+                let mut bytes = Vec::new();
+                record.write(&mut bytes);
                 let text: String = bytes.into_iter().map(char::from).collect();
                 hosted.propose(Value::Text(text.into()), ctx);
             }

@@ -36,6 +36,8 @@ pub(super) struct Database {
     pub(super) done: Vec<(Tx, Value)>,
     /// The state of each transaction known to this service.
     pub(super) states: BTreeMap<Tx, (State, Order)>,
+    /// The transactions whose state is `Prepared`.
+    prepared: BTreeSet<Tx>,
 }
 
 /// State of a transaction at a service.
@@ -120,7 +122,7 @@ impl Node for Service {
         for event in &self.events {
             ctx.send(self.receiver(event), event.message());
         }
-        for (tx, _) in self.database.states.iter().filter(|(_, (state, _))| *state == State::Prepared) {
+        for tx in &self.database.prepared {
             ctx.send(self.coordinator(*tx), Message::Inquire { tx: *tx });
         }
     }
@@ -346,12 +348,17 @@ impl Event {
 impl Database {
     /// Applies a transaction's new state.
     fn apply(&mut self, tx: Tx, state: State, order: Order) {
+        let value = order.value.clone();
+        let before = self.states.insert(tx, (state, order)).map(|(state, _)| state);
         match state {
-            State::Done => self.done.push((tx, order.value.clone())),
-            State::Undone => self.done.retain(|(other, _)| *other != tx),
-            State::Prepared => {}
+            State::Done => self.done.push((tx, value)),
+            State::Undone if before == Some(State::Done) => self.done.retain(|(other, _)| *other != tx),
+            State::Undone => {}
+            State::Prepared => _ = self.prepared.insert(tx),
         }
-        self.states.insert(tx, (state, order));
+        if before == Some(State::Prepared) && state != State::Prepared {
+            self.prepared.remove(&tx);
+        }
     }
 }
 

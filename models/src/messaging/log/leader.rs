@@ -166,11 +166,11 @@ impl Broker {
         leading.pending_isr.take_if(|(version, _)| *version != state.version);
         if state.isr.len() >= settings.min_insync_replicas as usize {
             let asked = leading.pending_isr.iter().flat_map(|(_, isr)| isr).map(|(peer, _)| *peer);
-            let isr: Vec<Peer> = state.isr.iter().copied().chain(asked).collect();
+            let isr = state.isr.iter().copied().chain(asked);
             // Also wait for caught-up followers outside the in-sync set. Otherwise the high watermark could stay ahead
             // of them, and they could never rejoin the set.
             let counts = |(peer, own): &(&Peer, &Follower)| {
-                isr.contains(peer)
+                isr.clone().any(|member| member == **peer)
                     || self.metadata.is_up(**peer, own.incarnation)
                         && own.is_caught_up(replica.written, now, settings.replica_lag)
             };
@@ -333,11 +333,9 @@ impl Broker {
 
     /// Returns the values of all committed records with `key`, or `None` if this broker is not a ready leader. As in
     /// Kafka, a new leader is ready once its high watermark reaches the start of its epoch.
-    pub(super) fn read(&self, number: u32, key: Option<Key>) -> Option<Vec<Value>> {
-        let replica = self.replicas.get(&number)?;
-        let leading = replica.leading.as_ref()?;
-        let end = replica.high_watermark;
-        let records = replica.log.records(end).filter(|record| record.key == key);
-        (end >= leading.start).then(|| records.map(|record| record.value.clone()).collect::<Vec<_>>())
+    pub(super) fn read(&mut self, number: u32, key: Option<Key>) -> Option<Vec<Value>> {
+        let replica = self.replicas.get_mut(&number)?;
+        let (start, end) = (replica.leading.as_ref()?.start, replica.high_watermark);
+        (end >= start).then(|| replica.log.values_of(key, end))
     }
 }

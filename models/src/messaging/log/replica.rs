@@ -7,7 +7,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use sim_core::Time;
+use sim_core::collections::FxIndexMap;
+use sim_core::{Key, Time, Value};
 
 use super::batch::{Batch, Entry, Record};
 use super::producer_state::ProducerStates;
@@ -26,6 +27,17 @@ pub struct Log {
     compacted: u64,
     /// Offsets of the tombstones that compaction has seen, each with its expiry time.
     pub(super) tombstones: BTreeMap<u64, Time>,
+    /// The results of earlier reads, which later ones extend. Any change of the log but an append discards them.
+    reads: FxIndexMap<Option<Key>, KeyValues>,
+}
+
+/// The values of one key in a log's first entries.
+#[derive(Clone, Debug, Default)]
+struct KeyValues {
+    entries: usize,
+    values: Vec<Value>,
+    /// For each value, the end offset of its batch.
+    ends: Vec<u64>,
 }
 
 impl Log {
@@ -72,6 +84,21 @@ impl Log {
     pub fn records(&self, until: u64) -> impl Iterator<Item = &Record> {
         let entries = self.entries.iter().take_while(move |entry| entry.end() <= until);
         entries.flat_map(|entry| &entry.batch.records).filter(|record| !record.is_removed())
+    }
+
+    /// Returns the values of those [`Log::records`] that have this key.
+    pub(super) fn values_of(&mut self, key: Option<Key>, until: u64) -> Vec<Value> {
+        let known = self.reads.entry(key).or_default();
+        for entry in &self.entries[known.entries..] {
+            for record in
+                entry.batch.records.iter().filter(|record| record.key == key && !record.is_removed())
+            {
+                known.values.push(record.value.clone());
+                known.ends.push(entry.end());
+            }
+        }
+        known.entries = self.entries.len();
+        known.values[..known.ends.partition_point(|end| *end <= until)].to_vec()
     }
 
     /// Returns the log's latest epoch that is at most `epoch`, and that epoch's end offset (KIP-101's
@@ -121,6 +148,7 @@ impl Log {
         let kept = self.entries.partition_point(|entry| entry.end() <= end);
         if kept < self.entries.len() {
             self.entries.truncate(kept);
+            self.reads.clear();
             self.producers = self.producers_at_start.clone();
             self.entries.iter().for_each(|entry| self.producers.on_append(entry));
         }
@@ -136,6 +164,9 @@ impl Log {
     pub fn begin_at(&mut self, start: u64) -> u64 {
         let before = self.start;
         let gone = self.entries.partition_point(|entry| entry.end() <= start);
+        if gone > 0 {
+            self.reads.clear();
+        }
         self.entries.drain(..gone).for_each(|entry| self.producers_at_start.on_append(&entry));
         self.start = self.start.max(start);
         self.tombstones = self.tombstones.split_off(&self.start);
@@ -152,6 +183,7 @@ impl Log {
                 let removed = records.filter(|(offset, _)| gone.contains(offset));
                 removed.for_each(|(_, record)| *record = Record::default());
                 entry.batch = Arc::new(batch);
+                self.reads.clear();
             }
         }
         self.compacted = self.compacted.max(until);
@@ -184,6 +216,30 @@ mod tests {
             [(0, (0, 0)), (1, (1, 4)), (2, (1, 4)), (3, (3, 8)), (4, (4, 10)), (9, (4, 10))]
         {
             assert_eq!(log.end_of(epoch), expected, "epoch {epoch}");
+        }
+    }
+
+    proptest::proptest! {
+        #[test]
+        fn the_values_of_a_key_are_those_that_a_scan_finds(
+            steps in proptest::collection::vec((0u8..8, 0u64..40, 0u64..3), 0..60),
+        ) {
+            let mut log = Log::default();
+            for (number, (what, offset, key)) in (0i64..).zip(steps) {
+                let key = Some(sim_core::Key(key));
+                match what {
+                    0 => _ = log.truncate(offset),
+                    1 => _ = log.begin_at(offset / 4),
+                    2 => log.remove(&[offset / 2].into(), offset),
+                    _ => {
+                        let records = vec![Record { key, value: number.into() }; 2];
+                        log.append(1, Arc::new(Batch { records, ..Batch::default() }));
+                    }
+                }
+                let of_key = log.records(offset).filter(|record| record.key == key);
+                let scanned: Vec<_> = of_key.map(|record| record.value.clone()).collect();
+                assert_eq!(log.values_of(key, offset), scanned);
+            }
         }
     }
 

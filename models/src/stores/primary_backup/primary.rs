@@ -13,7 +13,7 @@ use super::config::{Commit, Fencing, Reads, WaitPoint};
 use super::database::{Ctx, Database, make_reply};
 use super::message::{Message, Timer};
 use crate::kit::Command;
-use crate::kit::replicated_log::{Entry, Position};
+use crate::kit::replicated_log::{Entry, Position, reached_by};
 
 /// Interval at which the primary resends unconfirmed entries.
 const RESEND_INTERVAL: SimDuration = SimDuration::secs(1);
@@ -256,11 +256,11 @@ impl Database {
     pub(super) fn advance_commit(&mut self, ctx: &mut Ctx<'_>) {
         let settings = &self.shared.settings;
         let Some(leading) = &mut self.leading else { return };
-        let mut reached: Vec<u64> = leading.followers.values().map(|follower| follower.confirmed).collect();
-        reached.sort_unstable();
-        reached.reverse();
-        let wanted = settings.commit.replicas() as usize;
-        let reached = if wanted == 0 { self.durable } else { reached[wanted - 1].min(self.durable) };
+        let confirmed = leading.followers.values().map(|follower| follower.confirmed);
+        let reached = match settings.commit.replicas() as usize {
+            0 => self.durable,
+            wanted => reached_by(wanted, confirmed).expect("no more are wanted than exist").min(self.durable),
+        };
         if leading.async_fallback && reached == self.durable {
             leading.async_fallback = false;
             ctx.mark("waits for replicas again");

@@ -266,7 +266,7 @@ impl<N: EngineNode> World<N> {
         let token = self.clients.token(client, process, operation.key);
         let token_bytes = token.as_ref().map_or(0, |token| token.len() as u32);
         let bytes = self.clients.request_bytes(client, &operation) + token_bytes;
-        match self.network.decide_client_message(&self.streams, id.client, to, bytes, "request", self.now) {
+        match self.network.decide_delivery(&self.streams, id.client, to, bytes, "request", self.now) {
             // Clients use connections, so a duplicated packet does not duplicate the request.
             delivery @ (MessageDelivery::Deliver(after)
             | MessageDelivery::Twice(after, _)

@@ -26,7 +26,7 @@ impl<N: EngineNode> World<N> {
         let position = if self.tie_break.is_some() {
             TimeoutSlot::OutOfOrder
         } else {
-            self.clients.timeouts(group).add(PendingTimeout { at, client: client as u32, seq, attempt })
+            self.clients.add_timeout(group, PendingTimeout { at, client: client as u32, seq, attempt })
         };
         let Attempt { process, serial, number } = attempt;
         let due = match position {

@@ -4,11 +4,9 @@
 
 use std::collections::VecDeque;
 
-use crate::engine::observer::Observer;
-use crate::engine::{Flow, World};
+use crate::engine::World;
 use crate::env::random::Rng;
 use crate::faults::ByzantineMode;
-use crate::nodes::Effect;
 use crate::nodes::dispatch::EngineNode;
 use crate::types::peer::Peer;
 
@@ -39,11 +37,9 @@ impl<M> ByzantineNode<M> {
 }
 
 impl<N: EngineNode> World<N> {
-    /// Sends a Byzantine node's message after altering it according to the node's faults. Takes the message from the
-    /// last buffered effect, which must be a send.
+    /// Alters a message according to the Byzantine faults of its sender, and returns the name that it is sent under.
     #[cold]
-    pub(in crate::engine) fn send_byzantine<O: Observer<N>>(&mut self, node: Peer, observer: &mut O) -> Flow {
-        let Some(Effect::Send { to, mut message }) = self.effects.pop() else { return Flow::Continue(()) };
+    pub(in crate::engine) fn falsify(&mut self, node: Peer, to: Peer, message: &mut N::Message) -> Peer {
         let (nodes, mut name) = (self.slots.len() as u64, node);
         for liar in self.byzantine_nodes.iter_mut().filter(|liar| liar.node == node && to != node) {
             // Draw two values for every message, even if they go unused, so that later messages always get the same
@@ -54,17 +50,18 @@ impl<N: EngineNode> World<N> {
             match liar.how {
                 ByzantineMode::Forge if lies => name = Peer::node((which % nodes) as u32),
                 ByzantineMode::Replay if lies && !liar.past.is_empty() => {
-                    message = liar.past[which as usize % liar.past.len()].clone();
+                    *message = liar.past[which as usize % liar.past.len()].clone();
                 }
                 // Odd-numbered nodes receive the previous message of the same kind.
                 ByzantineMode::Equivocate if lies && to.index() % 2 == 1 => {
-                    let kind = N::kind(&message);
-                    let before = liar.past.iter().rev().find(|past| N::kind(past) == kind);
-                    message = before.cloned().unwrap_or(message);
+                    let kind = N::kind(message);
+                    if let Some(before) = liar.past.iter().rev().find(|past| N::kind(past) == kind) {
+                        *message = before.clone();
+                    }
                 }
                 _ => {}
             }
-            if lies && (name != node || N::content(&message) != N::content(&original)) {
+            if lies && (name != node || N::content(message) != N::content(&original)) {
                 self.plan.unnoticed.notice([liar.id]);
             }
             if liar.past.len() == MAX_REPLAY_MESSAGES {
@@ -72,6 +69,6 @@ impl<N: EngineNode> World<N> {
             }
             liar.past.push_back(original);
         }
-        self.send_as((node, name), to, message, observer)
+        name
     }
 }

@@ -99,14 +99,27 @@ impl Queue {
         // Pass the fields separately, so they stay in registers.
         let Entry { at: Time(at), tie, slot, target } = entry;
         assert!(at >= self.last, "an event was scheduled in the past");
-        self.len += 1;
+        self.len = self.len.wrapping_add(1);
         if at > self.end {
             self.buckets.add(at, tie, slot, target);
-        } else if self.run.len() - self.head < MAX_INSERT_LEN && self.run.len() < self.run.capacity() {
+        } else if self.run.len().wrapping_sub(self.head) < MAX_INSERT_LEN
+            && self.run.len() < self.run.capacity()
+        {
             self.insert(at, tie, slot, target);
         } else {
             self.overflow(at, tie, slot, target);
         }
+    }
+
+    /// Like [`Queue::push`], but all callers share one copy of the code. Inlining it everywhere would overflow the
+    /// instruction cache.
+    #[inline(always)]
+    pub(crate) fn push_shared(&mut self, Entry { at, tie, slot, target }: Entry) {
+        #[inline(never)]
+        fn push(queue: &mut Queue, at: Time, tie: u64, slot: u32, target: u32) {
+            queue.push(Entry { at, tie, slot, target });
+        }
+        push(self, at, tie, slot, target);
     }
 
     /// Inserts an entry into the sorted run.
@@ -198,7 +211,7 @@ impl Queue {
 
     /// Pops the earliest entry of the sorted run if it is due at or before `until`. If this returns `None`, the buckets
     /// may still hold a due entry; see [`Queue::advance`].
-    #[inline]
+    #[inline(always)]
     pub(crate) fn pop_soon(&mut self, until: Time) -> Option<Entry> {
         let first = self.run.get(self.head)?;
         if first.at.0 >= self.late_at {
@@ -214,7 +227,7 @@ impl Queue {
         if self.head == self.run.len() {
             self.refill();
         }
-        self.len -= 1;
+        self.len = self.len.wrapping_sub(1);
         self.last = entry.at.0;
         Some(entry)
     }

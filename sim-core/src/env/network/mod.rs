@@ -183,9 +183,9 @@ impl Network {
         }
     }
 
-    /// Decides the delivery of a client request or reply.
+    /// Decides the delivery of a message and counts it.
     #[inline(never)]
-    pub(crate) fn decide_client_message(
+    pub(crate) fn decide_delivery(
         &mut self,
         streams: &Streams,
         from: Peer,
@@ -194,37 +194,33 @@ impl Network {
         kind: &'static str,
         now: Time,
     ) -> MessageDelivery {
-        self.decide_delivery(streams, from, to, bytes, || kind, now)
+        self.decide_if_simple(streams, (from, to), bytes, || kind)
+            .unwrap_or_else(|| self.decide_slow_path(streams, (from, to), (bytes, kind), now))
     }
 
-    /// Decides the delivery of a message and counts it. Calls `kind` only if the decision needs it.
+    /// Decides the delivery of a message and counts it, if all links are identical and simple, and no fault is active.
+    /// Otherwise does nothing. Calls `kind` only if the decision needs it.
     #[inline(always)]
-    pub(crate) fn decide_delivery(
+    pub(crate) fn decide_if_simple(
         &mut self,
         streams: &Streams,
-        from: Peer,
-        to: Peer,
+        (from, to): (Peer, Peer),
         bytes: u32,
         kind: impl FnOnce() -> &'static str,
-        now: Time,
-    ) -> MessageDelivery {
-        self.counts.sent = self.counts.sent.wrapping_add(1);
-        self.counts.bytes = self.counts.bytes.wrapping_add(u64::from(bytes));
-        let block = self.counters.next(from, to);
-        let mut rng = streams.link(from, to, block);
-        let Some(plain) = &self.fast_path else {
-            return self.decide_slow_path(streams, rng, block, (from, to), (bytes, kind()), now);
-        };
-        if !self.cuts.is_empty() || !self.link_faults.is_empty() {
-            return self.decide_slow_path(streams, rng, block, (from, to), (bytes, kind()), now);
-        }
+    ) -> Option<MessageDelivery> {
+        let plain =
+            self.fast_path.as_ref().filter(|_| self.cuts.is_empty() && self.link_faults.is_empty())?;
+        count_sent(&mut self.counts, bytes);
+        let mut rng = streams.link(from, to, self.counters.next(from, to));
         let latency = match &plain.latency {
             LatencySampler::Uniform(min, lengths) => SimDuration(min + rng.below(*lengths)),
             LatencySampler::LogNormal(table) => table.sample(&mut rng),
             LatencySampler::Other => self.config.link.latency.sample(&mut rng),
         };
-        let Some(thresholds) = plain.loss else { return MessageDelivery::Deliver(latency) };
-        self.lose_or_duplicate(rng, latency, thresholds, (from, to), kind)
+        Some(match plain.loss {
+            None => MessageDelivery::Deliver(latency),
+            Some(thresholds) => self.lose_or_duplicate(rng, latency, thresholds, (from, to), kind),
+        })
     }
 
     /// Applies loss and duplication on a link that has no other impairments.
@@ -244,24 +240,17 @@ impl Network {
         if rng.peek(lane::DUPLICATE) >> 11 < single {
             return MessageDelivery::Deliver(latency);
         }
-        self.duplicate(rng, latency, peers, kind())
+        MessageDelivery::Twice(latency, latency.max(self.duplicate(rng, peers, kind())))
     }
 
-    /// Draws the latency of a duplicate, and returns both deliveries.
+    /// Counts a duplicate and draws its latency.
     #[cold]
     #[inline(never)]
-    fn duplicate(
-        &mut self,
-        mut rng: Rng,
-        latency: SimDuration,
-        (from, to): (Peer, Peer),
-        kind: &str,
-    ) -> MessageDelivery {
+    fn duplicate(&mut self, mut rng: Rng, (from, to): (Peer, Peer), kind: &str) -> SimDuration {
         let link = self.placement.link(&self.config, from, to);
         self.counts.duplicated += 1;
         rng.skip(lane::REST);
-        let again = link.config.latency_of(kind).sample(&mut rng).saturating_add(link.distance);
-        MessageDelivery::Twice(latency, latency.max(again))
+        link.config.latency_of(kind).sample(&mut rng).saturating_add(link.distance)
     }
 
     /// Decides the delivery of a message when the fast path does not apply: links differ, faults are active, or
@@ -270,12 +259,13 @@ impl Network {
     fn decide_slow_path(
         &mut self,
         streams: &Streams,
-        rng: Rng,
-        block: u64,
         link: (Peer, Peer),
         (bytes, kind): (u32, &'static str),
         now: Time,
     ) -> MessageDelivery {
+        count_sent(&mut self.counts, bytes);
+        let block = self.counters.next(link.0, link.1);
+        let rng = streams.link(link.0, link.1, block);
         if self.placement.is_between_regions(link.0, link.1) {
             self.bytes_between_regions = self.bytes_between_regions.wrapping_add(u64::from(bytes));
         }
@@ -335,4 +325,10 @@ impl Network {
     pub(crate) fn blocks_arrival(&mut self, from: Peer, to: Peer) -> bool {
         !self.cuts.is_empty() && self.cuts.blocks_arrival(from, to)
     }
+}
+
+#[inline(always)]
+fn count_sent(counts: &mut NetworkCounts, bytes: u32) {
+    counts.sent = counts.sent.wrapping_add(1);
+    counts.bytes = counts.bytes.wrapping_add(u64::from(bytes));
 }

@@ -88,23 +88,30 @@ impl Distribution {
                 SimDuration(min.0 + rng.below(max.0.saturating_sub(min.0).saturating_add(1)))
             }
             Distribution::Exponential { mean } => fast::exponential(*mean, rng.open_unit()),
-            _ => self.sample_rest(rng),
+            Distribution::LogNormal { median, sigma } => fast::log_normal(*median, *sigma, rng.open_unit()),
+            _ => {
+                // Pass a copy, so that the other cases can keep the generator in registers.
+                let mut copy = rng.clone();
+                let sample = self.sample_rest(&mut copy);
+                *rng = copy;
+                sample
+            }
         }
     }
 
     /// Samples the less common distributions, which are kept out of the fast path of `sample`.
     fn sample_rest(&self, rng: &mut Rng) -> SimDuration {
         match self {
-            Distribution::Fixed(_) | Distribution::Uniform { .. } | Distribution::Exponential { .. } => {
-                SimDuration::ZERO
-            }
+            Distribution::Fixed(_)
+            | Distribution::Uniform { .. }
+            | Distribution::Exponential { .. }
+            | Distribution::LogNormal { .. } => SimDuration::ZERO,
             Distribution::Normal { mean, deviation } => SimDuration::from_ns_f64(
                 mean.0 as f64 + deviation.0 as f64 * normal::quantile(rng.open_unit()),
             ),
             Distribution::FoldedNormal { mean, deviation } => SimDuration::from_ns_f64(
                 (mean.0 as f64 + deviation.0 as f64 * normal::quantile(rng.open_unit())).abs(),
             ),
-            Distribution::LogNormal { median, sigma } => fast::log_normal(*median, *sigma, rng.open_unit()),
             Distribution::Pareto { scale, shape } => scale.times(libm::pow(rng.open_unit(), -1.0 / shape)),
             Distribution::Mixture(parts) => {
                 let choice = rng.unit();

@@ -84,11 +84,11 @@ impl Streams {
     }
 
     #[cold]
-    fn replaced_key(&self, purpose: Purpose, entity: u64) -> [u64; 2] {
+    fn replaced_block_key(&self, purpose: Purpose, entity: u64, block: u64) -> u64 {
         let entries = self.replaced.iter().flat_map(|replaced| replaced.iter());
         let mut other =
             entries.filter(|(other, of, _)| (*other, *of) == (purpose, entity)).map(|(.., key)| *key);
-        other.next().unwrap_or(self.keys[purpose as usize])
+        block_key(other.next().unwrap_or(self.keys[purpose as usize]), entity, block)
     }
 
     /// Returns a generator for block 0 of a peer's stream for `purpose`. See `block`.
@@ -109,13 +109,18 @@ impl Streams {
     #[inline]
     #[must_use]
     pub fn block(&self, purpose: Purpose, entity: u64, block: u64) -> Rng {
-        let [k0, k1] = if self.replaced.is_none() {
-            self.keys[purpose as usize]
+        let key = if self.replaced.is_none() {
+            block_key(self.keys[purpose as usize], entity, block)
         } else {
-            self.replaced_key(purpose, entity)
+            self.replaced_block_key(purpose, entity, block)
         };
-        Rng { key: folded_multiply(entity ^ k0, block ^ k1) ^ k1, lane: 0 }
+        Rng { key, lane: 0 }
     }
+}
+
+#[inline(always)]
+fn block_key([k0, k1]: [u64; 2], entity: u64, block: u64) -> u64 {
+    folded_multiply(entity ^ k0, block ^ k1) ^ k1
 }
 
 /// A counter-based random number generator: a key and the number of draws so far, 16 bytes in all.

@@ -82,7 +82,7 @@ impl<'r> Timeline<'r> {
     pub(crate) fn client_downtime(&self) -> Option<Downtime> {
         let clients = self.record.clients.len();
         let class = |entry: &Entry| {
-            let client = (entry.process as usize).checked_rem(clients)?;
+            let client = entry.process.checked_rem(clients as u32)? as usize;
             Some(2 * client + usize::from(entry.operation.call.is_read_only()))
         };
         self.sweep_classes(2 * clients, class).map(Sweep::finish).reduce(Downtime::longer)

@@ -41,7 +41,7 @@ struct Tables {
 static TABLES: OnceLock<Tables> = OnceLock::new();
 
 /// Returns `median` × exp(`sigma` × z), rounded to the nearest nanosecond, where z is the normal quantile of `p`.
-#[inline]
+#[inline(never)]
 pub(in crate::env::random) fn log_normal(median: SimDuration, sigma: f64, p: f64) -> SimDuration {
     match approximate(TABLES.get_or_init(tables), median.0 as f64, sigma, p) {
         Some(ns) => SimDuration(ns),
@@ -77,7 +77,7 @@ fn approximate(tables: &Tables, median: f64, sigma: f64, p: f64) -> Option<u64> 
 }
 
 /// Evaluates a polynomial with its terms grouped in pairs, so the CPU can compute the pairs in parallel.
-#[inline]
+#[inline(always)]
 pub(super) fn polynomial(terms: &[f64; TERMS], x: f64) -> f64 {
     let [a, b, c, d, e, f] = *terms;
     let square = x * x;

@@ -1,0 +1,173 @@
+//! Calls to a node's handlers: builds the context, and reports the call and its result to the observer.
+
+use std::ops::ControlFlow;
+
+use crate::engine::effects::Interruption;
+use crate::engine::observer::{Observer, SimEvent, Step};
+use crate::engine::{Flow, Group, Hardware, World};
+use crate::nodes::context::Conditions;
+use crate::nodes::dispatch::EngineNode;
+use crate::nodes::{Context, NodeInput, Request};
+use crate::records::Violation;
+use crate::types::peer::Peer;
+use crate::types::time::Time;
+
+type ContextOf<'a, N> = Context<'a, <N as EngineNode>::Message, <N as EngineNode>::Timer>;
+
+/// The result of an event. `Some` names a node whose handler has run, and still needs [`World::finish_handler`]. The
+/// frequent events leave that to the event loop, which has the only inlined copy.
+pub(super) type Handled = ControlFlow<Violation, Option<Peer>>;
+
+/// Converts the result of an event that needs nothing more.
+#[inline(always)]
+pub(super) fn finished(flow: Flow) -> Handled {
+    flow.map_continue(|()| None)
+}
+
+impl<N: EngineNode> World<N> {
+    /// Notifies the observer of any input, runs its handler at once, without CPU queueing, and finishes it.
+    #[inline(never)]
+    pub(super) fn deliver<O: Observer<N>>(
+        &mut self,
+        node: Peer,
+        work: NodeInput<N>,
+        observer: &mut O,
+    ) -> Flow {
+        self.notify_before(observer, &SimEvent::Work { node, work: &work })?;
+        match work {
+            NodeInput::Boot => {
+                let group = usize::from(self.cold_slots[node.index()].group);
+                self.call_handler(node, |state, groups, ctx| {
+                    *state = Some(N::start(&groups[group].config, ctx))
+                });
+            }
+            NodeInput::Request(request) => {
+                let handler = self.request_handler(&request);
+                self.call_if_up(node, request, handler);
+            }
+            work => self.call_if_up(node, work, N::work),
+        }
+        self.finish_handler(node, observer, World::apply_down_to)
+    }
+
+    /// Does what [`World::deliver`] does, for an input of one kind. Unless the observer wants to see the input, this
+    /// calls `handler` without building a `NodeInput`, which would copy the input twice.
+    #[inline(always)]
+    pub(super) fn deliver_as<O: Observer<N>, I>(
+        &mut self,
+        node: Peer,
+        input: I,
+        observer: &mut O,
+        to_work: impl FnOnce(I) -> NodeInput<N>,
+        handler: impl FnOnce(&mut N, I, &mut ContextOf<'_, N>),
+    ) -> Handled {
+        if O::WANTS_DETAILS {
+            return finished(self.deliver(node, to_work(input), observer));
+        }
+        observer.before_any(self.now)?;
+        self.call_if_up(node, input, handler);
+        ControlFlow::Continue(Some(node))
+    }
+
+    /// Does what [`World::deliver_as`] does, for a request.
+    #[inline(always)]
+    pub(super) fn deliver_request<O: Observer<N>>(
+        &mut self,
+        node: Peer,
+        request: Request,
+        observer: &mut O,
+    ) -> Handled {
+        let handler = self.request_handler(&request);
+        self.deliver_as(node, request, observer, NodeInput::Request, handler)
+    }
+
+    /// Returns a call of `on_request` that tells the node whether the request may be a duplicate, and converts the
+    /// deadline to the node's clock.
+    #[inline(always)]
+    fn request_handler(
+        &self,
+        request: &Request,
+    ) -> impl FnOnce(&mut N, Request, &mut ContextOf<'_, N>) + use<N> {
+        let (true_time, may_repeat) = (self.now, self.clients.may_be_duplicate(&request.id));
+        move |state, mut request, ctx| {
+            if let Some(deadline) = &mut request.deadline {
+                *deadline = ctx.now + deadline.since(true_time);
+            }
+            ctx.may_repeat = may_repeat;
+            state.handle_request(request, ctx);
+        }
+    }
+
+    /// Notifies the observer that a node's handler has run, and applies the handler's effects with `apply`.
+    #[inline(always)]
+    pub(super) fn finish_handler<O: Observer<N>>(
+        &mut self,
+        node: Peer,
+        observer: &mut O,
+        apply: impl FnOnce(&mut World<N>, usize, Peer) -> Option<Interruption>,
+    ) -> Flow {
+        if O::ACTIVE {
+            let step = Step { at: self.now, node, effects: &self.effects, states: self.states() };
+            if let ControlFlow::Break(violation) = observer.after(&step) {
+                return self.apply_unobserved(node, violation);
+            }
+        }
+        self.apply_effects(node, observer, apply)
+    }
+
+    #[inline(always)]
+    fn call_if_up<I>(
+        &mut self,
+        node: Peer,
+        input: I,
+        handler: impl FnOnce(&mut N, I, &mut ContextOf<'_, N>),
+    ) {
+        self.call_handler(node, |state, _, ctx| {
+            if let Some(state) = state {
+                handler(state, input, ctx);
+            }
+        });
+    }
+
+    /// Calls `handler` with a node's state, the node groups, and the node's context.
+    #[inline(always)]
+    fn call_handler(
+        &mut self,
+        node: Peer,
+        handler: impl FnOnce(&mut Option<N>, &[Group<N>], &mut ContextOf<'_, N>),
+    ) {
+        let (slot, rest) = (&mut self.slots[node.index()], &mut self.cold_slots[node.index()]);
+        let conditions;
+        let (now, conditions) = match &slot.hardware {
+            None => (self.now, None),
+            Some(hardware) => {
+                conditions = hardware.conditions(self.now);
+                (hardware.clock.monotonic(self.now), Some(&conditions))
+            }
+        };
+        let mut context = Context {
+            me: node,
+            life: &rest.boot,
+            now,
+            may_repeat: false,
+            conditions,
+            rng: &mut slot.rng,
+            disk: &mut rest.disk,
+            effects: &mut self.effects,
+        };
+        handler(&mut slot.state, &self.groups, &mut context);
+    }
+}
+
+impl<N: EngineNode> Hardware<N> {
+    #[inline(never)]
+    fn conditions(&self, now: Time) -> Conditions<'_> {
+        Conditions {
+            wall: self.clock.wall(now),
+            uncertainty: self.clock.uncertainty(),
+            slow: &self.processor.slow,
+            buggify: &self.buggify,
+            usage: self.processor.usage.as_deref(),
+        }
+    }
+}

@@ -1,0 +1,188 @@
+//! Sending of messages and replies: asks the network what happens to each, and schedules its arrival.
+
+use crate::engine::injection::plan::TriggerEvent;
+use crate::engine::observer::{Observer, SimEvent};
+use crate::engine::{Flow, World};
+use crate::env::in_progress::LATEST_TIME;
+use crate::env::network::{DropReason, MessageDelivery};
+use crate::nodes::dispatch::EngineNode;
+use crate::nodes::{Effect, Reply, RequestId};
+use crate::types::peer::Peer;
+use crate::types::time::{SimDuration, Time};
+
+/// A message that the network dropped when it was sent. Observers have yet to be told.
+pub(super) struct DroppedMessage {
+    from: Peer,
+    to: Peer,
+    kind: &'static str,
+    reason: DropReason,
+}
+
+impl<N: EngineNode> World<N> {
+    /// Sends the message of the last buffered effect, which must be a send to `to`, and pops the effect.
+    ///
+    /// Most messages cross a simple link that no fault concerns. This function sends those itself, and copies each
+    /// only once. [`World::send_as`] handles every message.
+    #[inline(always)]
+    pub(super) fn send_last(&mut self, from: Peer, to: Peer) -> Option<DroppedMessage> {
+        let is_plain = from != to
+            && (to.raw() as usize) < self.slots.len()
+            && self.byzantine_nodes.is_empty()
+            && !self.plan.watches_messages;
+        let Some(Effect::Send { message, .. }) = self.effects.last().filter(|_| is_plain) else {
+            return self.send_last_in_general(from, to);
+        };
+        self.check_kind(message);
+        let (bytes, kind) = (N::bytes(message), || N::kind(message));
+        match self.network.decide_if_simple(&self.streams, (from, to), bytes, kind) {
+            Some(MessageDelivery::Deliver(after)) => {
+                if let Some(entry) = self.store_message(self.now + after, from, to, pop_message) {
+                    self.queue.push(entry);
+                }
+                None
+            }
+            Some(fate) => self.deliver_last(fate, from, to),
+            None => self.send_last_in_general(from, to),
+        }
+    }
+
+    #[inline(never)]
+    fn send_last_in_general(&mut self, from: Peer, to: Peer) -> Option<DroppedMessage> {
+        let mut message = pop_message(&mut self.effects);
+        let name = if self.byzantine_nodes.is_empty() { from } else { self.falsify(from, to, &mut message) };
+        self.send_as((from, name), to, message)
+    }
+
+    #[inline(never)]
+    fn deliver_last(&mut self, fate: MessageDelivery, from: Peer, to: Peer) -> Option<DroppedMessage> {
+        let message = pop_message(&mut self.effects);
+        self.schedule_delivery(fate, (from, to), message)
+    }
+
+    /// Sends a message that no handler emitted, such as a connection reset.
+    #[inline(never)]
+    pub(super) fn send<O: Observer<N>>(
+        &mut self,
+        from: Peer,
+        to: Peer,
+        message: N::Message,
+        observer: &mut O,
+    ) -> Flow {
+        match self.send_as((from, from), to, message) {
+            Some(dropped) => self.report_drop(&dropped, observer),
+            None => Flow::Continue(()),
+        }
+    }
+
+    pub(super) fn report_drop<O: Observer<N>>(&self, dropped: &DroppedMessage, observer: &mut O) -> Flow {
+        let DroppedMessage { from, to, kind, reason } = *dropped;
+        self.notify_before(observer, &SimEvent::Dropped { from, to, kind, why: Some(reason) })
+    }
+
+    /// Sends a message over the links of node `from`. The receiver sees `name` as the sender, which differs if the
+    /// sender is forged. A message from a node to itself arrives at once.
+    #[inline]
+    fn send_as(
+        &mut self,
+        (from, name): (Peer, Peer),
+        to: Peer,
+        message: N::Message,
+    ) -> Option<DroppedMessage> {
+        assert!(
+            to.index() < self.slots.len() && !to.is_client(),
+            "{from} sent a message to {to}, which is no node"
+        );
+        self.check_kind(&message);
+        let kind = N::kind(&message);
+        let fate = if from == to {
+            MessageDelivery::Deliver(SimDuration::ZERO)
+        } else {
+            self.network.decide_delivery(&self.streams, from, to, N::bytes(&message), kind, self.now)
+        };
+        if self.plan.watches_messages {
+            self.check_triggers(TriggerEvent::Sends(kind), name);
+        }
+        self.schedule_delivery(fate, (name, to), message)
+    }
+
+    #[inline(always)]
+    fn check_kind(&self, message: &N::Message) {
+        let known = self.node_traits.message_kinds;
+        debug_assert!(
+            known.contains(&N::kind(message)),
+            "`message_kind` returned \"{}\", which `MESSAGE_KINDS` does not list: {known:?}",
+            N::kind(message)
+        );
+    }
+
+    /// Acts on the network's decision: schedules the message's deliveries, or returns the drop.
+    #[inline(never)]
+    fn schedule_delivery(
+        &mut self,
+        fate: MessageDelivery,
+        (from, to): (Peer, Peer),
+        message: N::Message,
+    ) -> Option<DroppedMessage> {
+        // A connection discards duplicates.
+        let duplicates = !self.node_traits.connected;
+        match fate {
+            MessageDelivery::Twice(after, again) if duplicates => {
+                self.schedule_message(self.now + after, from, to, message.clone());
+                self.schedule_message(self.now + again, from, to, message);
+            }
+            MessageDelivery::Deliver(after) | MessageDelivery::Twice(after, _) => {
+                self.schedule_message(self.now + after, from, to, message);
+            }
+            MessageDelivery::Late(after, again) => {
+                self.send_delayed((from, to), after, again.filter(|_| duplicates), &message);
+            }
+            MessageDelivery::Drop(reason) => {
+                return Some(DroppedMessage { from, to, kind: N::kind(&message), reason });
+            }
+        }
+        None
+    }
+
+    /// Schedules the arrival of a message.
+    #[inline]
+    pub(super) fn schedule_message(&mut self, at: Time, from: Peer, to: Peer, message: N::Message) {
+        if let Some(entry) = self.store_message(at, from, to, |_| message) {
+            self.queue.push_shared(entry);
+        }
+    }
+
+    /// Sends a reply over the network to the client.
+    #[inline]
+    pub(super) fn send_reply(&mut self, node: Peer, id: RequestId, reply: Reply) {
+        let bytes = self.clients.reply_bytes(id.client.index(), &reply);
+        let fate = self.network.decide_delivery(&self.streams, node, id.client, bytes, "reply", self.now);
+        // Replies use the client's connection, so a duplicated packet does not duplicate the reply.
+        let (MessageDelivery::Deliver(after)
+        | MessageDelivery::Twice(after, _)
+        | MessageDelivery::Late(after, _)) = fate
+        else {
+            return;
+        };
+        let slot = self.replies.insert(|| (id, reply, node));
+        let at = self.now + after;
+        if let MessageDelivery::Late(..) = fate {
+            self.schedule_reply(at.min(LATEST_TIME), node, slot);
+            self.network.enqueued(self.latest_tie_key(node), at.min(LATEST_TIME));
+        } else {
+            self.schedule_reply(at, node, slot);
+        }
+    }
+}
+
+/// Pops the last effect, which must be a send, and returns its message.
+#[inline(always)]
+fn pop_message<M, T>(effects: &mut Vec<Effect<M, T>>) -> M {
+    match effects.pop() {
+        Some(Effect::Send { message, .. }) => message,
+        other => {
+            // Without drop code here, the message moves straight to its destination.
+            std::mem::forget(other);
+            unreachable!("the last effect is a send")
+        }
+    }
+}
