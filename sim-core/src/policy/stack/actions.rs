@@ -1,8 +1,7 @@
 //! The inputs and outputs of a policy stack: the calls that it accepts and the actions that it requests.
 
-use std::collections::VecDeque;
-
 use super::frames::Token;
+use crate::collections::vec_growth;
 use crate::policy::Outcome;
 use crate::types::time::Time;
 
@@ -88,19 +87,34 @@ pub enum CancelReason {
 pub struct PolicyActions {
     /// Id of the stack being called. New actions are labeled with it.
     pub stack: u16,
-    list: VecDeque<(u16, PolicyAction)>,
+    list: Vec<(u16, PolicyAction)>,
+    /// Number of actions in `list` that have been taken.
+    taken: usize,
 }
 
 impl PolicyActions {
+    /// Returns true if no action is queued.
+    #[inline]
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.list.is_empty()
+    }
     /// Pops the oldest action, with the id of its stack.
     #[inline]
     pub fn take(&mut self) -> Option<(u16, PolicyAction)> {
-        self.list.pop_front()
+        let action = *self.list.get(self.taken)?;
+        self.taken += 1;
+        if self.taken == self.list.len() {
+            self.list.clear();
+            self.taken = 0;
+        }
+        Some(action)
     }
+    #[inline(always)]
     pub(crate) fn push(&mut self, act: PolicyAction) {
-        self.list.push_back((self.stack, act));
+        vec_growth::push(&mut self.list, || (self.stack, act));
     }
     pub(crate) fn extend(&mut self, act: Option<PolicyAction>) {
-        self.list.extend(act.map(|act| (self.stack, act)));
+        act.into_iter().for_each(|act| self.push(act));
     }
 }

@@ -32,6 +32,7 @@ impl Token {
     pub fn index(self) -> u32 {
         self.0 as u32
     }
+    #[inline]
     fn generation(self) -> u32 {
         (self.0 >> 32) as u32
     }
@@ -118,6 +119,7 @@ impl Frames {
     }
 
     /// Allocates a child of `parent` for the next layer and returns its index.
+    #[inline]
     pub(crate) fn child(&mut self, parent: u32, now: Time) -> u32 {
         let outer = self.list[parent as usize];
         let frame = Frame {
@@ -136,6 +138,7 @@ impl Frames {
         index
     }
 
+    #[inline(always)]
     fn insert(&mut self, mut frame: Frame) -> u32 {
         match self.free.pop() {
             Some(index) => {
@@ -152,6 +155,7 @@ impl Frames {
     }
 
     /// Removes a frame without children from its parent and frees it.
+    #[inline]
     pub(crate) fn remove(&mut self, index: u32) -> Frame {
         let frame = self.list[index as usize];
         if frame.parent != NONE {
@@ -179,18 +183,17 @@ impl Frames {
         self.free.push(index);
     }
 
-    /// Frees all descendants of a frame, calling `visit` with each one's token, index and state.
-    pub(crate) fn prune(&mut self, index: u32, mut visit: impl FnMut(Token, u32, &Frame)) {
+    /// Frees all descendants of a frame, innermost first, and appends their tokens to `freed`. Their fields stay
+    /// readable until a frame is allocated.
+    pub(crate) fn prune(&mut self, index: u32, freed: &mut Vec<Token>) {
         let mut at = std::mem::replace(&mut self.list[index as usize].first_child, NONE);
         while at != NONE {
-            let frame = self.list[at as usize];
-            let next = frame.next_sibling;
-            if frame.first_child != NONE {
-                self.prune(at, &mut visit as &mut dyn FnMut(Token, u32, &Frame));
+            if self.has_children(at) {
+                self.prune(at, freed);
             }
-            visit(self.token(at), at, &frame);
+            freed.push(self.token(at));
             self.release(at);
-            at = next;
+            at = self.list[at as usize].next_sibling;
         }
     }
 
@@ -218,10 +221,12 @@ impl Frames {
         None
     }
 
+    #[inline]
     pub(crate) fn has_children(&self, index: u32) -> bool {
         self.list[index as usize].first_child != NONE
     }
 
+    #[inline]
     pub(crate) fn token(&self, index: u32) -> Token {
         Token::new(index, self.list[index as usize].generation)
     }
@@ -233,10 +238,12 @@ impl Frames {
         (frame.live && frame.generation == token.generation()).then_some(token.index())
     }
 
+    #[inline]
     pub(crate) fn get(&self, index: u32) -> &Frame {
         &self.list[index as usize]
     }
 
+    #[inline]
     pub(crate) fn get_mut(&mut self, index: u32) -> &mut Frame {
         &mut self.list[index as usize]
     }

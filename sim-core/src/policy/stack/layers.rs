@@ -55,6 +55,7 @@ impl LayerState {
 
 /// Offers a call to a layer. Returns the decision (`Ok(true)` to proceed, `Ok(false)` to wait, `Err` to reject) and
 /// whether the call now occupies a slot in the layer.
+#[inline]
 pub(crate) fn admit(
     layer: &mut LayerState,
     frame: u32,

@@ -30,6 +30,8 @@ pub struct Stack {
     finished: Vec<(Token, Outcome)>,
     /// Frames that were waiting and can now enter the next layer.
     unblocked: Vec<Token>,
+    /// Buffer of `cancel_children`; empty between calls.
+    cancelled: Vec<Token>,
     /// True if a bulkhead slot was released and may go to a waiting call.
     slot_freed: bool,
     /// Index of the hedge layer that uses tied requests, if any.
@@ -43,8 +45,9 @@ impl Stack {
         let ties = |layer: &Layer| matches!(layer, Layer::Hedge(hedge) if hedge.tied);
         let tied = layers.iter().position(ties).map(|layer| layer as u8);
         let layers = layers.iter().map(LayerState::new).collect();
-        let (frames, over, going) = (Frames::default(), Vec::new(), Vec::new());
-        Stack { layers, frames, finished: over, unblocked: going, slot_freed: false, tied_layer: tied }
+        let (frames, finished, unblocked, cancelled) =
+            (Frames::default(), Vec::new(), Vec::new(), Vec::new());
+        Stack { layers, frames, finished, unblocked, cancelled, slot_freed: false, tied_layer: tied }
     }
 
     /// Returns true if there are no layers, so each call is a single attempt.
@@ -162,6 +165,7 @@ impl Stack {
 
     /// Returns true if `token` refers to a call or attempt that is still in progress.
     #[must_use]
+    #[inline]
     pub fn is_live(&self, token: Token) -> bool {
         self.frames.find(token).is_some()
     }
@@ -256,6 +260,7 @@ impl Stack {
     }
 
     /// Returns whether an attempt is tied, with the token of the other request if that one is in flight.
+    #[inline]
     fn tied_request(&self, attempt: u32) -> TiedRequest {
         let Some(layer) = self.tied_layer else { return TiedRequest::None };
         let hedge = self.frames.ancestor(attempt, layer);
@@ -264,7 +269,14 @@ impl Stack {
     }
 
     /// Processes deferred completions and unblocked calls until none are left.
+    #[inline]
     fn process_deferred(&mut self, now: Time, rng: &mut Rng, actions: &mut PolicyActions) {
+        if !self.finished.is_empty() || !self.unblocked.is_empty() || self.slot_freed {
+            self.drain_deferred(now, rng, actions);
+        }
+    }
+
+    fn drain_deferred(&mut self, now: Time, rng: &mut Rng, actions: &mut PolicyActions) {
         loop {
             if let Some((token, outcome)) = self.finished.pop() {
                 if let Some(frame) = self.frames.find(token) {
@@ -314,6 +326,7 @@ impl Stack {
 
     /// Applies a frame's layer to the outcome of an inner attempt. Returns the outcome to pass outward, or `None` if
     /// the layer keeps the call open.
+    #[inline]
     fn on_outcome(
         &mut self,
         frame: u32,
@@ -429,17 +442,17 @@ impl Stack {
 
     /// Cancels all descendants of `frame`.
     fn cancel_children(&mut self, frame: u32, reason: CancelReason, actions: &mut PolicyActions) {
-        let mut cancelled: Vec<(Token, u32, Frame)> = Vec::new();
-        self.frames.prune(frame, |token, index, frame| {
-            cancelled.push((token, index, *frame));
-        });
-        for (token, index, state) in cancelled {
+        let mut cancelled = std::mem::take(&mut self.cancelled);
+        self.frames.prune(frame, &mut cancelled);
+        for token in cancelled.drain(..) {
+            let state = *self.frames.get(token.index());
             if state.layer as usize == self.layers.len() {
                 actions.push(PolicyAction::Cancel { attempt: token, why: reason });
             } else {
-                self.release(index, &state);
+                self.release(token.index(), &state);
             }
         }
+        self.cancelled = cancelled;
     }
 
     /// Releases the resources that a cancelled frame held in its layer.
