@@ -4,10 +4,11 @@
 //! before that child began, and so on. On a tie, the successful child wins, because its success cancelled the other.
 //! Time that no child covers is the span's self time.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use indexmap::IndexMap;
-use sim_core::{Record, SimDuration, Time, TraceSpan};
+use sim_core::collections::FxIndexMap;
+use sim_core::{Record, SimDuration, TraceSpan};
 
 use crate::metric::descriptor::{MetricDescriptor, Metrics};
 
@@ -42,51 +43,51 @@ pub fn traces(record: &Record) -> BTreeMap<u64, Vec<&TraceSpan>> {
 /// Returns the critical path of one trace, from its end to its beginning.
 #[must_use]
 pub fn path(spans: &[&TraceSpan]) -> Vec<PathSegment> {
-    let mut children: BTreeMap<u64, Vec<&TraceSpan>> = BTreeMap::new();
-    for span in spans {
-        children.entry(span.parent).or_default().push(span);
-    }
-    for list in children.values_mut() {
-        list.sort_by_key(|span| std::cmp::Reverse((span.end, span.ok, span.begin)));
-    }
     let mut segments = Vec::new();
-    let Some(root) = spans.iter().find(|span| span.parent == 0) else { return segments };
-    walk(root, root.end, &children, &mut segments, 0);
+    visit_path(&mut spans.to_vec(), &mut |span, own| {
+        segments.push(PathSegment { name: span.name.clone(), span: span.span, own });
+    });
     segments
 }
 
-/// Appends the critical path through `span`, walking backwards from `until`.
-fn walk(
-    span: &TraceSpan,
-    until: Time,
-    children: &BTreeMap<u64, Vec<&TraceSpan>>,
-    segments: &mut Vec<PathSegment>,
+/// Calls `visit` with each span on the critical path of a trace and its self time. Reorders `spans`.
+fn visit_path<'a>(spans: &mut [&'a TraceSpan], visit: &mut impl FnMut(&'a TraceSpan, SimDuration)) {
+    let Some(&root) = spans.iter().find(|span| span.parent == 0) else { return };
+    spans.sort_by_key(|span| (span.parent, Reverse((span.end, span.ok, span.begin))));
+    walk(root, spans, visit, 0);
+}
+
+/// Visits the critical path through `span`, walking backwards from its end. `spans` is sorted by parent, and siblings
+/// by descending end.
+fn walk<'a>(
+    span: &'a TraceSpan,
+    spans: &[&'a TraceSpan],
+    visit: &mut impl FnMut(&'a TraceSpan, SimDuration),
     depth: usize,
 ) {
-    let (mut at, mut self_time) = (until, SimDuration::ZERO);
+    let (mut at, mut self_time) = (span.end, SimDuration::ZERO);
+    let first_child = spans.partition_point(|other| other.parent < span.span);
     // Limit the depth, so that a malformed trace with a cycle cannot recurse forever.
-    let below = if depth < 200 { children.get(&span.span).map_or(&[][..], Vec::as_slice) } else { &[] };
-    for child in below {
+    for child in spans[first_child..].iter().take_while(|child| child.parent == span.span && depth < 200) {
         if child.end > at || child.begin < span.begin || child.span == span.span {
             continue;
         }
         self_time = self_time.saturating_add(at.since(child.end));
-        walk(child, child.end, children, segments, depth + 1);
+        walk(child, spans, visit, depth + 1);
         at = child.begin;
     }
-    self_time = self_time.saturating_add(at.since(span.begin));
-    segments.push(PathSegment { name: span.name.clone(), span: span.span, own: self_time });
+    visit(span, self_time.saturating_add(at.since(span.begin)));
 }
 
 /// Computes each span name's share of the total time on critical paths.
 pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
-    let mut shares: IndexMap<String, f64> = IndexMap::new();
+    let mut shares: FxIndexMap<&str, f64> = FxIndexMap::default();
     let mut whole = 0.0;
-    for spans in traces(record).values() {
-        for segment in path(spans) {
-            whole += segment.own.0 as f64;
-            *shares.entry(segment.name).or_default() += segment.own.0 as f64;
-        }
+    for spans in traces(record).values_mut() {
+        visit_path(spans, &mut |span, own| {
+            whole += own.0 as f64;
+            *shares.entry(&span.name).or_default() += own.0 as f64;
+        });
     }
     for (name, time) in shares {
         if whole > 0.0 {

@@ -1,8 +1,8 @@
 //! Per-edge and per-service metrics of a service graph. They are computed from counters that nodes record for each time
 //! window: `calls a→b`, `attempts a→b`, `failures a→b`, `lesser a→b` (degraded replies), `requests` and `errors`.
 
-use indexmap::IndexMap;
-use sim_core::Record;
+use sim_core::collections::FxIndexMap;
+use sim_core::{Peer, Record};
 
 use crate::metric::services::instance::service_of;
 use crate::metric::{MetricDescriptor, Metrics};
@@ -37,12 +37,17 @@ pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
             }
         }
     }
-    let mut services: IndexMap<&str, (f64, f64)> = IndexMap::new();
+    let mut nodes: FxIndexMap<Peer, (f64, f64)> = FxIndexMap::default();
     for (name, first) in [("requests", true), ("errors", false)] {
         for measure in record.measures.get(name).into_iter().flatten() {
-            let entry = services.entry(service_of(record, measure.node)).or_default();
+            let entry = nodes.entry(measure.node).or_default();
             *(if first { &mut entry.0 } else { &mut entry.1 }) += measure.value as f64;
         }
+    }
+    let mut services: FxIndexMap<&str, (f64, f64)> = FxIndexMap::default();
+    for (node, (requests, errors)) in nodes {
+        let sums = services.entry(service_of(record, node)).or_default();
+        *sums = (sums.0 + requests, sums.1 + errors);
     }
     for (service, (requests, errors)) in services {
         if requests > 0.0 {
