@@ -227,6 +227,7 @@ impl Message {
 
     /// Returns the message's size on the wire.
     #[must_use]
+    #[inline]
     pub fn bytes(&self) -> u32 {
         match self {
             Message::Call { bytes, .. } | Message::Return { bytes, .. } => *bytes,

@@ -40,6 +40,7 @@ pub(super) struct RequestMetrics {
 }
 
 impl RequestMetrics {
+    #[inline]
     pub(super) fn ended(&mut self, ok: bool, took: SimDuration) {
         self.requests += 1;
         self.errors += u64::from(!ok);
@@ -60,11 +61,10 @@ impl RequestMetrics {
             measure("taken back", self.cancelled as i64);
         }
         if !self.latencies_us.is_empty() {
-            self.latencies_us.sort_unstable();
             // Nearest-rank percentile: p99 of 100 samples is the 99th, not the last.
-            let at = |percent: usize| {
+            let mut at = |percent: usize| {
                 let rank = (self.latencies_us.len() * percent).div_ceil(100).max(1);
-                i64::try_from(self.latencies_us[rank - 1]).unwrap_or(i64::MAX)
+                i64::try_from(*self.latencies_us.select_nth_unstable(rank - 1).1).unwrap_or(i64::MAX)
             };
             measure("latency p50 us", at(50));
             measure("latency p99 us", at(99));
@@ -92,6 +92,7 @@ impl WorkerMetrics {
         WorkerMetrics { since: now, last_report: now, ..WorkerMetrics::default() }
     }
     /// Records that `workers` workers are busy from `now` on.
+    #[inline]
     pub(super) fn busy(&mut self, workers: u32, now: Time) {
         self.busy_ns += u128::from(self.busy) * u128::from(now.since(self.since).0);
         (self.busy, self.since) = (workers, now);

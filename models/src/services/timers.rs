@@ -1,8 +1,8 @@
-//! A node's timers, kept in a heap. Only the earliest is set as an engine timer, so the engine's cost does not depend
+//! A node's timers. Only the earliest is set as an engine timer, so the engine's cost does not depend
 //! on the number of timers.
 
-use std::cmp::Reverse;
-use std::collections::BinaryHeap;
+use std::cmp::{Ordering, Reverse};
+use std::collections::{BinaryHeap, VecDeque};
 
 use sim_core::{Peer, Time};
 
@@ -10,7 +10,7 @@ use super::platform::pod::kubelet::KubeletEvent;
 use crate::services::policy::Token;
 
 /// A timer of a service-graph node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Wake {
     /// A timer of an edge's resilience policy expires.
     Policy { edge: u16, token: Token },
@@ -58,57 +58,168 @@ pub(crate) enum Wake {
     Kubelet { life: u32, duty: KubeletEvent },
 }
 
-/// The pending timers of a node, ordered by expiry time.
-#[derive(Clone, Debug, Default)]
+/// The pending timers of a node. They expire in the order of their times, then in the order in which they were set.
+#[derive(Clone, Debug)]
 pub(crate) struct Timers {
-    heap: BinaryHeap<Reverse<(Time, u64, Wake)>>,
+    /// Policy timers that were set in expiry order. Most are, because the calls on an edge have the same timeout.
+    in_order: VecDeque<Timer>,
+    /// All other timers.
+    heap: BinaryHeap<Reverse<Timer>>,
     count: u64,
-    armed: Option<Time>,
+    /// Time to which the engine's timer is set; `Time::NEVER` if it is not set.
+    armed: Time,
+    /// Whether `rearm_time` may have a timer to discard or to set.
+    is_changed: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Timer {
+    at: Time,
+    /// Unique among a node's timers.
+    number: u64,
+    wake: Wake,
+}
+
+impl Ord for Timer {
+    #[inline]
+    fn cmp(&self, other: &Timer) -> Ordering {
+        // One wide number compares without a branch.
+        let key = |timer: &Timer| u128::from(timer.at.0) << 64 | u128::from(timer.number);
+        key(self).cmp(&key(other))
+    }
+}
+
+impl PartialOrd for Timer {
+    #[inline]
+    fn partial_cmp(&self, other: &Timer) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Default for Timers {
+    fn default() -> Timers {
+        let (in_order, heap) = (VecDeque::new(), BinaryHeap::new());
+        Timers { in_order, heap, count: 0, armed: Time::NEVER, is_changed: false }
+    }
 }
 
 impl Timers {
+    #[inline]
     pub(crate) fn at(&mut self, at: Time, wake: Wake) {
-        if at < Time::NEVER {
-            self.count += 1;
-            self.heap.push(Reverse((at, self.count, wake)));
+        if at == Time::NEVER {
+            return;
+        }
+        self.count += 1;
+        let (timer, is_policy) =
+            (Timer { at, number: self.count, wake }, matches!(wake, Wake::Policy { .. }));
+        // Only policy timers die. Discarding dead ones whenever one is set keeps them from piling up.
+        self.is_changed |= is_policy || at < self.armed;
+        if is_policy && self.in_order.back().is_none_or(|last| last.at <= at) {
+            self.in_order.push_back(timer);
+        } else {
+            self.heap.push(Reverse(timer));
         }
     }
 
     /// Returns the completion timers of the steps in progress, earliest first.
     pub(crate) fn steps(&self) -> Vec<(Time, Wake)> {
-        let steps = self.heap.iter().filter(|Reverse((_, _, wake))| matches!(wake, Wake::Work { .. }));
-        let mut steps: Vec<_> = steps.map(|Reverse(step)| *step).collect();
+        let timers = self.heap.iter().map(|Reverse(timer)| *timer);
+        let mut steps: Vec<Timer> = timers.filter(|timer| matches!(timer.wake, Wake::Work { .. })).collect();
         steps.sort();
-        steps.into_iter().map(|(at, _, wake)| (at, wake)).collect()
+        steps.into_iter().map(|timer| (timer.at, timer.wake)).collect()
     }
 
     /// Records that the engine's timer has fired.
+    #[inline]
     pub(crate) fn fired(&mut self) {
-        self.armed = None;
+        (self.armed, self.is_changed) = (Time::NEVER, true);
     }
 
     /// Removes and returns the earliest timer if it has expired.
+    #[inline]
     pub(crate) fn pop_expired(&mut self, now: Time) -> Option<Wake> {
-        let Reverse((at, _, _)) = self.heap.peek()?;
-        if *at > now {
-            return None;
-        }
-        self.heap.pop().map(|Reverse((_, _, wake))| wake)
+        self.pop_if(|timer| timer.at <= now).ok()
     }
 
-    /// Returns the time to set the engine's timer to, or `None` if it needs no change. First discards the earliest
-    /// timers for as long as `dead` returns true for them.
-    pub(crate) fn rearm_time(&mut self, dead: impl Fn(&Wake) -> bool) -> Option<Time> {
-        while let Some(Reverse((_, _, wake))) = self.heap.peek()
-            && dead(wake)
-        {
-            self.heap.pop();
-        }
-        let Reverse((at, _, _)) = self.heap.peek()?;
-        if self.armed.is_some_and(|armed| armed <= *at) {
+    /// Returns the time to set the engine's timer to, or `None` if it needs no change. Skips the timers for which
+    /// `is_dead` returns true. Only a policy timer may die, and it must stay dead.
+    #[inline]
+    pub(crate) fn rearm_time(&mut self, is_dead: impl Fn(&Wake) -> bool) -> Option<Time> {
+        if !std::mem::take(&mut self.is_changed) {
             return None;
         }
-        self.armed = Some(*at);
-        self.armed
+        let earliest = loop {
+            if let Err(earliest) = self.pop_if(|timer| is_dead(&timer.wake)) {
+                break earliest;
+            }
+        };
+        (earliest < self.armed).then(|| {
+            self.armed = earliest;
+            earliest
+        })
+    }
+
+    /// Removes the earliest timer if `condition` holds for it. Otherwise returns its time, or `Time::NEVER` if there
+    /// are no timers.
+    #[inline]
+    fn pop_if(&mut self, condition: impl FnOnce(&Timer) -> bool) -> Result<Wake, Time> {
+        let (earliest, is_in_heap) = match (self.in_order.front(), self.heap.peek()) {
+            (Some(first), Some(Reverse(top))) if first < top => (first, false),
+            (_, Some(Reverse(top))) => (top, true),
+            (Some(first), None) => (first, false),
+            (None, None) => return Err(Time::NEVER),
+        };
+        if !condition(earliest) {
+            return Err(earliest.at);
+        }
+        let wake = earliest.wake;
+        if is_in_heap {
+            self.heap.pop();
+        } else {
+            self.in_order.pop_front();
+        }
+        Ok(wake)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use proptest::collection::vec;
+    use sim_core::Time;
+
+    use super::{Timers, Wake};
+    use crate::services::policy::Token;
+
+    proptest::proptest! {
+        /// Compares with a sorted list that is searched after every step.
+        #[test]
+        fn timers_do_what_a_sorted_list_does(steps in vec((0u8..5, 0u64..20), 0..200)) {
+            let (mut timers, mut list) = (Timers::default(), Vec::<(Time, Wake)>::new());
+            let (mut now, mut armed, mut dead) = (Time::ZERO, Time::NEVER, BTreeSet::new());
+            for (number, (action, value)) in (0u32..).zip(steps) {
+                if action == 0 {
+                    dead.insert(u64::from(number).saturating_sub(value + 1));
+                }
+                let is_dead = |wake: &Wake| matches!(wake, Wake::Policy { token, .. } if dead.contains(&token.raw()));
+                list.retain(|(_, wake)| !is_dead(wake));
+                if action == 1 && armed < Time::NEVER {
+                    (now, armed) = (armed, Time::NEVER);
+                    timers.fired();
+                    let expired = std::iter::from_fn(|| timers.pop_expired(now)).filter(|wake| !is_dead(wake));
+                    assert!(expired.eq(list.extract_if(.., |(at, _)| *at <= now).map(|(_, wake)| wake)));
+                } else if action > 1 {
+                    let policy = Wake::Policy { edge: 0, token: Token::from_raw(number.into()) };
+                    let wake = if action == 2 { Wake::Cores { round: number } } else { policy };
+                    timers.at(Time(now.0 + value), wake);
+                    list.push((Time(now.0 + value), wake));
+                    list.sort_by_key(|(at, _)| *at);
+                }
+                let expected = list.first().map(|(at, _)| *at).filter(|at| *at < armed);
+                assert_eq!(timers.rearm_time(is_dead), expected);
+                armed = expected.unwrap_or(armed);
+            }
+        }
     }
 }

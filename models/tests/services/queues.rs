@@ -1,6 +1,7 @@
 //! Tests of service instances against queueing theory, and of fan-out against probability formulas.
 
-use sim_core::Record;
+use sim_core::faults::FaultLine;
+use sim_core::{Distribution, Record, SimDuration};
 
 use crate::services::{Run, close, even, latencies, mark, mean, poisson, quantile};
 
@@ -181,4 +182,29 @@ fn a_quota_stops_work_until_the_next_period() {
     let parts = "routes: {\"part\": [Work(Fixed(\"50ms\"))]}";
     let four = format!("workers: 5, cores: (count: 4, quota: 1.0), steps: [{spread}], {parts}");
     check(&four, |after| 100.0 - after + 25.0);
+}
+
+/// A long FIFO queue packs its calls. A priority queue with one class serves in the same order, and packs nothing.
+#[test]
+fn packed_calls_behave_like_any_others() {
+    let record = |queue: &str| {
+        let graph = format!(
+            r#"(users: (calls: [(to: "s", policies: [Retry((attempts: 2)), Timeout("3s")])]), trace_every: 7, window: "1s",
+            services: {{
+                "s": (workers: 2, queue: {queue}, threads: Released, steps: [
+                    Work(Exponential(mean: "1ms")), Spread(call: (to: "db"), copies: 2, need: 1), Work(Fixed("1ms")),
+                ], deploy: (from: "5s", gap: "1s", linger: "0s", grace: "0s", down: "100ms")),
+                "db": (workers: 4, steps: [Work(Exponential(mean: "500us"))]),
+            }})"#
+        );
+        let kill =
+            r#"(when: At("10s"), target: Group("s"), fault: Crash(KeepAll), duration: Some(Fixed("100ms")))"#;
+        let faults = vec![ron::from_str::<FaultLine>(kill).expect("a fault")];
+        let latency = Distribution::Fixed(SimDuration::us(100));
+        Run { faults, latency, drain: 25, ..Run::new(poisson(3_000.0), 39) }.record(&graph)
+    };
+    let packed = record("Fifo");
+    let longest = packed.measures["queue"].iter().map(|measure| measure.value).max();
+    assert!(longest > Some(10_000) && mark(&packed, "cut off") > 10_000, "{longest:?}");
+    assert!(packed == record("Priority"), "the records differ");
 }

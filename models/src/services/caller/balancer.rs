@@ -128,6 +128,7 @@ impl Balancer {
 
     /// Chooses the instance for a call and counts the call as in flight. Skips `avoid` if another instance is usable.
     /// Always draws four random numbers from `rng`, so that later random numbers do not depend on the choice.
+    #[inline]
     pub fn pick(&mut self, key: u64, avoid: Option<u32>, now: Time, rng: &mut Rng) -> Option<u32> {
         if self.all_usable && self.hosts.len() == 1 {
             rng.skip(4);
@@ -135,6 +136,11 @@ impl Balancer {
             self.total += 1;
             return Some(0);
         }
+        self.pick_among_many(key, avoid, now, rng)
+    }
+
+    #[inline(never)]
+    fn pick_among_many(&mut self, key: u64, avoid: Option<u32>, now: Time, rng: &mut Rng) -> Option<u32> {
         let (a, b, c) = (rng.peek(0), rng.peek(1), rng.peek_unit(2));
         rng.skip(4);
         let connected =
@@ -289,10 +295,19 @@ impl Balancer {
     /// Records the end of a call, updating the breaker and outlier detection. A timeout counts as a failure. `outcome`
     /// is `None` if the call says nothing about the instance's health, such as a hedged copy cancelled because another
     /// copy replied first.
+    #[inline]
     pub fn ended(&mut self, instance: u32, outcome: Option<Outcome>, took: SimDuration, now: Time) {
         let seen = &mut self.hosts[instance as usize];
         seen.in_flight = seen.in_flight.saturating_sub(1);
         self.total = self.total.saturating_sub(1);
+        if seen.breaker.is_some() || self.ejection.is_some() {
+            self.judge_health(instance, outcome, took, now);
+        }
+    }
+
+    #[inline(never)]
+    fn judge_health(&mut self, instance: u32, outcome: Option<Outcome>, took: SimDuration, now: Time) {
+        let seen = &mut self.hosts[instance as usize];
         let Some(outcome) = outcome.filter(|outcome| !outcome.is_neutral()) else {
             if let Some(breaker) = &mut seen.breaker {
                 breaker.forget(Time(now.0.saturating_sub(took.0)));

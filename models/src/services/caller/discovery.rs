@@ -15,7 +15,15 @@ pub(crate) struct Discovery {
 
 impl Discovery {
     /// Looks up the instances of `to` and updates the balancer.
+    #[inline]
     pub(crate) fn refresh(&mut self, to: &Part, balancer: &mut Balancer, now: Time) {
+        if to.fleet.is_some() || to.endpoints.is_some() || !to.registered.is_empty() {
+            self.look_up(to, balancer, now);
+        }
+    }
+
+    #[inline(never)]
+    fn look_up(&mut self, to: &Part, balancer: &mut Balancer, now: Time) {
         if let Some(fleet) = &to.fleet {
             if let Some(ready) = fleet.discover(&mut self.version) {
                 balancer.registered(&ready, now);
@@ -24,7 +32,7 @@ impl Discovery {
             if let Some(ready) = endpoints.discover(&mut self.version) {
                 balancer.registered(&ready, now);
             }
-        } else if !to.registered.is_empty() {
+        } else {
             balancer.registered(registered(to, now), now);
         }
     }
@@ -37,6 +45,7 @@ fn registered(part: &Part, now: Time) -> &[u32] {
 }
 
 /// Returns the service's fleet if it scales on demand, in which case the platform routes each call.
+#[inline]
 pub(crate) fn on_demand_fleet(to: &Part) -> Option<&Fleet> {
     to.fleet.as_ref().filter(|fleet| fleet.is_on_demand())
 }

@@ -9,8 +9,7 @@ mod discovery;
 pub(crate) mod hash_ring;
 mod outlier_ejection;
 
-use std::collections::BTreeMap;
-
+use sim_core::collections::FxIndexMap;
 use sim_core::records::recording::StateSnapshot;
 use sim_core::{Context, Peer, SimDuration, Time, TraceSpan};
 
@@ -43,7 +42,7 @@ struct EdgeState {
     flights: Vec<Option<InFlightAttempt>>,
     connections: Vec<Connection>,
     /// Instance of each call's last attempt, recorded if retries must go to a different instance.
-    last_instance: BTreeMap<u64, u32>,
+    last_instance: FxIndexMap<u64, u32>,
     retry_elsewhere: bool,
     counters: EdgeCounters,
     /// Whether this edge can return degraded responses, and so reports a metric for them.
@@ -88,7 +87,7 @@ impl Caller {
                 balancer: Balancer::new(&edge.spec.balancer, zone, &to.zones, instance as u64),
                 flights: Vec::new(),
                 connections: vec![Connection::default(); to.count as usize],
-                last_instance: BTreeMap::new(),
+                last_instance: FxIndexMap::default(),
                 retry_elsewhere: to.count > 1
                     && edge.spec.balancer.retries_elsewhere()
                     && edge.spec.policies.iter().any(repeats),
@@ -117,12 +116,19 @@ impl Caller {
         }
     }
 
+    #[inline]
+    pub(super) fn has_actions(&self) -> bool {
+        !self.acts.is_empty()
+    }
+
     /// Pops the next action queued by a policy, with its edge.
+    #[inline]
     pub(super) fn next_act(&mut self) -> Option<(u16, PolicyAction)> {
         self.acts.take()
     }
 
     /// Starts a call on an edge. Its completion is reported as [`PolicyAction::Done`].
+    #[inline]
     pub(super) fn begin(
         &mut self,
         edge: u16,
@@ -165,17 +171,19 @@ impl Caller {
         }
     }
 
+    #[inline]
     pub(super) fn is_dead(&self, edge: u16, token: Token) -> bool {
         !self.edges[usize::from(edge)].stack.is_live(token)
     }
 
     /// Counts a finished call's outcome and drops its state.
+    #[inline]
     pub(super) fn finish_call(&mut self, edge: u16, tag: u64, outcome: Outcome) {
         let out = &mut self.edges[usize::from(edge)];
         out.counters.failures += u64::from(!outcome.is_ok());
         out.counters.degraded += u64::from(outcome == Outcome::Degraded);
         if out.retry_elsewhere {
-            out.last_instance.remove(&tag);
+            out.last_instance.swap_remove(&tag);
         }
     }
 

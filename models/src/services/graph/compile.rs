@@ -275,12 +275,14 @@ impl Plan {
 impl Program {
     /// Returns the rolled-out version's program if `is_changed` and there is one, otherwise this program.
     #[must_use]
+    #[inline]
     pub fn for_version(&self, is_changed: bool) -> &Program {
         self.changed.as_deref().filter(|_| is_changed).unwrap_or(self)
     }
 
     /// Returns the first instruction of a route, or `None` if this version of the service lacks the route.
     #[must_use]
+    #[inline]
     pub fn entry(&self, route: Route) -> Option<u16> {
         let Some(name) = route.0 else { return Some(0) };
         self.routes.iter().find(|(other, _)| other == name).map(|(_, at)| *at)

@@ -114,14 +114,15 @@ impl Node for ServiceNode {
     }
 
     fn on_timer(&mut self, reminder: DbTimer, ctx: &mut Ctx<'_>) {
-        if reminder != DbTimer::Own {
+        if !matches!(reminder, DbTimer::Own) {
             return self.handle_event(ctx, |node, _, part, ctx| {
                 node.with_database(part, ctx, |database, host| database.node.on_timer(reminder, host));
             });
         }
         self.timers.fired();
         self.handle_event(ctx, |node, plan, part, ctx| {
-            while let Some(wake) = node.timers.pop_expired(ctx.now()) {
+            let now = ctx.now();
+            while let Some(wake) = node.timers.pop_expired(now) {
                 if node.is_paused() && buffers_timer(&wake) {
                     node.pause_buffer.push(BufferedEvent::Wake(wake));
                     continue;
@@ -162,6 +163,7 @@ impl Node for ServiceNode {
         if let Role::Store(database) = &self.role { database.node.progress() } else { 0 }
     }
 
+    #[inline]
     fn message_bytes(message: &Message) -> u32 {
         message.bytes()
     }
@@ -197,6 +199,7 @@ impl Node for ServiceNode {
 
 impl ServiceNode {
     /// Runs an event handler, processes the resulting policy actions, and re-arms the node's timer.
+    #[inline(always)]
     fn handle_event(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -216,6 +219,7 @@ impl ServiceNode {
     }
 
     /// Runs `handler` on the server if this node is a service instance.
+    #[inline(always)]
     fn with_server(
         &mut self,
         part: &Part,
@@ -275,6 +279,7 @@ impl ServiceNode {
     }
 
     /// Processes the messages and timers buffered during a pause, in arrival order.
+    #[inline(never)]
     fn drain_pause_buffer(&mut self, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) {
         for held in std::mem::take(&mut self.pause_buffer) {
             match held {
@@ -286,7 +291,32 @@ impl ServiceNode {
     }
 
     /// Dispatches a message that arrived at time `arrived`.
+    #[inline(always)]
     fn receive(
+        &mut self,
+        arrived: Time,
+        from: Peer,
+        message: Message,
+        plan: &Plan,
+        part: &Part,
+        ctx: &mut Ctx<'_>,
+    ) {
+        match message {
+            Message::Call { .. } => self.on_call(arrived, from, &message, part, ctx),
+            Message::Return { attempt, edge, outcome, .. } => {
+                let attempt = Token::from_raw(attempt);
+                if let Some(tag) = self.caller.on_reply_fast(plan, part, edge, attempt, outcome, ctx) {
+                    self.caller.finish_call(edge, tag, outcome);
+                    self.on_call_done(edge, tag, outcome, part, ctx);
+                }
+            }
+            _ => self.receive_other(arrived, from, message, plan, part, ctx),
+        }
+    }
+
+    /// Dispatches a message that is neither a call nor its reply.
+    #[inline(never)]
+    fn receive_other(
         &mut self,
         arrived: Time,
         from: Peer,
@@ -301,13 +331,8 @@ impl ServiceNode {
         };
         let is_server = matches!(self.role, Role::Server(_));
         match message {
-            Message::Call { .. } => self.on_call(arrived, from, &message, part, ctx),
-            Message::Return { attempt, edge, outcome, .. } => {
-                let attempt = Token::from_raw(attempt);
-                if let Some(tag) = self.caller.on_reply_fast(plan, part, edge, attempt, outcome, ctx) {
-                    self.caller.finish_call(edge, tag, outcome);
-                    self.on_call_done(edge, tag, outcome, part, ctx);
-                }
+            Message::Call { .. } | Message::Return { .. } => {
+                unreachable!("`receive` handles calls and replies")
             }
             Message::Cancel { attempt, edge } => {
                 self.with_server(part, ctx, |server, env| server.cancel(from, edge, attempt, env));
@@ -463,7 +488,14 @@ impl ServiceNode {
     }
 
     /// Executes the actions queued by policies until none are left.
+    #[inline(always)]
     fn run_actions(&mut self, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) {
+        if self.caller.has_actions() {
+            self.drain_actions(plan, part, ctx);
+        }
+    }
+
+    fn drain_actions(&mut self, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) {
         while let Some((edge, act)) = self.caller.next_act() {
             match act {
                 PolicyAction::Send { attempt, tag, deadline, twin, .. } => {
@@ -505,6 +537,7 @@ impl ServiceNode {
     }
 
     /// Emits the metrics of the current window and schedules the next window.
+    #[inline(never)]
     fn emit_metrics(&mut self, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) {
         let Some(window) = plan.window else { return };
         let now = ctx.now();

@@ -65,6 +65,8 @@ impl Discipline {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Waiting {
     work: u32,
+    /// Number of further places in a row that the item holds. Above 0 only in a FIFO queue.
+    repeats: u32,
     since: Time,
 }
 
@@ -140,10 +142,20 @@ impl Queue {
             self.empty_at = now;
         }
         self.len += 1;
-        let waiting = Waiting { work, since: now };
+        let waiting = Waiting { work, repeats: 0, since: now };
         match self.discipline {
             Discipline::Priority => self.classes.entry(priority).or_default().push_back(waiting),
             _ => self.items.push_back(waiting),
+        }
+    }
+
+    /// Enqueues a work item that may already be in the queue, which must be FIFO. Equal items in a row take the memory
+    /// of one.
+    pub(in crate::services) fn push_repeated(&mut self, work: u32, now: Time) {
+        debug_assert_eq!(self.discipline, Discipline::Fifo);
+        match self.items.back_mut() {
+            Some(last) if last.work == work => (last.repeats, self.len) = (last.repeats + 1, self.len + 1),
+            _ => self.push(work, 0, now),
         }
     }
 
@@ -152,7 +164,10 @@ impl Queue {
         let lines = std::iter::once(&mut self.items).chain(self.classes.values_mut());
         for line in lines {
             if let Some(index) = line.iter().position(|waiting| waiting.work == work) {
-                line.remove(index);
+                match line[index].repeats {
+                    0 => _ = line.remove(index),
+                    _ => line[index].repeats -= 1,
+                }
                 self.len -= 1;
                 return true;
             }
@@ -161,14 +176,25 @@ impl Queue {
     }
 
     /// Dequeues the next item, and returns whether to serve or drop it.
+    #[inline]
     pub fn pop(&mut self, now: Time) -> Next {
         if self.len == 0 {
             self.empty_at = now;
             return Next::Empty;
         }
+        self.pop_waiting(now)
+    }
+
+    fn pop_waiting(&mut self, now: Time) -> Next {
         self.len -= 1;
         match self.discipline {
-            Discipline::Fifo => self.items.pop_front().map_or(Next::Empty, |w| Next::Serve(w.work)),
+            Discipline::Fifo => match self.items.front_mut() {
+                Some(first) if first.repeats > 0 => {
+                    first.repeats -= 1;
+                    Next::Serve(first.work)
+                }
+                _ => self.items.pop_front().map_or(Next::Empty, |w| Next::Serve(w.work)),
+            },
             Discipline::Lifo => self.items.pop_back().map_or(Next::Empty, |w| Next::Serve(w.work)),
             Discipline::Priority => {
                 let first = self.classes.values_mut().find_map(VecDeque::pop_front);
@@ -181,6 +207,7 @@ impl Queue {
         }
     }
 
+    #[inline(never)]
     fn pop_adaptive_lifo(
         &mut self,
         above: u32,
@@ -201,6 +228,7 @@ impl Queue {
         taken.map_or(Next::Empty, |w| Next::Serve(w.work))
     }
 
+    #[inline(never)]
     fn pop_codel(&mut self, target: SimDuration, interval: SimDuration, now: Time) -> Next {
         let Some(head) = self.items.pop_front() else { return Next::Empty };
         let wait = now.since(head.since);
@@ -286,6 +314,15 @@ mod tests {
         assert!(dropped[0] >= 100 && dropped[0] <= 120, "{dropped:?}");
         assert!(gaps[0] >= 98 && gaps.iter().all(|gap| *gap <= gaps[0]), "{gaps:?}");
         assert!(gaps[gaps.len() - 1] < 30, "{gaps:?}");
+    }
+
+    #[test]
+    fn repeated_work_holds_a_place_each_time() {
+        let mut queue = Queue::new(Discipline::Fifo);
+        [7, 7, 7, 1, 7].into_iter().for_each(|work| queue.push_repeated(work, at(0)));
+        assert!(queue.remove(7));
+        assert_eq!((queue.len(), queue.items.len()), (4, 3));
+        assert_eq!([(); 4].map(|()| queue.pop(at(1))), [7, 7, 1, 7].map(Next::Serve));
     }
 
     #[test]

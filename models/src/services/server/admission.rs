@@ -3,17 +3,21 @@
 use sim_core::{Peer, SimDuration, Time};
 
 use super::lifecycle::Stage;
-use super::{CallKey, Env, Server, send_reply};
+use super::{CallKey, Env, PACKED, Server, send_reply};
 use crate::services::config::{OnCancel, Probe, ServiceSpec};
 use crate::services::message::{Message, Tie};
 use crate::services::policy::Outcome;
 use crate::services::policy::dedup::KeyState;
+use crate::services::policy::queue::Discipline;
 use crate::services::policy::shed::Arrival;
 use crate::services::server::job::{JobSource, NewJob};
 use crate::services::timers::Wake;
 
 /// Maximum number of cancellations stored for tied requests that have not arrived yet.
 const MAX_EARLY_CANCELS: usize = 64;
+
+/// Length of a FIFO queue from which further calls are packed in the backlog.
+const PACK_FROM: u32 = 4_096;
 
 impl Server {
     /// Admits or rejects an incoming call.
@@ -39,6 +43,7 @@ impl Server {
                 }
                 Outcome::Rejected
             }
+            None if self.may_pack(origin, env.spec) => return self.admit_packed(origin, env),
             None => return self.admit(origin, env),
         };
         if is_connected {
@@ -81,16 +86,29 @@ impl Server {
         }
     }
 
+    /// Returns whether a call will wait far back in a FIFO queue, with nothing that can cancel it.
+    #[inline]
+    fn may_pack(&self, origin: &NewJob, spec: &ServiceSpec) -> bool {
+        self.queue.len() >= PACK_FROM
+            && spec.queue == Discipline::Fifo
+            && spec.abandoned == OnCancel::GoesOn
+            && origin.tie == Tie::No
+    }
+
+    #[inline(never)]
+    fn admit_packed(&mut self, origin: &NewJob, env: &mut Env<'_, '_>) {
+        self.jobs.pack(origin);
+        self.on_jobs_changed(env);
+        self.queue.push_repeated(PACKED, env.ctx.now());
+        self.serve(env);
+        self.usage.record_queue(self.queue.len());
+    }
+
     fn admit(&mut self, origin: &NewJob, env: &mut Env<'_, '_>) {
         let now = env.ctx.now();
         let tied = origin.tie != Tie::No;
         let job = self.jobs.insert(origin);
         self.on_jobs_changed(env);
-        if origin.baggage.traced {
-            // The server span is a child of the caller's span and needs a separate id. The low two bits of the id tell
-            // them apart (see `spans.rs`).
-            self.jobs.get_mut(job).baggage.span = origin.baggage.span | 2;
-        }
         let name = (origin.from, origin.edge, origin.attempt);
         if tied || env.spec.abandoned != OnCancel::GoesOn {
             self.index.insert(name, job);
@@ -98,7 +116,7 @@ impl Server {
         if env.spec.abandoned == OnCancel::Stops {
             env.timers.at(origin.deadline, Wake::Overdue { job });
         }
-        if let Some(position) = self.early_cancels.iter().position(|off| tied && *off == name) {
+        if tied && let Some(position) = self.early_cancels.iter().position(|off| *off == name) {
             self.early_cancels.remove(position);
             env.ctx.mark("called off");
             return self.finish(job, Outcome::TakenBack, env);

@@ -9,7 +9,7 @@ use crate::services::message::Message;
 use crate::services::metrics::WorkerMetrics;
 use crate::services::platform::autoscaling::config::ScaleRule;
 use crate::services::platform::autoscaling::desired_replicas::Load;
-use crate::services::platform::autoscaling::fleet::{CallId, Condition};
+use crate::services::platform::autoscaling::fleet::{CallId, Condition, Fleet};
 use crate::services::policy::cache::Cache;
 use crate::services::timers::Wake;
 
@@ -40,6 +40,7 @@ struct Meter {
 }
 
 impl Meter {
+    #[inline(never)]
     fn advance(&mut self, now: Time) {
         let passed = now.since(self.at).0 as f64;
         self.cores_ns += passed * f64::from(self.computing.min(self.cores));
@@ -91,6 +92,7 @@ impl Server {
     }
 
     /// Starts the process, with a start-up time drawn from the settings.
+    #[inline(never)]
     pub(super) fn launch(&mut self, mark: &'static str, env: &mut Env<'_, '_>) {
         let (Some(fleet), Some(config)) = (env.fleet, &env.spec.autoscale) else { return };
         self.stage = Stage::Starting;
@@ -184,6 +186,7 @@ impl Server {
     }
 
     /// Registers an incoming call under on-demand scaling, and cold-starts the instance if it is down.
+    #[inline]
     pub(super) fn start_on_demand(&mut self, call: CallId, env: &mut Env<'_, '_>) {
         let Some(fleet) = env.fleet.filter(|fleet| fleet.is_on_demand()) else { return };
         if self.stage == Stage::Down {
@@ -195,8 +198,16 @@ impl Server {
 
     /// Reacts to a change in the number of jobs. Stops a draining instance that has no jobs left, or restarts the idle
     /// timeout of an on-demand instance.
+    #[inline]
     pub(super) fn on_jobs_changed(&mut self, env: &mut Env<'_, '_>) {
-        let Some(fleet) = env.fleet else { return self.exit_if_drained(env) };
+        match env.fleet {
+            Some(fleet) => self.on_scaled_jobs_changed(fleet, env),
+            None => self.exit_if_drained(env),
+        }
+    }
+
+    #[inline(never)]
+    fn on_scaled_jobs_changed(&mut self, fleet: &Fleet, env: &mut Env<'_, '_>) {
         let inside = self.jobs.live_count();
         if fleet.is_on_demand() {
             fleet.set_active_calls(env.instance, inside, env.ctx.now());
@@ -250,6 +261,7 @@ impl Server {
     }
 
     /// Updates the CPU meter when a job starts or ends a step that uses the CPU.
+    #[inline]
     pub(in crate::services) fn meter_cpu(&mut self, slot: u32, uses_cpu: bool, now: Time) {
         let Some(scaled) = &mut self.scaled else { return };
         let job = self.jobs.get_mut(slot);
@@ -261,6 +273,7 @@ impl Server {
     }
 
     /// Updates the meter with the current number of busy workers.
+    #[inline]
     pub(super) fn meter_busy(&mut self, now: Time) {
         if let Some(scaled) = &mut self.scaled {
             scaled.meter.advance(now);

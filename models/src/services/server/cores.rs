@@ -129,6 +129,7 @@ impl Server {
     }
 
     /// Redistributes the cores if a job was removed in the middle of a step.
+    #[inline]
     pub(crate) fn leave_core(&mut self, env: &mut Env<'_, '_>) {
         let jobs = &self.jobs;
         if self.shares.steps.iter().any(|step| !jobs.is_current(step.job, step.epoch)) {

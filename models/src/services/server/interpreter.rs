@@ -149,6 +149,7 @@ impl Server {
     }
 
     /// Executes an instruction that takes no time and never branches.
+    #[inline(never)]
     fn run_instant_op(&mut self, slot: u32, op: &Op, env: &mut Env<'_, '_>) {
         let now = env.ctx.now();
         let (degraded, key) = (self.jobs.get(slot).degraded, self.jobs.get(slot).baggage.key);
@@ -213,6 +214,7 @@ impl Server {
 
     /// Returns the duration `work`, scaled by the scalability and load-dependent slowdowns. Faults are applied
     /// separately.
+    #[inline]
     fn cost(&self, work: SimDuration, env: &Env<'_, '_>) -> SimDuration {
         let scale = match env.fleet {
             Some(fleet) => scalability_factor(env.spec, fleet.ready()),
@@ -239,9 +241,8 @@ impl Server {
     #[cold]
     fn give_up_calls(&mut self, slot: u32, env: &mut Env<'_, '_>) {
         let job = self.jobs.get_mut(slot);
-        let calls = std::mem::take(&mut job.calls);
         job.open = 0;
-        for (edge, token) in calls {
+        for (edge, token) in job.calls.drain(..) {
             env.caller.abandon(edge, token, env.ctx);
         }
     }
@@ -286,6 +287,7 @@ impl Server {
         }
     }
 
+    #[inline(never)]
     fn lookup(&mut self, slot: u32, cache: u16, key: u64, env: &mut Env<'_, '_>) -> LookupResult {
         let (now, number) = (env.ctx.now(), usize::from(cache));
         let found = self.caches[number].get(key, now, env.ctx.rng());
@@ -317,6 +319,7 @@ impl Server {
         LookupResult::Miss
     }
 
+    #[inline(never)]
     fn fill(&mut self, slot: u32, cache: u16, key: u64, env: &mut Env<'_, '_>) {
         let now = env.ctx.now();
         let job = self.jobs.get_mut(slot);
@@ -331,6 +334,7 @@ impl Server {
     }
 
     /// Resumes or fails the jobs that were waiting for a coalesced cache miss on `key`.
+    #[inline(never)]
     pub(crate) fn wake_coalesced(
         &mut self,
         leads: Option<u16>,
@@ -359,6 +363,7 @@ pub(crate) fn scalability_factor(spec: &ServiceSpec, instances: u32) -> f64 {
 }
 
 /// Returns the load-dependent slowdown factor for an instance with `job_count` jobs.
+#[inline]
 fn load_factor(spec: &ServiceSpec, job_count: u32) -> f64 {
     let Some(strain) = spec.strain else { return 1.0 };
     let free = 1.0 - f64::from(job_count) / f64::from(strain.full);

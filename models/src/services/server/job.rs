@@ -1,7 +1,10 @@
 //! Jobs (the requests, probes and background tasks inside an instance), stored in a slab.
 
+use std::collections::VecDeque;
+
 use sim_core::{Peer, Time};
 
+use super::backlog::Backlog;
 use crate::services::message::{Baggage, HEADER_BYTES, Tie};
 use crate::services::platform::pod::kubelet::ProbeKind;
 use crate::services::policy::Token;
@@ -32,6 +35,8 @@ pub(crate) struct Job {
     /// Generation counter that invalidates stale timers. It changes when the job starts a new wait or the slot is
     /// reused.
     pub(crate) epoch: u32,
+    /// Unique among the instance's live jobs, packed ones included. A process ends its jobs in this order.
+    number: u32,
     pub(crate) from: Peer,
     pub(crate) attempt: u64,
     pub(crate) edge: u16,
@@ -42,6 +47,7 @@ pub(crate) struct Job {
     pub(crate) deadline: Time,
     pub(crate) arrived: Time,
     pub(crate) began: Time,
+    ended: Time,
     /// Index of the next step to run.
     pub(crate) next_step: u16,
     /// Whether the job occupies a worker.
@@ -71,7 +77,7 @@ pub(crate) struct Job {
 }
 
 /// Parameters for creating a job.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct NewJob {
     pub(crate) from: Peer,
     /// Arrival time. A paused process handles the request later than this.
@@ -105,32 +111,26 @@ impl NewJob {
     }
 }
 
-/// An instance's jobs, stored in reusable slots (a slab).
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Jobs {
-    list: Vec<Job>,
-    free: Vec<u32>,
-}
-
-impl Jobs {
-    pub(crate) fn insert(&mut self, origin: &NewJob) -> u32 {
-        let slot = self.free.pop();
-        let (epoch, calls) = slot.map_or((0, Vec::new()), |slot| {
-            let old = &mut self.list[slot as usize];
-            (old.epoch, std::mem::take(&mut old.calls))
-        });
-        let job = Job {
+impl Job {
+    #[inline(always)]
+    fn new(origin: &NewJob, number: u32, epoch: u32, calls: Vec<(u16, Token)>) -> Job {
+        // The server span is a child of the caller's span and needs a separate id. The low two bits of the id tell them
+        // apart (see `spans.rs`).
+        let span = origin.baggage.span | if origin.baggage.traced { 2 } else { 0 };
+        Job {
             live: true,
             epoch,
+            number,
             from: origin.from,
             attempt: origin.attempt,
             edge: origin.edge,
             reply_bytes: origin.reply_bytes,
-            baggage: origin.baggage,
+            baggage: Baggage { span, ..origin.baggage },
             parent: origin.baggage.span,
             deadline: origin.deadline,
             arrived: origin.arrived,
             began: origin.arrived,
+            ended: Time::NEVER,
             next_step: origin.entry,
             has_worker: false,
             on_cpu: false,
@@ -147,47 +147,113 @@ impl Jobs {
             missed: origin.arrived,
             leads: None,
             waits: None,
-        };
-        match slot {
-            Some(slot) => {
-                self.list[slot as usize] = job;
-                slot
-            }
-            None => {
-                self.list.push(job);
-                (self.list.len() - 1) as u32
-            }
         }
+    }
+}
+
+/// An instance's jobs. Each is in a reusable slot of a slab, or packed in the backlog until its turn comes.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Jobs {
+    list: Vec<Job>,
+    /// Free slots, in the order in which their jobs ended.
+    free: VecDeque<u32>,
+    backlog: Backlog,
+    /// Numbers of ended jobs, for reuse.
+    free_numbers: Vec<u32>,
+    live_count: u32,
+}
+
+impl Jobs {
+    /// Adds a job and returns its slot.
+    #[inline]
+    pub(crate) fn insert(&mut self, origin: &NewJob) -> u32 {
+        let (number, slot) = (self.take_number(), self.free.pop_back());
+        self.place(origin, number, slot)
+    }
+
+    /// Adds an untied call to the backlog. It has no slot until `unpack` reaches it.
+    pub(crate) fn pack(&mut self, origin: &NewJob) {
+        let number = self.take_number();
+        self.backlog.push(number, origin);
+    }
+
+    /// Moves the oldest job of the backlog to a slot, and returns the slot.
+    #[inline(never)]
+    pub(crate) fn unpack(&mut self, now: Time) -> Option<u32> {
+        let (number, origin) = self.backlog.pop()?;
+        // A job that ended in this instant may have attempts that are yet to be sent, and they need its baggage.
+        let slot = self.free.pop_front_if(|slot| self.list[*slot as usize].ended < now);
+        Some(self.place(&origin, number, slot))
+    }
+
+    #[inline]
+    fn take_number(&mut self) -> u32 {
+        self.live_count += 1;
+        self.free_numbers.pop().unwrap_or(self.live_count - 1)
+    }
+
+    /// Creates a job in a free slot, or in a new one.
+    fn place(&mut self, origin: &NewJob, number: u32, slot: Option<u32>) -> u32 {
+        let Some(slot) = slot else {
+            self.list.push(Job::new(origin, number, 0, Vec::new()));
+            return (self.list.len() - 1) as u32;
+        };
+        let job = &mut self.list[slot as usize];
+        let new = Job::new(origin, number, job.epoch, std::mem::take(&mut job.calls));
+        // The old job owns nothing. Without its drop code, the new one is built in place.
+        std::mem::forget(std::mem::replace(job, new));
+        slot
     }
 
     /// Removes a job. Its fields stay readable until the slot is reused.
-    pub(crate) fn remove(&mut self, slot: u32) -> &Job {
+    #[inline]
+    pub(crate) fn remove(&mut self, slot: u32, now: Time) -> &Job {
         let job = &mut self.list[slot as usize];
-        job.live = false;
+        (job.live, job.ended) = (false, now);
         job.epoch = job.epoch.wrapping_add(1);
         job.calls.clear();
-        self.free.push(slot);
+        self.free.push_back(slot);
+        self.free_numbers.push(job.number);
+        self.live_count -= 1;
         job
     }
 
+    #[inline]
     pub(crate) fn get(&self, slot: u32) -> &Job {
         &self.list[slot as usize]
     }
 
+    #[inline]
     pub(crate) fn get_mut(&mut self, slot: u32) -> &mut Job {
         &mut self.list[slot as usize]
     }
 
     /// Returns whether the job is live and still in generation `epoch`.
+    #[inline]
     pub(crate) fn is_current(&self, slot: u32, epoch: u32) -> bool {
         self.list.get(slot as usize).is_some_and(|job| job.live && job.epoch == epoch)
     }
 
+    /// Returns the slots of the live jobs in the order of the jobs' numbers. Packed jobs have no slot.
     pub(crate) fn live(&self) -> Vec<u32> {
-        (0..self.list.len() as u32).filter(|slot| self.list[*slot as usize].live).collect()
+        let mut slots: Vec<u32> = (0..self.list.len() as u32).filter(|slot| self.get(*slot).live).collect();
+        slots.sort_by_key(|slot| self.get(*slot).number);
+        slots
+    }
+
+    /// Returns `describe` of every live job, packed or not, in the order of the jobs' numbers.
+    pub(crate) fn filter_map<T>(&self, describe: impl Fn(&Job) -> Option<T>) -> impl Iterator<Item = T> {
+        let numbered = |job: &Job| Some((job.number, describe(job)?));
+        let mut all: Vec<(u32, T)> = self.list.iter().filter(|job| job.live).filter_map(numbered).collect();
+        let mut backlog = self.backlog.clone();
+        while let Some((number, origin)) = backlog.pop() {
+            all.extend(numbered(&Job::new(&origin, number, 0, Vec::new())));
+        }
+        all.sort_by_key(|(number, _)| *number);
+        all.into_iter().map(|(_, description)| description)
     }
 
     pub(crate) fn live_count(&self) -> u32 {
-        (self.list.len() - self.free.len()) as u32
+        self.live_count
     }
 }

@@ -42,10 +42,13 @@ impl Server {
     }
 
     /// Counts a new call on a connection. Returns `false` if the connection has been closed.
+    #[inline]
     pub(super) fn acquire_connection(&mut self, name: ConnectionKey, env: &mut Env<'_, '_>) -> bool {
-        if env.spec.keep_alive.is_none() {
-            return true;
-        }
+        env.spec.keep_alive.is_none() || self.count_call(name, env)
+    }
+
+    #[inline(never)]
+    fn count_call(&mut self, name: ConnectionKey, env: &mut Env<'_, '_>) -> bool {
         let Some(open) = self.connections.0.get_mut(&name) else {
             env.ctx.mark("connection reset");
             return false;
@@ -55,10 +58,15 @@ impl Server {
     }
 
     /// Records that a call on a connection has ended.
+    #[inline]
     pub(super) fn release_connection(&mut self, name: ConnectionKey, env: &mut Env<'_, '_>) {
-        if env.spec.keep_alive.is_none() {
-            return;
+        if env.spec.keep_alive.is_some() {
+            self.uncount_call(name, env);
         }
+    }
+
+    #[inline(never)]
+    fn uncount_call(&mut self, name: ConnectionKey, env: &mut Env<'_, '_>) {
         if let Some(open) = self.connections.0.get_mut(&name) {
             (open.calls, open.idle_since) = (open.calls.saturating_sub(1), env.ctx.now());
             self.arm_keep_alive(name, env);

@@ -2,7 +2,7 @@
 
 use sim_core::{Peer, Time};
 
-use super::{Env, Server};
+use super::{Env, PACKED, Server};
 use crate::services::message::{HEADER_BYTES, Message};
 use crate::services::metrics::WorkerMetrics;
 use crate::services::policy::Outcome;
@@ -47,15 +47,17 @@ impl Server {
 
     /// Sends a refusal to every caller with a call or health check in progress. Used when the process is killed.
     pub(in crate::services) fn send_resets(&self, send: &mut dyn FnMut(Peer, Message)) {
-        for job in self.jobs.live().into_iter().map(|slot| self.jobs.get(slot)).filter(|job| !job.abandoned) {
+        let resets = self.jobs.filter_map(|job| {
             let (edge, attempt) = (job.edge, job.attempt);
             let reset = match job.probe {
+                _ if job.abandoned => return None,
                 Some(JobSource::Caller(round)) => Message::Health { edge, round, ok: false },
-                Some(JobSource::Kubelet(..) | JobSource::Background(_)) => continue,
+                Some(JobSource::Kubelet(..) | JobSource::Background(_)) => return None,
                 None => Message::Return { attempt, edge, outcome: Outcome::Refused, bytes: HEADER_BYTES },
             };
-            send(job.from, reset);
-        }
+            Some((job.from, reset))
+        });
+        resets.for_each(|(to, reset)| send(to, reset));
     }
 
     /// Returns whether the instance accepts connections.
@@ -79,6 +81,9 @@ impl Server {
     pub(super) fn end_process(&mut self, env: &mut Env<'_, '_>) {
         self.stage = Stage::Down;
         self.disconnect();
+        while self.jobs.unpack(env.ctx.now()).is_some() {
+            self.queue.remove(PACKED);
+        }
         for slot in self.jobs.live() {
             // Check again that the job is live: finishing an earlier job also finishes the jobs that waited for its
             // cache miss.

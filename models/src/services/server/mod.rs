@@ -7,6 +7,7 @@
 mod admission;
 mod autoscale_agent;
 mod background_work;
+mod backlog;
 mod cores;
 mod interpreter;
 pub(crate) mod job;
@@ -15,8 +16,9 @@ mod lifecycle;
 pub(crate) mod pause_buffer;
 mod pod;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
+use sim_core::collections::FxIndexMap;
 use sim_core::nodes::ScheduledWork;
 use sim_core::policy::coalesce::Coalesce;
 use sim_core::records::recording::StateSnapshot;
@@ -39,7 +41,7 @@ use autoscale_agent::AutoscaleAgent;
 use background_work::DirtyKeys;
 use cores::CpuShares;
 use interpreter::scalability_factor;
-use job::{JobSource, Jobs};
+use job::{Job, JobSource, Jobs};
 use keep_alive::Connections;
 use lifecycle::Stage;
 use pod::Pod;
@@ -65,6 +67,9 @@ pub(super) struct Env<'a, 'b> {
 /// Identifies a call across nodes: (caller, edge, attempt).
 type CallKey = (Peer, u16, u64);
 
+/// Stands in the queue for a job that is packed in the backlog, and so has no slot.
+const PACKED: u32 = u32::MAX;
+
 /// The server-side state of a service instance.
 pub(super) struct Server {
     pub(super) jobs: Jobs,
@@ -76,12 +81,12 @@ pub(super) struct Server {
     pub(super) flights: Vec<Coalesce>,
     dirty_keys: DirtyKeys,
     /// Slot of each job that can be cancelled.
-    index: BTreeMap<CallKey, u32>,
+    index: FxIndexMap<CallKey, u32>,
     /// Tied requests that were cancelled before they arrived.
     early_cancels: VecDeque<CallKey>,
     pub(super) red: RequestMetrics,
     pub(super) usage: WorkerMetrics,
-    /// Moving average of the time that a job occupies a worker, in nanoseconds.
+    /// Moving average of the time that a job occupies a worker, in nanoseconds. Kept only for load shedding.
     service_time_ns: f64,
     stage: Stage,
     connections: Connections,
@@ -112,7 +117,7 @@ impl Server {
             caches: program.caches.iter().map(|(config, _)| Cache::new(*config)).collect(),
             flights: program.caches.iter().map(|_| Coalesce::default()).collect(),
             dirty_keys: DirtyKeys::default(),
-            index: BTreeMap::new(),
+            index: FxIndexMap::default(),
             early_cancels: VecDeque::new(),
             red: RequestMetrics::default(),
             usage: WorkerMetrics::default(),
@@ -145,6 +150,7 @@ impl Server {
     }
 
     /// Returns whether workers may start jobs in the current lifecycle stage.
+    #[inline]
     fn can_start_jobs(&self) -> bool {
         !matches!(self.stage, Stage::Starting | Stage::Down)
     }
@@ -159,7 +165,12 @@ impl Server {
                     env.ctx.mark("dropped from queue");
                     self.finish(job, Outcome::Rejected, env);
                 }
-                Next::Serve(slot) => self.start_job(slot, now, env),
+                Next::Serve(mut slot) => {
+                    if slot == PACKED {
+                        slot = self.jobs.unpack(now).expect("a packed job for each of their places");
+                    }
+                    self.start_job(slot, now, env);
+                }
             }
         }
     }
@@ -185,6 +196,7 @@ impl Server {
         self.run(slot, env);
     }
 
+    #[inline]
     fn occupy(&mut self, change: i32, now: Time) {
         self.busy = self.busy.saturating_add_signed(change);
         self.usage.busy(self.busy, now);
@@ -192,6 +204,7 @@ impl Server {
     }
 
     /// Frees the job's worker, for example while the job waits for replies.
+    #[inline]
     pub(super) fn release(&mut self, slot: u32, now: Time) {
         let job = self.jobs.get_mut(slot);
         if std::mem::take(&mut job.has_worker) {
@@ -219,18 +232,18 @@ impl Server {
         let copy;
         let job = if leads.is_some() {
             // Copy the job, because its slot may be reused while the jobs that waited for its cache miss resume.
-            copy = self.jobs.remove(slot).clone();
+            copy = self.jobs.remove(slot, now).clone();
             self.wake_coalesced(leads, key, outcome, env);
             &copy
         } else {
-            self.jobs.remove(slot)
+            self.jobs.remove(slot, now)
         };
         if let Some(tester) = job.probe {
             let caller = (job.from, job.edge);
             return self.finish_internal_job(tester, caller, key, outcome, env);
         }
         if job.tie != Tie::No || env.spec.abandoned != OnCancel::GoesOn {
-            self.index.remove(&(job.from, job.edge, job.attempt));
+            self.index.swap_remove(&(job.from, job.edge, job.attempt));
         }
         let outcome = if job.degraded && outcome == Outcome::Ok { Outcome::Degraded } else { outcome };
         let took = now.since(job.arrived);
@@ -238,26 +251,20 @@ impl Server {
             self.red.cancelled += 1;
             self.shed.forget();
         } else {
-            self.service_time_ns += (now.since(job.began).0 as f64 - self.service_time_ns) * 0.05;
             self.red.ended(outcome.is_ok(), took);
             if let Some(scaled) = &mut self.scaled {
                 scaled.served();
             }
-            self.shed.on_complete(outcome.is_ok(), took);
+            if !env.spec.shed.is_empty() {
+                self.service_time_ns += (now.since(job.began).0 as f64 - self.service_time_ns) * 0.05;
+                self.shed.on_complete(outcome.is_ok(), took);
+            }
         }
         if let Some(dedup) = &mut self.dedup {
             dedup.end(job.baggage.request, outcome);
         }
         if job.baggage.traced {
-            let mut emit_span = |span: u64, parent: u64, name: &str, begin: Time, end: Time| {
-                let ok = outcome.is_ok();
-                let (trace, node, name) = (job.baggage.request, env.ctx.me(), name.to_string());
-                env.ctx.span(TraceSpan { trace, span, parent, node, name, begin, end, ok });
-            };
-            emit_span(job.baggage.span, job.parent, env.name, job.arrived, now);
-            if job.began > job.arrived {
-                emit_span(job.parent | 3, job.baggage.span, "queue", job.arrived, job.began);
-            }
+            emit_spans(job, outcome, now, env);
         }
         // A caller that cancelled the call expects no reply. If the other copy of a tied request cancelled it, the
         // caller still expects a reply.
@@ -270,6 +277,7 @@ impl Server {
     }
 
     /// Finishes a job that is not a call: a health check, a kubelet probe or a background job.
+    #[inline(never)]
     fn finish_internal_job(
         &mut self,
         tester: JobSource,
@@ -317,6 +325,7 @@ impl Server {
     }
 
     /// Continues a job after a worker has finished one of its steps.
+    #[inline]
     pub(super) fn on_step_done(&mut self, job: u32, epoch: u32, env: &mut Env<'_, '_>) {
         if self.jobs.is_current(job, epoch) {
             self.run(job, env);
@@ -351,7 +360,21 @@ impl Server {
     }
 }
 
+/// Records the spans of a traced job: its handling, and its wait in the queue if there was one.
+#[cold]
+fn emit_spans(job: &Job, outcome: Outcome, now: Time, env: &mut Env<'_, '_>) {
+    let mut emit = |span: u64, parent: u64, name: &str, begin: Time, end: Time| {
+        let (trace, node, name) = (job.baggage.request, env.ctx.me(), name.to_string());
+        env.ctx.span(TraceSpan { trace, span, parent, node, name, begin, end, ok: outcome.is_ok() });
+    };
+    emit(job.baggage.span, job.parent, env.name, job.arrived, now);
+    if job.began > job.arrived {
+        emit(job.parent | 3, job.baggage.span, "queue", job.arrived, job.began);
+    }
+}
+
 /// Sends the outcome of a call to its caller.
+#[inline]
 fn send_reply(to: Peer, attempt: u64, edge: u16, outcome: Outcome, bytes: u32, env: &mut Env<'_, '_>) {
     env.ctx.send(to, Message::Return { attempt, edge, outcome, bytes });
 }

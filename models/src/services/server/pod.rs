@@ -92,6 +92,7 @@ impl Server {
     }
 
     /// Schedules a kubelet task for the current incarnation of the process.
+    #[inline(never)]
     fn schedule_task(&self, after: SimDuration, duty: KubeletEvent, env: &mut Env<'_, '_>) {
         if let Some(pod) = &self.pod {
             env.timers.at(env.ctx.now() + after, Wake::Kubelet { life: pod.incarnation, duty });
@@ -201,6 +202,7 @@ impl Server {
     }
 
     /// Schedules the exit of a draining process if it has no jobs left.
+    #[inline]
     pub(super) fn exit_if_drained(&mut self, env: &mut Env<'_, '_>) {
         if self.pod.is_some() && self.stage == Stage::Draining && self.jobs.live_count() == 0 {
             self.schedule_task(SimDuration::ZERO, KubeletEvent::Kill, env);
@@ -293,6 +295,7 @@ impl Server {
 
     /// Counts a finished request towards the decision whether to roll back. Kills the process if its version leaks
     /// memory and has served `leak` requests.
+    #[inline]
     pub(super) fn count_for_rollout(&mut self, outcome: Outcome, took: SimDuration, env: &mut Env<'_, '_>) {
         let (Some(pod), Some(rollout)) = (&mut self.pod, &env.spec.rollout) else { return };
         if let (Some(endpoints), Some(rollback)) = (env.endpoints, &rollout.rollback)
