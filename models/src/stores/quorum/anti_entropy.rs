@@ -37,11 +37,12 @@ fn tree_index(object: Object, depth: u32) -> u64 {
 
 impl QuorumNode {
     fn shares_key_with(&self, object: Object, other: Peer) -> bool {
-        let homes = self.shared.homes(object, self.epoch);
-        let is_home = |node: &Peer| {
-            homes.now.contains(node) || homes.also.as_ref().is_some_and(|also| also.contains(node))
-        };
-        is_home(&self.me) && is_home(&other)
+        let (ring, second) = self.shared.rings(self.epoch);
+        let mut homes = self.shared.replicas_on(ring, object);
+        if let Some(second) = second {
+            homes.extend(self.shared.replicas_on(second, object));
+        }
+        homes.contains(&self.me) && homes.contains(&other)
     }
 
     /// Computes the Merkle tree hashes at `depth` over the keys shared with `other`. Empty tree nodes are omitted.
@@ -56,8 +57,7 @@ impl QuorumNode {
     /// Starts an anti-entropy round by sending the root hash to a random ring member.
     pub(super) fn start_anti_entropy(&mut self, ctx: &mut Ctx<'_>) {
         let Some(settings) = self.shared.quorum.anti_entropy else { return };
-        let shared = self.shared.clone();
-        let members = shared.rings(self.epoch).0.members();
+        let members = self.shared.rings(self.epoch).0.members();
         let draw = ctx.rng().below(members.len() as u64) as usize;
         let other = members[draw];
         if other != self.me && members.contains(&self.me) {

@@ -3,53 +3,62 @@
 //! Hints (writes that a substitute node stores for an unreachable replica) count as data. A key has not converged while
 //! an undelivered hint is newer than the replicas' versions, even if the replicas agree.
 
-use std::collections::BTreeMap;
+use std::borrow::Cow;
 
 use sim_core::{Peer, Value};
 
 use super::Epoch;
 use super::node::QuorumNode;
-use super::versions::{Cell, Object};
+use super::versions::{Cell, Object, Versions};
 use crate::interface::{Contents, ReplicaState, Replicas};
+
+/// The versions of a key that one node stores.
+struct StoredCell<'n> {
+    object: Object,
+    /// The node that stores them as a replica. `None` for a hint.
+    replica: Option<Peer>,
+    cell: &'n Cell,
+}
 
 /// Compares the replicas of every key across the live nodes.
 pub(super) fn compare(nodes: &[(Peer, &QuorumNode)]) -> Replicas {
     let mut found = Replicas::default();
     let Some((_, first)) = nodes.first() else { return found };
     let shared = first.shared();
-    let epoch = latest_epoch(nodes);
-    let known = merged(nodes);
-    let mut states: BTreeMap<Peer, ReplicaState> =
-        nodes.iter().map(|(peer, _)| (*peer, ReplicaState::default())).collect();
-    for (object, all) in &known {
-        let homes = shared.homes(*object, epoch);
+    let ring = shared.rings(latest_epoch(nodes)).0;
+    found.states = nodes.iter().map(|(peer, _)| (*peer, ReplicaState::default())).collect();
+    for copies in stored_cells(nodes).chunk_by(|a, b| a.object == b.object) {
+        let (object, all) = (copies[0].object, merged(copies, shared.quorum.versions));
         let mut same = true;
-        for home in homes.now {
-            let Ok(index) = nodes.binary_search_by_key(&home, |(peer, _)| *peer) else {
+        for home in &shared.replicas_on(ring, object) {
+            let Ok(index) = nodes.binary_search_by_key(home, |(peer, _)| *peer) else {
                 same = false;
                 continue;
             };
-            let held = nodes[index].1.held(*object).map(|held| &held.cell);
-            let state = states.entry(home).or_default();
+            let held = copies.iter().find(|copy| copy.replica == Some(*home)).map(|copy| copy.cell);
+            let state = &mut found.states[index].1;
             state.versions = state.versions.max(held.map_or(0, |cell| cell.0.len() as u64));
-            if held != Some(all) {
+            if held != Some(&*all) {
                 state.behind += 1;
                 same = false;
             }
         }
         if same {
-            found.agreed.push((*object, values(all)));
+            found.agreed.push((object, values(&all)));
         } else {
             found.unsettled += 1;
         }
     }
-    found.states = states.into_iter().collect();
     found
 }
 
 /// Returns the values that the replicas will converge to.
 pub(super) fn converged_values(nodes: &[(Peer, &QuorumNode)]) -> Contents {
-    merged(nodes).iter().map(|(object, cell)| (*object, values(cell))).collect()
+    let Some((_, first)) = nodes.first() else { return Contents::new() };
+    let rule = first.shared().quorum.versions;
+    let cells = stored_cells(nodes);
+    let keys = cells.chunk_by(|a, b| a.object == b.object);
+    keys.map(|copies| (copies[0].object, values(&merged(copies, rule)))).collect()
 }
 
 fn latest_epoch(nodes: &[(Peer, &QuorumNode)]) -> Epoch {
@@ -60,27 +69,36 @@ fn values(cell: &Cell) -> Vec<Value> {
     cell.0.iter().map(|version| version.value.clone().unwrap_or_default()).collect()
 }
 
-/// Returns each object's versions, merged from all replicas and hints.
-fn merged(nodes: &[(Peer, &QuorumNode)]) -> BTreeMap<Object, Cell> {
-    let mut known: BTreeMap<Object, Cell> = BTreeMap::new();
-    let Some((_, first)) = nodes.first() else { return known };
-    let shared = first.shared();
-    let rule = shared.quorum.versions;
-    let (ring, other) = shared.rings(latest_epoch(nodes));
+/// Returns the cells of all replicas and hints, sorted by key and then by node.
+fn stored_cells<'n>(nodes: &[(Peer, &'n QuorumNode)]) -> Vec<StoredCell<'n>> {
+    let Some((_, first)) = nodes.first() else { return Vec::new() };
+    let (ring, other) = first.shared().rings(latest_epoch(nodes));
     let is_member =
         |node| ring.members().contains(node) || other.is_some_and(|ring| ring.members().contains(node));
+    let count = nodes.iter().map(|(_, node)| node.all_held().len() + node.hints()).sum();
+    let mut cells = Vec::with_capacity(count);
     for (peer, node) in nodes {
         // Ignore the data of nodes that have left the ring.
-        let held = node.all_held().iter().filter(|_| is_member(peer));
-        let held = held.map(|(object, held)| (*object, &held.cell));
-        let hints = node.kept_for_others().iter().map(|((_, object), hint)| (*object, &hint.cell));
-        for (object, cell) in held.chain(hints) {
-            match known.get_mut(&object) {
-                Some(all) if all == cell => {}
-                Some(all) => drop(all.merge(cell, rule)),
-                None => drop(known.insert(object, cell.clone())),
+        if is_member(peer) {
+            for (object, held) in node.all_held() {
+                cells.push(StoredCell { object: *object, replica: Some(*peer), cell: &held.cell });
             }
         }
+        for ((_, object), hint) in node.kept_for_others() {
+            cells.push(StoredCell { object: *object, replica: None, cell: &hint.cell });
+        }
     }
-    known
+    cells.sort_by_key(|stored| stored.object);
+    cells
+}
+
+/// Merges the copies of one key.
+fn merged<'n>(copies: &[StoredCell<'n>], rule: Versions) -> Cow<'n, Cell> {
+    let mut all = Cow::Borrowed(copies[0].cell);
+    for copy in &copies[1..] {
+        if !copy.cell.0.iter().all(|version| all.covers(version, rule)) {
+            all.to_mut().merge(copy.cell, rule);
+        }
+    }
+    all
 }

@@ -5,11 +5,13 @@
 //! configured. A write operation starts with a read round if its new version depends on the existing versions.
 
 use sim_core::{Answer, Call, ConsistencyLevel, Peer, Reply, Request, RequestId, Value};
+use smallvec::SmallVec;
 
 use super::config::{Contact, Context, Probe, Reads};
 use super::dedup::Attempt;
 use super::message::{Cause, Epoch, Message, OpId, Timer};
 use super::node::{Ctx, QuorumNode};
+use super::ring::Peers;
 use super::storage::{decode_token, encode_token};
 use super::versions::{CausalContext, Cell, Dot, Object, Stamp, Version, Versions};
 
@@ -22,21 +24,21 @@ pub(super) struct PendingOp {
     write: Option<Option<Value>>,
     /// Consistency levels of the read round and the write round.
     levels: (ConsistencyLevel, ConsistencyLevel),
-    /// Causal context that the client's session sent with the request.
-    session: CausalContext,
+    /// Causal context that the client's session sent with the request. `None` if sessions carry no context.
+    session: Option<CausalContext>,
     round: Round,
     /// Ring epoch in which the operation began.
     pub(super) epoch: Epoch,
     /// Replicas that serve reads and writes. During a membership change, writes also go to `extra_replicas`.
-    replicas: Vec<Peer>,
-    extra_replicas: Vec<Peer>,
+    replicas: Peers,
+    extra_replicas: Peers,
     /// Nodes contacted in the current round.
-    pub(super) contacted: Vec<Peer>,
-    responded: Vec<Peer>,
+    pub(super) contacted: Peers,
+    responded: Peers,
     /// Pairs of a replica considered down and its sloppy-quorum substitute.
     pub(super) stand_ins: Vec<(Peer, Peer)>,
     /// Versions returned by each replica.
-    cells: Vec<(Peer, Cell)>,
+    cells: SmallVec<[(Peer, Cell); 3]>,
     merged: Cell,
     /// Whether the client has been sent a reply.
     done: bool,
@@ -96,7 +98,6 @@ impl QuorumNode {
         if self.shared.quorum.versions == Versions::HybridClocks {
             self.observe_session(token.as_ref());
         }
-        let homes = self.shared.homes(object, self.epoch);
         let number = self.next_id();
         let settings = &self.shared.quorum;
         let levels = match (level, &write) {
@@ -106,27 +107,28 @@ impl QuorumNode {
         };
         let of = Attempt { process: id.process, serial: id.serial, number: id.attempt };
         let of = (write.is_some() && settings.versions == Versions::Numbered).then_some(of);
-        let mut op = PendingOp {
+        let has_session = settings.versions.are_causal() && settings.context == Context::Session;
+        let (ring, second) = self.shared.rings(self.epoch);
+        let mut op = Box::new(PendingOp {
             id,
             object,
             write,
             levels,
-            session: decode_token(token.as_ref()),
+            session: has_session.then(|| decode_token(token.as_ref())),
             round: Round::Read,
             epoch: self.epoch,
-            replicas: homes.now,
-            extra_replicas: homes.also.unwrap_or_default(),
-            contacted: Vec::new(),
-            responded: Vec::new(),
+            replicas: self.shared.replicas_on(ring, object),
+            extra_replicas: second.map(|ring| self.shared.replicas_on(ring, object)).unwrap_or_default(),
+            contacted: Peers::new(),
+            responded: Peers::new(),
             stand_ins: Vec::new(),
-            cells: Vec::new(),
+            cells: SmallVec::new(),
             merged: Cell::default(),
             done: false,
             attempt: of,
             arrived: false,
             may_repeat: ctx.may_repeat(),
-        };
-        let settings = &self.shared.quorum;
+        });
         let reads_first = match settings.versions {
             Versions::LastWriteWins | Versions::HybridClocks | Versions::CommitWait => false,
             Versions::Numbered => true,
@@ -143,15 +145,15 @@ impl QuorumNode {
 
     /// Selects the nodes to contact in this round. Rejects the request if too few nodes are considered up.
     fn select_targets(&mut self, number: OpId, op: &mut PendingOp, ctx: &mut Ctx<'_>) {
-        op.contacted = op.replicas.clone();
+        op.contacted = Peers::from_slice(&op.replicas);
         op.responded.clear();
-        if op.round == Round::Write {
-            op.contacted.extend(op.extra_replicas.iter().filter(|node| !op.replicas.contains(node)));
+        if op.round == Round::Write && !op.extra_replicas.is_empty() {
+            op.contacted.extend(op.extra_replicas.iter().copied().filter(|node| !op.replicas.contains(node)));
         }
         if op.retry_to_check().is_some() {
             // Only replies from all replicas can prove that no earlier attempt arrived, so also contact those
             // considered down.
-            op.contacted = self.shared.possible_replicas(op.object, op.epoch);
+            op.contacted = self.shared.possible_replicas(op.object, op.epoch).into();
         } else if !self.skip_suspected(op, ctx) {
             ctx.mark("too few thought up");
             op.contacted.clear();
@@ -172,15 +174,16 @@ impl QuorumNode {
     /// Under `Contact::Needed`, reduces `asked` to a random minimal quorum.
     pub(super) fn trim_to_quorum(
         &self,
-        asked: &mut Vec<Peer>,
+        asked: &mut Peers,
         enough: impl Fn(&[Peer]) -> bool,
         ctx: &mut Ctx<'_>,
     ) {
         if self.shared.quorum.contact == Contact::All {
             return;
         }
-        ctx.rng().shuffle(asked);
-        asked.truncate((0..asked.len()).find(|count| enough(&asked[..*count])).unwrap_or(asked.len()));
+        ctx.rng().shuffle(asked.as_mut_slice());
+        let count = (0..asked.len()).find(|count| enough(&asked[..*count])).unwrap_or(asked.len());
+        asked.truncate(count);
         // During a membership change, a node in both the old and the new quorum can make an earlier pick redundant.
         for index in (0..asked.len()).rev() {
             let node = asked.remove(index);
@@ -241,28 +244,28 @@ impl QuorumNode {
         let past = match context {
             _ if !versions.are_causal() => CausalContext::default(),
             Context::ReadFirst => op.merged.past(),
-            Context::Session => op.session.clone(),
+            Context::Session => op.session.clone().unwrap_or_default(),
         };
         let at = match versions {
             Versions::Numbered => 1 + op.merged.0.last().map_or(0, |version| version.stamp.at),
             _ => self.next_timestamp(ctx),
         };
         let dot = Dot { node: self.me, life: self.incarnation, count: self.next_id() };
-        match versions {
-            Versions::Vectors => op.session.add(dot),
+        match (&mut op.session, versions) {
+            (None, _) => {}
+            (Some(session), Versions::Vectors) => session.add(dot),
             // Add only this dot to the session: this coordinator's earlier dots may be other sessions' writes, which
             // this session has not seen.
-            _ => op.session.add_single(dot),
+            (Some(session), _) => session.add_single(dot),
         }
         Version { stamp: Stamp { at, dot }, past, value }
     }
 
     /// Replies to the client, attaching an updated session token if the versioning scheme needs one.
     fn reply_to_client(&self, op: &PendingOp, value: Value, ctx: &mut Ctx<'_>) {
-        let settings = &self.shared.quorum;
-        let reply = if settings.versions.are_causal() && settings.context == Context::Session {
-            Reply::Told(Answer::Value(value), encode_token(&op.session))
-        } else if settings.versions == Versions::HybridClocks {
+        let reply = if let Some(session) = &op.session {
+            Reply::Told(Answer::Value(value), encode_token(session))
+        } else if self.shared.quorum.versions == Versions::HybridClocks {
             Reply::Told(Answer::Value(value), self.session_stamp())
         } else {
             Reply::value(value)
@@ -279,8 +282,7 @@ impl QuorumNode {
             // A node in neither replica set is a sloppy-quorum substitute.
             let stands_in = |node: &Peer| !(op.replicas.contains(node) || op.extra_replicas.contains(node));
             let counts = |node: &&Peer| homes.contains(node) || (stand_ins_count && stands_in(node));
-            let answers: Vec<Peer> = nodes.iter().filter(counts).copied().collect();
-            self.shared.enough(level, &answers, homes, region)
+            self.shared.satisfies(level, nodes.iter().filter(counts), homes, region)
         };
         of(&op.replicas)
             && (op.round != Round::Write || op.extra_replicas.is_empty() || of(&op.extra_replicas))
@@ -294,7 +296,7 @@ impl QuorumNode {
         arrived: bool,
         ctx: &mut Ctx<'_>,
     ) {
-        let Some(mut op) = self.operations.remove(&number) else { return };
+        let Some(mut op) = self.operations.swap_remove(&number) else { return };
         if op.round != Round::Read || op.responded.contains(&from) {
             // Ignore duplicates, and responses that arrive after the write round has begun.
             self.operations.insert(number, op);
@@ -318,11 +320,11 @@ impl QuorumNode {
     fn on_read_quorum(&mut self, number: OpId, op: &mut PendingOp, ctx: &mut Ctx<'_>) {
         assert_eq!(op.round, Round::Read);
         assert!(!op.done);
-        if op.write.is_none() {
-            op.session.join(&op.merged.past());
-        }
         if op.write.is_some() {
             return self.start_write_round(number, op, ctx);
+        }
+        if let Some(session) = &mut op.session {
+            session.join(&op.merged.past());
         }
         if self.shared.quorum.reads == Reads::WriteBack {
             ctx.mark("read written back");
@@ -364,7 +366,7 @@ impl QuorumNode {
             Cause::Transfer => return self.on_stream_ack(from, object, number, ctx),
             Cause::Write | Cause::Repair => {}
         }
-        let Some(mut op) = self.operations.remove(&number) else { return };
+        let Some(mut op) = self.operations.swap_remove(&number) else { return };
         if op.round == Round::Write && !op.responded.contains(&from) {
             op.responded.push(from);
             if home.is_some() {
@@ -398,7 +400,7 @@ impl QuorumNode {
     }
 
     /// Stores the operation again, or drops it if the client has its reply and all contacted nodes have responded.
-    fn store_or_finish(&mut self, number: OpId, op: PendingOp, ctx: &mut Ctx<'_>) {
+    fn store_or_finish(&mut self, number: OpId, op: Box<PendingOp>, ctx: &mut Ctx<'_>) {
         let more = op.contacted.len() > op.responded.len();
         if !op.done || more {
             self.operations.insert(number, op);
@@ -414,7 +416,7 @@ impl QuorumNode {
     /// Contacts the next nodes on the ring as substitutes for replicas that have not responded in time.
     pub(super) fn on_fallback_timeout(&mut self, number: OpId, ctx: &mut Ctx<'_>) {
         let Some(sloppy) = self.shared.quorum.sloppy else { return };
-        let Some(mut op) = self.operations.remove(&number) else { return };
+        let Some(mut op) = self.operations.swap_remove(&number) else { return };
         if op.is_read_round() && !sloppy.hints_count {
             self.operations.insert(number, op);
             return;
@@ -440,8 +442,10 @@ impl QuorumNode {
             !op.done && may_turn && op.contacted.contains(&down) && !op.responded.contains(&down)
         };
         let waiting = self.operations.iter().filter(|(_, op)| waits(op)).map(|(number, _)| *number);
-        for number in waiting.collect::<Vec<_>>() {
-            let Some(mut op) = self.operations.remove(&number) else { continue };
+        let mut waiting: Vec<OpId> = waiting.collect();
+        waiting.sort_unstable();
+        for number in waiting {
+            let Some(mut op) = self.operations.swap_remove(&number) else { continue };
             if op.retry_to_check().is_none() {
                 self.replace_target(number, &mut op, down, ctx);
             }
@@ -495,7 +499,7 @@ impl QuorumNode {
 
     /// Handles an operation's timeout by dropping the operation.
     pub(super) fn on_deadline(&mut self, number: OpId, ctx: &mut Ctx<'_>) {
-        let Some(op) = self.operations.remove(&number) else { return };
+        let Some(op) = self.operations.swap_remove(&number) else { return };
         self.maybe_ack_epoch(ctx);
         if op.done {
             return;

@@ -85,11 +85,11 @@ impl QuorumNode {
     /// can still form a quorum.
     pub(super) fn skip_suspected(&self, op: &mut PendingOp, ctx: &Ctx<'_>) -> bool {
         op.stand_ins.clear();
-        let down: Vec<Peer> =
-            op.contacted.iter().filter(|node| !self.considers_up(**node, ctx)).copied().collect();
-        if down.is_empty() {
+        if op.contacted.iter().all(|node| self.considers_up(*node, ctx)) {
             return true;
         }
+        let down: Vec<Peer> =
+            op.contacted.iter().filter(|node| !self.considers_up(**node, ctx)).copied().collect();
         op.contacted.retain(|node| !down.contains(node));
         // Substitutes store little data, so a read uses them only if too few replicas remain.
         let has_quorum = op.is_read_round() && self.is_quorum(op, op.level(), &op.contacted);
@@ -97,7 +97,7 @@ impl QuorumNode {
             && !has_quorum
         {
             let others = self.fallbacks(op, down.len(), ctx);
-            op.contacted.extend(&others);
+            op.contacted.extend_from_slice(&others);
             op.stand_ins = down.into_iter().zip(others).collect();
         }
         self.is_quorum(op, op.level(), &op.contacted)

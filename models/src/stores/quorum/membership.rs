@@ -8,7 +8,7 @@ use sim_core::{ConsistencyLevel, Peer};
 
 use super::config::{Action, Quorum};
 use super::message::Epoch;
-use super::ring::Ring;
+use super::ring::{Peers, Ring};
 use super::versions::Object;
 
 /// Configuration shared by all nodes of the cluster.
@@ -105,9 +105,14 @@ impl QuorumConfig {
     /// Returns the preference list of a key on a ring (Dynamo §4.3).
     #[must_use]
     pub fn preference(&self, ring: &Ring, object: Object) -> Vec<Peer> {
+        self.replicas_on(ring, object).into_vec()
+    }
+
+    /// Returns the preference list of a key on a ring, without an allocation if the list is short.
+    pub(super) fn replicas_on(&self, ring: &Ring, object: Object) -> Peers {
         let n = self.quorum.n as usize;
-        let Some(each) = self.quorum.per_region else { return ring.walk(object).take(n).collect() };
-        let mut list: Vec<Peer> = Vec::with_capacity(n);
+        let Some(each) = self.quorum.per_region else { return ring.preferred(object, n) };
+        let mut list = Peers::new();
         for node in ring.walk(object) {
             let region = self.region(node);
             if list.iter().filter(|home| self.region(**home) == region).count() < each as usize {
@@ -136,7 +141,7 @@ impl QuorumConfig {
     pub fn possible_replicas(&self, object: Object, epoch: Epoch) -> Vec<Peer> {
         let begun = epoch.begun();
         let rings = self.rings.iter().take(begun + 1);
-        let mut all: Vec<Peer> = rings.flat_map(|ring| self.preference(ring, object)).collect();
+        let mut all: Vec<Peer> = rings.flat_map(|ring| self.replicas_on(ring, object)).collect();
         all.sort_unstable();
         all.dedup();
         all.retain(|node| !self.is_removed(*node, begun));
@@ -152,14 +157,25 @@ impl QuorumConfig {
     /// Returns whether `answers` satisfy `level` for the replica set `homes` and a coordinator in `region`.
     #[must_use]
     pub fn enough(&self, level: ConsistencyLevel, answers: &[Peer], homes: &[Peer], region: u16) -> bool {
-        let in_region =
-            |list: &[Peer], region: u16| list.iter().filter(|node| self.region(**node) == region).count();
-        let majority = |region: u16| in_region(answers, region) > in_region(homes, region) / 2;
+        self.satisfies(level, answers.iter(), homes, region)
+    }
+
+    /// Like [`QuorumConfig::enough`], for any sequence of answers.
+    pub(super) fn satisfies<'a>(
+        &self,
+        level: ConsistencyLevel,
+        answers: impl Iterator<Item = &'a Peer> + Clone,
+        homes: &[Peer],
+        region: u16,
+    ) -> bool {
+        let answers_in = |region: u16| answers.clone().filter(|node| self.region(**node) == region).count();
+        let homes_in = |region: u16| homes.iter().filter(|node| self.region(**node) == region).count();
+        let majority = |region: u16| answers_in(region) > homes_in(region) / 2;
         match level {
-            ConsistencyLevel::LocalOne => in_region(answers, region) > 0,
+            ConsistencyLevel::LocalOne => answers_in(region) > 0,
             ConsistencyLevel::LocalQuorum => majority(region),
             ConsistencyLevel::EachQuorum => homes.iter().all(|home| majority(self.region(*home))),
-            _ => answers.len() >= self.needed(level).expect("a number for all but levels by region"),
+            _ => answers.count() >= self.needed(level).expect("a number for all but levels by region"),
         }
     }
 
@@ -198,8 +214,8 @@ impl QuorumConfig {
     /// remaining replicas send.
     #[must_use]
     pub fn stream_targets(&self, change: usize, object: Object, me: Peer) -> Vec<Peer> {
-        let before = self.preference(&self.rings[change], object);
-        let after = self.preference(&self.rings[change + 1], object);
+        let before = self.replicas_on(&self.rings[change], object);
+        let after = self.replicas_on(&self.rings[change + 1], object);
         let sends = if matches!(self.quorum.admin[change].action, Action::Remove(_)) {
             before.contains(&me) && after.contains(&me)
         } else {

@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+use sim_core::collections::FxIndexMap;
 use sim_core::records::recording::StateSnapshot;
 use sim_core::{Context, Node, PayloadItem, Peer, Request, SyncId, SyncResult, Time};
 
@@ -34,8 +35,9 @@ pub struct QuorumNode {
     pub(super) attempts: DedupTable,
     /// IDs of recent anti-entropy messages, used to drop duplicates.
     pub(super) seen_anti_entropy: DuplicateFilter,
-    /// Operations that this node is coordinating.
-    pub(super) operations: BTreeMap<OpId, PendingOp>,
+    /// Operations that this node is coordinating, in no meaningful order. A handler takes an operation out while it
+    /// works on it.
+    pub(super) operations: FxIndexMap<OpId, Box<PendingOp>>,
     /// Random ID of this incarnation (one run of the node, from boot to crash). Operation IDs count up from this value.
     pub(super) incarnation: u64,
     /// Highest hybrid logical clock timestamp issued or seen.
@@ -97,7 +99,7 @@ impl Node for QuorumNode {
             hints,
             attempts,
             seen_anti_entropy: DuplicateFilter::default(),
-            operations: BTreeMap::new(),
+            operations: FxIndexMap::default(),
             incarnation: life,
             latest_stamp: 0,
             written: BTreeMap::new(),

@@ -13,6 +13,7 @@ use sim_core::{Peer, SimDuration, Time};
 use super::config::Probe;
 use super::message::{Message, OpId, Timer};
 use super::node::{Ctx, QuorumNode};
+use super::ring::Peers;
 use super::versions::{Cell, Object, Version};
 
 /// Number of recent states per key whose arrival times a replica stores.
@@ -24,7 +25,7 @@ pub(super) struct PendingProbe {
     /// Nominal start time: the instant the write was acknowledged.
     began: Time,
     /// Replicas that have replied, in order of arrival.
-    answered: Vec<Peer>,
+    answered: Peers,
     /// For each replica, how many nanoseconds after the probe the version arrived there; zero if the version came
     /// first.
     late: Vec<(Peer, u64)>,
@@ -65,7 +66,7 @@ impl QuorumNode {
     pub(super) fn on_measure(&mut self, object: Object, version: Version, ended: Time, ctx: &mut Ctx<'_>) {
         let number = self.next_id();
         let behind = ctx.now().since(ended).0;
-        let mut asked = self.shared.homes(object, self.epoch).now;
+        let mut asked = self.shared.replicas_on(self.shared.rings(self.epoch).0, object);
         if let Some(needed) = self.shared.needed(self.shared.quorum.r) {
             self.trim_to_quorum(&mut asked, |who| who.len() >= needed, ctx);
         }
@@ -75,7 +76,7 @@ impl QuorumNode {
         }
         ctx.mark("measuring read");
         ctx.arm(Timer::Unseen(number), self.shared.quorum.timeout);
-        let measuring = PendingProbe { began: ended, answered: Vec::new(), late: Vec::new() };
+        let measuring = PendingProbe { began: ended, answered: Peers::new(), late: Vec::new() };
         self.probes.insert(number, measuring);
     }
 
@@ -101,10 +102,11 @@ impl QuorumNode {
     }
 
     /// Records when a key changed, and notifies the probes that were waiting for the new version.
-    pub(super) fn note_arrival(&mut self, object: Object, cell: &Cell, ctx: &mut Ctx<'_>) {
+    pub(super) fn note_arrival(&mut self, object: Object, ctx: &mut Ctx<'_>) {
         if self.shared.quorum.probe == Probe::Off {
             return;
         }
+        let cell = &self.held[&object].cell;
         let (rule, now) = (self.shared.quorum.versions, ctx.now());
         let states: &mut VecDeque<(Time, Cell)> = self.arrivals.entry(object).or_default();
         states.push_back((now, cell.clone()));
@@ -147,9 +149,8 @@ impl QuorumNode {
         let Some(probe) = self.probes.get(&number) else { return };
         let Some(first) = probe.answered.get(..needed) else { return };
         let late = |node: &Peer| probe.late.iter().find(|(other, _)| other == node).map(|(_, by)| *by);
-        let known: Vec<Option<u64>> = first.iter().map(late).collect();
-        let min_delay = known.iter().flatten().min().copied();
-        if min_delay == Some(0) || known.iter().all(Option::is_some) {
+        let min_delay = first.iter().filter_map(late).min();
+        if min_delay == Some(0) || first.iter().all(|node| late(node).is_some()) {
             ctx.measure("visibility_ns", min_delay.unwrap_or_default() as i64);
             self.probes.remove(&number);
             ctx.disarm(Timer::Unseen(number));

@@ -73,7 +73,8 @@ impl QuorumNode {
         let rule = self.shared.quorum.versions;
         let since = ctx.now();
         // Reject expired tombstones, or replicas would pass them back and forth forever.
-        if !self.held.contains_key(&object) && self.is_expired(cell, since, ctx) {
+        let purges = self.shared.quorum.purge.is_some();
+        if purges && !self.held.contains_key(&object) && self.is_expired(cell, since, ctx) {
             return false;
         }
         let held = self.held.entry(object).or_insert_with(|| StoredKey { cell: Cell::default(), since });
@@ -90,8 +91,7 @@ impl QuorumNode {
             ctx.mark("siblings");
             ctx.measure("siblings", siblings as i64);
         }
-        let cell = held.cell.clone();
-        self.note_arrival(object, &cell, ctx);
+        self.note_arrival(object, ctx);
         true
     }
 

@@ -4,10 +4,14 @@
 //! (§4.6). Other placement strategies choose the first nodes differently, then continue along the ring.
 
 use sim_core::Peer;
+use smallvec::SmallVec;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::config::Placement;
 use super::versions::Object;
+
+/// A short list of nodes, such as the replicas of a key.
+pub(super) type Peers = SmallVec<[Peer; 6]>;
 
 /// A consistent-hash ring with virtual nodes.
 #[derive(Clone, Debug, PartialEq)]
@@ -63,12 +67,12 @@ impl Ring {
     }
 
     /// Returns the nodes that the placement strategy puts first for a key at position `from`.
-    fn first(&self, from: u64) -> Vec<Peer> {
+    fn first(&self, from: u64) -> Peers {
         match &self.first {
-            Preferred::None => Vec::new(),
-            Preferred::Groups(groups) => groups[(from % groups.len() as u64) as usize].clone(),
+            Preferred::None => Peers::new(),
+            Preferred::Groups(groups) => Peers::from_slice(&groups[(from % groups.len() as u64) as usize]),
             Preferred::Random(count) => {
-                let mut chosen: Vec<Peer> = Vec::with_capacity(*count);
+                let mut chosen = Peers::new();
                 for i in 0_u64.. {
                     if chosen.len() == *count {
                         break;
@@ -93,16 +97,36 @@ impl Ring {
     /// Returns all members in preference order for a key.
     pub fn walk(&self, object: Object) -> impl Iterator<Item = Peer> {
         let from = ring_position(object);
-        let start = self.points.partition_point(|(point, _)| *point < from);
-        let mut visited: Vec<Peer> = Vec::new();
-        let along = self.points[start..].iter().chain(&self.points[..start]).map(|(_, node)| *node);
-        self.first(from).into_iter().chain(along).filter(move |node| {
+        let mut visited = Peers::new();
+        self.first(from).into_iter().chain(self.owners_from(from)).filter(move |node| {
             let is_new = !visited.contains(node);
             if is_new {
                 visited.push(*node);
             }
             is_new
         })
+    }
+
+    /// Returns the first `count` members in preference order for a key.
+    pub(super) fn preferred(&self, object: Object, count: usize) -> Peers {
+        let from = ring_position(object);
+        let mut nodes = self.first(from);
+        nodes.truncate(count);
+        let mut owners = self.owners_from(from);
+        while nodes.len() < count
+            && let Some(node) = owners.next()
+        {
+            if !nodes.contains(&node) {
+                nodes.push(node);
+            }
+        }
+        nodes
+    }
+
+    /// Returns the owner of each virtual node, once around the ring from position `from`.
+    fn owners_from(&self, from: u64) -> impl Iterator<Item = Peer> {
+        let (before, after) = self.points.split_at(self.points.partition_point(|(point, _)| *point < from));
+        after.iter().chain(before).map(|(_, node)| *node)
     }
 }
 
@@ -191,6 +215,17 @@ mod tests {
                 let mut visited: Vec<Peer> = ring.walk(Some(Key(key))).collect();
                 visited.sort();
                 assert_eq!(visited, (0..10).map(Peer::node).collect::<Vec<_>>(), "{placement:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn the_preferred_nodes_are_the_start_of_the_walk() {
+        for placement in [Placement::Ring, Placement::Random, Placement::Copysets { scatter: 4 }] {
+            let ring = ring(10, 4).placed(placement, 3);
+            for (key, count) in (0..600).map(|key| (Some(Key(key)), key as usize % 12)) {
+                let walked: Vec<Peer> = ring.walk(key).take(count).collect();
+                assert_eq!(ring.preferred(key, count).to_vec(), walked, "{placement:?}");
             }
         }
     }

@@ -83,12 +83,20 @@ pub struct Stamp {
 }
 
 /// Causal context of a key: a version vector, plus individual writes (dots) beyond it.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, Eq)]
 pub struct CausalContext {
     /// Version vector: each actor's writes up to this counter are included.
     pub upto: BTreeMap<Actor, u64>,
     /// Individual writes that are included although some of their predecessors are not.
     pub dots: BTreeSet<Dot>,
+}
+
+impl PartialEq for CausalContext {
+    /// Avoids the maps' iterators for empty contexts, the only ones under the timestamp-based rules.
+    #[inline]
+    fn eq(&self, other: &CausalContext) -> bool {
+        if self.is_empty() { other.is_empty() } else { self.upto == other.upto && self.dots == other.dots }
+    }
 }
 
 impl Hash for CausalContext {
@@ -131,10 +139,12 @@ impl CausalContext {
     /// Returns whether `other` includes every write in this context.
     #[must_use]
     pub fn within(&self, other: &CausalContext) -> bool {
-        let upto = |((node, life), count): (&Actor, &u64)| {
-            other.has(Dot { node: *node, life: *life, count: *count })
-        };
-        self.upto.iter().all(upto) && self.dots.iter().all(|dot| other.has(*dot))
+        self.latest_dots().all(|dot| other.has(dot))
+    }
+    /// Returns the latest write of each actor in the version vector, and the individual writes.
+    fn latest_dots(&self) -> impl Iterator<Item = Dot> {
+        let upto = self.upto.iter().map(|(&(node, life), &count)| Dot { node, life, count });
+        upto.chain(self.dots.iter().copied())
     }
     /// Returns whether the context includes no writes.
     #[must_use]
@@ -167,9 +177,11 @@ impl Version {
             }
             Versions::Dotted => other.past.has(self.stamp.dot),
             Versions::Vectors => {
-                let mut theirs = other.past.clone();
-                theirs.add(other.stamp.dot);
-                theirs.has(self.stamp.dot) && self.past.within(&theirs)
+                let last = other.stamp.dot;
+                let is_seen = |dot: Dot| {
+                    (dot.actor() == last.actor() && dot.count <= last.count) || other.past.has(dot)
+                };
+                is_seen(self.stamp.dot) && self.past.latest_dots().all(is_seen)
             }
         }
     }
@@ -182,20 +194,28 @@ pub struct Cell(pub Vec<Version>);
 impl Cell {
     /// Adds a version and drops those that it supersedes. Returns whether the cell changed.
     pub fn add(&mut self, version: Version, rule: Versions) -> bool {
-        if self.0.iter().any(|existing| version.replaced_by(existing, rule)) {
-            return false;
+        let is_new = !self.covers(&version, rule);
+        if is_new {
+            self.insert(version, rule);
         }
+        is_new
+    }
+
+    /// Inserts a version that the cell does not cover, and drops those that it supersedes.
+    fn insert(&mut self, version: Version, rule: Versions) {
         self.0.retain(|existing| !existing.replaced_by(&version, rule));
         let index = self.0.partition_point(|existing| existing.stamp < version.stamp);
         self.0.insert(index, version);
-        true
     }
 
     /// Adds all versions of `other`. Returns whether the cell changed.
     pub fn merge(&mut self, other: &Cell, rule: Versions) -> bool {
         let mut changed = false;
         for version in &other.0 {
-            changed |= self.add(version.clone(), rule);
+            if !self.covers(version, rule) {
+                self.insert(version.clone(), rule);
+                changed = true;
+            }
         }
         changed
     }
@@ -220,6 +240,9 @@ impl Cell {
     /// Returns the result of a read: the value, `Nil`, or a sorted list of sibling values.
     #[must_use]
     pub fn answer(&self) -> Value {
+        if let [version] = self.0.as_slice() {
+            return version.value.clone().unwrap_or_default();
+        }
         let mut values: Vec<&Value> = self.0.iter().filter_map(|version| version.value.as_ref()).collect();
         values.sort();
         match values.as_slice() {
