@@ -140,7 +140,7 @@ impl Node for SwimNode {
             outbox: Outbox::default(),
             incarnation: 0,
             awareness: 0,
-            order: (0..shared.nodes).filter(|member| *member != me).collect(),
+            order: (0..me).chain(me + 1..shared.nodes).collect(),
             next: usize::MAX,
             probe: None,
             number: (initial_id(ctx.rng()) >> 31) as u32,
