@@ -4,8 +4,6 @@
 //! A write is lost if, in a sample taken after it completed, all replicas of its key had older versions or none. A
 //! version is older than another if its write completed before the other's began.
 
-use std::collections::BTreeMap;
-
 use sim_core::records::ConvergedInterval;
 use sim_core::{Call, Entry, Key, Record, SimDuration, Time, Value};
 
@@ -20,22 +18,31 @@ pub(crate) type Version = Option<usize>;
 /// Maps a key and value to the history index of its write.
 pub(crate) type Writers<'h> = Table<(Option<Key>, &'h Value), usize>;
 
+/// The state of one key on all replicas, as last sampled at `until`.
+struct Sample {
+    key: Option<Key>,
+    until: Time,
+    /// The latest completion among the writes of the versions. `None` for the initial state.
+    newest: Option<Time>,
+}
+
 /// Indexes a history's writes. Returns `None` unless the history has only reads and writes, and written values are
 /// unique per key.
 pub(crate) fn writers(entries: &[Entry]) -> Option<Writers<'_>> {
-    let mut writers = Table::default();
+    let count = entries.iter().try_fold(0, |count, entry| match entry.operation.call {
+        Call::Read => Some(count),
+        Call::Write(_) => Some(count + 1),
+        _ => None,
+    })?;
+    let mut writers = Table::with_capacity_and_hasher(count, Default::default());
     for (i, entry) in entries.iter().enumerate() {
-        match &entry.operation.call {
-            Call::Read => {}
-            Call::Write(value) => {
-                if writers.insert((entry.operation.key, value), i).is_some() {
-                    return None;
-                }
-            }
-            _ => return None,
+        if let Call::Write(value) = &entry.operation.call
+            && writers.insert((entry.operation.key, value), i).is_some()
+        {
+            return None;
         }
     }
-    (!writers.is_empty()).then_some(writers)
+    (count > 0).then_some(writers)
 }
 
 /// Returns true if `version` is certainly older than `than`.
@@ -64,26 +71,32 @@ pub(crate) fn classify_writes(
     counts: impl Fn(&ConvergedInterval) -> bool,
 ) -> Vec<(usize, bool)> {
     let entries = &record.history.entries;
-    let mut held: BTreeMap<Option<Key>, Vec<(Time, Vec<Version>)>> = BTreeMap::new();
+    let mut samples: Vec<Sample> = Vec::new();
     for agreed in record.agreed.iter().filter(|agreed| counts(agreed)) {
-        let source = |value: &Value| match value {
-            Value::Nil => Some(None),
-            value => writers.get(&(agreed.key, value)).map(|write| Some(*write)),
+        let later = |newest: Option<Time>, value: &Value| match value {
+            Value::Nil => Some(newest),
+            value => Some(newest.max(Some(entries[*writers.get(&(agreed.key, value))?].completed))),
         };
-        let values = agreed.values.iter().flat_map(|value| siblings(writers, agreed.key, value));
-        if let Some(versions) = values.map(source).collect::<Option<Vec<Version>>>() {
-            held.entry(agreed.key).or_default().push((agreed.until, versions));
+        let mut values = agreed.values.iter().flat_map(|value| siblings(writers, agreed.key, value));
+        if let Some(newest) = values.try_fold(None, later) {
+            samples.push(Sample { key: agreed.key, until: agreed.until, newest });
+        }
+    }
+    samples.sort_unstable_by_key(|sample| (sample.key, sample.until));
+    // Any later sample can show a loss, so each sample takes the oldest state from there on.
+    for i in (1..samples.len()).rev() {
+        if samples[i - 1].key == samples[i].key {
+            samples[i - 1].newest = samples[i - 1].newest.min(samples[i].newest);
         }
     }
     let fate = |(i, entry): (usize, &Entry)| {
         if !entry.is_ok() || !matches!(entry.operation.call, Call::Write(_)) {
             return None;
         }
-        let samples = held.get(&entry.operation.key)?;
-        let mut later = samples.iter().filter(|(until, _)| entry.completed < *until).peekable();
-        later.peek()?;
-        let gone = |versions: &[Version]| versions.iter().all(|version| older(entries, *version, Some(i)));
-        Some((i, later.any(|(_, versions)| gone(versions))))
+        let key = entry.operation.key;
+        let next = samples.partition_point(|sample| (sample.key, sample.until) <= (key, entry.completed));
+        let sample = samples.get(next).filter(|sample| sample.key == key)?;
+        Some((i, sample.newest < Some(entry.invoked)))
     };
     entries.iter().enumerate().filter_map(fate).collect()
 }

@@ -11,6 +11,7 @@
 //!
 //! For registers, written values must be unique, so that a value identifies its writer.
 
+mod accesses;
 pub mod agreement;
 pub mod convergence;
 pub mod durability;

@@ -7,9 +7,10 @@
 //! n) time.
 
 use serde::Serialize;
-use sim_core::{SimDuration, Time, Value};
+use sim_core::{Entry, SimDuration, Value};
 
-use super::reads_from::{INITIAL, ReadsFrom};
+use super::accesses::{Accesses, Write};
+use super::reads_from::ReadsFrom;
 use crate::histories::key_names::{NamedHistory, format_instant};
 use crate::verdict::{Verdict, Witness, WitnessEdge};
 
@@ -35,21 +36,15 @@ pub struct Bound {
     pub time: Option<SimDuration>,
 }
 
-/// A write of one key: the history positions of its invocation and completion, and its completion time.
-#[derive(Clone, Copy)]
-struct Write {
+/// A read that missed a write.
+struct StaleRead {
+    key: usize,
+    /// History position of the invocation.
     began: u64,
-    ended: u64,
-    at: Time,
-    txn: u32,
-}
-
-/// A read of one key. Writes that began at position `after` or later are certainly newer than the version read.
-struct Query {
-    began: u64,
-    at: Time,
-    after: u64,
-    entry: usize,
+    /// Index of the first of the key's writes that is certainly newer than the version read.
+    from: usize,
+    /// Index of the read's [`Age`].
+    age: usize,
 }
 
 /// Measures the staleness of every read.
@@ -57,80 +52,73 @@ struct Query {
 /// # Errors
 /// Returns a verdict if some read is impossible in any order, or a value was written twice.
 pub fn measure<'h>(history: impl Into<NamedHistory<'h>>, initial: &Value) -> Result<Vec<Age>, Verdict> {
-    ages(history.into(), initial)
+    measure_named(history.into(), initial)
 }
 
-fn ages(history: NamedHistory<'_>, initial: &Value) -> Result<Vec<Age>, Verdict> {
-    let seen = ReadsFrom::new(history, initial)?;
-    let history = seen.log.history;
-    let keys = seen.log.keys.len();
-    let mut writes: Vec<Vec<Write>> = vec![Vec::new(); keys];
-    let mut queries: Vec<Vec<Query>> = (0..keys).map(|_| Vec::new()).collect();
-    for number in 1..seen.len() as u32 {
-        let txn = &seen.log.txns[seen.txns[number as usize] as usize];
-        let entry = &history.entries[txn.entry as usize];
-        for key in seen.writes(number) {
-            let write = Write { began: txn.invoked, ended: txn.completed, at: entry.completed, txn: number };
-            writes[*key as usize].push(write);
-        }
-        for read in seen.reads(number) {
-            let after = match read.from {
-                INITIAL => None,
-                from => Some(seen.log.txns[seen.txns[from as usize] as usize].completed),
-            };
-            let after = after.map_or(0, |ended| ended.saturating_add(1));
-            let query = Query { began: txn.invoked, at: entry.invoked, after, entry: txn.entry as usize };
-            queries[read.key as usize].push(query);
-        }
-    }
-    let mut ages: Vec<Age> = Vec::new();
-    for (writes, queries) in writes.iter_mut().zip(queries) {
-        ages.extend(of_key(&seen, writes, queries));
-    }
-    ages.sort_by_key(|age| age.entry);
-    Ok(ages)
+fn measure_named(named: NamedHistory<'_>, initial: &Value) -> Result<Vec<Age>, Verdict> {
+    let entries = &named.history.entries;
+    let accesses = match Accesses::of_registers(entries, initial) {
+        Some(accesses) => accesses,
+        None => Accesses::of_transactions(&ReadsFrom::new(named, initial)?),
+    };
+    Ok(ages(entries, accesses))
 }
 
-/// Measures the reads of one key. For each read, counts the writes that began after the observed write ended and ended
-/// before the read began.
-fn of_key(seen: &ReadsFrom<'_>, writes: &mut [Write], mut queries: Vec<Query>) -> Vec<Age> {
-    writes.sort_by_key(|write| write.began);
-    let mut first_ended: Vec<usize> = vec![0; writes.len()];
-    for i in (0..writes.len()).rev() {
-        let later = (i + 1 < writes.len()).then(|| first_ended[i + 1]);
-        first_ended[i] = later.filter(|j| writes[*j].ended < writes[i].ended).unwrap_or(i);
+fn ages(entries: &[Entry], Accesses { mut writes, reads }: Accesses) -> Vec<Age> {
+    writes.iter_mut().for_each(|writes| writes.sort_by_key(|write| write.began));
+    let first_ended: Vec<Vec<Write>> = writes.iter().map(|writes| first_to_end(writes)).collect();
+    let (mut ages, mut stale) = (Vec::with_capacity(reads.len()), Vec::new());
+    for read in reads {
+        let from = writes[read.key].partition_point(|write| write.began < read.after);
+        let mut age = Age { entry: read.entry, versions: 0, time: SimDuration::ZERO, newer: None };
+        if let Some(newer) = first_ended[read.key].get(from).filter(|write| write.ended < read.began) {
+            (age.time, age.newer) = (read.at.since(entries[newer.entry].completed), Some(newer.entry));
+            stale.push(StaleRead { key: read.key, began: read.began, from, age: ages.len() });
+        }
+        ages.push(age);
     }
+    stale.sort_by_key(|read| (read.key, read.began));
+    for reads in stale.chunk_by(|a, b| a.key == b.key) {
+        count_missed(&writes[reads[0].key], reads, &mut ages);
+    }
+    ages
+}
+
+/// Returns, for each index, the write that ended first among those from that index on.
+fn first_to_end(writes: &[Write]) -> Vec<Write> {
+    let mut first = writes.to_vec();
+    for i in (1..first.len()).rev() {
+        if first[i].ended < first[i - 1].ended {
+            first[i - 1] = first[i];
+        }
+    }
+    first
+}
+
+/// Counts, for each stale read of one key, the writes that began after the observed write ended and ended before the
+/// read began. Both lists are sorted by invocation.
+fn count_missed(writes: &[Write], reads: &[StaleRead], ages: &mut [Age]) {
     let mut by_end: Vec<usize> = (0..writes.len()).collect();
     by_end.sort_by_key(|i| writes[*i].ended);
-    queries.sort_by_key(|query| query.began);
     // A Fenwick tree, indexed by invocation order, counts the writes completed so far.
     let mut tree = vec![0u64; writes.len() + 1];
-    let (mut done, mut ended) = (0, 0);
-    let mut ages = Vec::with_capacity(queries.len());
-    for query in queries {
-        while done < by_end.len() && writes[by_end[done]].ended < query.began {
-            let mut at = by_end[done] + 1;
+    let mut ended = 0;
+    for read in reads {
+        while ended < by_end.len() && writes[by_end[ended]].ended < read.began {
+            let mut at = by_end[ended] + 1;
             while at < tree.len() {
                 tree[at] += 1;
                 at += at & at.wrapping_neg();
             }
-            (done, ended) = (done + 1, ended + 1);
+            ended += 1;
         }
-        let from = writes.partition_point(|write| write.began < query.after);
-        let (mut at, mut before) = (from, 0);
+        let (mut at, mut before) = (read.from, 0);
         while at > 0 {
             before += tree[at];
             at &= at - 1;
         }
-        let newer = first_ended.get(from).map(|i| writes[*i]).filter(|write| write.ended < query.began);
-        ages.push(Age {
-            entry: query.entry,
-            versions: ended - before,
-            time: newer.map_or(SimDuration::ZERO, |write| query.at.since(write.at)),
-            newer: newer.and_then(|write| seen.entry(write.txn)),
-        });
+        ages[read.age].versions = ended as u64 - before;
     }
-    ages
 }
 
 /// Checks that no read exceeds `bound`. The witness is the stalest read.

@@ -16,6 +16,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use sim_core::collections::FxIndexSet;
 use sim_core::records::ProcessEvent;
 use sim_core::{Measure, Record, Time};
 
@@ -160,24 +161,19 @@ pub struct Suspicion {
 #[must_use]
 pub fn suspicions(record: &Record) -> Vec<Suspicion> {
     let outages = &outages(record);
-    let mut transitions: BTreeMap<(u32, i64), Vec<(Time, bool)>> = BTreeMap::new();
+    let mut transitions: Vec<((u32, i64), Time, bool)> = Vec::new();
     for (name, suspects) in [("suspected", true), ("trusted", false)] {
-        for measure in list(record, name) {
-            transitions.entry((measure.node.raw(), measure.value)).or_default().push((measure.at, suspects));
-        }
+        let of_measure = |measure: &Measure| ((measure.node.raw(), measure.value), measure.at, suspects);
+        transitions.extend(list(record, name).iter().map(of_measure));
     }
+    transitions.sort_by_key(|(pair, at, _)| (*pair, *at));
     let mut found = Vec::new();
-    for ((by, of), mut transitions) in transitions {
-        transitions.sort_by_key(|(at, _)| *at);
-        for (index, (from, _)) in transitions.iter().enumerate().filter(|(_, (_, suspects))| *suspects) {
-            let next = transitions.get(index + 1).map_or(Time::NEVER, |(at, _)| *at);
-            found.push(Suspicion {
-                by,
-                of,
-                from: *from,
-                until: next.min(next_crash_or_end(record, outages, by, *from)),
-            });
-        }
+    for (index, &((by, of), from, _)) in
+        transitions.iter().enumerate().filter(|(_, (.., suspects))| *suspects)
+    {
+        let next = transitions.get(index + 1).filter(|(pair, ..)| *pair == (by, of));
+        let next = next.map_or(Time::NEVER, |(_, at, _)| *at);
+        found.push(Suspicion { by, of, from, until: next.min(next_crash_or_end(record, outages, by, from)) });
     }
     found
 }
@@ -239,7 +235,7 @@ fn detections(record: &Record, outages: &Outages, metrics: &mut Metrics) {
             let trusted: BTreeMap<_, _> =
                 list(record, "trusted").iter().filter(is_about).map(|m| (m.node, m.at)).collect();
             let during = |name: &str| {
-                let mut seen = BTreeSet::new();
+                let mut seen = FxIndexSet::default();
                 let is_final =
                     |m: &&Measure| name != "suspected" || trusted.get(&m.node).is_none_or(|at| *at <= m.at);
                 let about = list(record, name).iter().filter(is_about).filter(is_final);

@@ -8,8 +8,9 @@
 pub mod detection;
 pub mod infection_curve;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
+use sim_core::collections::FxIndexSet;
 use sim_core::{Measure, Peer, Record, Time};
 
 use super::MetricDescriptor;
@@ -84,6 +85,9 @@ pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
     }
     updates(record, metrics);
     averages(record, metrics);
+    if !record.measures.contains_key(HEARD) {
+        return;
+    }
     let first = first_hearings(record);
     let (Some(start), Some(last)) = (first.first(), first.last()) else { return };
     let mut put = |name: &str, value: f64| {
@@ -143,7 +147,7 @@ pub fn broadcast_hops(record: &Record) -> Vec<BroadcastHops> {
     if applied.len() != hops.len() {
         return Vec::new();
     }
-    let mut seen = BTreeSet::new();
+    let mut seen = FxIndexSet::default();
     let mut reaches: BTreeMap<i64, BroadcastHops> = BTreeMap::new();
     for (update, hops) in applied.iter().zip(hops) {
         if seen.insert((update.value, update.node)) {
@@ -177,7 +181,7 @@ fn reliability(
 /// Records the metrics of runs that gossip many updates: coverage, reliability, delay, redundancy and hops.
 fn updates(record: &Record, metrics: &mut Metrics) {
     let Some(list) = record.measures.get("applied") else { return };
-    let mut seen = BTreeSet::new();
+    let mut seen = FxIndexSet::default();
     let mut spreads: BTreeMap<i64, UpdateStats> = BTreeMap::new();
     for measure in list.iter().filter(|measure| seen.insert((measure.value, measure.node))) {
         let fresh = UpdateStats { start: measure.at, nodes: 0, delays: 0, last: measure.at };

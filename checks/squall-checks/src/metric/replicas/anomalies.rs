@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 use sim_core::{Call, Entry, Injection, Key, Record, SimDuration, Time, Value};
 
 use super::lost_writes::stored;
+use crate::consistency::intern::Table;
 use crate::consistency::weak::lost_writes::{Version, Writers, classify_writes, older, writers};
 use crate::metric::availability::leadership::elections;
 use crate::metric::phases::fault_phases;
@@ -43,14 +44,19 @@ type CheckedRead = (Time, bool);
 
 pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
     let entries = &record.history.entries;
-    let writers = writers(entries);
-    let lost = stored(record).map(Lost::from_log).or_else(|| Lost::from_samples(record, writers.as_ref()?));
+    let logged = stored(record).map(Lost::from_log);
+    let mut calls = entries.iter().map(|entry| &entry.operation.call);
+    // Any call other than a read or a write rules these metrics out, so the search ends there too.
+    let has_reads = calls.find(|call| !matches!(call, Call::Write(_))) == Some(&Call::Read);
+    let uses_samples = logged.is_none() && !record.agreed.is_empty();
+    let writers = if has_reads || uses_samples { writers(entries) } else { None };
+    let lost = logged.or_else(|| Lost::from_samples(record, writers.as_ref().filter(|_| uses_samples)?));
     if let Some(lost) =
         lost.as_ref().filter(|_| elections_won(record) > 0 || record.effective_faults().next().is_some())
     {
         metrics.insert("recovery_point_ms".into(), longest_loss(record, &lost.all).as_ms_f64());
     }
-    if let Some(writers) = &writers {
+    if let Some(writers) = writers.as_ref().filter(|_| has_reads) {
         sessions(record, writers, metrics);
     }
     lost.iter().for_each(|lost| lost.count(record, metrics));
@@ -78,12 +84,13 @@ impl Lost {
         let entry = |write: usize| &record.history.entries[write];
         let lost = fates.iter().filter(|(_, lost)| *lost).map(|(write, _)| entry(*write));
         let all: Vec<_> = lost.map(|entry| (entry.invoked, entry.completed)).collect();
-        let is_judged = |write: usize| fates.binary_search_by_key(&write, |(write, _)| *write).is_ok();
+        let mut is_judged = vec![false; record.history.entries.len()];
+        fates.iter().for_each(|(write, _)| is_judged[*write] = true);
         let acknowledged = writers.values().copied().filter(|write| {
             let write = entry(*write);
             write.is_ok() && write.completed < record.ended
         });
-        let judged = acknowledged.map(|write| (entry(write).invoked, is_judged(write))).collect();
+        let judged = acknowledged.map(|write| (entry(write).invoked, is_judged[write])).collect();
         (!fates.is_empty()).then_some(Lost { all, judged: Some(judged) })
     }
 
@@ -160,11 +167,11 @@ fn longest_loss(record: &Record, lost: &[(Time, Time)]) -> SimDuration {
 /// Returns each read of a key that the same session had already read or written. A read is flagged if it returned an
 /// older version than the session had seen.
 fn check_session_reads(entries: &[Entry], source: &impl Fn(&Entry) -> Option<Version>) -> Vec<CheckedRead> {
-    let mut newest: BTreeMap<(u32, Option<Key>), Version> = BTreeMap::new();
+    let mut newest: Table<(u32, Option<Key>), Version> = Table::default();
     let mut seen = Vec::new();
     for (i, entry) in entries.iter().enumerate().filter(|(_, entry)| entry.is_ok()) {
         let session = (entry.process, entry.operation.key);
-        let is_read = entry.operation.call == Call::Read;
+        let is_read = matches!(entry.operation.call, Call::Read);
         let touched = if is_read { source(entry) } else { Some(Some(i)) };
         let Some(touched) = touched else { continue };
         match newest.get_mut(&session) {

@@ -41,7 +41,9 @@ fn measure_reads(record: &Record, metrics: &mut Metrics) {
     // Iterate backward, so that the first read found for a key is its final read.
     for entry in record.history.entries.iter().rev() {
         let index = keys.number(entry.operation.key);
-        objects.resize_with(keys.len(), KeyState::default);
+        if index == objects.len() {
+            objects.push(KeyState::default());
+        }
         let object = &mut objects[index];
         match &entry.operation.call {
             Call::Txn(_) | Call::Invoke { .. } => return,

@@ -1,9 +1,9 @@
 //! Stores and reads the lost writes that a model reports: acknowledged writes that are in no replica's log at the end
 //! of a run. Unlike samples of replica states, logs reveal a lost write even if its key was written again later.
 
-use std::collections::BTreeMap;
-
 use sim_core::{Entry, Measure, Peer, Record, SimDuration, Time};
+
+use crate::consistency::intern::Table;
 
 /// Name of the measure that stores lost writes. Its timestamp is the acknowledgement, and its value is the write's
 /// latency.
@@ -15,7 +15,7 @@ pub type Write = ((u32, u32), Time, Time);
 /// Returns the acknowledged writes of a history.
 #[must_use]
 pub fn acknowledged(entries: &[Entry]) -> Vec<Write> {
-    let mut numbers: BTreeMap<u32, u32> = BTreeMap::new();
+    let mut numbers: Table<u32, u32> = Table::default();
     let write = |entry: &Entry| {
         let number = numbers.entry(entry.process).or_default();
         *number += 1;

@@ -2,7 +2,7 @@
 //!
 //! They require registers with unique written values. Other histories do not reveal the age of a read.
 
-use sim_core::{Call, Entry, Key, Record, Value};
+use sim_core::{Call, Entry, Key, Record, SimDuration, Value};
 
 use crate::consistency::intern::Table;
 use crate::consistency::weak::staleness::{self, Age};
@@ -42,70 +42,115 @@ pub(crate) const METRICS: &[MetricDescriptor] = &[
 /// A key and the value that a write or compare-and-set stored in it.
 type Written<'r> = (Option<Key>, &'r Value);
 
-/// Returns true if a read saw a value that only a compare-and-set stored, in which case staleness cannot be measured.
-/// This test is much cheaper than the full analysis, which would find the same.
-fn reads_cas_value<'r>(
-    entries: &'r [Entry],
-    wrote: &[Written<'r>],
-    cas_values: &Table<Written<'r>, ()>,
-) -> bool {
+/// Maximum number of reads that `reads_cas_value` tests. Each test scans the history.
+const CAS_READS_MAX: usize = 8;
+
+/// Number of operations that `reads_cas_value` searches first, which is nearly always enough.
+const CAS_PREFIX: usize = 256;
+
+/// The staleness of a set of reads.
+#[derive(Clone, Copy, Default)]
+struct Tally {
+    reads: usize,
+    /// Number of reads that returned one of the last 1, 2 and 3 versions.
+    within: [usize; 3],
+    longest: SimDuration,
+}
+
+impl Tally {
+    fn add(&mut self, age: &Age) {
+        self.reads += 1;
+        for (missed, within) in (0..).zip(&mut self.within) {
+            *within += usize::from(age.versions <= missed);
+        }
+        self.longest = self.longest.max(age.time);
+    }
+
+    fn share_within(&self, versions: usize) -> f64 {
+        self.within[versions - 1] as f64 / self.reads as f64
+    }
+
+    fn stale_share(&self) -> f64 {
+        1.0 - self.share_within(1)
+    }
+}
+
+pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
+    let entries = &record.history.entries;
+    if !is_measurable(entries) {
+        return;
+    }
+    let Ok(ages) = staleness::measure(&record.history, &Value::Nil) else { return };
+    if ages.is_empty() {
+        return;
+    }
+    let clients = Some(record.clients.len()).filter(|count| (2..=CLIENTS_MAX).contains(count)).unwrap_or(0);
+    let phases = fault_phases(record);
+    let mut all = Tally::default();
+    let (mut by_client, mut by_phase) = (vec![all; clients], vec![all; phases.len()]);
+    for age in &ages {
+        let read = &entries[age.entry];
+        all.add(age);
+        if clients > 0 {
+            by_client[read.process as usize % clients].add(age);
+        }
+        if let Some(phase) = phases.iter().position(|(_, from, to)| (*from..*to).contains(&read.invoked)) {
+            by_phase[phase].add(age);
+        }
+    }
+    metrics.insert("stale_share".into(), all.stale_share());
+    for versions in 1..=3 {
+        metrics.insert(format!("within_{versions}_versions"), all.share_within(versions));
+    }
+    metrics.insert("stale_ms_max".into(), all.longest.as_ms_f64());
+    for (name, tally) in record.clients.iter().zip(by_client).filter(|(_, tally)| tally.reads > 0) {
+        metrics.insert(format!("stale_{name}_share"), tally.stale_share());
+        metrics.insert(format!("stale_{name}_ms_max"), tally.longest.as_ms_f64());
+    }
+    for ((name, ..), tally) in phases.iter().zip(by_phase).filter(|(_, tally)| tally.reads > 0) {
+        metrics.insert(format!("stale_share_{name}"), tally.stale_share());
+    }
+}
+
+/// Returns whether a history is one of registers, with writes and with reads whose age can be measured.
+fn is_measurable(entries: &[Entry]) -> bool {
+    let (mut has_read, mut has_write, mut has_cas) = (false, false, false);
+    let (prefix, rest) = entries.split_at(entries.len().min(CAS_PREFIX));
+    for (part, searched) in [(prefix, prefix), (rest, entries)] {
+        for entry in part {
+            match entry.operation.call {
+                Call::Read => has_read = true,
+                Call::Write(_) => has_write = true,
+                Call::Cas { .. } => has_cas = true,
+                Call::Delete => {}
+                _ => return false,
+            }
+        }
+        if has_cas && !part.is_empty() && reads_cas_value(searched, entries) {
+            return false;
+        }
+    }
+    has_write && (has_read || has_cas)
+}
+
+/// Returns true if a read in `searched` saw a value that a compare-and-set there stored, and no write in `entries`.
+/// Staleness is then not measured.
+fn reads_cas_value<'r>(searched: &'r [Entry], entries: &[Entry]) -> bool {
+    let mut cas_values: Table<Written<'r>, ()> = Table::default();
+    for entry in searched {
+        if let Call::Cas { to, .. } = &entry.operation.call {
+            cas_values.insert((entry.operation.key, to), ());
+        }
+    }
     let exchanged = |entry: &'r Entry| match (&entry.operation.call, entry.value()) {
         (Call::Read, Some(value)) if *value != Value::Nil => {
             Some((entry.operation.key, value)).filter(|seen| cas_values.contains_key(seen))
         }
         _ => None,
     };
-    !cas_values.is_empty()
-        && entries.iter().filter_map(exchanged).take(CAS_READS_MAX).any(|seen| !wrote.contains(&seen))
-}
-
-/// Maximum number of reads that `reads_cas_value` tests. Each test scans all writes.
-const CAS_READS_MAX: usize = 8;
-
-pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
-    let entries = &record.history.entries;
-    let (mut wrote, mut cas_values) = (Vec::new(), Table::default());
-    for entry in entries {
-        match &entry.operation.call {
-            Call::Read | Call::Delete => {}
-            Call::Write(value) => wrote.push((entry.operation.key, value)),
-            Call::Cas { to, .. } => drop(cas_values.insert((entry.operation.key, to), ())),
-            // Not a register history.
-            _ => return,
-        }
-    }
-    if wrote.is_empty() || reads_cas_value(entries, &wrote, &cas_values) {
-        return;
-    }
-    let Ok(ages) = staleness::measure(&record.history, &Value::Nil) else { return };
-    let share = |ages: &[&Age], within: u64| {
-        let near = ages.iter().filter(|age| age.versions < within).count();
-        near as f64 / ages.len() as f64
+    let was_written = |(key, value): Written<'_>| {
+        let writes = |call: &Call| matches!(call, Call::Write(written) if written == value);
+        entries.iter().any(|entry| entry.operation.key == key && writes(&entry.operation.call))
     };
-    let all: Vec<&Age> = ages.iter().collect();
-    if all.is_empty() {
-        return;
-    }
-    metrics.insert("stale_share".into(), 1.0 - share(&all, 1));
-    for within in 1..=3 {
-        metrics.insert(format!("within_{within}_versions"), share(&all, within));
-    }
-    let longest = ages.iter().map(|age| age.time).max().unwrap_or_default();
-    metrics.insert("stale_ms_max".into(), longest.as_ms_f64());
-    let clients = record.clients.len();
-    for (client, name) in record.clients.iter().enumerate().filter(|_| (2..=CLIENTS_MAX).contains(&clients)) {
-        let is_from_client = |age: &&Age| entries[age.entry].process as usize % clients == client;
-        let client_ages: Vec<&Age> = ages.iter().filter(is_from_client).collect();
-        if let Some(longest) = client_ages.iter().map(|age| age.time).max() {
-            metrics.insert(format!("stale_{name}_share"), 1.0 - share(&client_ages, 1));
-            metrics.insert(format!("stale_{name}_ms_max"), longest.as_ms_f64());
-        }
-    }
-    for (name, from, to) in fault_phases(record) {
-        let within = |age: &&Age| (from..to).contains(&entries[age.entry].invoked);
-        let ages: Vec<&Age> = ages.iter().filter(within).collect();
-        if !ages.is_empty() {
-            metrics.insert(format!("stale_share_{name}"), 1.0 - share(&ages, 1));
-        }
-    }
+    searched.iter().filter_map(exchanged).take(CAS_READS_MAX).any(|seen| !was_written(seen))
 }
