@@ -5,9 +5,10 @@ use std::path::{Path, PathBuf};
 
 use clap::builder::PossibleValuesParser;
 use clap::{Args, Parser, Subcommand};
+use serde::Serialize;
 
+use crate::against::rows::Row;
 use crate::plan::{CASES, Case, ENGINES};
-use crate::report::Report;
 
 /// Benchmarks Squall, other simulators and a bare event loop on the same workloads, with one process per measurement.
 #[derive(Debug, Parser)]
@@ -21,11 +22,14 @@ pub struct Options {
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Counts instructions per event under valgrind and compares them with the committed baseline
+    /// Measures instructions per event and peak memory, and compares them with the committed baseline
     Count {
         /// Regenerates the baseline instead of comparing
         #[arg(long)]
         write: bool,
+        /// The binary that runs the scenarios [default: builds target/release/squall]
+        #[arg(long, value_name = "PATH")]
+        squall: Option<PathBuf>,
     },
     /// Takes one measurement and prints it as a line of JSON
     #[command(hide = true)]
@@ -36,6 +40,8 @@ pub enum Command {
         size: u32,
         #[arg(value_parser = seconds)]
         seconds: f64,
+        #[arg(default_value_t = 1)]
+        first_seed: u64,
     },
     /// Runs a workload for a fixed length; used by `count`
     #[command(hide = true)]
@@ -43,7 +49,7 @@ pub enum Command {
         workload: String,
         #[arg(value_parser = clap::value_parser!(u32).range(2..))]
         size: u32,
-        /// Simulated milliseconds, or the number of runs for workloads S and R
+        /// Simulated milliseconds, or the number of runs for workload S
         #[arg(value_parser = clap::value_parser!(u64).range(..=1_000_000))]
         amount: u64,
     },
@@ -57,7 +63,7 @@ pub struct Compare {
     /// Duration of each measurement, in seconds
     #[arg(long, default_value_t = 0.4, value_parser = seconds, allow_negative_numbers = true)]
     pub seconds: f64,
-    /// Comma-separated workloads to measure, each with an optional size
+    /// Comma-separated workloads to measure, each with an optional size. Scenarios and `scaling` need --against
     #[arg(long, value_delimiter = ',', value_parser = PossibleValuesParser::new(cases()))]
     pub only: Vec<String>,
     /// Comma-separated engines to measure
@@ -69,6 +75,12 @@ pub struct Compare {
     /// Also writes the results as JSON after each round
     #[arg(long, value_name = "FILE")]
     pub json: Option<PathBuf>,
+    /// Compares Squall with this earlier commit instead of other simulators; may be repeated
+    #[arg(long, value_name = "COMMIT", conflicts_with_all = ["engines", "full"])]
+    pub against: Vec<String>,
+    /// The binary that runs the scenarios [default: builds target/release/squall]
+    #[arg(long, value_name = "PATH")]
+    pub squall: Option<PathBuf>,
 }
 
 impl Compare {
@@ -84,11 +96,25 @@ impl Compare {
         self.only.is_empty() || self.only.iter().any(|one| one == case.workload || *one == case.name())
     }
 
-    /// Checks that the `--json` path is writable, without touching an existing file.
+    /// Returns whether `--only` selects a row of `--against`.
+    #[must_use]
+    pub fn asks_row(&self, row: Row) -> bool {
+        match row {
+            Row::Workload(case) => self.asks(case),
+            _ => self.only.is_empty() || self.only.contains(&row.name()),
+        }
+    }
+
+    /// Checks that the selected rows can be measured, and that the `--json` path is writable, without touching an
+    /// existing file.
     ///
     /// # Errors
-    /// Fails if the path is not a regular file or its directory is not writable.
+    /// Fails if a row needs `--against`, the path is not a regular file or its directory is not writable.
     pub fn check(&self) -> Result<(), String> {
+        let needs_commit = |row: &Row| !matches!(row, Row::Workload(_)) && self.only.contains(&row.name());
+        if let Some(row) = Row::all().find(needs_commit).filter(|_| self.against.is_empty()) {
+            return Err(format!("--only {} needs --against COMMIT", row.name()));
+        }
         let Some(path) = &self.json else { return Ok(()) };
         if path.exists() && !path.is_file() {
             return Err(format!("{}: not a file", path.display()));
@@ -102,7 +128,7 @@ impl Compare {
     ///
     /// # Errors
     /// Fails if the file cannot be written.
-    pub fn write(&self, report: &Report) -> Result<(), String> {
+    pub fn write(&self, report: &impl Serialize) -> Result<(), String> {
         let Some(path) = &self.json else { return Ok(()) };
         let text = serde_json::to_string_pretty(report).map_err(|error| error.to_string())?;
         let beside = beside(path);
@@ -120,7 +146,7 @@ fn beside(path: &Path) -> PathBuf {
 
 /// Returns the valid values of `--only`.
 fn cases() -> BTreeSet<String> {
-    CASES.iter().flat_map(|case| [case.workload.to_string(), case.name()]).collect()
+    CASES.iter().map(|case| case.workload.to_string()).chain(Row::all().map(Row::name)).collect()
 }
 
 fn seconds(text: &str) -> Result<f64, String> {
@@ -130,7 +156,7 @@ fn seconds(text: &str) -> Result<f64, String> {
 
 #[cfg(test)]
 mod tests {
-    use super::Options;
+    use super::{Options, Row};
     use clap::{CommandFactory, Parser};
 
     fn why(words: &str) -> String {
@@ -151,6 +177,7 @@ mod tests {
             "--seconds 1e-9",
             "--rounds x",
             "cuont",
+            "--against HEAD --engines simpy",
         ] {
             assert!(why(words).contains("error:"), "{words}");
         }
@@ -163,5 +190,15 @@ mod tests {
         let asked = crate::plan::CASES.into_iter().filter(|case| options.asks(*case)).map(|case| case.name());
         assert_eq!(asked.collect::<Vec<_>>(), ["H100", "P10", "P1000", "P100000", "P1000000"]);
         assert!(options.wants("ns-3") && !options.wants("simpy"));
+    }
+
+    #[test]
+    fn a_scenario_is_a_row_only_against_a_commit() {
+        let parse = |words: &str| Options::try_parse_from(words.split(' ')).expect("sound").compare;
+        let options = parse("squall-bench --only scaling,R,tx/outbox --against a --against b");
+        let asked: Vec<_> = Row::all().filter(|row| options.asks_row(*row)).map(Row::name).collect();
+        assert_eq!(asked, ["R100", "R1000", "tx/outbox", "scaling"]);
+        assert_eq!((options.check(), options.against.len()), (Ok(()), 2));
+        assert!(parse("squall-bench --only tx/outbox").check().is_err());
     }
 }

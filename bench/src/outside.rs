@@ -6,8 +6,7 @@ use std::process::Command;
 
 use serde::Serialize;
 
-/// A simulator's name and the command that starts it.
-pub type Built = (&'static str, Vec<PathBuf>);
+use crate::plan::{ALL, Engine, Program, Workloads};
 
 /// A simulator that could not be built.
 #[derive(Clone, Debug, Serialize)]
@@ -18,30 +17,42 @@ pub struct LeftOut {
     pub why: String,
 }
 
-/// A simulator's name and a function that builds it and returns its start command.
-type Build<'a> = (&'static str, &'a dyn Fn() -> Result<Vec<PathBuf>, String>);
+/// A simulator's name, its workloads, and a function that builds it and returns its start command.
+type Build<'a> = (&'static str, Workloads, &'a dyn Fn() -> Result<Vec<PathBuf>, String>);
 
-/// Builds the selected simulators. Returns their start commands and the build failures.
+/// Builds the selected simulators. Returns them and the build failures.
 #[must_use]
-pub fn build(home: &Path, wanted: impl Fn(&str) -> bool) -> (Vec<Built>, Vec<LeftOut>) {
+pub fn build(home: &Path, wanted: impl Fn(&str, Workloads) -> bool) -> (Vec<Engine>, Vec<LeftOut>) {
+    const JOBS: Workloads = &[("Q", ALL, ALL), ("storm", ALL, ALL)];
     let out = home.join("target/peers");
     let folder = std::fs::create_dir_all(&out).map_err(|error| format!("{}: {error}", out.display()));
-    let peers: [Build<'_>; 4] = [
-        ("madsim", &|| madsim(home)),
-        ("simpy", &|| simpy(home, &out)),
-        ("ns-3", &|| compile(&home.join("peers/ns3.cc"), &out.join("ns3"), &ns3_flags())),
-        ("SimGrid", &|| compile(&home.join("peers/simgrid.cc"), &out.join("simgrid"), &["-lsimgrid".into()])),
+    let source = |file: &str| home.join("peers").join(file);
+    let peers: [Build<'_>; 6] = [
+        ("madsim", &[("H", ALL, ALL), ("P", 1_000, ALL), ("S", ALL, ALL)], &|| madsim(home)),
+        ("simpy", &[("H", 10_000, ALL), ("P", 10_000, ALL), ("S", ALL, ALL)], &|| {
+            python("simpy", source("simpy_worker.py"), &out)
+        }),
+        ("simpy", JOBS, &|| python("simpy", source("jobs/on_simpy.py"), &out)),
+        ("ciw", JOBS, &|| python("ciw", source("jobs/on_ciw.py"), &out)),
+        ("ns-3", &[("H", ALL, ALL)], &|| compile(&source("ns3.cc"), &out.join("ns3"), &ns3_flags())),
+        // SimGrid needs an explicit route for every pair of nodes, which limits the size.
+        ("SimGrid", &[("H", ALL, ALL), ("P", 1_000, 1_000)], &|| {
+            compile(&source("simgrid.cc"), &out.join("simgrid"), &["-lsimgrid".into()])
+        }),
     ];
     let (mut built, mut left_out) = (Vec::new(), Vec::new());
-    for (engine, build) in peers.into_iter().filter(|(name, _)| wanted(name)) {
+    for (name, workloads, build) in peers.into_iter().filter(|(name, workloads, _)| wanted(name, workloads)) {
         match folder.clone().and_then(|()| build()) {
-            Ok(command) => built.push((engine, command)),
+            Ok(command) => {
+                built.push(Engine { name, program: Program::Worker(command), workloads, bare: false })
+            }
             Err(why) => {
-                eprintln!("{engine} is left out: {why}");
-                left_out.push(LeftOut { engine, why });
+                eprintln!("{name} is left out: {why}");
+                left_out.push(LeftOut { engine: name, why });
             }
         }
     }
+    left_out.dedup_by_key(|one| one.engine);
     (built, left_out)
 }
 
@@ -70,16 +81,17 @@ fn madsim(home: &Path) -> Result<Vec<PathBuf>, String> {
     Ok(vec![folder.join("target/release/madsim-worker")])
 }
 
-/// Installs simpy from PyPI into a virtual environment.
-fn simpy(home: &Path, out: &Path) -> Result<Vec<PathBuf>, String> {
+/// Installs `package` from PyPI into a virtual environment, and returns the command that runs `script` there.
+fn python(package: &str, script: PathBuf, out: &Path) -> Result<Vec<PathBuf>, String> {
     let python = out.join("venv/bin/python");
-    let import = |python: &Path| run(Command::new(python).args(["-c", "import simpy"]));
-    if import(&python).is_err() {
+    let import = || run(Command::new(&python).args(["-c", &format!("import {package}")]));
+    if import().is_err() {
         run(Command::new("python3").args(["-m", "venv"]).arg(out.join("venv")))?;
-        run(Command::new(&python).args(["-m", "pip", "install", "--quiet", "simpy"]))?;
-        import(&python)?;
+        run(Command::new(&python).args(["-m", "pip", "install", "--quiet", package]))?;
+        import()?;
     }
-    Ok(vec![python, home.join("peers/simpy_worker.py")])
+    // `-B` keeps Python's caches out of the repository.
+    Ok(vec![python, "-B".into(), script])
 }
 
 /// Returns the compiler flags for ns-3. Debian puts the version in the library's name.

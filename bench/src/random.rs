@@ -21,11 +21,17 @@ impl Random {
         ((u128::from(self.bits()) * u128::from(n)) >> 64) as u64
     }
 
+    /// Returns an exponentially distributed delay in nanoseconds, which is never 0.
+    #[inline]
+    pub fn exponential_ns(&mut self, mean_ns: f64) -> u64 {
+        let unit = ((self.bits() >> 11) as f64 + 0.5) * (1.0 / 9_007_199_254_740_992.0);
+        (-libm::log(unit) * mean_ns) as u64 + 1
+    }
+
     /// Returns an exponentially distributed delay with a mean of one second, in nanoseconds.
     #[inline]
     pub fn hold_ns(&mut self) -> u64 {
-        let unit = ((self.bits() >> 11) as f64 + 0.5) * (1.0 / 9_007_199_254_740_992.0);
-        (-libm::log(unit) * 1e9) as u64 + 1
+        self.exponential_ns(1e9)
     }
 
     /// Returns a uniform latency between 1 and 10 ms, in nanoseconds.

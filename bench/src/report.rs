@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
+use crate::jobs::{Job, Sample, agreement};
 use crate::outside::LeftOut;
 use crate::plan::{CASES, Case, Engine};
 use crate::worker::Measured;
@@ -14,13 +15,16 @@ pub struct Row {
     pub workload: &'static str,
     pub size: u32,
     pub engine: &'static str,
-    /// Events per second (runs per second for workload S): median, minimum and maximum over the rounds.
+    /// Speed in the workload's unit, with single events for H and P: median, minimum and maximum over the rounds.
     pub rate: [f64; 3],
     /// Highest peak resident memory of any round, in KiB.
     pub peak_kib: u64,
     /// Number of rounds measured.
     pub rounds: usize,
     bare: bool,
+    /// The answers over all rounds, if the workload is a job.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sample: Option<Sample>,
 }
 
 /// A measurement that failed.
@@ -73,23 +77,33 @@ impl Results {
     /// Returns one row per engine and case.
     fn rows(&self, engines: &[Engine]) -> Vec<Row> {
         let row = |(&(case, engine), list): (&(usize, usize), &Vec<Measured>)| {
-            let mut rates: Vec<f64> = list.iter().map(Measured::rate).collect();
-            rates.sort_by(f64::total_cmp);
-            let (middle, last) = (rates.len() / 2, rates.len() - 1);
-            let median = (rates[middle] + rates[last - middle]) / 2.0;
+            let merged = |mut all: Sample, sample| {
+                all.merge(sample);
+                all
+            };
             let Case { workload, size } = CASES[case];
             Row {
                 workload,
                 size,
                 engine: engines[engine].name,
-                rate: [median, rates[0], rates[last]],
+                rate: median_and_range(list.iter().map(Measured::rate)),
                 peak_kib: list.iter().map(|measured| measured.peak_kib).max().unwrap_or(0),
-                rounds: rates.len(),
+                rounds: list.len(),
                 bare: engines[engine].bare,
+                sample: list.iter().filter_map(|measured| measured.sample).reduce(merged),
             }
         };
         self.measured.iter().map(row).collect()
     }
+}
+
+/// Returns the median, the minimum and the maximum of at least one value.
+#[must_use]
+pub fn median_and_range(values: impl Iterator<Item = f64>) -> [f64; 3] {
+    let mut values: Vec<f64> = values.collect();
+    values.sort_by(f64::total_cmp);
+    let (middle, last) = (values.len() / 2, values.len() - 1);
+    [f64::midpoint(values[middle], values[last - middle]), values[0], values[last]]
 }
 
 /// Returns the unit of a workload's rate.
@@ -97,6 +111,7 @@ fn unit(workload: &str) -> &'static str {
     match workload {
         "S" | "S*" => "worlds a second",
         "R" => "simulated seconds a second",
+        "Q" | "storm" => "user requests a second",
         _ => "million events a second",
     }
 }
@@ -126,7 +141,12 @@ pub fn table(report: &Report) -> String {
                 &format!("  {:<14} {median:>10}  ({least} to {greatest})  {mib:.1} MiB{only}\n", row.engine);
         }
         for ratio in here.iter().filter(|row| row.engine == "squall").flat_map(|row| ratios_of(row, rows)) {
-            text += &format!("  = {:.2} × the {} ({})\n", ratio.ratio, ratio.beside, ratio.engine);
+            let aim = match (case.workload, ratio.beside) {
+                ("Q" | "storm", "best peer") => "; the aim is 50",
+                ("Q" | "storm", "best bare loop") => "; the aim is 0.5",
+                _ => "",
+            };
+            text += &format!("  = {:.2} × the {} ({}){aim}\n", ratio.ratio, ratio.beside, ratio.engine);
         }
     }
     for LeftOut { engine, why } in &report.left_out {
@@ -136,6 +156,21 @@ pub fn table(report: &Report) -> String {
         text += &format!("\nno result of {engine} on {workload} {size}: {why}\n");
     }
     text
+}
+
+/// Renders the engines' answers to each job. Also returns whether all agree.
+#[must_use]
+pub fn answers(report: &Report) -> (String, bool) {
+    let (mut text, mut all_agree) = (String::new(), true);
+    for Case { workload, size } in CASES {
+        let here = report.rows.iter().filter(|row| (row.workload, row.size) == (workload, size));
+        let samples: Vec<_> = here.filter_map(|row| Some((row.engine, row.sample?))).collect();
+        let Some(job) = Job::of(workload, size).filter(|_| !samples.is_empty()) else { continue };
+        let (table, agree) = agreement::table(job, &samples);
+        text += &format!("\n{workload} {size}: answers, ± the distance allowed from the reference\n{table}");
+        all_agree &= agree;
+    }
+    (text, all_agree)
 }
 
 /// Squall's speed relative to another engine.

@@ -1,26 +1,36 @@
-//! Timing helpers for worker processes. Each worker takes one measurement and prints it as a line of JSON.
+//! Starts worker processes, and has their timing helpers. Each worker takes one measurement and prints it as a line of
+//! JSON.
 
+use std::path::PathBuf;
+use std::process::Command;
 use std::time::Instant;
 
 use serde::{Deserialize, Serialize};
 
+use crate::child;
+use crate::jobs::Sample;
+use crate::plan::Case;
+
 /// The result of one worker process.
 #[derive(Clone, Copy, Debug, Deserialize, Serialize)]
 pub struct Measured {
-    /// Number of events handled, or of runs completed.
+    /// The amount of work in the workload's unit: events, runs, simulated seconds or user requests.
     pub events: u64,
     /// CPU time used, or wall time if the workload ran on all cores.
     pub seconds: f64,
     /// Peak resident memory of the process.
     #[serde(default)]
     pub peak_kib: u64,
+    /// The answers, if the workload is a job.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sample: Option<Sample>,
 }
 
 impl Measured {
     /// Creates a measurement with the process's peak memory so far.
     #[must_use]
     pub fn new(events: u64, seconds: f64) -> Measured {
-        Measured { events, seconds, peak_kib: peak_kib() }
+        Measured { events, seconds, peak_kib: peak_kib(), sample: None }
     }
 
     /// Returns events (or runs) per second.
@@ -28,6 +38,26 @@ impl Measured {
     pub fn rate(&self) -> f64 {
         self.events as f64 / self.seconds
     }
+}
+
+/// Runs one worker process and parses its measurement. A job also needs its first seed.
+///
+/// # Errors
+/// Fails if the worker fails or prints no measurement.
+pub fn start(
+    command: &[PathBuf],
+    case: Case,
+    seconds: f64,
+    first_seed: Option<u64>,
+) -> Result<Measured, String> {
+    let (program, first) = command.split_first().ok_or("no command")?;
+    let mut command = Command::new(program);
+    command.args(first).args([case.workload, &case.size.to_string(), &seconds.to_string()]);
+    let finished = child::run(command.args(first_seed.map(|seed| seed.to_string())))?;
+    let line = finished.stdout.lines().next_back().unwrap_or("");
+    let measured = serde_json::from_str::<Measured>(line).ok().filter(|_| finished.status.success());
+    let measured = measured.ok_or_else(|| finished.complaint())?;
+    if measured.seconds > 0.0 { Ok(measured) } else { Err("it took no time that can be measured".into()) }
 }
 
 /// Returns this process's peak resident memory, or 0 if the OS does not report it.

@@ -1,5 +1,6 @@
 //! The CI pipeline: runs its steps in order and times each.
 
+use std::path::Path;
 use std::time::Instant;
 
 use anyhow::{Context, Result};
@@ -39,6 +40,8 @@ enum Step {
     Engine,
     /// The README's first command, which builds the binary for later steps
     Readme,
+    /// Instructions and peak memory against their baseline, and the answers of the peers
+    Speed,
     /// The player in a browser
     Browser,
     /// Exports in the parsers of other tools
@@ -103,6 +106,7 @@ impl Step {
                 .run()?,
             Step::Engine => engine::run(sh)?,
             Step::Readme => run_first_command(sh)?,
+            Step::Speed => guard_speed(sh, &squall()?)?,
             Step::Browser => browser::run(sh, &squall()?, None)?,
             Step::Readers => readers::run(sh, &squall()?)?,
             Step::Cluster => cluster::run(sh, &squall()?)?,
@@ -137,7 +141,27 @@ fn check_benchmarks(sh: &Shell) -> Result<()> {
     cmd!(sh, "cargo fmt --check").run()?;
     cmd!(sh, "cargo clippy --all-targets --locked -- -D warnings").run()?;
     cmd!(sh, "cargo test --locked").run()?;
-    Ok(sh.remove_path("target/debug")?)
+    sh.remove_path("target/debug")?;
+
+    let work = tempfile::tempdir()?;
+    let work = work.path();
+    let programs = project::python_environment(sh, work, &["ruff==0.17.8", "mypy==2.5.0", "simpy"])?;
+    let _python = sh.push_dir("peers/jobs");
+    cmd!(sh, "{programs}/ruff format --no-cache --check").run()?;
+    cmd!(sh, "{programs}/ruff check --no-cache").run()?;
+    Ok(cmd!(sh, "{programs}/mypy --cache-dir {work}/mypy .").run()?)
+}
+
+/// Runs the guard, and the shortest measurement of the workloads whose answers must agree. Without the linked peers,
+/// the benchmark compiles only the engine and itself.
+fn guard_speed(sh: &Shell, squall: &Path) -> Result<()> {
+    let _folder = sh.push_dir("bench");
+    let bench = || cmd!(sh, "cargo run --release --locked --no-default-features --");
+    bench().args(["count", "--squall"]).arg(squall).run()?;
+    Ok(bench()
+        .args(["--only", "Q,storm", "--rounds", "1", "--seconds", "0.1", "--squall"])
+        .arg(squall)
+        .run()?)
 }
 
 fn run_first_command(sh: &Shell) -> Result<()> {

@@ -10,8 +10,13 @@ use crate::project::{self, FIRST_COMMAND, root};
 pub fn run(sh: &Shell) -> Result<()> {
     let temporary = tempfile::tempdir()?;
     let work = temporary.path();
-    // One folder and one profile, so that Cargo compiles the crates from registries once.
-    let _environment = [sh.push_env("CARGO_PROFILE_DEV_DEBUG", "0"), sh.push_env("CARGO_INCREMENTAL", "0")];
+    // One folder and one profile, so that Cargo compiles the crates from registries once. Each installation compiles
+    // Squall again and runs it only briefly, so optimising would cost more time than it saves.
+    let _environment = [
+        sh.push_env("CARGO_PROFILE_DEV_DEBUG", "0"),
+        sh.push_env("CARGO_PROFILE_DEV_OPT_LEVEL", "0"),
+        sh.push_env("CARGO_INCREMENTAL", "0"),
+    ];
     let target = root().join("target/packages");
     install_from_packages(sh, work, &target)?;
     let address = install_from_git(sh, work, &target)?;

@@ -1,6 +1,7 @@
 //! A minimal event loop whose speed is the practical upper limit for a simulator. It has a slab of events, a queue and
 //! one random number generator. It does not model a network, randomize simultaneous events or hash the run.
 
+pub mod jobs;
 pub mod queues;
 
 use crate::bare::queues::Queue;

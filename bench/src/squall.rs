@@ -1,6 +1,4 @@
-//! The benchmark workloads on Squall, written against the engine's public API.
-
-pub mod raft;
+//! The workloads H, P and S on Squall, written against the engine's public API.
 
 use std::hint::black_box;
 use std::time::Instant;
