@@ -27,18 +27,18 @@ const ENGINE_RUNS: [(&str, &str, &str, [&str; 2]); 8] = [
     ("S, a world's start and end", "S-empty", "5", ["10", "40"]),
 ];
 
-/// A library scenario for each model beside Raft, and the number of seeds that count.
+/// Library scenarios of every model family, each with the number of seeds that count.
 const LIBRARY_RUNS: [(&str, u64); 10] = [
     ("paxos/stable-leader", 1),
     ("zab/leader-crash", 1),
     ("pbft/view-change", 1),
-    ("quorum/strict", 2),
+    ("quorum/strict", 1),
     ("replication/semi-sync", 1),
     ("swim/crash-detection", 4),
     ("log/idempotent-producer", 1),
-    ("queue/prefetch", 4),
-    ("tx/outbox", 4),
-    ("service/retry-storm", 1),
+    ("queue/prefetch", 1),
+    ("tx/outbox", 2),
+    ("service/sync-cascade", 1),
 ];
 
 /// The workloads that are scenarios: name, workload and size. One seed of each counts.
