@@ -298,8 +298,30 @@ fn record<N: EngineNode>(
 mod tests {
     use sim_core::Time;
 
-    use super::{drive, run_to_end};
+    use super::{drive, run_to_end, typed_with_stop};
     use crate::resolve::load;
+    use crate::runner::run_with_message_log;
+
+    #[test]
+    fn a_typed_world_stops_at_the_same_event() {
+        let loaded = load("gossip/million", &["cluster.nodes=300".to_string()]).expect("a scenario");
+        let scenario = &loaded.scenario;
+        let rumor: &models::Rumor = scenario.model.settings().expect("a rumor");
+        let typed = typed_with_stop(scenario, rumor, 7, None);
+        assert!(typed.ended < Time::ZERO + scenario.run.schedule().stop_at, "the run stops early");
+        assert_eq!(typed, drive(scenario, scenario.model.get(), 7, Time::NEVER, None));
+    }
+
+    /// A message log sends every message down the general path.
+    #[test]
+    fn simple_links_deliver_as_the_general_path_does() {
+        for link in ["loss=0%", "loss=5%", "duplicate=5%"] {
+            let set = [format!("network.link.{link}"), "run.duration=1s".to_string()];
+            let loaded = load("raft/healthy", &set).unwrap_or_else(|reason| panic!("{reason}"));
+            let (simple, general) = (run_to_end(&loaded.scenario, 7, None), run_with_message_log(&loaded, 7).0);
+            assert_eq!((simple.fingerprint, simple.network), (general.fingerprint, general.network), "{link}");
+        }
+    }
 
     #[test]
     fn a_world_of_any_nodes_runs_as_one_of_its_own() {

@@ -16,7 +16,7 @@ const ARMING_MODULUS: u32 = 1 << 30;
 /// Returns the arming number that follows `arming`, wrapping around.
 #[inline]
 pub(super) fn next_arming(arming: u32) -> u32 {
-    (arming + 1) % ARMING_MODULUS
+    arming.wrapping_add(1) % ARMING_MODULUS
 }
 
 /// A timer that is set and has neither fired nor been cancelled.

@@ -63,6 +63,7 @@ impl Buckets {
     }
 
     /// Returns true if digits are 8 bits wide, because many entries are pending.
+    #[inline]
     pub(super) fn is_wide(&self) -> bool {
         self.width == WIDE
     }
@@ -79,19 +80,27 @@ impl Buckets {
     }
 
     /// Adds an entry later than the base.
-    #[inline]
+    #[inline(always)]
     pub(super) fn add(&mut self, at: u64, tie: u64, slot: u32, target: u32) {
-        let level = (at ^ self.base).ilog2() >> self.width;
-        let digit = (at >> (level << self.width)) as usize & ((1 << self.bits()) - 1);
-        self.levels |= 1 << level;
-        self.digits[level as usize % LEVELS][digit / 64 % WORDS] |= 1 << (digit % 64);
-        let index = (level as usize) << self.bits() | digit;
+        let index = if self.is_wide() { self.occupy::<WIDE>(at) } else { self.occupy::<NARROW>(at) };
         match self.buckets.get_mut(index) {
             Some(bucket) if bucket.len() < bucket.capacity() => {
                 bucket.push(Entry { at: Time(at), tie, slot, target });
             }
-            _ => self.add_slow(index, Entry { at: Time(at), tie, slot, target }),
+            _ => self.add_slow(index, at, tie, slot, target),
         }
+    }
+
+    /// Marks the bucket of a time as non-empty, and returns its index. A constant width makes most shifts constant.
+    #[inline(always)]
+    fn occupy<const WIDTH: u32>(&mut self, at: u64) -> usize {
+        let bits = 1 << WIDTH;
+        // The lowest bit does not change the level, and shows the compiler that the logarithm exists.
+        let level = ((at ^ self.base) | 1).ilog2() >> WIDTH;
+        let digit = (at >> (level << WIDTH)) as usize & ((1 << bits) - 1);
+        self.levels |= 1 << level;
+        self.digits[level as usize][digit / 64] |= 1 << (digit % 64);
+        (level as usize) << bits | digit
     }
 
     /// Iterates over all entries, in no particular order.
@@ -117,7 +126,7 @@ impl Buckets {
     /// Slow path of `add`: allocates or grows the bucket, then pushes the entry.
     #[cold]
     #[inline(never)]
-    fn add_slow(&mut self, index: usize, entry: Entry) {
+    fn add_slow(&mut self, index: usize, at: u64, tie: u64, slot: u32, target: u32) {
         if self.buckets.is_empty() {
             let levels = u64::BITS.div_ceil(self.bits()) as usize;
             self.buckets.resize_with(levels << self.bits(), Vec::new);
@@ -126,7 +135,7 @@ impl Buckets {
             let spare = self.spare[index >> self.bits()].pop();
             self.buckets[index] = spare.unwrap_or_else(|| Vec::with_capacity(MAX_SORTED));
         }
-        self.buckets[index].push(entry);
+        self.buckets[index].push(Entry { at: Time(at), tie, slot, target });
     }
 
     /// Keeps an emptied bucket's allocation for reuse, unless it is large. Reusing large ones would eventually make

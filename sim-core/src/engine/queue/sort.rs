@@ -3,9 +3,8 @@
 
 use super::Entry;
 
-/// log2 of the number of bins in the counting sort.
-const BIN_BITS: u32 = 8;
-const BINS: usize = 1 << BIN_BITS;
+/// Largest bucket whose counting sort uses 64 bins instead of 256.
+const MAX_FEW_BINS: usize = 64;
 /// Largest bucket that uses the rank sort.
 const MAX_RANK_SORT: usize = 20;
 /// If any bin has more entries than this, use a general sort instead of insertion sort.
@@ -13,22 +12,29 @@ const MAX_BIN_LEN: u32 = 12;
 
 /// Drains `bucket` and appends its entries to `run`, sorted. All entries of `run` must be earlier.
 pub(super) fn move_sorted(bucket: &mut Vec<Entry>, run: &mut Vec<Entry>) {
-    let from = run.len();
-    if bucket.len() <= MAX_RANK_SORT {
-        return rank_sort(bucket, run);
+    match bucket.len() {
+        len if len <= MAX_RANK_SORT => rank_sort(bucket, run),
+        len if len <= MAX_FEW_BINS => counting_sort::<64>(bucket, run),
+        _ => counting_sort::<256>(bucket, run),
     }
+}
+
+/// Counting sort by time into `BINS` bins, a power of two, and then a sort within the bins.
+fn counting_sort<const BINS: usize>(bucket: &mut Vec<Entry>, run: &mut Vec<Entry>) {
+    let from = run.len();
     let times = bucket.iter().map(|entry| entry.at.0);
     let (earliest, latest) = times.fold((u64::MAX, 0), |(a, b), at| (a.min(at), b.max(at)));
-    let shift = (u64::BITS - (latest - earliest).leading_zeros()).saturating_sub(BIN_BITS);
-    let bin_of = |entry: &Entry| ((entry.at.0 - earliest) >> shift) as usize % BINS;
+    let shift = (u64::BITS - (latest - earliest).leading_zeros()).saturating_sub(BINS.ilog2());
+    let bin_of = |entry: &Entry| (entry.at.0.wrapping_sub(earliest) >> shift) as usize % BINS;
     let mut starts = [0u32; BINS];
     for entry in &*bucket {
-        starts[bin_of(entry)] += 1;
+        let count = &mut starts[bin_of(entry)];
+        *count = count.wrapping_add(1);
     }
-    let (mut sum, mut fullest_bin) = (0, 0);
+    let is_crowded = starts.iter().fold(false, |any, count| any | (*count > MAX_BIN_LEN));
+    let mut sum = 0u32;
     for start in &mut starts {
-        fullest_bin = fullest_bin.max(*start);
-        sum += std::mem::replace(start, sum);
+        sum = sum.wrapping_add(std::mem::replace(start, sum));
     }
     // Placeholders that will be overwritten.
     run.extend_from_slice(bucket);
@@ -36,9 +42,9 @@ pub(super) fn move_sorted(bucket: &mut Vec<Entry>, run: &mut Vec<Entry>) {
     for entry in bucket.drain(..) {
         let start = &mut starts[bin_of(&entry)];
         moved[*start as usize] = entry;
-        *start += 1;
+        *start = start.wrapping_add(1);
     }
-    if fullest_bin > MAX_BIN_LEN {
+    if is_crowded {
         moved.sort_unstable_by_key(Entry::key);
     } else {
         insertion_sort(moved);

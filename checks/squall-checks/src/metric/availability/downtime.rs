@@ -6,6 +6,7 @@
 //! after a success and clients then noticed the fault, the outage begins with the fault. The wait for a run's first
 //! success counts as start-up, unless a fault came first or nothing ever succeeded.
 
+use std::cell::OnceCell;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
@@ -60,6 +61,7 @@ pub(crate) struct Timeline<'r> {
     /// For each fault that took effect, in order: its start time, and the latest end time among this fault and all
     /// earlier ones.
     faults: Vec<(Time, Time)>,
+    overall: OnceCell<Option<Downtime>>,
 }
 
 impl<'r> Timeline<'r> {
@@ -70,17 +72,20 @@ impl<'r> Timeline<'r> {
             reach = reach.max(fault.until.or(record.healed).unwrap_or(record.ended)).max(fault.at);
             faults.push((fault.at, reach));
         }
-        Timeline { record, end: stop_at.min(record.ended), in_flight, faults }
+        Timeline { record, end: stop_at.min(record.ended), in_flight, faults, overall: OnceCell::new() }
     }
 
     /// Returns the longest outage across all operations.
     pub(crate) fn overall_downtime(&self) -> Option<Downtime> {
-        self.sweep_classes(1, |_| Some(0)).map(Sweep::finish).next()
+        *self.overall.get_or_init(|| self.sweep_classes(1, |_| Some(0)).map(Sweep::finish).next())
     }
 
     /// Returns the longest outage of any single client, with its reads and updates counted separately.
     pub(crate) fn client_downtime(&self) -> Option<Downtime> {
-        let clients = self.record.clients.len();
+        let (clients, entries) = (self.record.clients.len(), &self.record.history.entries);
+        if clients == 1 && !entries.iter().any(|entry| entry.operation.call.is_read_only()) {
+            return self.overall_downtime();
+        }
         let class = |entry: &Entry| {
             let client = entry.process.checked_rem(clients as u32)? as usize;
             Some(2 * client + usize::from(entry.operation.call.is_read_only()))
