@@ -133,6 +133,11 @@ impl KvStore {
         single.into_iter().chain(self.map.iter().map(|(key, value)| (Some(Key(*key)), value)))
     }
 
+    /// Returns the value that [`KvStore::objects`] lists for a key, if any.
+    pub(crate) fn object(&self, key: Option<Key>) -> Option<&Value> {
+        key.map_or(Some(&self.single).filter(|single| **single != Value::Nil), |key| self.map.get(key.0))
+    }
+
     /// Formats the first few objects on one line, such as `x0 = 3, x1 = 5 and 12 more`.
     #[must_use]
     pub fn summary(&self) -> String {

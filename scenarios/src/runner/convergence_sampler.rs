@@ -6,13 +6,13 @@
 //! unless a check needs more. Later writes can hide a lost write, so a run with faults also samples the stored objects
 //! a few times.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use checks::metric::messaging::backlog;
 use models::interface::Contents;
 use models::{Model, Replicas};
+use sim_core::collections::{FxIndexMap, FxIndexSet};
 use sim_core::engine::limits::ProgressHandle;
 use sim_core::nodes::dispatch::EngineNode;
 use sim_core::records::ConvergedInterval;
@@ -48,7 +48,7 @@ pub(crate) struct ReplicaSampler {
     /// Samples that captured every object in the system, with their times.
     complete: Vec<(Time, Contents)>,
     backlog: Option<Vec<(Peer, i64)>>,
-    open: BTreeMap<Option<Key>, ConvergedInterval>,
+    open: FxIndexMap<Option<Key>, ConvergedInterval>,
     closed: Vec<ConvergedInterval>,
 }
 
@@ -136,11 +136,11 @@ impl ReplicaSampler {
         let mut before = std::mem::take(&mut self.open);
         let mut agreed = found.agreed;
         if found.unsettled == 0 && all_up && agreed.len() < before.len() {
-            let there: BTreeSet<Option<Key>> = agreed.iter().map(|(key, _)| *key).collect();
-            agreed.extend(before.keys().filter(|key| !there.contains(key)).map(|key| (*key, Vec::new())));
+            let there: FxIndexSet<Option<Key>> = agreed.iter().map(|(key, _)| *key).collect();
+            agreed.extend(before.keys().filter(|key| !there.contains(*key)).map(|key| (*key, Vec::new())));
         }
         for (key, values) in agreed {
-            match before.remove(&key) {
+            match before.swap_remove(&key) {
                 Some(mut same) if same.values == values => {
                     same.until = at;
                     self.open.insert(key, same);
@@ -160,12 +160,12 @@ impl ReplicaSampler {
         if self.complete.is_empty() {
             return;
         }
-        let mut written: BTreeMap<Option<Key>, Time> = BTreeMap::new();
+        let mut written: FxIndexMap<Option<Key>, Time> = FxIndexMap::default();
         for entry in record.history.entries.iter().filter(|e| e.is_ok() && !e.operation.call.is_read_only()) {
             written.entry(entry.operation.key).or_insert(entry.completed);
         }
         for (at, held) in std::mem::take(&mut self.complete) {
-            let mut held: BTreeMap<_, _> = held.into_iter().collect();
+            let mut held: FxIndexMap<_, _> = held.into_iter().collect();
             for (key, _) in written.iter().filter(|(_, since)| **since <= at) {
                 held.entry(*key).or_default();
             }
@@ -196,7 +196,7 @@ impl ReplicaSampler {
             }
         }
         self.closed.extend(self.open.into_values());
-        self.closed.sort_by_key(|agreed| (agreed.from, agreed.key));
+        self.closed.sort_by_cached_key(|agreed| (agreed.from, agreed.key));
         record.agreed = self.closed;
     }
 }

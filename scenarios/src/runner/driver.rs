@@ -312,14 +312,30 @@ mod tests {
         assert_eq!(typed, drive(scenario, scenario.model.get(), 7, Time::NEVER, None));
     }
 
+    /// An MTU that no message exceeds makes a link impaired, without changing any delivery.
+    #[test]
+    fn ordered_links_deliver_as_impaired_ones_do() {
+        let fingerprint = |mtu: &str| {
+            let set = ["network.link.in_order=true", mtu, "run.duration=1s"].map(String::from);
+            let loaded = load("raft/healthy", &set).unwrap_or_else(|reason| panic!("{reason}"));
+            run_to_end(&loaded.scenario, 7, None).fingerprint
+        };
+        assert_eq!(fingerprint("network.link.mtu=None"), fingerprint("network.link.mtu=\"1GB\""));
+    }
+
     /// A message log sends every message down the general path.
     #[test]
     fn simple_links_deliver_as_the_general_path_does() {
         for link in ["loss=0%", "loss=5%", "duplicate=5%"] {
             let set = [format!("network.link.{link}"), "run.duration=1s".to_string()];
             let loaded = load("raft/healthy", &set).unwrap_or_else(|reason| panic!("{reason}"));
-            let (simple, general) = (run_to_end(&loaded.scenario, 7, None), run_with_message_log(&loaded, 7).0);
-            assert_eq!((simple.fingerprint, simple.network), (general.fingerprint, general.network), "{link}");
+            let (simple, general) =
+                (run_to_end(&loaded.scenario, 7, None), run_with_message_log(&loaded, 7).0);
+            assert_eq!(
+                (simple.fingerprint, simple.network),
+                (general.fingerprint, general.network),
+                "{link}"
+            );
         }
     }
 

@@ -75,6 +75,7 @@ impl ConsistencyLevels {
 
     /// Picks an operation's level by weight. This is the operation's last random draw, so configuring levels does not
     /// change its other draws.
+    #[inline]
     pub(crate) fn draw(&self, call: &Call, rng: &mut Rng) -> Option<ConsistencyLevel> {
         let list = if call.is_read_only() { &self.reads } else { &self.writes };
         let total: f64 = list.iter().map(|(_, weight)| weight).sum();

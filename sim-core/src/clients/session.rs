@@ -464,6 +464,7 @@ impl Clients {
     }
 
     /// Stores a token from a reply, to be sent with the process's next request for `key`.
+    #[inline]
     pub(crate) fn store_token(&mut self, client: usize, process: u32, key: Option<Key>, token: Token) {
         self.list[client].processes[process as usize].tokens.insert(key, token);
     }

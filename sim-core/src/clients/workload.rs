@@ -237,6 +237,7 @@ impl Generator {
         Generator { workload: mix, total, zipf }
     }
 
+    #[inline]
     fn key(&self, rng: &mut Rng) -> Option<Key> {
         let index = match &self.zipf {
             Some(zipf) => zipf.sample(rng),
@@ -273,6 +274,7 @@ impl Generator {
 
     /// Returns true if generating operations requires the last value that a client saw, as for compare-and-set or
     /// `Lock`.
+    #[inline]
     pub(crate) fn needs_last_seen(&self) -> bool {
         self.workload.operations.iter().any(|(ask, _)| match ask {
             OperationKind::Cas => !matches!(self.workload.values, Values::Below(_)),
@@ -282,6 +284,7 @@ impl Generator {
     }
 
     /// Returns the size of a written value in bytes.
+    #[inline]
     pub(crate) fn value_bytes(&self) -> u32 {
         self.workload.value_bytes
     }

@@ -2,6 +2,7 @@
 
 use std::ops::ControlFlow;
 
+use crate::collections::slab::Slab;
 use crate::engine::effects::Interruption;
 use crate::engine::observer::{Observer, SimEvent, Step};
 use crate::engine::{Flow, Group, Hardware, World};
@@ -37,7 +38,7 @@ impl<N: EngineNode> World<N> {
         match work {
             NodeInput::Boot => {
                 let group = usize::from(self.cold_slots[node.index()].group);
-                self.call_handler(node, |state, groups, ctx| {
+                self.call_handler(node, |state, (groups, _), ctx| {
                     *state = Some(N::start(&groups[group].config, ctx))
                 });
             }
@@ -67,6 +68,27 @@ impl<N: EngineNode> World<N> {
         observer.before_any(self.now)?;
         self.call_if_up(node, input, handler);
         ControlFlow::Continue(Some(node))
+    }
+
+    /// Does what [`World::deliver_as`] does, for a stored message, which moves straight from its slot to the handler.
+    #[inline(always)]
+    pub(super) fn deliver_message<O: Observer<N>>(
+        &mut self,
+        from: Peer,
+        to: Peer,
+        stored: u32,
+        observer: &mut O,
+    ) -> Handled {
+        if O::WANTS_DETAILS {
+            let message = self.messages.take(stored);
+            return finished(self.deliver(to, NodeInput::Message { from, message }, observer));
+        }
+        observer.before_any(self.now)?;
+        self.call_handler(to, |state, (_, messages), ctx| {
+            let state = state.as_mut().expect("a message arrives only at a node that is up");
+            state.handle_message(from, messages.take(stored), ctx);
+        });
+        ControlFlow::Continue(Some(to))
     }
 
     /// Does what [`World::deliver_as`] does, for a request.
@@ -129,12 +151,12 @@ impl<N: EngineNode> World<N> {
         });
     }
 
-    /// Calls `handler` with a node's state, the node groups, and the node's context.
+    /// Calls `handler` with a node's state, the node groups and the stored messages, and the node's context.
     #[inline(always)]
     fn call_handler(
         &mut self,
         node: Peer,
-        handler: impl FnOnce(&mut Option<N>, &[Group<N>], &mut ContextOf<'_, N>),
+        handler: impl FnOnce(&mut Option<N>, (&[Group<N>], &mut Slab<N::Message>), &mut ContextOf<'_, N>),
     ) {
         let (slot, rest) = (&mut self.slots[node.index()], &mut self.cold_slots[node.index()]);
         let conditions;
@@ -155,7 +177,7 @@ impl<N: EngineNode> World<N> {
             disk: &mut rest.disk,
             effects: &mut self.effects,
         };
-        handler(&mut slot.state, &self.groups, &mut context);
+        handler(&mut slot.state, (&self.groups, &mut self.messages), &mut context);
     }
 }
 

@@ -133,14 +133,7 @@ impl<N: EngineNode> World<N> {
         if has_hardware {
             return finished(self.submit_message(tie, from, to, stored, observer));
         }
-        let message = self.messages.take(stored);
-        self.deliver_as(
-            to,
-            message,
-            observer,
-            |message| NodeInput::Message { from, message },
-            |state, message, ctx| state.handle_message(from, message, ctx),
-        )
+        self.deliver_message(from, to, stored, observer)
     }
 
     #[inline(never)]

@@ -85,8 +85,16 @@ impl<T: Clone + Eq + Hash> TimerIndex<T> {
 
 impl<T: Clone + Eq + Hash> Timers<T> {
     /// Arms a timer, replacing any equal timer.
-    #[inline]
+    #[inline(always)]
     pub(super) fn arm(&mut self, armed: Armed<T>) {
+        match self {
+            Timers::One(one @ None) => *one = Some(armed),
+            _ => self.arm_beside_others(armed),
+        }
+    }
+
+    #[inline]
+    fn arm_beside_others(&mut self, armed: Armed<T>) {
         match self {
             Timers::One(one) => match one {
                 Some(other) if other.timer != armed.timer => {

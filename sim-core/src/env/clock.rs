@@ -95,6 +95,7 @@ impl Clock {
     /// Returns the earliest true time, not before `now`, at which the monotonic clock reaches `reading`. Returns
     /// [`Time::NEVER`] if a frozen clock never does.
     #[must_use]
+    #[inline]
     pub fn when(&self, now: Time, reading: Time) -> Time {
         let left = i128::from(reading.0) - i128::from(self.monotonic);
         let rate = BILLION + i128::from(self.drift_ppb);

@@ -139,11 +139,13 @@ impl Entry {
     }
     /// Returns true if the operation succeeded.
     #[must_use]
+    #[inline]
     pub fn is_ok(&self) -> bool {
         matches!(self.outcome, Outcome::Ok(_))
     }
     /// Returns true if the operation definitely did not take effect.
     #[must_use]
+    #[inline]
     pub fn is_failed(&self) -> bool {
         matches!(self.outcome, Outcome::Failed(_))
     }

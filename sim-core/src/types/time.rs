@@ -72,6 +72,7 @@ impl SimDuration {
     /// Converts seconds to the nearest nanosecond. Returns zero for negative values and NaN, and
     /// [`SimDuration::FOREVER`] on overflow.
     #[must_use]
+    #[inline]
     pub fn from_secs_f64(seconds: f64) -> SimDuration {
         SimDuration::from_ns_f64(seconds * 1e9)
     }

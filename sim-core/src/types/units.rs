@@ -88,6 +88,7 @@ impl Rate {
     }
     /// Returns the mean time between two events.
     #[must_use]
+    #[inline]
     pub fn interval(self) -> SimDuration {
         SimDuration::from_secs_f64(1.0 / self.0)
     }

@@ -64,7 +64,7 @@ fn clone_list(list: &[Value]) -> Value {
 }
 
 impl Hash for Value {
-    /// Produces the same hash as a derived impl, with a fast path for integers.
+    /// Produces the same hash as a derived impl, with the common cases inlined.
     #[inline]
     fn hash<H: Hasher>(&self, state: &mut H) {
         match self {
@@ -72,6 +72,7 @@ impl Hash for Value {
                 2isize.hash(state);
                 int.hash(state);
             }
+            Value::Nil => 0isize.hash(state),
             _ => self.hash_rest(state),
         }
     }
@@ -106,12 +107,11 @@ impl Value {
     #[inline(never)]
     fn hash_rest<H: Hasher>(&self, state: &mut H) {
         match self {
-            Value::Nil => 0isize.hash(state),
             Value::Bool(bool) => {
                 1isize.hash(state);
                 bool.hash(state);
             }
-            Value::Int(_) => {}
+            Value::Nil | Value::Int(_) => {}
             Value::Text(text) => {
                 3isize.hash(state);
                 text.hash(state);
@@ -203,6 +203,7 @@ impl Clone for Call {
             Call::Read => Call::Read,
             Call::Write(value) => Call::Write(value.clone()),
             Call::Cas { from, to } => Call::Cas { from: from.clone(), to: to.clone() },
+            Call::Invoke { method, payload } => Call::Invoke { method: *method, payload: payload.clone() },
             rarer => rarer.clone_slow(),
         }
     }
@@ -233,6 +234,7 @@ pub struct Operation {
 impl Call {
     /// Returns the call's name as written in histories, such as `read`, `write` or `cas`.
     #[must_use]
+    #[inline]
     pub fn name(&self) -> &'static str {
         match self {
             Call::Read => "read",
@@ -275,7 +277,7 @@ impl Call {
     #[inline(never)]
     fn clone_slow(&self) -> Call {
         match self {
-            Call::Read | Call::Write(_) | Call::Cas { .. } => self.clone(),
+            Call::Read | Call::Write(_) | Call::Cas { .. } | Call::Invoke { .. } => self.clone(),
             Call::Delete => Call::Delete,
             Call::Append(value) => Call::Append(value.clone()),
             Call::Add(n) => Call::Add(*n),
@@ -289,7 +291,6 @@ impl Call {
             Call::Acquire => Call::Acquire,
             Call::Release => Call::Release,
             Call::Txn(steps) => Call::Txn(steps.clone()),
-            Call::Invoke { method, payload } => Call::Invoke { method: *method, payload: payload.clone() },
             Call::InsertAt { place: position, value } => {
                 Call::InsertAt { place: *position, value: value.clone() }
             }

@@ -84,10 +84,13 @@ pub fn session_vacuity(history: &History, guarantee: Guarantee) -> Option<&'stat
                 Guarantee::MonotonicWrites => !is_read && all[0],
                 Guarantee::WritesFollowReads => !is_read && all[1],
             };
+            if met && any_read {
+                return None;
+            }
             (key[usize::from(is_read)], all[usize::from(is_read)]) = (true, true);
         }
     }
-    (!met || !any_read).then_some(match guarantee {
+    Some(match guarantee {
         Guarantee::ReadYourWrites => "no session read a key after writing it",
         Guarantee::MonotonicReads => "no session read a written key twice",
         Guarantee::MonotonicWrites => "no session wrote twice, or no written key was read",

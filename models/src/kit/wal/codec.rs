@@ -16,12 +16,14 @@ pub trait Sink {
 }
 
 impl Sink for Vec<u8> {
+    #[inline]
     fn byte(&mut self, byte: u8) {
         self.push(byte);
     }
     fn bytes(&mut self, bytes: &[u8]) {
         self.extend_from_slice(bytes);
     }
+    #[inline]
     fn number(&mut self, mut n: u64) {
         while n >= 0x80 {
             self.push(n as u8 | 0x80);

@@ -1,6 +1,5 @@
 //! Text and JSON descriptions of the databases and the lock service, and the replica convergence test.
 
-use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use serde_json::{Value, json};
@@ -151,13 +150,12 @@ pub(super) fn compare(nodes: &[(Peer, &Member)]) -> Replicas {
     let Some((_, newest)) = databases.iter().max_by_key(|(_, db)| db.log.position(db.applied)) else {
         return found;
     };
-    let held: Vec<BTreeMap<_, _>> = databases.iter().map(|(_, db)| db.machine.objects().collect()).collect();
     found.states =
         databases.iter().map(|(peer, _)| (*peer, ReplicaState { behind: 0, versions: 1 })).collect();
     for (key, value) in newest.machine.objects() {
         let mut is_settled = are_all_up;
-        for (db, (_, state)) in held.iter().zip(&mut found.states) {
-            if db.get(&key) != Some(&value) {
+        for ((_, db), (_, state)) in databases.iter().zip(&mut found.states) {
+            if db.machine.object(key) != Some(value) {
                 state.behind += 1;
                 is_settled = false;
             }

@@ -121,6 +121,7 @@ impl Disk {
         self.files.iter().map(file).sum::<u64>() + unsynced as u64
     }
 
+    #[inline]
     fn find(&self, file: FileId) -> Option<&File> {
         self.files.iter().find(|other| other.id == file)
     }

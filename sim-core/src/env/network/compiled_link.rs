@@ -14,6 +14,8 @@ pub(super) enum CompiledLink {
     /// The link adds latency, and also loses or duplicates messages. Each decision uses a random 53-bit integer. The
     /// message survives if its integer is below `keep`, and is not duplicated if another is below `single`.
     Loss { keep: u64, single: u64 },
+    /// The link adds latency, and keeps its messages in order.
+    Ordered,
     /// The link has other impairments and needs the slow path.
     Impaired,
 }
@@ -28,6 +30,8 @@ impl CompiledLink {
                 keep: draw_threshold(1.0 - link.loss.get()),
                 single: draw_threshold(1.0 - link.duplicate.get()),
             }
+        } else if !(LinkConfig { in_order: false, ..link.clone() }).impaired() {
+            CompiledLink::Ordered
         } else {
             CompiledLink::Impaired
         }
@@ -67,7 +71,7 @@ impl FastPath {
         let loss = match compiled {
             CompiledLink::Delay => None,
             CompiledLink::Loss { keep, single } => Some((keep, single)),
-            CompiledLink::Impaired => return None,
+            CompiledLink::Ordered | CompiledLink::Impaired => return None,
         };
         let latency = match config.link.latency {
             Distribution::Fixed(span) => LatencySampler::Uniform(span.0, 1),

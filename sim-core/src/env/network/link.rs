@@ -173,6 +173,7 @@ impl LinkState {
     }
 
     /// Returns the latency, raised if needed so the message arrives no earlier than previous ones.
+    #[inline]
     pub(crate) fn in_order(&mut self, now: Time, latency: SimDuration) -> SimDuration {
         self.last_arrival = self.last_arrival.max(now + latency);
         self.last_arrival.since(now)

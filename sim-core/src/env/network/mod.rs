@@ -285,7 +285,7 @@ impl Network {
     ) -> MessageDelivery {
         if !self.cuts.is_empty() {
             let link = (u64::from(from.raw()) << 32) | u64::from(to.raw());
-            let chance = streams.block(Purpose::Fault, link, block).bits();
+            let chance = || streams.block(Purpose::Fault, link, block).bits();
             if self.cuts.blocks(from, to, kind, chance) {
                 self.counts.blocked += 1;
                 return MessageDelivery::Drop(DropReason::Blocked);
@@ -299,6 +299,12 @@ impl Network {
             CompiledLink::Delay => {
                 return MessageDelivery::Deliver(
                     link.config.latency_of(kind).sample(&mut rng).saturating_add(link.distance),
+                );
+            }
+            CompiledLink::Ordered => {
+                let latency = link.config.latency_of(kind).sample(&mut rng).saturating_add(link.distance);
+                return MessageDelivery::Deliver(
+                    self.states.entry((from, to)).or_default().in_order(now, latency),
                 );
             }
             CompiledLink::Loss { keep, single } => (keep, single),

@@ -86,11 +86,11 @@ impl PartitionRules {
     pub(crate) fn has_blocked(&self, id: u32) -> bool {
         self.0.iter().any(|cut| cut.id == id && cut.has_blocked)
     }
-    /// Returns true if a partition blocks this message. `chance` is the message's random draw. A message from a node to
+    /// Returns true if a partition blocks this message. `chance` returns the message's random draw. A message from a node to
     /// itself is never blocked.
-    pub(crate) fn blocks(&mut self, from: Peer, to: Peer, kind: &str, chance: u64) -> bool {
+    pub(crate) fn blocks(&mut self, from: Peer, to: Peer, kind: &str, chance: impl Fn() -> u64) -> bool {
         self.block(from, to, |cut| {
-            let hit = cut.share >= 1.0 || Rng::from_key(chance ^ u64::from(cut.id)).chance(cut.share);
+            let hit = cut.share >= 1.0 || Rng::from_key(chance() ^ u64::from(cut.id)).chance(cut.share);
             hit && cut.kind.as_deref().is_none_or(|only| only == kind)
         })
     }

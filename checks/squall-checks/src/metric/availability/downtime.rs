@@ -8,7 +8,7 @@
 
 use std::cell::OnceCell;
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BinaryHeap};
+use std::collections::{BTreeMap, BinaryHeap, VecDeque};
 
 use sim_core::{Call, Entry, Record, SimDuration, Time};
 
@@ -146,6 +146,42 @@ struct Success {
     attempts: u32,
 }
 
+/// A priority queue of successes. Most arrive in order, and bypass the heap.
+#[derive(Default)]
+struct Successes {
+    in_order: VecDeque<Success>,
+    others: BinaryHeap<Reverse<Success>>,
+}
+
+impl Successes {
+    #[inline]
+    fn push(&mut self, success: Success) {
+        if self.in_order.back().is_none_or(|last| last.completed < success.completed) {
+            self.in_order.push_back(success);
+        } else {
+            self.others.push(Reverse(success));
+        }
+    }
+
+    /// Removes the earliest success if it completes by `until`.
+    #[inline]
+    fn pop_by(&mut self, until: Time) -> Option<Success> {
+        match self.others.peek() {
+            Some(&Reverse(other)) if self.in_order.front().is_none_or(|first| other < *first) => {
+                (other.completed <= until).then(|| {
+                    self.others.pop();
+                    other
+                })
+            }
+            _ => self.in_order.pop_front_if(|first| first.completed <= until),
+        }
+    }
+
+    fn is_empty(&self) -> bool {
+        self.in_order.is_empty() && self.others.is_empty()
+    }
+}
+
 /// The operations invoked since the latest success.
 #[derive(Clone, Copy, Default)]
 struct Gap {
@@ -165,7 +201,7 @@ struct Sweep<'t> {
     timeline: &'t Timeline<'t>,
     /// Successful operations that have been invoked at the scan's current time but complete later, earliest completion
     /// first.
-    ahead: BinaryHeap<Reverse<Success>>,
+    ahead: Successes,
     gap: Gap,
     start: Time,
     invocations: u64,
@@ -174,7 +210,7 @@ struct Sweep<'t> {
 
 impl<'t> Sweep<'t> {
     fn new(timeline: &'t Timeline<'t>) -> Sweep<'t> {
-        let (ahead, gap, longest) = (BinaryHeap::new(), Gap::default(), Downtime::default());
+        let (ahead, gap, longest) = (Successes::default(), Gap::default(), Downtime::default());
         Sweep { timeline, ahead, gap, start: Time::ZERO, invocations: 0, longest }
     }
 
@@ -182,6 +218,7 @@ impl<'t> Sweep<'t> {
         self.gap.since.is_some() || !self.ahead.is_empty()
     }
 
+    #[inline(always)]
     fn invoke(&mut self, entry: &Entry) {
         let Entry { invoked, completed, attempts, .. } = *entry;
         self.advance(invoked);
@@ -193,7 +230,7 @@ impl<'t> Sweep<'t> {
         gap.first.get_or_insert(invoked);
         gap.last = [Some(invoked), gap.last[0]];
         if entry.is_ok() {
-            self.ahead.push(Reverse(Success { completed, invoked, attempts }));
+            self.ahead.push(Success { completed, invoked, attempts });
         } else {
             gap.is_open |= is_open(entry);
             if !self.timeline.in_flight.contains(entry) {
@@ -203,19 +240,21 @@ impl<'t> Sweep<'t> {
     }
 
     /// Advances the scan to `until`. Each success that completes by then ends the current gap and starts a new one.
+    #[inline(always)]
     fn advance(&mut self, until: Time) {
-        while let Some(&Reverse(success)) = self.ahead.peek().filter(|next| next.0.completed <= until) {
-            self.ahead.pop();
+        while let Some(success) = self.ahead.pop_by(until) {
             let end = success.completed.min(self.timeline.end);
-            let gap = std::mem::replace(&mut self.gap, Gap { since: Some(end), ..Gap::default() });
             // An outage cannot be longer than its gap, so most gaps can be skipped.
-            if gap.since.is_none_or(|since| end.since(since) > self.longest.min) {
-                self.close(&gap, success, end);
+            if self.gap.since.is_none_or(|since| end.since(since) > self.longest.min) {
+                self.close(success, end);
             }
+            self.gap = Gap { since: Some(end), ..Gap::default() };
         }
     }
 
-    fn close(&mut self, gap: &Gap, success: Success, end: Time) {
+    #[inline(never)]
+    fn close(&mut self, success: Success, end: Time) {
+        let gap = &{ self.gap };
         let waits = gap.first.map_or(success.invoked, |first| first.min(success.invoked));
         let Some(since) = gap.since.or_else(|| Some(self.timeline.first_fault(Time::ZERO, end)?.max(waits)))
         else {
@@ -267,5 +306,31 @@ impl<'t> Sweep<'t> {
         let until = if gap.is_open { end } else { gap.failed.unwrap_or(waits).min(end) };
         self.record_outage(&gap, [since, waits, until, end], until.since(waits), None);
         self.longest
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use sim_core::Time;
+
+    use super::{Success, Successes};
+
+    proptest::proptest! {
+        #[test]
+        fn successes_leave_in_sorted_order(steps in proptest::collection::vec((0u64..30, 0u64..3, 0u8..3), 0..80)) {
+            let (mut queue, mut list) = (Successes::default(), Vec::<Success>::new());
+            for (at, invoked, what) in steps {
+                if what == 0 {
+                    let expected = list.first().is_some_and(|first| first.completed.0 <= at).then(|| list.remove(0));
+                    assert!(queue.pop_by(Time(at)) == expected);
+                } else {
+                    let success = Success { completed: Time(at), invoked: Time(invoked), attempts: 1 };
+                    queue.push(success);
+                    list.push(success);
+                    list.sort();
+                }
+                assert_eq!(queue.is_empty(), list.is_empty());
+            }
+        }
     }
 }

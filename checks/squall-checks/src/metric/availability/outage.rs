@@ -28,13 +28,16 @@ pub struct Outage {
 pub fn longest(record: &Record) -> Option<Outage> {
     // Ignore operations that were still open when the run ended.
     let is_known = |entry: &&Entry| !is_open(entry);
-    let invoked: Vec<&Entry> = record.history.entries.iter().filter(is_known).collect();
+    let invoked = || record.history.entries.iter().filter(is_known);
+    if invoked().all(Entry::is_ok) {
+        return None;
+    }
     let part = |at: Time| {
         let index = u128::from(at.0) * BUCKETS as u128 / u128::from(record.ended.0.max(1));
         usize::try_from(index).unwrap_or(BUCKETS).min(BUCKETS - 1)
     };
     let mut counts = [(0u32, 0u32); BUCKETS];
-    for entry in &invoked {
+    for entry in invoked() {
         let (all, ok) = &mut counts[part(entry.invoked)];
         (*all, *ok) = (*all + 1, *ok + u32::from(entry.is_ok()));
     }
@@ -51,8 +54,8 @@ pub fn longest(record: &Record) -> Option<Outage> {
     if best.len() < BUCKETS_MIN {
         return None;
     }
-    let failed = |entry: &&&Entry| best.contains(&part(entry.invoked)) && !entry.is_ok();
-    let (first, end) = (invoked.iter().find(failed)?, invoked.iter().rfind(failed)?);
+    let failed = |entry: &&Entry| best.contains(&part(entry.invoked)) && !entry.is_ok();
+    let (first, end) = (invoked().find(failed)?, invoked().rfind(failed)?);
     let lasts = end.invoked.since(first.invoked);
     Some(Outage { from: first.invoked, lasts, is_open: best.end == last + 1 })
 }
