@@ -22,12 +22,7 @@ fn before(a: &Op<'_>, b: &Op<'_>) -> bool {
 impl Explainer<'_> {
     /// Returns the anomaly's name and a one-sentence headline.
     pub(super) fn classify(&self) -> Diagnosis {
-        let found = self.unwritten_value().or_else(|| self.taken_twice()).or_else(|| match self.model {
-            Model::Queue | Model::Stack | Model::PriorityQueue => self.overtaken(),
-            Model::Mutex => self.held_twice(),
-            _ => self.siblings().or_else(|| self.stale()).or_else(|| self.lost_update()),
-        });
-        found.unwrap_or_else(|| {
+        self.known_anomaly().unwrap_or_else(|| {
             let object = self.object();
             let words: Vec<String> = (0..self.deeds.len())
                 .map(|index| format!("{} {}", self.process(index), self.describe_action(index)))
@@ -35,6 +30,17 @@ impl Explainer<'_> {
             let all = if words.len() > 4 { format!("{} operations", words.len()) } else { words.join("; ") };
             let headline = format!("no order of these operations on {object} gives their answers: {all}");
             ("not linearizable".to_owned(), headline)
+        })
+    }
+
+    fn known_anomaly(&self) -> Option<Diagnosis> {
+        if self.is_too_long() {
+            return None;
+        }
+        self.unwritten_value().or_else(|| self.taken_twice()).or_else(|| match self.model {
+            Model::Queue | Model::Stack | Model::PriorityQueue => self.overtaken(),
+            Model::Mutex => self.held_twice(),
+            _ => self.siblings().or_else(|| self.stale()).or_else(|| self.lost_update()),
         })
     }
 

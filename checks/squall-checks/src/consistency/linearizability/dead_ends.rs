@@ -53,7 +53,9 @@ impl<S: Spec> Walk<'_, '_, S> {
         if self.steps > WALK_MAX {
             return;
         }
-        let left: Vec<usize> = (0..self.deeds.len()).filter(|index| !self.order.contains(index)).collect();
+        let mut is_left = vec![true; self.deeds.len()];
+        self.order.iter().for_each(|index| is_left[*index] = false);
+        let left: Vec<usize> = (0..self.deeds.len()).filter(|index| is_left[*index]).collect();
         let bound = left.iter().map(|&index| self.deeds[index].returned).min().unwrap_or(PENDING);
         let mut stuck = true;
         let mut blocked = Vec::new();

@@ -9,6 +9,7 @@ use super::shrink::shrink;
 use super::solve::solve_with;
 use super::spec::SearchResult;
 use super::values::ValueInterner;
+use super::work::Work;
 use super::{Model, Options};
 use crate::verdict::Verdict;
 
@@ -35,7 +36,7 @@ pub fn decide<'a>(history: &'a History, model: Model, options: &Options) -> Deci
     let mut open = None;
     let mut values = ValueInterner::default();
     for part in parts(history, model) {
-        match solve_with(model, &part.deeds, options, &mut values) {
+        match solve_with(model, &part.deeds, options, &mut values, &Work::unlimited()) {
             SearchResult::Yes => {}
             SearchResult::No(position) => {
                 return Decision { history, model, finding: Finding::Violated(part, position) };

@@ -7,7 +7,7 @@ use sim_core::{Call, Entry, History, Key, Time, Value};
 
 use super::dead_ends::{DeadEnd, dead_ends};
 use super::shrink::Shrunk;
-use super::spec::Op;
+use super::spec::{Op, PENDING};
 use super::{Model, Options};
 use crate::histories::key_names::format_instant;
 use crate::verdict::{Witness, WitnessEdge};
@@ -23,6 +23,9 @@ const MAX_ORDERS_SHOWN: usize = 6;
 
 /// Maximum number of earlier writes to show as context for a violation.
 const MAX_CHANGES_SHOWN: usize = 3;
+
+/// Maximum number of completed operations among which to look for a well-known anomaly and for reads-from edges.
+const RELATED_MAX: usize = 1_000;
 
 /// Builds the witness for a minimized set of operations that has no linearization.
 pub(super) fn explain(history: &History, model: Model, key: Option<Key>, shrunk: &Shrunk<'_>) -> Witness {
@@ -123,6 +126,11 @@ pub(super) struct Explainer<'a> {
 impl Explainer<'_> {
     pub(super) fn entry(&self, index: usize) -> &Entry {
         &self.history.entries[self.deeds[index].entry]
+    }
+
+    /// Returns whether there are too many completed operations to relate each of them to all others.
+    pub(super) fn is_too_long(&self) -> bool {
+        self.deeds.iter().filter(|op| op.is_required()).nth(RELATED_MAX).is_some()
     }
 
     /// Returns the object's display name, such as "key 3" or "the queue".
@@ -239,17 +247,23 @@ impl Explainer<'_> {
 
     /// Returns the real-time order of the operations as (earlier, later) pairs, omitting pairs implied by transitivity.
     fn realtime(&self) -> Vec<(usize, usize)> {
-        let before = |a: usize, b: usize| self.deeds[a].returned < self.deeds[b].invoked;
-        let count = self.deeds.len();
+        let deeds = self.deeds;
+        let mut begun: Vec<usize> = (0..deeds.len()).collect();
+        begun.sort_by_key(|index| deeds[*index].invoked);
         let mut pairs = Vec::new();
-        for from in 0..count {
-            for to in 0..count {
-                if before(from, to) && !(0..count).any(|between| before(from, between) && before(between, to))
-                {
-                    pairs.push((from, to));
+        for (from, earlier) in deeds.iter().enumerate() {
+            let later = &begun[begun.partition_point(|index| deeds[*index].invoked <= earlier.returned)..];
+            // An operation that begins after one of the later ones has ended follows by transitivity.
+            let mut first_end = PENDING;
+            for &to in later {
+                if deeds[to].invoked > first_end {
+                    break;
                 }
+                first_end = first_end.min(deeds[to].returned);
+                pairs.push((from, to));
             }
         }
+        pairs.sort_unstable();
         pairs
     }
 
@@ -262,6 +276,9 @@ impl Explainer<'_> {
         };
         let mut edges: Vec<WitnessEdge> =
             realtime.iter().map(|&(from, to)| edge(from, to, "realtime")).collect();
+        if self.is_too_long() {
+            return edges;
+        }
         for (to, reader) in self.deeds.iter().enumerate() {
             let Some(seen) = reader.observed_value() else { continue };
             let mut writers =

@@ -24,6 +24,7 @@ mod spec;
 #[cfg(test)]
 mod tests;
 mod values;
+mod work;
 
 use std::fmt;
 use std::str::FromStr;

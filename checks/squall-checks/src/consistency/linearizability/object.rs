@@ -9,6 +9,7 @@ use sim_core::{Answer, Call, Entry, History};
 use super::hash::BuildQuickHasher;
 use super::partition::parts;
 use super::spec::{Op, SearchResult, Spec};
+use super::work::Work;
 use super::{Model, Options, search};
 use crate::verdict::{Verdict, Witness, nothing_to_check};
 
@@ -61,6 +62,7 @@ pub fn check_object<O: Object>(history: &History, object: &O, options: &Options)
             &mut ObjectSpec { object, states, actions },
             &part.deeds,
             options.configurations_max,
+            &Work::unlimited(),
         ) {
             SearchResult::Yes => {}
             SearchResult::No(position) => {

@@ -100,10 +100,13 @@ fn split_by_key_group(history: &History) -> Vec<Part<'_>> {
         let top = leader(&mut parents, index);
         names.insert(key, leaders.get_index(top).map_or(key, |(&name, _)| name));
     }
-    let alone = |name: Key| names.values().filter(|&&other| other == name).count() == 1;
+    let mut sizes: IndexMap<Key, usize, BuildQuickHasher> = IndexMap::default();
+    for name in names.values() {
+        *sizes.entry(*name).or_default() += 1;
+    }
     let mut parts = group_by(history, |entry| keys(entry).first().and_then(|key| names.get(key)).copied());
     for part in &mut parts {
-        part.key = part.key.filter(|&key| alone(key));
+        part.key = part.key.filter(|key| sizes.get(key) == Some(&1));
     }
     parts
 }

@@ -8,7 +8,9 @@
 //! - Remove a pending operation whose value nobody observes.
 //! - Remove all operations on one value, if the model's values are independent.
 //!
-//! The result is a local minimum, not necessarily the smallest witness.
+//! The result is a local minimum, not necessarily the smallest witness. If each operation depends on the one before, as
+//! with a counter, finding that minimum takes quadratic work. Shrinking therefore has a limit that is linear in the
+//! history's length. At the limit, it isolates the part of the history around the first violation and shrinks that.
 
 use indexmap::IndexSet;
 use sim_core::{Answer, Call, MicroOp, Value};
@@ -16,6 +18,7 @@ use sim_core::{Answer, Call, MicroOp, Value};
 use super::hash::BuildQuickHasher;
 use super::solve::{final_value, solve};
 use super::spec::{Op, SearchResult};
+use super::work::Work;
 use super::{Model, Options};
 
 /// Base number of configurations that one shrinking attempt may search. The limit grows by four for each operation.
@@ -28,6 +31,10 @@ const LONG_WITNESS: usize = 10;
 /// Maximum number of quiescent points to try.
 const QUIET_POINTS_MAX: usize = 60;
 
+/// The work that each stage of shrinking may take, counted in operations checked. The base takes about half a second.
+const STAGE_WORK_BASE: u64 = 10_000_000;
+pub(super) const STAGE_WORK_PER_OPERATION: u64 = 200;
+
 /// A violation after shrinking.
 #[derive(Clone, Debug)]
 pub(super) struct Shrunk<'a> {
@@ -39,64 +46,128 @@ pub(super) struct Shrunk<'a> {
     pub after: Option<(u64, String)>,
 }
 
-/// Shrinks a violation to a few operations. `position` is where the search found the contradiction.
-pub(super) fn shrink<'a>(model: Model, deeds: &[Op<'a>], position: u64, options: &Options) -> Shrunk<'a> {
-    let configurations_max = ATTEMPT_MAX + 4 * deeds.len() as u64;
-    let options = Options { configurations_max, ..options.clone() };
-    let cut: Vec<Op<'a>> = deeds.iter().filter_map(|deed| cut_off(*deed, position)).collect();
-    let whole = if fails(model, &cut, &options) { cut } else { deeds.to_vec() };
-    let deeds = minimize(model, whole.clone(), &options);
-    let from_start = Shrunk { deeds, options, after: None };
-    if from_start.deeds.len() <= LONG_WITNESS {
-        return from_start;
-    }
-    let later = drop_prefix(model, &whole, &from_start.options);
-    later.filter(|later| later.deeds.len() < from_start.deeds.len()).unwrap_or(from_start)
+/// Tests whether parts of a history still fail, until its work is spent.
+struct Tester<'t> {
+    model: Model,
+    options: &'t Options,
+    work: &'t Work,
 }
 
-fn fails(model: Model, deeds: &[Op<'_>], options: &Options) -> bool {
-    matches!(solve(model, deeds, options), SearchResult::No(_))
+impl Tester<'_> {
+    fn fails(&self, deeds: &[Op<'_>]) -> bool {
+        self.has_work() && matches!(solve(self.model, deeds, self.options, self.work), SearchResult::No(_))
+    }
+
+    fn has_work(&self) -> bool {
+        !self.work.is_spent()
+    }
+}
+
+/// Shrinks a violation to a few operations. `position` is where the search found the contradiction.
+pub(super) fn shrink<'a>(model: Model, deeds: &[Op<'a>], position: u64, options: &Options) -> Shrunk<'a> {
+    let stage = || Work::of(STAGE_WORK_BASE + STAGE_WORK_PER_OPERATION * deeds.len() as u64);
+    shrink_within(model, deeds, position, options, &[stage(), stage()])
+}
+
+/// Like `shrink`, with the work for shrinking from the start of the history, and for shrinking from a later point.
+pub(super) fn shrink_within<'a>(
+    model: Model,
+    deeds: &[Op<'a>],
+    position: u64,
+    options: &Options,
+    [first_stage, second_stage]: &[Work; 2],
+) -> Shrunk<'a> {
+    let configurations_max = ATTEMPT_MAX + 4 * deeds.len() as u64;
+    let options = Options { configurations_max, ..options.clone() };
+    let tester = Tester { model, options: &options, work: first_stage };
+    let cut = up_to(deeds, position);
+    let mut whole = if tester.fails(&cut) { cut } else { deeds.to_vec() };
+    let mut from_start = minimize(whole.clone(), &tester);
+    let mut later = None;
+    if from_start.len() > LONG_WITNESS {
+        let tester = Tester { work: second_stage, ..tester };
+        if first_stage.is_spent() {
+            whole = up_to_first_violation(&whole, &tester);
+            if whole.len() < from_start.len() {
+                from_start.clone_from(&whole);
+            }
+        }
+        later = drop_prefix(&whole, &tester).filter(|later| later.deeds.len() < from_start.len());
+    }
+    later.unwrap_or(Shrunk { deeds: from_start, options, after: None })
 }
 
 /// Applies all reductions until none makes progress.
-fn minimize<'a>(model: Model, mut left: Vec<Op<'a>>, options: &Options) -> Vec<Op<'a>> {
-    let fails = |deeds: &[Op<'a>]| fails(model, deeds, options);
-    if independent(model, &left) {
-        left = without_values(left, &fails);
+fn minimize<'a>(mut left: Vec<Op<'a>>, tester: &Tester<'_>) -> Vec<Op<'a>> {
+    if independent(tester.model, &left) {
+        left = without_values(left, tester);
     }
     loop {
         let before = (left.len(), left.iter().filter(|deed| deed.is_required()).count());
-        left = without(left, &fails, Op::is_observation);
-        left = make_pending(left, &fails);
-        left = without_unobserved(model, left, &fails);
+        left = without(left, tester, Op::is_observation);
+        left = make_pending(left, tester);
+        left = without_unobserved(left, tester);
         if before == (left.len(), left.iter().filter(|deed| deed.is_required()).count()) {
             return left;
         }
     }
 }
 
-/// Tries to drop a prefix of the history. Cuts at the latest point that meets three conditions: only operations with
-/// unknown outcomes are in progress, the object has exactly one possible state, and the rest of the history still
-/// fails.
-fn drop_prefix<'a>(model: Model, deeds: &[Op<'a>], options: &Options) -> Option<Shrunk<'a>> {
+/// Returns the completion positions of the required operations, in ascending order.
+fn ends(deeds: &[Op<'_>]) -> Vec<u64> {
     let mut ends: Vec<u64> =
         deeds.iter().filter(|deed| deed.is_required()).map(|deed| deed.returned).collect();
     ends.sort_unstable();
-    ends.reverse();
-    let spans = |deed: &Op<'_>, end: u64| deed.is_required() && deed.invoked < end && deed.returned > end;
-    let quiet = ends.into_iter().filter(|&end| !deeds.iter().any(|deed| spans(deed, end)));
-    for end in quiet.take(QUIET_POINTS_MAX) {
+    ends
+}
+
+/// Finds the shortest prefix of a failing history that still fails, by bisection.
+fn up_to_first_violation<'a>(deeds: &[Op<'a>], tester: &Tester<'_>) -> Vec<Op<'a>> {
+    let (ends, mut shortest) = (ends(deeds), deeds.to_vec());
+    let mut open = 0..ends.len();
+    while !open.is_empty() {
+        let middle = open.start.midpoint(open.end);
+        let prefix = up_to(deeds, ends[middle]);
+        if tester.fails(&prefix) {
+            (shortest, open.end) = (prefix, middle);
+        } else {
+            open.start = middle + 1;
+        }
+    }
+    shortest
+}
+
+/// Tries to drop a prefix of the history. Cuts at the latest point that meets three conditions: only operations with
+/// unknown outcomes are in progress, the object has exactly one possible state, and the rest of the history still
+/// fails.
+fn drop_prefix<'a>(deeds: &[Op<'a>], tester: &Tester<'_>) -> Option<Shrunk<'a>> {
+    let mut starts: Vec<u64> =
+        deeds.iter().filter(|deed| deed.is_required()).map(|deed| deed.invoked).collect();
+    starts.sort_unstable();
+    let ends = ends(deeds);
+    let is_quiet =
+        |end: &u64| starts.partition_point(|start| start < end) <= ends.partition_point(|other| other <= end);
+    for end in ends.iter().rev().copied().filter(is_quiet).take(QUIET_POINTS_MAX) {
         let earlier: Vec<Op<'a>> = deeds.iter().filter(|deed| deed.invoked <= end).copied().collect();
         let later: Vec<Op<'a>> =
             deeds.iter().filter(|deed| deed.invoked > end || !deed.is_required()).copied().collect();
-        let Some((initial, description)) = final_value(model, &earlier, options) else { continue };
-        let options = Options { initial, ..options.clone() };
-        if fails(model, &later, &options) {
-            let deeds = minimize(model, later, &options);
+        let Some((initial, description)) = final_value(tester.model, &earlier, tester.options, tester.work)
+        else {
+            continue;
+        };
+        let options = Options { initial, ..tester.options.clone() };
+        let tester = Tester { options: &options, ..*tester };
+        if tester.fails(&later) {
+            let deeds = minimize(later, &tester);
             return Some(Shrunk { deeds, options, after: Some((end, description)) });
         }
     }
     None
+}
+
+/// Returns the history truncated at `position`.
+fn up_to<'a>(deeds: &[Op<'a>], position: u64) -> Vec<Op<'a>> {
+    deeds.iter().filter_map(|deed| cut_off(*deed, position)).collect()
 }
 
 /// Returns the operation as it would appear in a history truncated at `position`.
@@ -119,22 +190,18 @@ impl Op<'_> {
 }
 
 /// Removes operations that match `may_go` as long as the history still fails, trying large chunks first.
-fn without<'a>(
-    mut left: Vec<Op<'a>>,
-    fails: &impl Fn(&[Op<'a>]) -> bool,
-    may_go: impl Fn(&Op<'a>) -> bool,
-) -> Vec<Op<'a>> {
+fn without<'a>(mut left: Vec<Op<'a>>, tester: &Tester<'_>, may_go: impl Fn(&Op<'a>) -> bool) -> Vec<Op<'a>> {
     let mut size = left.len().next_power_of_two();
     while size > 0 {
         let mut end = left.len();
-        while end > 0 {
+        while end > 0 && tester.has_work() {
             let start = end.saturating_sub(size);
             if left[start..end].iter().any(&may_go) {
                 let kept = |(index, deed): (usize, &Op<'a>)| {
                     (index < start || index >= end || !may_go(deed)).then_some(*deed)
                 };
                 let trial: Vec<Op<'a>> = left.iter().enumerate().filter_map(kept).collect();
-                if fails(&trial) {
+                if tester.fails(&trial) {
                     left = trial;
                 }
             }
@@ -146,11 +213,11 @@ fn without<'a>(
 }
 
 /// Makes the outcomes of updates unknown as long as the history still fails, trying large chunks first.
-fn make_pending<'a>(mut left: Vec<Op<'a>>, fails: &impl Fn(&[Op<'a>]) -> bool) -> Vec<Op<'a>> {
+fn make_pending<'a>(mut left: Vec<Op<'a>>, tester: &Tester<'_>) -> Vec<Op<'a>> {
     let mut size = left.len().next_power_of_two();
     while size > 0 {
         let mut end = left.len();
-        while end > 0 {
+        while end > 0 && tester.has_work() {
             let start = end.saturating_sub(size);
             let may = |deed: &Op<'_>| deed.is_required() && !deed.is_observation();
             if left[start..end].iter().any(may) {
@@ -158,7 +225,7 @@ fn make_pending<'a>(mut left: Vec<Op<'a>>, fails: &impl Fn(&[Op<'a>]) -> bool) -
                 for deed in trial[start..end].iter_mut().filter(|deed| may(deed)) {
                     *deed = deed.into_pending();
                 }
-                if fails(&trial) {
+                if tester.fails(&trial) {
                     left = trial;
                 }
             }
@@ -170,11 +237,8 @@ fn make_pending<'a>(mut left: Vec<Op<'a>>, fails: &impl Fn(&[Op<'a>]) -> bool) -
 }
 
 /// Removes pending operations whose values no other operation observes.
-fn without_unobserved<'a>(
-    model: Model,
-    left: Vec<Op<'a>>,
-    fails: &impl Fn(&[Op<'a>]) -> bool,
-) -> Vec<Op<'a>> {
+fn without_unobserved<'a>(left: Vec<Op<'a>>, tester: &Tester<'_>) -> Vec<Op<'a>> {
+    let model = tester.model;
     let counts = |deed: &Op<'_>| matches!(deed.value(), Some(Value::Int(_)));
     if matches!(model, Model::Counter | Model::Mutex) || model == Model::Log && left.iter().any(counts) {
         return left;
@@ -182,27 +246,32 @@ fn without_unobserved<'a>(
     let refusals = left.iter().any(|deed| matches!(deed.call, Call::Cas { .. }) && deed.is_observation());
     let mut left = left;
     loop {
-        let observed: IndexSet<Value, BuildQuickHasher> = left.iter().flat_map(observed_values).collect();
+        let mut observed: IndexSet<Value, BuildQuickHasher> = left.iter().flat_map(observed_values).collect();
+        let texts: Vec<Value> =
+            observed.iter().filter(|seen| matches!(seen, Value::Text(_))).cloned().collect();
+        for index in 0..observed.len() {
+            if let Value::List(items) = &observed[index] {
+                observed.extend(items.clone());
+            }
+        }
         let idle = |deed: &Op<'a>| {
             let brought = if deed.is_required() || refusals { None } else { written_values(deed) };
-            brought.is_some_and(|values| values.iter().all(|value| !is_observed(&observed, value)))
+            brought.is_some_and(|values| {
+                values.iter().all(|value| !observed.contains(value) && !is_part(&texts, value))
+            })
         };
         let trial: Vec<Op<'a>> = left.iter().filter(|deed| !idle(deed)).copied().collect();
-        if trial.len() == left.len() || !fails(&trial) {
+        if trial.len() == left.len() || !tester.fails(&trial) {
             return left;
         }
         left = trial;
     }
 }
 
-/// Returns true if `value` was observed, either directly or as part of a string or list.
-fn is_observed(observed: &IndexSet<Value, BuildQuickHasher>, value: &Value) -> bool {
-    observed.contains(value)
-        || observed.iter().any(|seen| match (seen, value) {
-            (Value::Text(seen), Value::Text(part)) => seen.contains(&**part),
-            (Value::List(seen), part) => seen.contains(part),
-            _ => false,
-        })
+/// Returns true if `value` is a part of one of the strings in `texts`.
+fn is_part(texts: &[Value], value: &Value) -> bool {
+    let Value::Text(part) = value else { return false };
+    texts.iter().any(|text| matches!(text, Value::Text(text) if text.contains(&**part)))
 }
 
 /// Returns the values that an operation observed: those in its reply, the expected value of a compare-and-set, and the
@@ -263,7 +332,7 @@ fn independent(model: Model, deeds: &[Op<'_>]) -> bool {
 }
 
 /// Removes all operations on a value as long as the history still fails, trying many values at once first.
-fn without_values<'a>(mut left: Vec<Op<'a>>, fails: &impl Fn(&[Op<'a>]) -> bool) -> Vec<Op<'a>> {
+fn without_values<'a>(mut left: Vec<Op<'a>>, tester: &Tester<'_>) -> Vec<Op<'a>> {
     let value_of = |deed: &Op<'a>| match deed.call {
         Call::Write(v) | Call::Enqueue(v) | Call::Push(v) => v.clone(),
         _ => deed.value().cloned().unwrap_or_default(),
@@ -272,13 +341,13 @@ fn without_values<'a>(mut left: Vec<Op<'a>>, fails: &impl Fn(&[Op<'a>]) -> bool)
     let mut size = values.len().next_power_of_two();
     while size > 0 {
         let mut end = values.len();
-        while end > 0 {
+        while end > 0 && tester.has_work() {
             let start = end.saturating_sub(size);
             let gone: IndexSet<Value, BuildQuickHasher> =
                 values.as_slice()[start..end].iter().cloned().collect();
             let trial: Vec<Op<'a>> =
                 left.iter().filter(|deed| !gone.contains(&value_of(deed))).copied().collect();
-            if fails(&trial) {
+            if tester.fails(&trial) {
                 left = trial;
                 values.retain(|value| !gone.contains(value));
             }

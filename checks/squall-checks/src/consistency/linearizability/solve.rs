@@ -10,6 +10,7 @@ use super::models::sequence::{Kind, Sequence};
 use super::models::set::Set;
 use super::spec::{Op, SearchResult, Spec};
 use super::values::ValueInterner;
+use super::work::Work;
 use super::{Model, Options, fast, search};
 
 /// A computation that is generic over the object's specification.
@@ -44,8 +45,8 @@ fn first_position(deeds: &[Op<'_>]) -> i64 {
 }
 
 /// Checks one object's operations for linearizability.
-pub(super) fn solve(model: Model, deeds: &[Op<'_>], options: &Options) -> SearchResult {
-    solve_with(model, deeds, options, &mut ValueInterner::default())
+pub(super) fn solve(model: Model, deeds: &[Op<'_>], options: &Options, work: &Work) -> SearchResult {
+    solve_with(model, deeds, options, &mut ValueInterner::default(), work)
 }
 
 /// Like `solve`, but reuses the `values` table across objects.
@@ -54,34 +55,42 @@ pub(super) fn solve_with<'a>(
     deeds: &[Op<'a>],
     options: &'a Options,
     values: &mut ValueInterner<'a>,
+    work: &Work,
 ) -> SearchResult {
-    struct Search<'a, 'd>(&'a [Op<'d>], u64);
+    struct Search<'a, 'd>(&'a [Op<'d>], u64, &'a Work);
     impl Task for Search<'_, '_> {
         type Outcome = SearchResult;
         fn with<S: Spec>(self, spec: &mut S) -> SearchResult {
-            search::solve(spec, self.0, self.1)
+            search::solve(spec, self.0, self.1, self.2)
         }
     }
+    work.spend_on_operations(deeds.len());
     if options.fast_paths
         && let Some(solved) = fast::solve(model, deeds, options, values)
     {
         return solved;
     }
-    with_spec(model, deeds, options, Search(deeds, options.configurations_max))
+    with_spec(model, deeds, options, Search(deeds, options.configurations_max, work))
 }
 
 /// Returns the object's value after these operations, with a description. Returns `None` if several states are possible
 /// or no value represents the state.
-pub(super) fn final_value(model: Model, deeds: &[Op<'_>], options: &Options) -> Option<(Value, String)> {
-    struct Finals<'a, 'd>(&'a [Op<'d>], u64);
+pub(super) fn final_value(
+    model: Model,
+    deeds: &[Op<'_>],
+    options: &Options,
+    work: &Work,
+) -> Option<(Value, String)> {
+    struct Finals<'a, 'd>(&'a [Op<'d>], u64, &'a Work);
     impl Task for Finals<'_, '_> {
         type Outcome = Option<(Value, String)>;
         fn with<S: Spec>(self, spec: &mut S) -> Self::Outcome {
-            match search::final_states(spec, self.0, self.1)?.as_slice() {
+            match search::final_states(spec, self.0, self.1, self.2)?.as_slice() {
                 [state] => Some((spec.as_initial(*state)?, spec.show(*state))),
                 _ => None,
             }
         }
     }
-    with_spec(model, deeds, options, Finals(deeds, options.configurations_max))
+    work.spend_on_operations(deeds.len());
+    with_spec(model, deeds, options, Finals(deeds, options.configurations_max, work))
 }

@@ -17,6 +17,7 @@ mod cache;
 mod plan;
 
 use super::spec::{Op, SearchResult, Spec};
+use super::work::Work;
 use cache::VisitedCache;
 use plan::{NONE, Plan, Required, plan};
 
@@ -70,6 +71,8 @@ struct Search<'s, S: Spec> {
     end: u32,
     furthest: u32,
     steps: u64,
+    /// Number of operations tried as the next step since `Work` was last charged.
+    tried: u64,
 }
 
 /// Searches for a linearization of one object's operations.
@@ -77,14 +80,14 @@ struct Search<'s, S: Spec> {
 /// A short search decides most histories. If it does not, `Spec::refute` is tried. Next comes a much faster relaxed
 /// search, in which pending operations may repeat: if that finds no linearization, none exists. The full search runs
 /// last.
-pub(crate) fn solve<S: Spec>(spec: &mut S, deeds: &[Op<'_>], budget: u64) -> SearchResult {
+pub(crate) fn solve<S: Spec>(spec: &mut S, deeds: &[Op<'_>], budget: u64, work: &Work) -> SearchResult {
     let plan = match plan(spec, deeds) {
         Ok(plan) => plan,
         Err(reason) => return SearchResult::Unsupported(reason),
     };
     let state = spec.initial();
     let short = budget.min(SHORT_BUDGET + 4 * deeds.len() as u64);
-    let solved = Search::new(spec, plan.clone(), false).run(state, short);
+    let solved = Search::new(spec, plan.clone(), false).run(state, short, work);
     if solved != SearchResult::Exhausted || short == budget {
         return solved;
     }
@@ -92,17 +95,22 @@ pub(crate) fn solve<S: Spec>(spec: &mut S, deeds: &[Op<'_>], budget: u64) -> Sea
         return SearchResult::No(position);
     }
     if !plan.optional.is_empty() && spec.is_finite() {
-        let generous = Search::new(spec, plan.clone(), true).run(state, budget);
+        let generous = Search::new(spec, plan.clone(), true).run(state, budget, work);
         if matches!(generous, SearchResult::No(_)) {
             return generous;
         }
     }
-    Search::new(spec, plan, false).run(state, budget)
+    Search::new(spec, plan, false).run(state, budget, work)
 }
 
 /// Returns the object's possible states after all required operations, assuming that pending operations may repeat.
 /// Returns `None` if the budget is too small to find them all.
-pub(crate) fn final_states<S: Spec>(spec: &mut S, deeds: &[Op<'_>], budget: u64) -> Option<Vec<u32>> {
+pub(crate) fn final_states<S: Spec>(
+    spec: &mut S,
+    deeds: &[Op<'_>],
+    budget: u64,
+    work: &Work,
+) -> Option<Vec<u32>> {
     let plan = plan(spec, deeds).ok()?;
     let state = spec.initial();
     if plan.required.is_empty() {
@@ -110,7 +118,7 @@ pub(crate) fn final_states<S: Spec>(spec: &mut S, deeds: &[Op<'_>], budget: u64)
     }
     let mut search = Search::new(spec, plan, true);
     search.finals = Some(Vec::new());
-    matches!(search.run(state, budget), SearchResult::No(_)).then_some(search.finals?)
+    matches!(search.run(state, budget, work), SearchResult::No(_)).then_some(search.finals?)
 }
 
 impl<'s, S: Spec> Search<'s, S> {
@@ -137,16 +145,19 @@ impl<'s, S: Spec> Search<'s, S> {
             end: 0,
             furthest: 0,
             steps: 0,
+            tried: 0,
         }
     }
 
-    fn run(&mut self, initial: u32, budget: u64) -> SearchResult {
+    fn run(&mut self, initial: u32, budget: u64, work: &Work) -> SearchResult {
         let mut frames: Vec<Frame> = Vec::new();
         let mut arrival = Some((initial, NONE, NONE, 0));
         loop {
             if let Some((state, mut shadow, used, trail)) = arrival.take() {
                 self.steps += 1;
+                work.spend_on_configuration(std::mem::take(&mut self.tried));
                 if self.steps > budget
+                    || work.is_spent()
                     || self.steps.is_multiple_of(1024)
                         && self.spec.memory_words() + self.memory.size_in_words() > MEMORY_WORDS_MAX
                 {
@@ -255,6 +266,7 @@ impl<'s, S: Spec> Search<'s, S> {
         let position = self.plan.positions[self.end as usize];
         let target = self.plan.ends[self.end as usize];
         loop {
+            self.tried += 1;
             match *cursor {
                 Cursor::Target => {
                     *cursor = Cursor::Open(self.next[self.head()]);

@@ -3,6 +3,7 @@
 
 mod brute;
 mod chains;
+mod growth;
 mod mutated;
 mod pending;
 mod plain;
