@@ -3,7 +3,7 @@
 
 use crate::date::parse_timestamp;
 use crate::number::{self, DecimalSeparator};
-use crate::table::{Row, TableError, error_at, rows, separator};
+use crate::table::{Row, Table, TableError, error_at, separator};
 
 /// The arrival times read from a table, in row order.
 #[derive(Clone, Debug, PartialEq)]
@@ -28,10 +28,11 @@ const MIN_UNIX_TIME: f64 = 1e9;
 pub fn parse_arrival_times(text: &str) -> Result<ArrivalTimes, TableError> {
     let lines: Vec<&str> = text.lines().collect();
     let (separator, skipped) = separator(&lines);
-    let mut rows = rows(text, separator, skipped);
+    let table = Table::new(text, separator, skipped);
+    let mut rows = table.rows();
     let (heading, data) = find_header(&rows, &lines)?;
     let names = heading.map_or(Vec::new(), |heading| std::mem::take(&mut rows[heading].cells));
-    let mut rows = rows.split_off(data);
+    rows.drain(..data);
     if rows.is_empty() {
         return Err(TableError {
             line: 1,
@@ -46,10 +47,10 @@ pub fn parse_arrival_times(text: &str) -> Result<ArrivalTimes, TableError> {
     // Prefer `time` to a header such as `response_time`, which is a duration.
     let column = names.iter().position(|name| is_only_time(name));
     let column = column.or(names.iter().position(|name| is_time(name))).unwrap_or(0);
-    let heading = names.get(column).filter(|name| !name.is_empty()).cloned();
+    let heading = names.get(column).filter(|name| !name.is_empty()).map(|name| (*name).to_owned());
     let unit = unit(heading.as_deref().unwrap_or(""));
     let cells: Vec<(usize, &str)> =
-        rows.iter().map(|row| (row.line, row.cells.get(column).map_or("", String::as_str))).collect();
+        rows.iter().map(|row| (row.line, row.cells.get(column).copied().unwrap_or(""))).collect();
     if let Some((first, _)) = cells.iter().find_map(|(_, cell)| Some((*cell, parse_timestamp(cell)?))) {
         return parse_dates(&cells, first, &lines).map(|(values, origin)| ArrivalTimes {
             values,
@@ -125,7 +126,7 @@ fn find_header(rows: &[Row], lines: &[&str]) -> Result<(Option<usize>, usize), T
     let texts = rows.iter().position(|row| !is_text(row)).unwrap_or(rows.len());
     let is_wide = rows.get(texts).is_some_and(|row| row.cells.len() > 1);
     let is_title = |row: &Row| match is_wide {
-        true => row.cells.iter().skip(1).all(String::is_empty),
+        true => row.cells.iter().skip(1).all(|cell| cell.is_empty()),
         false => row.cells.iter().any(|cell| cell.contains(' ')),
     };
     let is_named = |row: usize| !is_wide || rows[row].cells.first().is_some_and(|name| is_time(name));
@@ -133,7 +134,7 @@ fn find_header(rows: &[Row], lines: &[&str]) -> Result<(Option<usize>, usize), T
     let heading = rows[..texts].iter().position(|row| !is_title(row)).or(last);
     let data = heading.map_or(texts, |heading| heading + 1);
     for row in &rows[..data] {
-        let cell = row.cells.first().map_or("", String::as_str);
+        let cell = row.cells.first().copied().unwrap_or("");
         let is_damaged = MISSING.contains(&cell.to_lowercase().as_str())
             || (cell.starts_with('#') && cell.len() > 1 && !cell.starts_with("# "))
             || (cell.is_empty() && !row.cells.iter().any(|name| is_time(name)))
@@ -160,14 +161,18 @@ fn is_almost_number(cell: &str) -> bool {
 
 /// Uses the header to interpret rows such as `0,25` or `1,200.5`. Such a row is one number if the header has one
 /// column, and two cells if it has more. Without a header the row is ambiguous, which is an error.
-fn join_decimal_commas(rows: &mut [Row], names: &[String], lines: &[&str]) -> Result<(), TableError> {
-    let whole = |row: &Row| lines.get(row.line - 1).map_or("", |line| line.trim()).to_owned();
+fn join_decimal_commas<'a>(
+    rows: &mut [Row<'a>],
+    names: &[&str],
+    lines: &[&'a str],
+) -> Result<(), TableError> {
+    let whole = |row: &Row| lines.get(row.line - 1).copied().map_or("", str::trim);
     let is_number = |row: &Row| {
         let text = whole(row);
-        number::parse(&text, DecimalSeparator::Point)
-            .or(number::parse(&text, DecimalSeparator::Comma))
+        number::parse(text, DecimalSeparator::Point)
+            .or(number::parse(text, DecimalSeparator::Comma))
             .is_some()
-            || parse_timestamp(&text).is_some()
+            || parse_timestamp(text).is_some()
     };
     let Some(first) = rows.iter().position(|row| row.cells.len() > 1) else { return Ok(()) };
     let is_ambiguous = names.is_empty() && (are_split_numbers(rows) || are_split_dates(rows));
@@ -175,7 +180,8 @@ fn join_decimal_commas(rows: &mut [Row], names: &[String], lines: &[&str]) -> Re
         return Ok(());
     }
     if names.is_empty() {
-        let text = if is_ambiguous { rows[first].cells[..2].join(",") } else { whole(&rows[first]) };
+        let text =
+            if is_ambiguous { rows[first].cells[..2].join(",") } else { whole(&rows[first]).to_owned() };
         let reason = format!(
             "\"{text}\" is one number or two columns; write a decimal point, or put a heading such as \"time,size\" above"
         );
@@ -188,7 +194,7 @@ fn join_decimal_commas(rows: &mut [Row], names: &[String], lines: &[&str]) -> Re
 /// Returns true if the first two cells of every row look like one number split at its decimal comma, as in `0,25,/a`.
 /// Both cells must be digits, and the joined numbers must increase.
 fn are_split_numbers(rows: &[Row]) -> bool {
-    let digits = |cell: &String| cell.parse::<u32>().ok();
+    let digits = |cell: &str| cell.parse::<u32>().ok();
     let parts = |row: &Row| match row.cells.as_slice() {
         [whole, decimals, ..] if decimals.len() <= 6 => {
             Some((digits(whole)?, format!("0.{decimals}").parse::<f64>().ok()?))
@@ -217,7 +223,7 @@ fn are_split_dates(rows: &[Row]) -> bool {
 }
 
 /// Rejects an unclosed quotation mark, and rows with more cells than the header.
-fn validate_rows(rows: &[Row], names: &[String], lines: &[&str]) -> Result<(), TableError> {
+fn validate_rows(rows: &[Row], names: &[&str], lines: &[&str]) -> Result<(), TableError> {
     let filled = |row: &Row| row.cells.iter().rposition(|cell| !cell.is_empty()).map_or(0, |last| last + 1);
     let is_open = |row: &&Row| row.cells.last().is_some_and(|cell| cell.contains('\n'));
     if let Some(row) = rows.last().filter(is_open) {
@@ -296,7 +302,7 @@ fn decimal_separator(
         }
     }
     let proof =
-        |cell: &String| number::infer_separator(cell).filter(|sign| number::parse(cell, *sign).is_some());
+        |cell: &str| number::infer_separator(cell).filter(|sign| number::parse(cell, *sign).is_some());
     let mut others = rows.iter().flat_map(|row| &row.cells).filter_map(|cell| Some((proof(cell)?, "")));
     if let (None, Some(first)) = (found, others.next())
         && others.all(|other| other == first)

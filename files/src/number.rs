@@ -1,5 +1,7 @@
 //! Numbers as spreadsheets write them: `0.25`, `0,25`, `1,200.5`, `1.200,5`.
 
+use std::borrow::Cow;
+
 /// The decimal separator of a column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DecimalSeparator {
@@ -50,16 +52,21 @@ pub(crate) fn parse(text: &str, sign: DecimalSeparator) -> Option<f64> {
         Some((whole, fraction)) => (whole, Some(fraction)),
         None => (text, None),
     };
-    let groups: Vec<&str> = whole.trim_start_matches(['-', '+']).split(sign.thousands()).collect();
-    let is_group = |group: &&str| group.len() == 3 && group.bytes().all(|byte| byte.is_ascii_digit());
-    if groups.len() > 1 && !((1..=3).contains(&groups[0].len()) && groups[1..].iter().all(is_group)) {
+    let mut groups = whole.trim_start_matches(['-', '+']).split(sign.thousands());
+    let is_group = |group: &str| group.len() == 3 && group.bytes().all(|byte| byte.is_ascii_digit());
+    let is_grouped = whole.contains(sign.thousands());
+    if is_grouped
+        && !(groups.next().is_some_and(|first| (1..=3).contains(&first.len())) && groups.all(is_group))
+    {
         return None;
     }
-    let mut plain = whole.replace(sign.thousands(), "");
-    if let Some(fraction) = fraction {
-        plain.push('.');
-        plain.push_str(fraction);
-    }
+    let plain: Cow<'_, str> = if is_grouped || sign == DecimalSeparator::Comma {
+        let mut plain = whole.replace(sign.thousands(), "");
+        plain.extend(fraction.into_iter().flat_map(|fraction| [".", fraction]));
+        plain.into()
+    } else {
+        text.into()
+    };
     let is_plain = |byte: u8| byte.is_ascii_digit() || matches!(byte, b'.' | b'-' | b'+' | b'e' | b'E');
     let number = plain.parse::<f64>().ok().filter(|number| number.is_finite());
     number.filter(|_| plain.bytes().all(is_plain))

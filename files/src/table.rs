@@ -21,10 +21,61 @@ impl fmt::Display for TableError {
     }
 }
 
+/// The cells of a table, trimmed and unquoted. They share one string, because a table may have millions.
+pub(crate) struct Table {
+    text: String,
+    /// The end of each cell in `text`.
+    ends: Vec<usize>,
+    /// The line number and the number of cells of each row.
+    rows: Vec<(usize, usize)>,
+}
+
 /// A non-empty row.
-pub(crate) struct Row {
+pub(crate) struct Row<'a> {
     pub(crate) line: usize,
-    pub(crate) cells: Vec<String>,
+    pub(crate) cells: Vec<&'a str>,
+}
+
+impl Table {
+    /// Splits `text` into cells, after the first `skipped` rows.
+    pub(crate) fn new(text: &str, separator: u8, skipped: usize) -> Table {
+        let mut reader = csv::ReaderBuilder::new()
+            .has_headers(false)
+            .flexible(true)
+            .delimiter(separator)
+            .from_reader(text.as_bytes());
+        let mut table = Table { text: String::with_capacity(text.len()), ends: Vec::new(), rows: Vec::new() };
+        let mut record = csv::StringRecord::new();
+        // Reading from a `&str` has no I/O or UTF-8 errors.
+        let mut read = |record: &mut csv::StringRecord| reader.read_record(record).unwrap_or(false);
+        for _ in 0..skipped {
+            read(&mut record);
+        }
+        while read(&mut record) {
+            record.iter().for_each(|cell| table.push(cell));
+            table.rows.push((record.position().map_or(1, |position| position.line() as usize), record.len()));
+        }
+        table
+    }
+
+    /// Adds a trimmed cell, with no-break spaces and Unicode minus signs replaced by ASCII.
+    fn push(&mut self, cell: &str) {
+        self.text.extend(cell.trim().chars().map(|character| match character {
+            '\u{a0}' => ' ',
+            '\u{2212}' => '-',
+            other => other,
+        }));
+        self.ends.push(self.text.len());
+    }
+
+    /// Returns the rows that are not empty.
+    pub(crate) fn rows(&self) -> Vec<Row<'_>> {
+        let mut start = 0;
+        let mut cells = self.ends.iter().map(|end| &self.text[std::mem::replace(&mut start, *end)..*end]);
+        let rows =
+            self.rows.iter().map(|&(line, count)| Row { line, cells: cells.by_ref().take(count).collect() });
+        rows.filter(|row| row.cells.iter().any(|cell| !cell.is_empty())).collect()
+    }
 }
 
 /// Returns the column delimiter and the number of lines to skip. Uses a spreadsheet's `sep=;` line if present, or else
@@ -62,27 +113,6 @@ fn char_after_date(line: &str) -> Option<char> {
     let decimals = rest.strip_prefix(',').map(|rest| rest.trim_start_matches(|c: char| c.is_ascii_digit()));
     let behind = decimals.and_then(|rest| rest.chars().next()).filter(|c| [';', '\t', '|'].contains(c));
     behind.or(rest.chars().next())
-}
-
-pub(crate) fn rows(text: &str, separator: u8, skipped: usize) -> Vec<Row> {
-    let mut reader = csv::ReaderBuilder::new()
-        .has_headers(false)
-        .flexible(true)
-        .delimiter(separator)
-        .trim(csv::Trim::All)
-        .from_reader(text.as_bytes());
-    // Reading from a `&str` has no I/O or UTF-8 errors.
-    let records = reader.records().flatten().skip(skipped);
-    let rows = records.map(|record| Row {
-        line: record.position().map_or(1, |position| position.line() as usize),
-        cells: record.iter().map(clean).collect(),
-    });
-    rows.filter(|row| row.cells.iter().any(|cell| !cell.is_empty())).collect()
-}
-
-/// Trims a cell and replaces no-break spaces and Unicode minus signs with ASCII.
-fn clean(cell: &str) -> String {
-    cell.replace('\u{a0}', " ").replace('\u{2212}', "-").trim().to_owned()
 }
 
 /// Builds an error that points at `cell` in the given line.

@@ -1,10 +1,9 @@
 //! Parses and validates scenario text. A scenario that loads successfully can always be run.
 
-use std::path::Path;
-
 use sim_core::records::fingerprint::content_hash;
-use sim_core::{Describe as _, Load, Ratio, SimDuration};
+use sim_core::{Describe as _, Ratio};
 
+use crate::format::arrivals::{Arrivals, Layout, serialize_apart};
 use crate::format::error::ScenarioError;
 use crate::format::header_comment::Header;
 use crate::format::library::comment_of;
@@ -36,20 +35,6 @@ pub struct ValidScenario {
     pub seed: Option<u64>,
 }
 
-/// Arrival times for one client group, read from a CSV file that the scenario references.
-struct Arrivals {
-    /// Path of the file, for messages.
-    file: String,
-    /// The override that inlines the arrivals: `clients[0].load=Replay([…])`.
-    override_line: String,
-    /// The arrival times.
-    instants: Vec<SimDuration>,
-    /// Header of the CSV column that contains the times.
-    heading: Option<String>,
-    /// The date that counts as second 0.
-    origin: Option<String>,
-}
-
 impl ValidScenario {
     /// Returns the default seed: the capsule's, else the scenario's, else 1.
     #[must_use]
@@ -63,7 +48,7 @@ impl ValidScenario {
     /// # Errors
     /// Describes the syntax or validation error and its location.
     pub fn parse(name: &str, text: &str, overrides: &[String]) -> Result<ValidScenario, ScenarioError> {
-        let arrivals = arrivals(name, text)?;
+        let arrivals = Arrivals::read_all(name, text)?;
         let mut scenario = match read(name, text, &arrivals, overrides) {
             Ok(scenario) => scenario,
             Err(wrong) => read_with_defaults(name, text, &arrivals, overrides).ok_or(wrong)?,
@@ -78,6 +63,7 @@ impl ValidScenario {
         // Re-serialize only if arrival files must be inlined, since that loses comments and formatting.
         let text = match arrivals.as_slice() {
             [] => text.to_string(),
+            _ if overrides.is_empty() => scenario.to_text(),
             _ => read(name, text, &arrivals, &[])?.to_text(),
         };
         let end = scenario.run.duration;
@@ -203,78 +189,19 @@ fn warnings(scenario: &Scenario) -> Vec<String> {
     found
 }
 
-impl Arrivals {
-    /// Returns a note that summarizes how the arrivals file was interpreted.
-    fn note(&self, end: SimDuration) -> String {
-        let (file, count) = (&self.file, self.instants.len());
-        let seconds = |instant: Option<&SimDuration>| instant.map_or(0.0, |instant| instant.as_secs_f64());
-        let (first, last) = (seconds(self.instants.first()), seconds(self.instants.last()));
-        let late = self.instants.iter().filter(|instant| **instant > end).count();
-        let arrivals = if count == 1 { "arrival" } else { "arrivals" };
-        let column = match &self.heading {
-            Some(name) if name != "time" => format!(" (column \"{name}\")"),
-            _ => String::new(),
-        };
-        let since = self.origin.as_ref().map_or(String::new(), |origin| format!(" after {origin}"));
-        match late {
-            0 => format!("{file}: {count} {arrivals}, {first} s to {last} s{since}{column}"),
-            _ => format!(
-                "{file}: {count} {arrivals}, {first} s to {last} s{since}{column}; {late} of them after the end of the run at {} s",
-                end.as_secs_f64()
-            ),
-        }
-    }
-}
-
-/// Reads the CSV files of arrival times that the scenario references.
-fn arrivals(name: &str, text: &str) -> Result<Vec<Arrivals>, Box<Diagnostic>> {
-    if !text.contains("ReplayCsv") {
-        return Ok(Vec::new());
-    }
-    let document = Document::parse(text, name, Scenario::SHAPE, &[])?;
-    let scenario = document.read::<Scenario>()?;
-    let mut all = Vec::new();
-    for (i, group) in scenario.clients.iter().enumerate() {
-        let Load::ReplayCsv(file) = &group.load else { continue };
-        let path = format!("clients[{i}].load");
-        let beside = Path::new(name).parent().unwrap_or(Path::new("")).join(file);
-        let read =
-            files::read(&beside).map_err(|reason| format!("cannot read {}: {reason}", beside.display()));
-        let found = read.as_ref().ok().and_then(|csv| files::parse_arrival_times(csv).ok());
-        let (heading, origin) = found.map_or((None, None), |found| (found.heading, found.origin));
-        let load = read
-            .and_then(|csv| {
-                Load::replay_csv(&csv).map_err(|reason| format!("{}, {reason}", beside.display()))
-            })
-            .map_err(|reason| document.error_at(&path, &reason, &[]))?;
-        let line = format!("{path}={}", ron::ser::to_string(erased(&load)).unwrap_or_default());
-        let Load::Replay(instants) = load else { continue };
-        all.push(Arrivals {
-            file: beside.display().to_string(),
-            override_line: line,
-            instants,
-            heading,
-            origin,
-        });
-    }
-    Ok(all)
-}
-
 fn read(
     name: &str,
     text: &str,
     arrivals: &[Arrivals],
     overrides: &[String],
 ) -> Result<Scenario, Box<Diagnostic>> {
-    let recorded = arrivals.iter().map(|arrivals| (arrivals.file.as_str(), arrivals.override_line.as_str()));
     if let Some((line, problem)) = overrides.iter().find_map(|line| Some((line, presets::unknown(line)?))) {
         return Err(Diagnostic::new(problem, &[Source { label: "--set".into(), text: line.clone() }]));
     }
-    let set: Vec<_> = overrides.iter().map(|line| presets::expanded(line)).collect();
-    let set = set.iter().map(|line| ("--set", line.as_ref()));
-    let document = Document::parse_labeled(text, name, Scenario::SHAPE, recorded.chain(set))?
-        .expand("faults", presets::lines)?;
+    let set: Vec<String> = overrides.iter().map(|line| presets::expanded(line).into_owned()).collect();
+    let document = Document::parse(text, name, Scenario::SHAPE, &set)?.expand("faults", presets::lines)?;
     let mut scenario = with_model_size(document.read::<Scenario>()?);
+    arrivals.iter().for_each(|arrivals| arrivals.insert_into(&mut scenario));
     fit_cluster(&mut scenario, name, text, overrides);
     if overrides.iter().any(|line| line.trim_start().starts_with("checks")) {
         // A check added by an override replaces the `shows` check with the same name.
@@ -311,7 +238,8 @@ fn fit_cluster(scenario: &mut Scenario, name: &str, text: &str, overrides: &[Str
 }
 
 /// Applies the overrides to the scenario with all defaults written out. This lets an override address a field inside an
-/// omitted default, such as `cluster.disk.sync` when there is no `disk`. Returns `None` if that fails too.
+/// omitted default, such as `cluster.disk.sync` when there is no `disk`, or one of the times from a CSV file. Returns
+/// `None` if that fails too.
 fn read_with_defaults(
     name: &str,
     text: &str,
@@ -354,7 +282,17 @@ impl Scenario {
     /// Serializes the scenario as RON, including fields with default values.
     #[must_use]
     pub fn to_text(&self) -> String {
+        serialize_apart(self, Layout::Pretty, Scenario::standard_text)
+    }
+
+    /// Returns the scenario as RON with the standard field names.
+    pub(super) fn standard_text(&self) -> String {
         standard_text(&self.serialized(), Scenario::SHAPE)
+    }
+
+    /// Returns the scenario as the compact RON from which its hash is computed.
+    pub(super) fn hashed_text(&self) -> String {
+        with_former_names(&ron::ser::to_string(erased(self)).unwrap_or_default())
     }
 
     /// Returns the scenario as RON with serde's field names, some of which are aliases of the standard names.
@@ -382,10 +320,7 @@ impl Scenario {
             plain
         });
         let hashed = plain.as_ref().unwrap_or(self);
-        format!(
-            "{:016x}",
-            content_hash(&with_former_names(&ron::ser::to_string(erased(hashed)).unwrap_or_default()))
-        )
+        format!("{:016x}", content_hash(&serialize_apart(hashed, Layout::Compact, Scenario::hashed_text)))
     }
 
     /// Returns a copy without tags, for capsules, which are not part of the library.
@@ -482,6 +417,8 @@ mod tests {
         );
         assert_eq!(loaded.scenario.clients[0].count, 2);
         assert!(loaded.notes[0].contains("log.csv: 2 arrivals, 0.25 s to 2.5 s"), "{:?}", loaded.notes);
+        let longer = load(&path, &["clients[0].load+=3s".into()]).expect("a scenario").scenario;
+        assert_eq!(longer.clients[0].load, Load::Replay([250, 2500, 3000].map(SimDuration::ms).into()));
         // The loaded scenario embeds the data, so it does not need the file.
         std::fs::remove_file(folder.join("log.csv")).expect("a file");
         let again = ValidScenario::parse("elsewhere", &loaded.text, &loaded.overrides).expect("a scenario");

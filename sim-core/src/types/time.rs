@@ -163,13 +163,29 @@ impl Add for SimDuration {
 impl fmt::Display for Time {
     /// Formats as seconds with as many decimals as needed: `2.5s`, `0.000013s`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (whole, rest) = (self.0 / 1_000_000_000, self.0 % 1_000_000_000);
-        if rest == 0 {
-            return f.pad(&format!("{whole}s"));
-        }
-        let decimals = format!("{rest:09}");
-        f.pad(&format!("{whole}.{}s", decimals.trim_end_matches('0')))
+        pad_decimal(f, self.0, 9, "s")
     }
+}
+
+/// Writes `number` / 10^`decimals` without trailing zeros, and then `unit`.
+fn pad_decimal(f: &mut fmt::Formatter<'_>, mut number: u64, mut decimals: usize, unit: &str) -> fmt::Result {
+    while decimals > 0 && number.is_multiple_of(10) {
+        (number, decimals) = (number / 10, decimals - 1);
+    }
+    // Room for 20 digits, a point and a unit. The text grows from the end.
+    let mut text = [b'0'; 24];
+    let mut start = text.len() - unit.len();
+    text[start..].copy_from_slice(unit.as_bytes());
+    for place in 0..=decimals.max(number.checked_ilog10().unwrap_or(0) as usize) {
+        if place == decimals && place > 0 {
+            start -= 1;
+            text[start] = b'.';
+        }
+        start -= 1;
+        text[start] += (number % 10) as u8;
+        number /= 10;
+    }
+    f.pad(str::from_utf8(&text[start..]).map_err(|_| fmt::Error)?)
 }
 
 /// The accepted duration units and their lengths in nanoseconds.
@@ -187,19 +203,12 @@ const UNITS: [(&str, u64); 8] = [
 impl fmt::Display for SimDuration {
     /// Formats in the largest of s, ms, us and ns that gives a value of at least 1: `150ms`, `2.5s`, `0s`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (unit, size) = match self.0 {
-            0 => return f.pad("0s"),
-            n if n >= 1_000_000_000 => ("s", 1_000_000_000),
-            n if n >= 1_000_000 => ("ms", 1_000_000),
-            n if n >= 1_000 => ("us", 1_000),
-            _ => ("ns", 1),
-        };
-        let (whole, rest) = (self.0 / size, self.0 % size);
-        if rest == 0 {
-            return f.pad(&format!("{whole}{unit}"));
+        match self.0 {
+            0 | 1_000_000_000.. => pad_decimal(f, self.0, 9, "s"),
+            1_000_000.. => pad_decimal(f, self.0, 6, "ms"),
+            1_000.. => pad_decimal(f, self.0, 3, "us"),
+            _ => pad_decimal(f, self.0, 0, "ns"),
         }
-        let decimals = format!("{:0width$}", rest, width = size.ilog10() as usize);
-        f.pad(&format!("{whole}.{}{unit}", decimals.trim_end_matches('0')))
     }
 }
 
@@ -290,5 +299,8 @@ mod tests {
     fn display_is_short() {
         assert_eq!(Time(1_500_000_000).to_string(), "1.5s");
         assert_eq!(SimDuration::us(1_050).to_string(), "1.05ms");
+        assert_eq!([0, 13_000].map(|ns| Time(ns).to_string()), ["0s", "0.000013s"]);
+        assert_eq!([0, 10, 20_000].map(|ns| SimDuration(ns).to_string()), ["0s", "10ns", "20us"]);
+        assert_eq!(format!("{:>23}", SimDuration::FOREVER), " 18446744073.709551615s");
     }
 }
