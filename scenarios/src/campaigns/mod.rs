@@ -183,7 +183,6 @@ impl<'a> Campaign<'a> {
         let all =
             seeds.iter().flat_map(|seed| scenarios.iter().map(move |(index, own)| (seed, *index, *own)));
         let wanted = all.take_while(|_| !self.is_stopped());
-        crate::runner::malloc_warmup::keep_freed();
         let mut runs: Vec<(RunKey, T)> =
             crate::runner::parallel::with_jobs(self.jobs, || wanted.par_bridge().map(attempt).collect());
         runs.sort_by_key(|(key, _)| *key);

@@ -1,6 +1,6 @@
 //! Delta debugging: minimizes a list of items while a failure still reproduces.
 
-use rayon::iter::{IndexedParallelIterator, IntoParallelIterator, ParallelIterator};
+use crate::runner::parallel::par_find_first;
 
 /// Maximum number of chunks to split the items into. Slow runs use fewer. Chunks are not split further, even if they
 /// contain several items.
@@ -23,14 +23,14 @@ pub(super) fn ddmin<T: Clone + Send + Sync>(
     loop {
         // Later items depend on earlier items, so try removing the last chunk first.
         let ends: Vec<usize> = (1..=items.len()).rev().step_by(size).collect();
-        let found = ends.into_par_iter().by_exponential_blocks().find_map_first(|end| {
-            let start = end.saturating_sub(size);
-            let rest: Vec<T> = items[..start].iter().chain(&items[end..]).cloned().collect();
-            (rest.len() < items.len() && !rest.is_empty() && fails(&rest)).then_some(rest)
+        let without = |end: usize| [&items[..end.saturating_sub(size)], &items[end..]].concat();
+        let found = par_find_first(ends, |end| {
+            let rest = without(*end);
+            !rest.is_empty() && fails(&rest)
         });
         match found {
-            Some(rest) => {
-                items = rest;
+            Some(end) => {
+                items = without(end);
                 size = size.min(items.len().div_ceil(2)).max(1);
             }
             None if size <= min_chunk(&items) => return items,

@@ -13,7 +13,7 @@ use sim_core::records::fingerprint::content_hash;
 use sim_core::records::recording::Recording;
 use sim_core::{Crash, Fault, SimDuration, Target, Time, Trigger};
 
-use super::{Hunt, Trial, with_safety_checks};
+use super::{Hunt, Trial, with_safety_checks, without_bulk};
 use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;
 use crate::runner::Outcome;
@@ -78,8 +78,9 @@ pub fn search(
                 .map(|line| parent.iter().cloned().chain([line]).collect::<Vec<_>>())
                 .collect();
             for children in children.chunks(BATCH_SIZE) {
-                let run =
-                    |lines: &Vec<Perturbation>| (!stop.load(Ordering::Relaxed)).then(|| trial(lines).run());
+                let run = |lines: &Vec<Perturbation>| {
+                    (!stop.load(Ordering::Relaxed)).then(|| trial(lines).run().map(without_bulk))
+                };
                 let results = par_map(children, run);
                 if stop.load(Ordering::Relaxed) {
                     search.orders = seen.len();

@@ -212,7 +212,7 @@ impl<'a> Hunter<'a> {
         found.record_run(self.loaded, &trial, result.as_ref().map(|(outcome, _)| outcome));
         let Ok((outcome, states)) = result else { return };
         self.targets.observe(&outcome, &states);
-        if found.seen.add(coverage::features(&outcome.record).into_iter().chain(states.seen).collect()) {
+        if found.seen.add(states.seen) {
             self.corpus.push(trial);
         }
     }
@@ -246,11 +246,13 @@ impl Trial {
         Ok(attempt(&self.loaded()?, self.seed))
     }
 
-    /// Like `run`, but also collects the cluster states (roles and relative progress of the nodes) that the run
-    /// visited.
+    /// Like `run`, but also collects the run's coverage features, among them the cluster states (roles and relative
+    /// progress of the nodes) that it visited.
     fn run_watched(&self) -> Result<(Outcome, StateCoverage), String> {
         let mut states = StateCoverage::default();
-        Ok((run_observed(&self.loaded()?, self.seed, &mut states), states))
+        let outcome = run_observed(&self.loaded()?, self.seed, &mut states);
+        states.seen.extend(coverage::features(&outcome.record));
+        Ok((without_bulk(outcome), states))
     }
 
     fn loaded(&self) -> Result<ValidScenario, String> {
@@ -275,6 +277,14 @@ impl Trial {
             build: None,
         }
     }
+}
+
+/// Drops the large parts of an outcome that a hunt does not read. The thread that made the run then frees them, in
+/// parallel with other runs, and reuses their memory for its next run.
+fn without_bulk(mut outcome: Outcome) -> Outcome {
+    let record = &mut outcome.record;
+    (record.history, record.measures, record.agreed, outcome.metrics) = Default::default();
+    outcome
 }
 
 impl FaultTargets {
@@ -319,9 +329,9 @@ impl Hunt {
     /// Records a run: its changed settings, and either its failures or the reason that it has no verdict.
     fn record_run(&mut self, loaded: &ValidScenario, trial: &Trial, result: Result<&Outcome, &String>) {
         self.runs += 1;
-        let mut changed = settings::changed(&loaded.scenario, &trial.scenario);
-        changed.dedup_by_key(|change| change.setting);
-        changed.iter().for_each(|change| *self.changed.entry(change.setting.into()).or_default() += 1);
+        for path in settings::changed_paths(&loaded.scenario, &trial.scenario) {
+            *self.changed.entry(path.into()).or_default() += 1;
+        }
         let outcome = match result {
             Ok(outcome) => outcome,
             Err(reason) => return self.count_unjudged(Cause::Invalid, reason),
