@@ -59,8 +59,15 @@ pub fn past(loaded: &ValidScenario, seed: u64, line: Option<u64>) -> Result<Vec<
         return Err(format!("there is no line {line}: the trace has lines 1 to {}", causes.len()));
     }
     let before = |line: &u64| causes[*line as usize - 1];
-    let wanted: BTreeSet<u64> =
-        roots.iter().flat_map(|line| std::iter::successors(Some(*line), before)).collect();
+    let mut wanted: BTreeSet<u64> = BTreeSet::new();
+    for root in roots {
+        // The causes of a line that is already there are there too.
+        for line in std::iter::successors(Some(root), before) {
+            if !wanted.insert(line) {
+                break;
+            }
+        }
+    }
     // Also include the status changes and marks of these events. They are not causes, but they explain the events.
     let is_effect = |line: &TraceLine| {
         matches!(line.what, "status" | "mark") && line.cause.is_some_and(|cause| wanted.contains(&cause))

@@ -5,7 +5,7 @@
 //! and continued with one or all entities reseeded. Each continuation is called a future. The fraction of futures that
 //! still fail shows how inevitable the failure was at that instant.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::atomic::AtomicBool;
 
@@ -181,7 +181,7 @@ fn fault_roles(
         if !failing.is_empty() {
             return FaultRole::Luck(failing.len() as u64);
         }
-        FaultRole::Needed(first_missing(past, &lines(&ValidScenario::bare(without), judge.seed, Time::NEVER)))
+        FaultRole::Needed(first_missing(past, &without, judge.seed))
     };
     let mut parts = Vec::new();
     for (index, line) in scenario.faults.iter().enumerate() {
@@ -197,26 +197,23 @@ fn fault_roles(
     parts
 }
 
-/// Returns the first event in `story` that does not occur in `other`.
-fn first_missing(story: &[TraceLine], other: &[TraceLine]) -> Option<TraceLine> {
+/// Returns the first event in `story` that does not occur in the run of `other`.
+fn first_missing(story: &[TraceLine], other: &Scenario, seed: u64) -> Option<TraceLine> {
     fn event(line: &TraceLine) -> (&str, &str, &str, &str) {
         (&line.who, line.what, &line.peer, &line.text)
-    }
-    let mut counts: BTreeMap<_, usize> = BTreeMap::new();
-    for line in other {
-        *counts.entry(event(line)).or_default() += 1;
     }
     // Compare only messages, status changes, marks and drops. Other events are uninformative, or just happen at a
     // different time.
     let relevant = story.iter().filter(|line| matches!(line.what, "message" | "status" | "mark" | "drop"));
-    let mut lacks = relevant.filter(|line| match counts.get_mut(&event(line)) {
-        Some(left) if *left > 0 => {
-            *left -= 1;
-            false
+    let mut missing: Vec<&TraceLine> = relevant.collect();
+    let model = other.model.get();
+    let mut trace = Trace::new(names(other, model), Time::ZERO, |line: TraceLine| {
+        if let Some(index) = missing.iter().position(|sought| event(sought) == event(&line)) {
+            missing.remove(index);
         }
-        _ => true,
     });
-    lacks.next().cloned()
+    drive_until_panic(other, model, seed, Time::NEVER, Some(&mut trace));
+    missing.first().copied().cloned()
 }
 
 /// Returns the `count` seeds that follow `seed`.

@@ -2,7 +2,7 @@
 //! state.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
 use models::StateView;
@@ -107,13 +107,13 @@ impl RunIndex {
         })
     }
 
-    /// Returns whether `change` re-commits an entry that the node had already committed, as happens after a restart.
-    pub(super) fn is_recommit(&self, change: &StateChange) -> bool {
-        let same = |other: &StateChange| {
-            (&other.node, &other.field, &other.after) == (&change.node, &change.field, &change.after)
-        };
-        let mut earlier = self.changes.iter().take_while(|other| other.line < change.line);
-        change.is_committed && earlier.any(same)
+    /// Iterates over the changes, except those that commit an entry that the node had already committed, as happens
+    /// after a restart.
+    pub(super) fn changes_without_recommits(&self) -> impl Iterator<Item = &StateChange> {
+        let mut seen = BTreeSet::new();
+        self.changes.iter().filter(move |change| {
+            !change.is_committed || seen.insert((&change.node, &change.field, &change.after))
+        })
     }
 
     /// Describes the message, timer, request or boot that invoked the handler at `line`.
@@ -156,7 +156,8 @@ struct StateTracker<'a, L> {
     facts: Facts,
     /// Line id of the latest handler call, and whether it was a boot.
     event: Option<(u64, bool)>,
-    shown: BTreeMap<usize, (String, Fields)>,
+    /// Each node's name, and its latest fields and view of the agreed state.
+    shown: BTreeMap<usize, (String, Fields, String)>,
     changes: Vec<StateChange>,
     beliefs: Vec<(u64, String, String)>,
 }
@@ -196,13 +197,13 @@ impl<L: Fn(&AnyNode) -> StateSnapshot> Observer<AnyNode> for StateTracker<'_, L>
         let item = snapshot.as_slice().iter().filter(matters);
         let mut now: Fields = item.map(|field| ((field.name, field.item.clone()), field.clone())).collect();
         let name = || self.lines.borrow()[line as usize - 1].who.clone();
-        let (node, before) = self.shown.entry(step.node.index()).or_insert_with(|| (name(), now.clone()));
+        let (node, before, last_belief) =
+            self.shown.entry(step.node.index()).or_insert_with(|| (name(), now.clone(), String::new()));
         let belief: Vec<String> =
             snapshot.agreements().iter().map(|(name, item)| format!("{name} {item}")).collect();
         let belief = belief.join(", ");
-        let last =
-            self.beliefs.iter().rev().find(|(_, item, _)| item == node).map(|(.., belief)| belief.as_str());
-        if last.unwrap_or_default() != belief {
+        if *last_belief != belief {
+            last_belief.clone_from(&belief);
             self.beliefs.push((line, node.clone(), belief));
         }
         for (key, field) in &*before {

@@ -100,7 +100,9 @@ impl Explainer<'_> {
             seen.lines.iter().filter(|line| line.what == "status" && line.at >= first).collect();
         let mut won = 0;
         let mut candidates: BTreeMap<&str, u64> = BTreeMap::new();
+        let mut latest: BTreeMap<&str, &TraceLine> = BTreeMap::new();
         for line in &statuses {
+            let led = latest.insert(&line.who, line);
             let Some(Status { role, epoch: term }) = seen.facts.status(line.id) else { continue };
             let class = seen.facts.terminology.class_of(role);
             if class == RoleClass::Candidate {
@@ -110,12 +112,11 @@ impl Explainer<'_> {
                 won += usize::from(is_leading(line));
                 continue;
             }
-            let led = statuses.iter().rev().find(|earlier| earlier.id < line.id && earlier.who == line.who);
             let reason = line.cause.map_or(String::new(), |cause| seen.reason(cause));
             let text = match class {
                 RoleClass::Candidate => format!("{} stands for election in term {term} {reason}", line.who),
                 _ if is_leading(line) => format!("{} becomes {role} of term {term}", line.who),
-                _ if led.is_some_and(|earlier| is_leading(earlier)) => {
+                _ if led.is_some_and(is_leading) => {
                     format!("{} steps down {reason}", line.who)
                 }
                 _ => continue,

@@ -1,6 +1,7 @@
 //! Selects and merges the steps of a failure explanation.
 
-use std::collections::BTreeSet;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 
 use sim_core::nodes::Status;
 use sim_core::records::trace::TraceLine;
@@ -63,7 +64,11 @@ impl<'a> Explainer<'a> {
 
     /// Adds a step for each state change that `matters` accepts.
     pub(super) fn add_state_changes(&mut self, rank: Rank, matters: impl Fn(&StateChange) -> bool) {
-        for change in self.run.changes.iter().filter(|change| matters(change)) {
+        self.add_changes(rank, self.run.changes.iter().filter(|change| matters(change)));
+    }
+
+    fn add_changes(&mut self, rank: Rank, changes: impl Iterator<Item = &'a StateChange>) {
+        for change in changes {
             let content = StepContent::State(change, vec![&change.node], vec![&change.field.1]);
             self.drafts.push(DraftStep { rank, line: change.line, content, evidence: vec![change.line] });
         }
@@ -89,9 +94,8 @@ impl<'a> Explainer<'a> {
         let mut end = seen.lines.len() as u64;
         match subject.kind {
             Kind::Invariant => {
-                self.add_state_changes(Rank::Subject, |change| {
-                    !change.field.1.is_empty() && !seen.is_recommit(change)
-                });
+                let changes = seen.changes_without_recommits();
+                self.add_changes(Rank::Subject, changes.filter(|change| !change.field.1.is_empty()));
                 let leaders: Vec<u64> =
                     subject.nodes.iter().filter_map(|node| self.last_elected(node, end)).collect();
                 leaders.iter().for_each(|line| self.add_election(*line));
@@ -122,12 +126,12 @@ impl<'a> Explainer<'a> {
                 None => steps.push(draft),
             }
         }
-        while steps.len() > max_steps {
-            // Drop the earliest of the least important steps, since steps near the violation explain it best.
-            let lowest_rank = steps.iter().map(|draft| draft.rank).max();
-            let Some(index) = steps.iter().position(|draft| Some(draft.rank) == lowest_rank) else { break };
-            steps.remove(index);
-        }
+        // Among equally important steps keep the latest, since steps near the violation explain it best.
+        let mut ranked: Vec<(usize, DraftStep<'a>)> = steps.into_iter().enumerate().collect();
+        ranked.sort_by_key(|(index, draft)| (draft.rank, Reverse(*index)));
+        ranked.truncate(max_steps);
+        ranked.sort_by_key(|(index, _)| *index);
+        let steps: Vec<DraftStep<'a>> = ranked.into_iter().map(|(_, draft)| draft).collect();
         let ids: BTreeSet<u64> = steps.iter().flat_map(|draft| draft.evidence.iter().copied()).collect();
         let lines: Vec<_> = ids.into_iter().map(|id| self.run.line(id).clone()).collect();
         let step = |draft: DraftStep<'a>| {
@@ -215,11 +219,11 @@ impl<'a> Explainer<'a> {
 
     /// Adds the last change to each state field of the diverging replica.
     fn explain_divergence(&mut self, subject: &Subject) {
-        let changes = &self.run.changes;
-        let is_last = |change: &StateChange| {
-            let same = |other: &&StateChange| other.node == change.node && other.field == change.field;
-            changes.iter().rev().find(same).is_some_and(|last| last.line == change.line)
-        };
+        let mut last = BTreeMap::new();
+        for change in &self.run.changes {
+            last.insert((&change.node, &change.field), change.line);
+        }
+        let is_last = |change: &StateChange| last[&(&change.node, &change.field)] == change.line;
         self.add_state_changes(Rank::Subject, |change| {
             subject.nodes.contains(&change.node) && is_last(change)
         });

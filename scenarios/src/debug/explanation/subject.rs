@@ -1,6 +1,9 @@
 //! Identifies the operations, keys, log entries and nodes that a violation involves.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use checks::verdict::{Verdict, Witness};
+use sim_core::collections::FxIndexSet;
 use sim_core::records::recording::Field;
 use sim_core::{Answer, Call, Entry, Key, MicroOp, Outcome, Peer, Record, SimDuration, Time, Value};
 
@@ -112,8 +115,8 @@ impl Subject {
             self.operations.iter().filter_map(|index| all.get(*index)).filter(|_| self.kind == Kind::Replies);
         let sought = |read: &Entry| match returned_value(read) {
             Some(Value::List(values)) if self.operations.len() == 1 => {
-                let again = |(index, value): &(usize, &Value)| values[..*index].contains(value);
-                values.iter().enumerate().find(again).map(|(_, value)| value.clone())
+                let mut seen = FxIndexSet::default();
+                values.iter().find(|value| !seen.insert(*value)).cloned()
             }
             Some(Value::List(_) | Value::Nil) | None => None,
             Some(value) if read.operation.call.is_read_only() => Some(value.clone()),
@@ -137,15 +140,16 @@ impl Subject {
         self.kind = Kind::Measure;
         let measures = |name: &str| record.measures.get(name).map_or(&[][..], Vec::as_slice);
         if metric.starts_with("task_ms") {
+            let mut first_done: BTreeMap<i64, Time> = BTreeMap::new();
+            for measure in measures("task_done") {
+                first_done.entry(measure.value).or_insert(measure.at);
+            }
             let done = |entry: &Entry| match &entry.operation.call {
-                Call::Enqueue(Value::Int(task)) => {
-                    measures("task_done").iter().find(|measure| measure.value == *task)
-                }
+                Call::Enqueue(Value::Int(task)) => first_done.get(task),
                 _ => None,
             };
             let entries = record.history.entries.iter().enumerate();
-            let took =
-                entries.filter_map(|(index, entry)| Some((done(entry)?.at.since(entry.invoked), index)));
+            let took = entries.filter_map(|(index, entry)| Some((done(entry)?.since(entry.invoked), index)));
             self.operations = took.max().map(|(_, index)| index).into_iter().collect();
             return;
         }
@@ -154,12 +158,11 @@ impl Subject {
             None if metric.starts_with("false_positive") => "declared_dead",
             None => metric,
         };
-        let had_fault = |node: i64| {
-            let mut targets = record.faults.iter().flat_map(|fault| &fault.targets);
-            targets.any(|peer| !peer.is_client() && i64::from(peer.raw()) == node)
-        };
+        let targets = record.faults.iter().flat_map(|fault| &fault.targets);
+        let faulty: BTreeSet<i64> =
+            targets.filter(|peer| !peer.is_client()).map(|peer| peer.raw().into()).collect();
         let found = if name == "declared_dead" {
-            measures(name).iter().find(|measure| !had_fault(measure.value))
+            measures(name).iter().find(|measure| !faulty.contains(&measure.value))
         } else {
             let beyond = measures(name).iter().find(|measure| measure.value as f64 > max);
             beyond.or_else(|| measures(name).iter().max_by_key(|measure| measure.value))
