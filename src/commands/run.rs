@@ -1,5 +1,6 @@
 //! `squall run`: runs a scenario once, prints its verdict and metrics, and optionally writes a report.
 
+use std::mem::ManuallyDrop;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -104,10 +105,12 @@ pub fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
         let options = SummaryOptions { compared: args.check_determinism, all_metrics: args.metrics };
         (None, summary(&loaded, &outcome, &options))
     };
+    // The process ends next, which frees a large record faster than dropping it.
+    let outcome = ManuallyDrop::new(outcome);
     let write = |dir: &Path| {
         let mut written = match part {
             Some(part) => out_dir::write_partial_run(part, dir)?,
-            None => out_dir::write_run(&loaded, outcome, None, dir)?,
+            None => out_dir::write_run(&loaded, ManuallyDrop::into_inner(outcome), None, dir)?,
         };
         if args.slides {
             written.extend(out_dir::write_slides(dir)?);

@@ -2,6 +2,8 @@
 //!
 //! Errors use the field paths of the scenario file.
 
+use std::collections::BTreeMap;
+
 use checks::metric;
 use models::Delays;
 use sim_core::clients::retry::Backoff;
@@ -90,7 +92,7 @@ fn validate_model(scenario: &Scenario, model: &dyn AnyModel) -> Result<(), Inval
         InvalidSetting { error: ConfigError { path, ..error }, names: known }
     })?;
     validate_message_kinds(scenario, facts.message_kinds)?;
-    validate_changes(scenario, &world.names(), facts.message_kinds)?;
+    validate_changes(scenario, || world.names(), facts.message_kinds)?;
     validate_levels(scenario, model)?;
     let unknown = |UndefinedName { error, names }| InvalidSetting { error, names };
     // Validate names against the vocabulary of the node type, which is what the engine uses.
@@ -151,17 +153,27 @@ fn validate_message_kinds(scenario: &Scenario, sent: &[&str]) -> Result<(), Inva
 }
 
 /// Checks that fault IDs are unique and that `changes` refer to things that exist.
-fn validate_changes(scenario: &Scenario, names: &Names, sent: &[&str]) -> Result<(), InvalidSetting> {
+fn validate_changes(
+    scenario: &Scenario,
+    names: impl FnOnce() -> Names,
+    sent: &[&str],
+) -> Result<(), InvalidSetting> {
     let ids = scenario.fault_ids();
+    let mut indexes = BTreeMap::new();
     for (index, id) in ids.iter().enumerate() {
-        if let Some(other) = ids[..index].iter().position(|earlier| earlier == id) {
+        if let Some(other) = indexes.insert(id, index) {
             let message = format!("faults[{other}] also has the id {id}; use another number");
             let error = ConfigError { path: format!("faults[{index}].id"), message };
             return Err(InvalidSetting { error, names: Vec::new() });
         }
     }
+    // A large cluster has many names, so list them only if they are needed.
+    if scenario.changes.is_empty() {
+        return Ok(());
+    }
+    let names = names();
     for (index, change) in scenario.changes.iter().enumerate() {
-        change.validate(names, sent, &ids).map_err(|(field, message, names)| {
+        change.validate(&names, sent, &ids).map_err(|(field, message, names)| {
             let path = format!("changes[{index}].{field}");
             InvalidSetting { error: ConfigError { path, message }, names }
         })?;

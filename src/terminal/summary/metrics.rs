@@ -40,25 +40,26 @@ const WARNINGS: [&str; 8] = [
 
 /// Formats the table of metrics, and the line that says whether latency reached a steady state.
 pub fn metrics(loaded: &ValidScenario, outcome: &Outcome, opening: &Header, show_all: bool) -> String {
-    let is_shown = |name: &str| show_all || is_default_metric(name, loaded, opening);
-    let is_resolution = |name: &str| {
-        let mut shown = outcome.metrics.keys().filter(|metric| is_shown(metric));
-        shown.any(|metric| {
-            resolution(metric, |name| outcome.metrics.get(name).copied())
-                .is_some_and(|(other, _)| other == name)
+    let judged: Vec<String> = loaded.scenario.all_checks().map(CheckSpec::name).collect();
+    let is_shown = |name: &str| show_all || is_default_metric(name, &judged, opening);
+    let resolutions: Vec<&str> = outcome
+        .metrics
+        .keys()
+        .filter_map(|metric| {
+            let (name, _) = resolution(metric, |name| outcome.metrics.get(name).copied())?;
+            is_shown(metric).then_some(name)
         })
-    };
-    metric_table(outcome, |name| is_shown(name) || is_resolution(name)) + &steady(outcome)
+        .collect();
+    metric_table(outcome, |name| is_shown(name) || resolutions.contains(&name)) + &steady(outcome)
 }
 
 /// Returns true if a metric is shown without `--metrics`: it is in `HEADLINES` or `WARNINGS`, or it is named by one of
-/// the scenario's checks or by the "look for" hint in the scenario's header comment.
-fn is_default_metric(name: &str, loaded: &ValidScenario, opening: &Header) -> bool {
-    let judged = |check: &CheckSpec| check.name().split(' ').any(|word| word == name);
+/// the `judged` checks or by the "look for" hint in the scenario's header comment.
+fn is_default_metric(name: &str, judged: &[String], opening: &Header) -> bool {
     HEADLINES.contains(&name)
         || WARNINGS.iter().any(|warning| MetricDescriptor::neutral(warning, "").matches(name))
         || opening.look_for.contains(&format!("`{name}`"))
-        || loaded.scenario.all_checks().any(judged)
+        || judged.iter().any(|check| check.split(' ').any(|word| word == name))
 }
 
 /// Formats the metrics that `is_told` selects. If it selects fewer than 3, the first 12 metrics are shown too. A footer

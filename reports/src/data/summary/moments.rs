@@ -1,5 +1,6 @@
 //! Selects three to six key moments of a run, by weighting candidate events and keeping the highest weights.
 
+use std::cmp::{max_by_key, min_by_key};
 use std::collections::BTreeMap;
 
 use checks::metric::availability::downtime::Downtime;
@@ -53,7 +54,8 @@ pub(super) fn moments(run: &Run<'_>, recording: Option<&Recording>) -> Vec<Momen
     rumor(run.record, &mut all);
     detection(run.record, &mut all);
     collapse(run.record, &mut all);
-    client_results(run, &mut all);
+    client_results(run.record, &mut all);
+    client_failures(run.record, &mut all);
     fallback_moments(run.record, &mut all);
     if let Some(recording) = recording {
         marks(recording, &mut all);
@@ -306,16 +308,21 @@ fn collapse(record: &Record, all: &mut Candidates) {
     all.add(if is_caused { 58 } else { 90 }, "answer", outage.from, text);
 }
 
-/// Adds moments for client results: the first reply, the first reply after a long gap, the slowest reply and the first
-/// failure.
-fn client_results(run: &Run<'_>, all: &mut Candidates) {
-    let record = run.record;
-    let mut ends: Vec<&Entry> = record.history.entries.iter().filter(|entry| entry.is_ok()).collect();
-    ends.sort_by_key(|entry| (entry.completed, entry.completed_index));
-    if let ([first, .., last], Some(Downtime { length, recovered: Some(at), .. })) =
-        (ends.as_slice(), Downtime::of(record))
+/// Adds moments for client results: the first reply, the first reply after a long gap and the slowest reply.
+fn client_results(record: &Record, all: &mut Candidates) {
+    let (mut count, mut extremes) = (0, None);
+    let end = |entry: &&Entry| (entry.completed, entry.completed_index);
+    let took = |entry: &&Entry| entry.completed.since(entry.invoked);
+    for entry in record.history.entries.iter().filter(|entry| entry.is_ok()) {
+        count += 1;
+        let (first, last, slowest) = extremes.unwrap_or((entry, entry, entry));
+        let slowest = max_by_key(slowest, entry, |entry| (took(entry), end(entry)));
+        extremes = Some((min_by_key(first, entry, end), max_by_key(last, entry, end), slowest));
+    }
+    if let Some((first, last, _)) = extremes.filter(|_| count > 1)
+        && let Some(Downtime { length, recovered: Some(at), .. }) = Downtime::of(record)
     {
-        let mean = last.completed.since(first.completed).0 / ends.len() as u64;
+        let mean = last.completed.since(first.completed).0 / count;
         if length.0 / 20 > mean {
             let text = format!("first answer after {} without one", duration(length.0 as f64));
             // Attribute the gap in replies to a fault that started during or shortly before it. A short gap without
@@ -334,19 +341,16 @@ fn client_results(run: &Run<'_>, all: &mut Candidates) {
             }
         }
     }
-    if let Some(first) = ends.first() {
-        all.add(
-            10,
-            "answer",
-            first.completed,
-            format!("first answer: {}", describe_reply(record, first, None)),
-        );
-    }
-    let took = |entry: &&Entry| entry.completed.since(entry.invoked);
-    if let Some(slowest) = ends.iter().copied().max_by_key(took) {
+    if let Some((first, _, slowest)) = extremes {
+        let text = format!("first answer: {}", describe_reply(record, first, None));
+        all.add(10, "answer", first.completed, text);
         let text = format!("slowest answer: {}", duration(took(&slowest).0 as f64));
         all.add(12, "answer", slowest.completed, text);
     }
+}
+
+/// Adds moments for the first failed operation, and for the first one after a fault.
+fn client_failures(record: &Record, all: &mut Candidates) {
     // Operations cut off by the end of the run are not failures.
     let failed = |entry: &&Entry| {
         matches!(entry.outcome, Outcome::Failed(reason) if reason != Reason::EndOfRun)

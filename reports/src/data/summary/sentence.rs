@@ -74,6 +74,9 @@ fn spread(record: &Record) -> Option<String> {
 
 /// Describes a partial outage, in which some clients had no success for a long time while the others were served.
 fn starved_clients(record: &Record) -> Option<String> {
+    if record.clients.len() < 2 {
+        return None;
+    }
     let waits = outage::longest_per_client(record);
     let longest = waits.iter().copied().max().filter(|longest| *longest >= SimDuration::ms(500))?;
     // Count as starved the clients that waited at least half as long as the longest wait, and as served those that
