@@ -1,9 +1,9 @@
 //! The atomic commitment invariant, checked after every step: no service commits a transaction that another has
 //! aborted.
 
-use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
+use sim_core::collections::FxIndexMap;
 use sim_core::{Involved, Observer, Peer, Step, Violation};
 
 use super::Member;
@@ -14,7 +14,7 @@ use super::service::State;
 #[derive(Clone, Debug, Default)]
 pub struct Invariants {
     /// For each transaction, whether it was committed, and the first service that decided.
-    decisions: BTreeMap<Tx, (bool, Peer)>,
+    decisions: FxIndexMap<Tx, (bool, Peer)>,
     involved: Option<Involved>,
 }
 

@@ -1,8 +1,9 @@
 //! A participant service: a small database with its part of each order, and the events that it publishes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use sim_core::collections::FxIndexMap;
 use sim_core::{Call, Context, Key, Node, Peer, Reply, Request, RequestId, SyncId, SyncResult, Value};
 
 use super::NodeConfig;
@@ -35,9 +36,9 @@ pub(super) struct Database {
     /// Orders that this service has completed, oldest first.
     pub(super) done: Vec<(Tx, Value)>,
     /// The state of each transaction known to this service.
-    pub(super) states: BTreeMap<Tx, (State, Order)>,
+    pub(super) states: FxIndexMap<Tx, (State, Order)>,
     /// The transactions whose state is `Prepared`.
-    prepared: BTreeSet<Tx>,
+    pub(super) prepared: BTreeSet<Tx>,
 }
 
 /// State of a transaction at a service.

@@ -4,11 +4,11 @@ use serde_json::{Value as Json, json};
 use sim_core::records::recording::StateSnapshot;
 
 use super::Member;
-use super::service::{Database, State};
+use super::service::Database;
 
 /// Returns the number of prepared transactions that await a decision.
 fn prepared(database: &Database) -> usize {
-    database.states.values().filter(|(state, _)| *state == State::Prepared).count()
+    database.prepared.len()
 }
 
 /// Returns a one-line summary of a node's state.
