@@ -28,7 +28,14 @@ pub fn half_width(variance: f64, count: usize) -> f64 {
     if count < 2 {
         return 0.0;
     }
-    t_distribution::quantile(0.975, (count - 1) as f64) * libm::sqrt(variance / count as f64)
+    thread_local! {
+        /// The last count and its quantile. A campaign summarizes many metrics over the same runs.
+        static LAST: std::cell::Cell<(usize, f64)> = const { std::cell::Cell::new((0, 0.0)) };
+    }
+    if LAST.get().0 != count {
+        LAST.set((count, t_distribution::quantile(0.975, (count - 1) as f64)));
+    }
+    LAST.get().1 * libm::sqrt(variance / count as f64)
 }
 
 #[cfg(test)]
