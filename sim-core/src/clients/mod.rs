@@ -21,6 +21,7 @@ mod route;
 pub mod script;
 pub(crate) mod session;
 pub(crate) mod timeouts;
+mod unique_values;
 pub mod workload;
 
 use serde::{Deserialize, Serialize};
