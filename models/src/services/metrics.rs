@@ -98,6 +98,7 @@ impl WorkerMetrics {
         (self.busy, self.since) = (workers, now);
     }
     /// Records the current queue length.
+    #[inline]
     pub(super) fn record_queue(&mut self, waiting: u32) {
         self.queue_max = self.queue_max.max(waiting);
     }

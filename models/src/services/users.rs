@@ -64,6 +64,7 @@ impl Users {
         caller.begin(number as u16, u64::from(slot), key, deadline.unwrap_or(Time::NEVER), ctx);
     }
 
+    #[inline]
     pub(super) fn baggage(&self, tag: u64) -> Option<Baggage> {
         self.pending.get(tag as usize)?.as_ref().map(|pending| pending.baggage)
     }

@@ -20,8 +20,8 @@ pub(super) fn compare(nodes: &[(Peer, &SwimNode)]) -> Replicas {
     }
     let mut disputed = vec![false; up.len()];
     for ((peer, node), (_, state)) in nodes.iter().zip(&mut found.states) {
-        for (index, (member, up)) in node.members().iter().zip(&up).enumerate() {
-            if (member.status != Status::Dead) != *up && index != peer.index() {
+        for (index, member) in node.members().iter().enumerate().filter(|(index, _)| *index != peer.index()) {
+            if (member.status != Status::Dead) != up[index] {
                 state.behind += 1;
                 disputed[index] = true;
             }

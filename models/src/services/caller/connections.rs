@@ -45,11 +45,13 @@ impl Connection {
     }
 
     /// Records that a call started on the connection.
+    #[inline]
     pub(crate) fn call_started(&mut self) {
         self.calls += 1;
     }
 
     /// Records that a call on the connection ended.
+    #[inline]
     pub(crate) fn call_ended(&mut self, now: Time) {
         (self.calls, self.idle_since) = (self.calls.saturating_sub(1), now);
     }

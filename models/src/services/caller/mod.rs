@@ -145,6 +145,7 @@ impl Caller {
     }
 
     /// Returns the probability that a request makes a call on this edge.
+    #[inline]
     pub(super) fn chance(&self, edge: u16) -> f64 {
         self.edges[usize::from(edge)].chance
     }
@@ -157,6 +158,7 @@ impl Caller {
     }
 
     /// Delivers a timer to an edge's policies.
+    #[inline]
     pub(super) fn wake(&mut self, edge: u16, token: Token, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
         self.acts.stack = edge;
@@ -188,6 +190,7 @@ impl Caller {
     }
 
     /// Picks an instance for an attempt and sends the attempt, connecting first if necessary.
+    #[inline]
     pub(super) fn send(
         &mut self,
         plan: &Plan,
@@ -247,6 +250,7 @@ impl Caller {
     }
 
     /// Sends the call message of an attempt whose instance is already chosen.
+    #[inline(always)]
     fn dispatch(
         &mut self,
         to: &Part,
@@ -342,6 +346,7 @@ impl Caller {
 
     /// Fast path of `on_reply`. If the edge has no policy to consult, ends the call directly and returns the tag that
     /// identifies the call.
+    #[inline]
     pub(super) fn on_reply_fast(
         &mut self,
         plan: &Plan,

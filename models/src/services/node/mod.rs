@@ -238,6 +238,7 @@ impl ServiceNode {
     }
 
     /// Returns the program that this node runs, if it is a service instance.
+    #[inline]
     fn program<'a>(&self, part: &'a Part) -> Option<&'a Program> {
         match (&self.role, &part.kind) {
             (Role::Server(server), PartKind::Service(_, program)) => {
@@ -274,6 +275,7 @@ impl ServiceNode {
         }
     }
 
+    #[inline]
     fn is_paused(&self) -> bool {
         matches!(&self.role, Role::Server(server) if server.paused)
     }
@@ -392,6 +394,7 @@ impl ServiceNode {
     }
 
     /// Handles a call to an instance, a topic or a database.
+    #[inline]
     fn on_call(&mut self, arrived: Time, from: Peer, call: &Message, part: &Part, ctx: &mut Ctx<'_>) {
         let Message::Call { attempt, edge, baggage, left, bytes: _, reply_bytes, tie, route } = *call else {
             return;

@@ -120,11 +120,13 @@ impl Queue {
 
     /// Returns the number of queued items.
     #[must_use]
+    #[inline]
     pub fn len(&self) -> u32 {
         self.len
     }
 
     #[must_use]
+    #[inline]
     pub fn is_empty(&self) -> bool {
         self.len == 0
     }
@@ -132,11 +134,13 @@ impl Queue {
     /// Returns whether new work may bypass the queue and go to a free worker: the queue is empty, and its discipline
     /// tracks no waiting times.
     #[must_use]
+    #[inline]
     pub fn can_bypass(&self) -> bool {
         self.len == 0 && matches!(self.discipline, Discipline::Fifo | Discipline::Lifo | Discipline::Priority)
     }
 
     /// Enqueues a work item. Only the `Priority` discipline uses `priority`.
+    #[inline]
     pub fn push(&mut self, work: u32, priority: u8, now: Time) {
         if self.len == 0 {
             self.empty_at = now;

@@ -17,7 +17,7 @@ use crate::services::timers::Wake;
 const MAX_EARLY_CANCELS: usize = 64;
 
 /// Length of a FIFO queue from which further calls are packed in the backlog.
-const PACK_FROM: u32 = 4_096;
+const PACK_FROM: u32 = 1_024;
 
 impl Server {
     /// Admits or rejects an incoming call.
@@ -57,6 +57,7 @@ impl Server {
     }
 
     /// Returns whether the load-shedding rules admit the call.
+    #[inline]
     fn passes_shedding(&mut self, origin: &NewJob, now: Time, spec: &ServiceSpec) -> bool {
         if spec.shed.is_empty() {
             return true;
@@ -78,6 +79,7 @@ impl Server {
     }
 
     /// Looks up the call's idempotency key. Returns the outcome to reply with if the call is a duplicate.
+    #[inline]
     fn duplicate_outcome(&mut self, origin: &NewJob, now: Time) -> Option<Outcome> {
         match self.dedup.as_mut()?.begin(origin.baggage.request, now) {
             KeyState::New => None,

@@ -38,7 +38,7 @@ pub(super) fn compare(nodes: &[(Peer, &QuorumNode)]) -> Replicas {
             let held = copies.iter().find(|copy| copy.replica == Some(*home)).map(|copy| copy.cell);
             let state = &mut found.states[index].1;
             state.versions = state.versions.max(held.map_or(0, |cell| cell.0.len() as u64));
-            if held != Some(&*all) {
+            if !held.is_some_and(|cell| cell.has_same_writes(&all)) {
                 state.behind += 1;
                 same = false;
             }
@@ -96,7 +96,7 @@ fn stored_cells<'n>(nodes: &[(Peer, &'n QuorumNode)]) -> Vec<StoredCell<'n>> {
 fn merged<'n>(copies: &[StoredCell<'n>], rule: Versions) -> Cow<'n, Cell> {
     let mut all = Cow::Borrowed(copies[0].cell);
     for copy in &copies[1..] {
-        if !copy.cell.0.iter().all(|version| all.covers(version, rule)) {
+        if !copy.cell.has_same_writes(&all) {
             all.to_mut().merge(copy.cell, rule);
         }
     }

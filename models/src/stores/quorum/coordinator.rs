@@ -343,7 +343,7 @@ impl QuorumNode {
             return;
         }
         let from = if all { 0 } else { op.cells.len() - 1 };
-        for (node, _) in op.cells[from..].iter().filter(|(_, cell)| *cell != op.merged) {
+        for (node, _) in op.cells[from..].iter().filter(|(_, cell)| !cell.has_same_writes(&op.merged)) {
             if op.replicas.contains(node) {
                 let (object, cell, epoch, of) = (op.object, op.merged.clone(), op.epoch, None);
                 let cause = Cause::Repair;

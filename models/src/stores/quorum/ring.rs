@@ -3,7 +3,7 @@
 //! Walking the ring from a key's position yields its preference list, followed by the substitutes for a sloppy quorum
 //! (§4.6). Other placement strategies choose the first nodes differently, then continue along the ring.
 
-use sim_core::Peer;
+use sim_core::{Key, Peer};
 use smallvec::SmallVec;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -13,6 +13,10 @@ use super::versions::Object;
 /// A short list of nodes, such as the replicas of a key.
 pub(super) type Peers = SmallVec<[Peer; 6]>;
 
+/// Number of keys, from 0, whose replicas a ring lists in advance. Workloads number their keys from 0, and the first
+/// are the most popular.
+const LISTED_KEYS: u64 = 128;
+
 /// A consistent-hash ring with virtual nodes.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Ring {
@@ -20,6 +24,8 @@ pub struct Ring {
     points: Vec<(u64, Peer)>,
     members: Vec<Peer>,
     first: Preferred,
+    /// The replicas of the first [`LISTED_KEYS`] keys. Empty if keys have many replicas.
+    listed: Vec<Peers>,
 }
 
 /// How the first nodes of a key's preference list are chosen. The other nodes follow in ring order.
@@ -51,7 +57,7 @@ impl Ring {
             }
         }
         points.sort_unstable();
-        Ring { points, members: members.to_vec(), first: Preferred::None }
+        Ring { points, members: members.to_vec(), first: Preferred::None, listed: Vec::new() }
     }
 
     /// Sets the placement strategy for keys with `replicas` copies.
@@ -63,7 +69,11 @@ impl Ring {
             Placement::Random => Preferred::Random(size.min(self.members.len())),
             Placement::Copysets { scatter } => Preferred::Groups(copysets(&self.members, size, scatter)),
         };
-        Ring { first, ..self }
+        let mut ring = Ring { first, listed: Vec::new(), ..self };
+        if (1..=ring.members.len().min(Peers::new().inline_size())).contains(&size) {
+            ring.listed = (0..LISTED_KEYS).map(|key| ring.preferred(Some(Key(key)), size)).collect();
+        }
+        ring
     }
 
     /// Returns the nodes that the placement strategy puts first for a key at position `from`.
@@ -109,6 +119,10 @@ impl Ring {
 
     /// Returns the first `count` members in preference order for a key.
     pub(super) fn preferred(&self, object: Object, count: usize) -> Peers {
+        let listed = object.and_then(|key| self.listed.get(usize::try_from(key.0).ok()?));
+        if let Some(nodes) = listed.filter(|nodes| nodes.len() == count) {
+            return Peers::from_slice(nodes);
+        }
         let from = ring_position(object);
         let mut nodes = self.first(from);
         nodes.truncate(count);

@@ -83,20 +83,12 @@ pub struct Stamp {
 }
 
 /// Causal context of a key: a version vector, plus individual writes (dots) beyond it.
-#[derive(Clone, Debug, Default, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CausalContext {
     /// Version vector: each actor's writes up to this counter are included.
     pub upto: BTreeMap<Actor, u64>,
     /// Individual writes that are included although some of their predecessors are not.
     pub dots: BTreeSet<Dot>,
-}
-
-impl PartialEq for CausalContext {
-    /// Avoids the maps' iterators for empty contexts, the only ones under the timestamp-based rules.
-    #[inline]
-    fn eq(&self, other: &CausalContext) -> bool {
-        if self.is_empty() { other.is_empty() } else { self.upto == other.upto && self.dots == other.dots }
-    }
 }
 
 impl Hash for CausalContext {
@@ -224,6 +216,11 @@ impl Cell {
     #[must_use]
     pub fn covers(&self, version: &Version, rule: Versions) -> bool {
         self.0.iter().any(|existing| version.replaced_by(existing, rule))
+    }
+
+    /// Returns whether both cells hold the same writes. Within a run, a stamp identifies its version.
+    pub(super) fn has_same_writes(&self, other: &Cell) -> bool {
+        self.0.len() == other.0.len() && self.0.iter().zip(&other.0).all(|(a, b)| a.stamp == b.stamp)
     }
 
     /// Returns a causal context covering all versions in the cell.

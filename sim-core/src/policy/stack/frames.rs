@@ -23,6 +23,7 @@ impl Token {
     pub fn from_raw(raw: u64) -> Token {
         Token(raw)
     }
+    #[inline]
     fn new(index: u32, generation: u32) -> Token {
         Token((u64::from(generation) << 32) | u64::from(index))
     }
@@ -74,6 +75,7 @@ pub(crate) struct Frames {
 
 impl Frames {
     /// Allocates the root frame of a new call and returns its index.
+    #[inline]
     pub(crate) fn root(&mut self, tag: u64, key: u64, deadline: Time, now: Time) -> u32 {
         let frame = Frame {
             generation: 0,
@@ -118,8 +120,8 @@ impl Frames {
         self.list[index as usize].tag
     }
 
-    /// Allocates a child of `parent` for the next layer and returns its index.
-    #[inline]
+    /// Allocates a child of `parent` for the next layer, counts it as one of the parent's tries, and returns its index.
+    #[inline(always)]
     pub(crate) fn child(&mut self, parent: u32, now: Time) -> u32 {
         let outer = self.list[parent as usize];
         let frame = Frame {
@@ -134,7 +136,8 @@ impl Frames {
             ..outer
         };
         let index = self.insert(frame);
-        self.list[parent as usize].first_child = index;
+        let outer = &mut self.list[parent as usize];
+        (outer.first_child, outer.tries) = (index, outer.tries + 1);
         index
     }
 
@@ -155,7 +158,7 @@ impl Frames {
     }
 
     /// Removes a frame without children from its parent and frees it.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn remove(&mut self, index: u32) -> Frame {
         let frame = self.list[index as usize];
         if frame.parent != NONE {

@@ -206,18 +206,27 @@ impl Stack {
 
     /// Creates a child of `frame` and passes it to the next layer.
     fn descend(&mut self, frame: u32, now: Time, rng: &mut Rng, actions: &mut PolicyActions) {
-        self.frames.get_mut(frame).tries += 1;
         let child = self.frames.child(frame, now);
         self.enter(child, now, rng, actions);
     }
 
-    /// Applies a frame's layer to the incoming call. Past the last layer, sends the attempt.
-    fn enter(&mut self, frame: u32, now: Time, rng: &mut Rng, actions: &mut PolicyActions) {
+    /// Passes the incoming call inward from `frame`, until a layer holds it back or its attempt is sent.
+    fn enter(&mut self, mut frame: u32, now: Time, rng: &mut Rng, actions: &mut PolicyActions) {
+        while self.apply_layer(frame, now, rng, actions) {
+            frame = self.frames.child(frame, now);
+        }
+    }
+
+    /// Applies a frame's layer to the incoming call, and returns whether the call passes on to the next layer. Past the
+    /// last layer, sends the attempt.
+    #[inline]
+    fn apply_layer(&mut self, frame: u32, now: Time, rng: &mut Rng, actions: &mut PolicyActions) -> bool {
         let token = self.frames.token(frame);
         let state = *self.frames.get(frame);
         let Some(layer) = self.layers.get_mut(state.layer as usize) else {
             if state.callee_deadline <= now {
-                return self.finished.push((token, Outcome::Timeout));
+                self.finished.push((token, Outcome::Timeout));
+                return false;
             }
             let root = self.frames.get_mut(state.root);
             root.sent += 1;
@@ -230,7 +239,7 @@ impl Stack {
                 deadline: state.callee_deadline,
                 twin,
             });
-            return;
+            return false;
         };
         let (passes, held) = match layer {
             LayerState::Timeout(span) => {
@@ -252,11 +261,10 @@ impl Stack {
             gate => admit(gate, frame, token, state.key, now, rng, actions),
         };
         self.frames.get_mut(frame).held = held;
-        match passes {
-            Ok(true) => self.descend(frame, now, rng, actions),
-            Ok(false) => {}
-            Err(outcome) => self.finished.push((token, outcome)),
-        }
+        passes.unwrap_or_else(|outcome| {
+            self.finished.push((token, outcome));
+            false
+        })
     }
 
     /// Returns whether an attempt is tied, with the token of the other request if that one is in flight.
