@@ -78,6 +78,10 @@ impl ConsistencyLevels {
     #[inline]
     pub(crate) fn draw(&self, call: &Call, rng: &mut Rng) -> Option<ConsistencyLevel> {
         let list = if call.is_read_only() { &self.reads } else { &self.writes };
+        if list.is_empty() {
+            rng.skip(1);
+            return None;
+        }
         let total: f64 = list.iter().map(|(_, weight)| weight).sum();
         let mut left = rng.unit() * total;
         let drawn = list.iter().find(|(_, weight)| {

@@ -5,7 +5,7 @@ use crate::clients::consistency_level::ConsistencyLevel;
 use crate::clients::middleware::OperationTokens;
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
-use crate::types::value::Operation;
+use crate::types::value::{Key, Operation};
 
 /// A pending operation.
 pub(crate) struct Op {
@@ -13,7 +13,9 @@ pub(crate) struct Op {
     pub(crate) entry: usize,
     /// Sequence number of the operation within its client.
     pub(crate) number: u64,
-    pub(crate) operation: Operation,
+    /// The key of the operation, which itself is in the history entry.
+    pub(crate) key: Option<Key>,
+    pub(crate) is_read_only: bool,
     pub(crate) level: Option<ConsistencyLevel>,
     /// Number of the latest attempt, from 1.
     pub(crate) attempt: u32,
@@ -54,14 +56,15 @@ impl Op {
     pub(crate) fn new(
         entry: usize,
         number: u64,
-        operation: Operation,
+        operation: &Operation,
         level: Option<ConsistencyLevel>,
     ) -> Op {
         let (attempt, tries, redirects, in_doubt, afresh) = (0, 0, 0, 0, 0);
         Op {
             entry,
             number,
-            operation,
+            key: operation.key,
+            is_read_only: operation.call.is_read_only(),
             level,
             attempt,
             tries,
@@ -108,6 +111,6 @@ impl Op {
     /// Returns true if the operation is a write and one of its attempts may have taken effect.
     #[inline]
     pub(crate) fn may_have_applied(&self) -> bool {
-        self.in_doubt != 0 && !self.operation.call.is_read_only()
+        self.in_doubt != 0 && !self.is_read_only
     }
 }

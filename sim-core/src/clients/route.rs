@@ -107,7 +107,7 @@ impl Router {
 
     #[inline(always)]
     fn target(&mut self, op: &Op) -> &mut Peer {
-        let is_local = self.routing == Routing::Near && op.operation.call.is_read_only();
+        let is_local = self.routing == Routing::Near && op.is_read_only;
         if is_local { &mut self.reads_from } else { &mut self.target }
     }
 

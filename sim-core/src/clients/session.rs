@@ -440,15 +440,13 @@ impl Clients {
 
     /// Records which history entry last revealed the value of the operation's key, if the workload needs it.
     #[inline(always)]
-    pub(crate) fn record_seen(&mut self, client: usize, process: u32, serial: u32, answer: &Answer) {
-        if !self.group(client).generator.needs_last_seen() {
+    pub(crate) fn record_seen(&mut self, client: usize, (index, entry): (usize, &Entry), answer: &Answer) {
+        if !self.group(client).generator.needs_last_seen()
+            || value_revealed_by(&entry.operation.call, answer).is_none()
+        {
             return;
         }
-        let Some(Op { operation, entry, .. }) = self.op_of(client, process, serial) else { return };
-        if value_revealed_by(&operation.call, answer).is_none() {
-            return;
-        }
-        let (key, index) = (operation.key, *entry as u32);
+        let (key, index) = (entry.operation.key, index as u32);
         let client = &mut self.list[client];
         match key {
             Some(key) => client.last_seen.set(key.0, index),
@@ -525,9 +523,8 @@ impl Clients {
 
     /// Returns the size of a request in bytes.
     #[inline]
-    pub(crate) fn request_bytes(&self, client: usize, operation: &Operation) -> u32 {
-        let values =
-            if operation.call.is_read_only() { 0 } else { self.group(client).generator.value_bytes() };
+    pub(crate) fn request_bytes(&self, client: usize, is_read_only: bool) -> u32 {
+        let values = if is_read_only { 0 } else { self.group(client).generator.value_bytes() };
         values.saturating_add(64)
     }
 

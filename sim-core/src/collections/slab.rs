@@ -100,6 +100,16 @@ impl<T> std::ops::Index<u32> for Slab<T> {
     }
 }
 
+impl<T> std::ops::IndexMut<u32> for Slab<T> {
+    #[inline(always)]
+    fn index_mut(&mut self, slot: u32) -> &mut T {
+        match &mut self.slots[slot as usize] {
+            Slot::Full(value) => value,
+            Slot::Free(_) => unreachable!("a slot is changed before it is taken"),
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::Slab;

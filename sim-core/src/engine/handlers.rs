@@ -15,6 +15,13 @@ use crate::types::time::Time;
 
 type ContextOf<'a, N> = Context<'a, <N as EngineNode>::Message, <N as EngineNode>::Timer>;
 
+/// The places from which a handler's input comes.
+struct Stores<'a, N: EngineNode> {
+    groups: &'a [Group<N>],
+    messages: &'a mut Slab<N::Message>,
+    requests: &'a mut Slab<Request>,
+}
+
 /// The result of an event. `Some` names a node whose handler has run, and still needs [`World::finish_handler`]. The
 /// frequent events leave that to the event loop, which has the only inlined copy.
 pub(super) type Handled = ControlFlow<Violation, Option<Peer>>;
@@ -38,13 +45,16 @@ impl<N: EngineNode> World<N> {
         match work {
             NodeInput::Boot => {
                 let group = usize::from(self.cold_slots[node.index()].group);
-                self.call_handler(node, |state, (groups, _), ctx| {
-                    *state = Some(N::start(&groups[group].config, ctx))
+                self.call_handler(node, |state, stores, ctx| {
+                    *state = Some(N::start(&stores.groups[group].config, ctx))
                 });
             }
             NodeInput::Request(request) => {
-                let handler = self.request_handler(&request);
-                self.call_if_up(node, request, handler);
+                let prepare = self.request_preparation(&request);
+                self.call_if_up(node, request, |state, mut request, ctx| {
+                    prepare(&mut request, ctx);
+                    state.handle_request(request, ctx);
+                });
             }
             work => self.call_if_up(node, work, N::work),
         }
@@ -84,39 +94,48 @@ impl<N: EngineNode> World<N> {
             return finished(self.deliver(to, NodeInput::Message { from, message }, observer));
         }
         observer.before_any(self.now)?;
-        self.call_handler(to, |state, (_, messages), ctx| {
+        self.call_handler(to, |state, stores, ctx| {
             let state = state.as_mut().expect("a message arrives only at a node that is up");
-            state.handle_message(from, messages.take(stored), ctx);
+            state.handle_message(from, stores.messages.take(stored), ctx);
         });
         ControlFlow::Continue(Some(to))
     }
 
-    /// Does what [`World::deliver_as`] does, for a request.
+    /// Does what [`World::deliver_message`] does, for a stored request.
     #[inline(always)]
     pub(super) fn deliver_request<O: Observer<N>>(
         &mut self,
-        node: Peer,
-        request: Request,
+        to: Peer,
+        stored: u32,
         observer: &mut O,
     ) -> Handled {
-        let handler = self.request_handler(&request);
-        self.deliver_as(node, request, observer, NodeInput::Request, handler)
+        if O::WANTS_DETAILS {
+            let request = self.requests.take(stored);
+            return finished(self.deliver(to, NodeInput::Request(request), observer));
+        }
+        observer.before_any(self.now)?;
+        let prepare = self.request_preparation(&self.requests[stored]);
+        self.call_handler(to, |state, stores, ctx| {
+            let state = state.as_mut().expect("a request arrives only at a node that is up");
+            prepare(&mut stores.requests[stored], ctx);
+            state.handle_request(stores.requests.take(stored), ctx);
+        });
+        ControlFlow::Continue(Some(to))
     }
 
-    /// Returns a call of `on_request` that tells the node whether the request may be a duplicate, and converts the
+    /// Returns a function that tells the node whether the request may be a duplicate, and converts the
     /// deadline to the node's clock.
     #[inline(always)]
-    fn request_handler(
+    fn request_preparation(
         &self,
         request: &Request,
-    ) -> impl FnOnce(&mut N, Request, &mut ContextOf<'_, N>) + use<N> {
+    ) -> impl FnOnce(&mut Request, &mut ContextOf<'_, N>) + use<N> {
         let (true_time, may_repeat) = (self.now, self.clients.may_be_duplicate(&request.id));
-        move |state, mut request, ctx| {
+        move |request, ctx| {
             if let Some(deadline) = &mut request.deadline {
                 *deadline = ctx.now + deadline.since(true_time);
             }
             ctx.may_repeat = may_repeat;
-            state.handle_request(request, ctx);
         }
     }
 
@@ -151,12 +170,12 @@ impl<N: EngineNode> World<N> {
         });
     }
 
-    /// Calls `handler` with a node's state, the node groups and the stored messages, and the node's context.
+    /// Calls `handler` with a node's state, the stores of its input, and the node's context.
     #[inline(always)]
     fn call_handler(
         &mut self,
         node: Peer,
-        handler: impl FnOnce(&mut Option<N>, (&[Group<N>], &mut Slab<N::Message>), &mut ContextOf<'_, N>),
+        handler: impl FnOnce(&mut Option<N>, Stores<'_, N>, &mut ContextOf<'_, N>),
     ) {
         let (slot, rest) = (&mut self.slots[node.index()], &mut self.cold_slots[node.index()]);
         let conditions;
@@ -177,7 +196,9 @@ impl<N: EngineNode> World<N> {
             disk: &mut rest.disk,
             effects: &mut self.effects,
         };
-        handler(&mut slot.state, (&self.groups, &mut self.messages), &mut context);
+        let stores =
+            Stores { groups: &self.groups, messages: &mut self.messages, requests: &mut self.requests };
+        handler(&mut slot.state, stores, &mut context);
     }
 }
 

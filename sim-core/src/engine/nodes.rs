@@ -195,12 +195,13 @@ impl<N: EngineNode> World<N> {
         &mut self,
         tie: u64,
         to: Peer,
-        slot: u32,
+        stored: u32,
         observer: &mut O,
     ) -> Handled {
-        let request = self.requests.take(slot);
-        let client = request.id.client;
+        let (id, content) = (self.requests[stored].id, content_hash(&self.requests[stored]));
+        let client = id.client;
         if self.network.blocks_arrival(client, to) {
+            self.requests.take(stored);
             self.network.counts.blocked += 1;
             return finished(self.record_drop(
                 tie,
@@ -211,13 +212,14 @@ impl<N: EngineNode> World<N> {
                 observer,
             ));
         }
-        self.hash_event(tie, Kind::Request, to, content_hash(&request));
+        self.hash_event(tie, Kind::Request, to, content);
         let slot = &self.slots[to.index()];
         let plain = slot.hardware.as_ref().is_none_or(|body| body.processor.is_bypassed());
         if slot.state.is_none() {
             // The machine is up but the process is down, so the connection is refused.
             self.network.counts.to_dead += 1;
-            self.send_reply(to, request.id, Reply::Rejected);
+            self.requests.take(stored);
+            self.send_reply(to, id, Reply::Rejected);
             return finished(self.notify_before(
                 observer,
                 &SimEvent::Dropped { from: client, to, kind: "request", why: None },
@@ -225,8 +227,9 @@ impl<N: EngineNode> World<N> {
         }
         self.network.counts.delivered += 1;
         if plain {
-            self.deliver_request(to, request, observer)
+            self.deliver_request(to, stored, observer)
         } else {
+            let request = self.requests.take(stored);
             finished(self.submit_task(to, (tie, Task::Input(NodeInput::Request(request))), observer))
         }
     }

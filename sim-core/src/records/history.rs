@@ -3,13 +3,11 @@
 //! The checkers in `checks` read the history and produce the verdicts. Histories imported from other tools use the same
 //! types.
 
-use std::mem;
-
 use serde::{Deserialize, Serialize};
 
 use crate::types::peer::Peer;
 use crate::types::time::Time;
-use crate::types::value::{Call, MicroOp, Operation, Value};
+use crate::types::value::{MicroOp, Operation, Value};
 
 /// The outcome of an operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -98,13 +96,12 @@ impl Outcome {
 }
 
 impl Entry {
-    /// Creates the entry of a pending operation, with a read as a placeholder for the operation.
-    /// [`Entry::set_operation`] later writes the real operation in place, which saves a move.
+    /// Creates the entry of a pending operation.
     #[inline(always)]
-    pub(crate) fn pending(process: u32, invoked: Time, invoked_index: u64) -> Entry {
+    pub(crate) fn pending(process: u32, operation: Operation, invoked: Time, invoked_index: u64) -> Entry {
         Entry {
             process,
-            operation: Operation { key: None, call: Call::Read },
+            operation,
             invoked,
             invoked_index,
             completed: Time::NEVER,
@@ -113,15 +110,6 @@ impl Entry {
             attempts: 0,
             answered_by: None,
         }
-    }
-
-    /// Replaces the placeholder with the real operation. Call at most once.
-    #[inline(always)]
-    pub(crate) fn set_operation(&mut self, operation: &Operation) {
-        debug_assert_eq!(self.operation.call, Call::Read, "it is said once");
-        self.operation.key = operation.key;
-        // The placeholder owns nothing, so skip its drop code.
-        mem::forget(mem::replace(&mut self.operation.call, operation.call.clone()));
     }
 
     /// Returns the result value if the operation succeeded and was not a transaction.

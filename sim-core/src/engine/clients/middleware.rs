@@ -47,7 +47,12 @@ impl<N: EngineNode> World<N> {
         let (now, tag) = (self.now, tag(process, serial));
         let mut rng = self.stack_rng(client, process, serial);
         let Some(op) = self.clients.op(client, process, serial) else { return ControlFlow::Continue(()) };
-        let key = coalescing_key(&op.operation.call, op.operation.key, op.level.is_none(), tag);
+        let key = coalescing_key(
+            &self.record.history.entries[op.entry].operation.call,
+            op.key,
+            op.level.is_none(),
+            tag,
+        );
         let Some(layers) = &mut self.clients.client(client).layers else { return ControlFlow::Continue(()) };
         let call = Call { tag, key, deadline: Time::NEVER };
         let root = layers.stack.begin(call, now, &mut rng, &mut layers.acts);
@@ -183,7 +188,7 @@ impl<N: EngineNode> World<N> {
         let Some(op) = self.clients.op(client, process, serial) else { return ControlFlow::Continue(()) };
         match reply {
             Reply::Told(answer, token) => {
-                let key = op.operation.key;
+                let key = op.key;
                 self.clients.store_token(client, process, key, token);
                 let received = Received::Answer(answer, from);
                 self.report_to_layers(
@@ -291,7 +296,8 @@ impl<N: EngineNode> World<N> {
         let (process, serial) = untag(tag);
         let Some(op) = self.clients.op(client, process, serial) else { return ControlFlow::Continue(()) };
         if let (true, Received::Answer(answer, from)) = (outcome.is_ok(), received) {
-            self.clients.record_seen(client, process, serial, answer);
+            let entry = op.entry;
+            self.clients.record_seen(client, (entry, &self.record.history.entries[entry]), answer);
             self.clients.follow(client, process, serial, *from);
             let end = Outcome::Ok(answer.clone());
             return self.end_operation(client, process, serial, end, Some(*from), observer);

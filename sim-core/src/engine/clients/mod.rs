@@ -154,16 +154,20 @@ impl<N: EngineNode> World<N> {
         let process = self.clients.take_process(client);
         let entry_index = self.record.history.entries.len();
         let (name, index) = (self.clients.process_id(client, process), self.counts.next_history_position());
-        vec_growth::push(&mut self.record.history.entries, || Entry::pending(name, self.now, index));
-        self.record.history.entries[entry_index].set_operation(&operation);
-        self.notify_before(observer, &SimEvent::Invoked(&self.record.history.entries[entry_index]))?;
-        let serial = self.clients.begin(client, process, || Op::new(entry_index, number, operation, level));
+        vec_growth::push(&mut self.record.history.entries, || {
+            Entry::pending(name, operation, self.now, index)
+        });
+        let entry = &self.record.history.entries[entry_index];
+        self.notify_before(observer, &SimEvent::Invoked(entry))?;
+        let serial =
+            self.clients.begin(client, process, || Op::new(entry_index, number, &entry.operation, level));
         if self.clients.client(client).layers.is_some() {
             return self.enter_layers(client, process, serial, observer);
         }
         self.send_attempt(client, process, serial, observer)
     }
 
+    #[inline]
     pub(super) fn schedule_invocation(&mut self, client: usize) {
         if let Some(at) = self.clients.next_arrival(client, self.now) {
             self.schedule_client(at, client, ClientAction::Invoke { client: client as u32 });
@@ -242,6 +246,7 @@ impl<N: EngineNode> World<N> {
     }
 
     /// Sends a new attempt over the network and returns its number. The request carries `deadline`, if there is one.
+    #[inline(always)]
     pub(super) fn transmit<O: Observer<N>>(
         &mut self,
         client: usize,
@@ -257,21 +262,28 @@ impl<N: EngineNode> World<N> {
         (op.sent_at, op.target) = (now, to);
         let id =
             RequestId { client: Peer::client(client as u32), process: name, serial, attempt: op.attempt };
-        let (operation, level, entry_index) = (op.operation.clone(), op.level, op.entry);
+        let Op { key, is_read_only, level, entry: entry_index, .. } = *op;
         self.record.history.entries[entry_index].attempts += 1;
         self.notify_before(observer, &SimEvent::Attempt { id, to })?;
         if id.attempt == 1 && self.plan.listens() {
             self.check_triggers(TriggerEvent::Asks(id.client), to);
         }
-        let token = self.clients.token(client, process, operation.key);
+        let token = self.clients.token(client, process, key);
         let token_bytes = token.as_ref().map_or(0, |token| token.len() as u32);
-        let bytes = self.clients.request_bytes(client, &operation) + token_bytes;
+        let bytes = self.clients.request_bytes(client, is_read_only) + token_bytes;
         match self.network.decide_delivery(&self.streams, id.client, to, bytes, "request", self.now) {
             // Clients use connections, so a duplicated packet does not duplicate the request.
             delivery @ (MessageDelivery::Deliver(after)
             | MessageDelivery::Twice(after, _)
             | MessageDelivery::Late(after, _)) => {
-                let slot = self.requests.insert(|| Request { id, operation, level, token, deadline });
+                let operation = &self.record.history.entries[entry_index].operation;
+                let slot = self.requests.insert(|| Request {
+                    id,
+                    operation: operation.clone(),
+                    level,
+                    token,
+                    deadline,
+                });
                 let (seq, mut at) = (self.client_seq(client), self.now + after);
                 if let MessageDelivery::Late(..) = delivery {
                     at = at.min(LATEST_TIME);

@@ -19,7 +19,9 @@ impl<N: EngineNode> World<N> {
         slot: u32,
         observer: &mut O,
     ) -> Flow {
-        let (id, reply, from) = self.replies.take(slot);
+        let &(id, ref reply, from) = &self.replies[slot];
+        let content = content_hash(&(id, reply));
+        let (_, reply, _) = self.replies.take(slot);
         if self.network.blocks_arrival(from, id.client) {
             self.network.counts.blocked += 1;
             return self.record_drop(
@@ -32,7 +34,7 @@ impl<N: EngineNode> World<N> {
             );
         }
         self.network.counts.delivered += 1;
-        self.hash_event(tie, Kind::Reply, id.client, content_hash(&(id, &reply)));
+        self.hash_event(tie, Kind::Reply, id.client, content);
         let (client, process) = self.clients.owner(id.process);
         let Some(op) = self.clients.op(client, process, id.serial) else { return ControlFlow::Continue(()) };
         if op.tokens.is_some() {
@@ -41,7 +43,7 @@ impl<N: EngineNode> World<N> {
         let answer = match reply {
             Reply::Done(answer) => answer,
             Reply::Told(answer, token) => {
-                let key = op.operation.key;
+                let key = op.key;
                 self.clients.store_token(client, process, key, token);
                 answer
             }
@@ -118,13 +120,13 @@ impl<N: EngineNode> World<N> {
         let Some(op) = self.clients.op(client, process, serial) else {
             return ControlFlow::Continue(());
         };
-        let took = now.since(op.began_at);
+        let (took, entry) = (now.since(op.began_at), op.entry);
         let guards = &mut self.clients.client(client).guards;
         if !guards.is_empty() {
             guards.took(took);
             self.report_to_guards(client, process, serial, true);
         }
-        self.clients.record_seen(client, process, serial, &answer);
+        self.clients.record_seen(client, (entry, &self.record.history.entries[entry]), &answer);
         self.clients.follow(client, process, serial, from);
         self.end_operation(client, process, serial, Outcome::Ok(answer), Some(from), observer)
     }

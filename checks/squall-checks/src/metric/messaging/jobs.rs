@@ -8,7 +8,7 @@ use crate::consistency::workloads::effects::call_value;
 use crate::metric::availability::in_flight::InFlight;
 use crate::metric::messaging::backlog;
 use crate::metric::{MetricDescriptor, Metrics};
-use crate::stats::summary::percentile;
+use crate::stats::summary::select_percentiles;
 
 pub(crate) const METRICS: &[MetricDescriptor] = &[
     MetricDescriptor::less("job_ms_p50", "median time from the request for a job until it is done"),
@@ -47,21 +47,25 @@ pub(crate) fn measure(record: &Record, in_flight: InFlight, metrics: &mut Metric
         Value::Int(job) if !ends.is_empty() => Some(ends.get(job).copied()),
         _ => None,
     };
-    let jobs: Vec<(&Entry, Option<Time>)> =
-        in_flight.others(record).filter_map(|entry| Some((entry, end(entry)?))).collect();
-    if jobs.is_empty() {
-        return;
-    }
-    let mut took: Vec<u64> =
-        jobs.iter().filter_map(|(entry, end)| Some((*end)?.since(entry.invoked).0)).collect();
-    took.sort_unstable();
-    let mut put = |name: &str, value: f64| _ = metrics.insert(name.to_string(), value);
-    for (name, share) in [("job_ms_p50", 0.5), ("job_ms_p99", 0.99), ("job_ms_max", 1.0)] {
-        if let Some(ns) = percentile(&took, share) {
-            put(name, ns as f64 / 1e6);
+    // The times of the finished jobs, and the entries of the others.
+    let (mut took, mut unfinished) = (Vec::new(), Vec::new());
+    for entry in in_flight.others(record) {
+        match end(entry) {
+            Some(Some(end)) => took.push(end.since(entry.invoked).0),
+            Some(None) => unfinished.push(entry),
+            None => {}
         }
     }
-    let mut undone = jobs.iter().filter(|(entry, end)| entry.is_ok() && end.is_none()).peekable();
+    let count = took.len() + unfinished.len();
+    if count == 0 {
+        return;
+    }
+    let mut put = |name: &str, value: f64| _ = metrics.insert(name.to_string(), value);
+    let percentiles = select_percentiles(&mut took, [0.5, 0.99, 1.0]);
+    for (name, ns) in ["job_ms_p50", "job_ms_p99", "job_ms_max"].into_iter().zip(percentiles) {
+        put(name, ns as f64 / 1e6);
+    }
+    let mut undone = unfinished.iter().filter(|entry| entry.is_ok()).peekable();
     match &backlog {
         Some(backlog) => {
             let waits = |entry: &Entry| {
@@ -69,13 +73,13 @@ pub(crate) fn measure(record: &Record, in_flight: InFlight, metrics: &mut Metric
                     .and_then(Value::as_int)
                     .is_some_and(|job| backlog.contains(&job))
             };
-            put("jobs_lost", undone.filter(|(entry, _)| !waits(entry)).count() as f64);
+            put("jobs_lost", undone.filter(|entry| !waits(entry)).count() as f64);
         }
         None if undone.peek().is_none() => put("jobs_lost", 0.0),
         // Without the backlog, a late job looks like a lost one.
         None => {}
     }
-    put("jobs_undone_share", (jobs.len() - took.len()) as f64 / jobs.len() as f64);
+    put("jobs_undone_share", unfinished.len() as f64 / count as f64);
 }
 
 #[cfg(test)]
