@@ -19,7 +19,7 @@ impl<T> SyncQueue<T> {
     }
 
     /// Holds `item` until the log is durable up to `ticket`.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn push(&mut self, ticket: Lsn, item: T) {
         assert!(self.items.back().is_none_or(|(last, _)| *last <= ticket), "tickets never decrease");
         self.items.push_back((ticket, item));
@@ -35,7 +35,9 @@ impl<T> SyncQueue<T> {
     /// it.
     #[inline]
     pub(crate) fn drop_last_if(&mut self, is_superseded: impl FnOnce(Lsn, &T) -> bool) {
-        self.items.pop_back_if(|(ticket, item)| is_superseded(*ticket, item));
+        if self.items.back().is_some_and(|(ticket, item)| is_superseded(*ticket, item)) {
+            self.items.pop_back();
+        }
     }
 
     pub(crate) fn is_empty(&self) -> bool {

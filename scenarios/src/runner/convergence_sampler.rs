@@ -133,25 +133,21 @@ impl ReplicaSampler {
             self.behind.push(Measure { at, node, value: number(state.behind) });
             self.versions.push(Measure { at, node, value: number(state.versions) });
         }
-        let mut before = std::mem::take(&mut self.open);
-        let mut agreed = found.agreed;
-        if found.unsettled == 0 && all_up && agreed.len() < before.len() {
+        let (open, mut agreed) = (&mut self.open, found.agreed);
+        if found.unsettled == 0 && all_up && agreed.len() < open.len() {
             let there: FxIndexSet<Option<Key>> = agreed.iter().map(|(key, _)| *key).collect();
-            agreed.extend(before.keys().filter(|key| !there.contains(*key)).map(|key| (*key, Vec::new())));
+            agreed.extend(open.keys().filter(|key| !there.contains(*key)).map(|key| (*key, Vec::new())));
         }
         for (key, values) in agreed {
-            match before.swap_remove(&key) {
-                Some(mut same) if same.values == values => {
-                    same.until = at;
-                    self.open.insert(key, same);
-                }
-                other => {
-                    self.closed.extend(other);
-                    self.open.insert(key, ConvergedInterval { key, values, from: at, until: at });
-                }
+            match open.get_mut(&key) {
+                Some(same) if same.values == values => same.until = at,
+                _ => self
+                    .closed
+                    .extend(open.insert(key, ConvergedInterval { key, values, from: at, until: at })),
             }
         }
-        self.closed.extend(before.into_values());
+        self.closed
+            .extend(open.extract_if(.., |_, interval| interval.until < at).map(|(_, interval)| interval));
     }
 
     /// Adds the samples that captured every object to the list of agreed values. A key that clients wrote but that no

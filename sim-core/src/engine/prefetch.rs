@@ -4,9 +4,9 @@
 //! handles earlier events. This does not affect results. On targets without a prefetch instruction (wasm), it does
 //! nothing.
 
-use crate::engine::World;
 use crate::engine::event_encoding::{MESSAGE, TIMER};
 use crate::engine::queue::Entry;
+use crate::engine::{Slot, World};
 use crate::nodes::dispatch::EngineNode;
 use crate::types::peer::Peer;
 
@@ -45,6 +45,12 @@ impl<N: EngineNode> World<N> {
         }
         if kind == MESSAGE >> 30 || kind == TIMER >> 30 {
             prefetch_index::prefetch_index(&self.slots, entry.target as usize);
+            // A larger slot has the engine's fields on another line than the start of the node's state.
+            if size_of::<Slot<N>>() > align_of::<Slot<N>>()
+                && let Some(slot) = self.slots.get(entry.target as usize)
+            {
+                prefetch_index::prefetch_index(std::slice::from_ref(&slot.seq), 0);
+            }
         }
     }
 }

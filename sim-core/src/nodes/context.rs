@@ -288,7 +288,7 @@ impl<M, T> Context<'_, M, T> {
     }
     /// Starts a sync that makes all earlier writes durable. [`Node::on_synced`](crate::nodes::Node::on_synced) is
     /// called on completion. Syncs complete in the order in which they started.
-    #[inline]
+    #[inline(always)]
     pub fn sync(&mut self) -> SyncId {
         let sync = self.disk().begin_sync();
         self.push_effect(|| Effect::Sync(sync));

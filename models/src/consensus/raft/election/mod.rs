@@ -20,7 +20,7 @@ type Ctx<'a> = Context<'a, Message, Timer>;
 
 impl RaftNode {
     /// Restarts the election timeout with a new random duration.
-    #[inline]
+    #[inline(always)]
     pub(super) fn reset_election_timeout(&mut self, ctx: &mut Ctx<'_>) {
         let timeout = self.shared.raft.election_timeout.sample(ctx.rng());
         let timeout = if ctx.unusual("early election") { timeout.times(0.1) } else { timeout };

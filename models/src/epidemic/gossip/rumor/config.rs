@@ -133,11 +133,6 @@ fn payload() -> Bytes {
 }
 
 impl Rumor {
-    /// Returns whether a call can get a reply. In a blind push without a connection limit, it cannot.
-    pub(super) fn has_replies(&self) -> bool {
-        self.exchange != Exchange::Push || self.feedback != Feedback::Blind || self.connections.is_some()
-    }
-
     /// Validates the settings for a cluster of `nodes` nodes.
     pub(super) fn check(&self, nodes: u32) -> Result<(), (String, String)> {
         let fail = |path: &str, reason: String| Err((path.to_string(), reason));

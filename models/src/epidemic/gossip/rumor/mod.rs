@@ -8,12 +8,10 @@
 //! the next cycle, and counts as uninformed until then. Each node stores the cycle in which it heard the rumor, so the
 //! order of events does not matter. This requires that a whole contact (call, reply and feedback) fits in one cycle.
 //!
-//! `config` contains the settings, `node` the protocol, and `duplicates` the detection of duplicated messages. Not
-//! modelled: multiple rumors (see `epidemic::gossip::anti_entropy`) and membership. Every node can call every other
-//! node.
+//! `config` contains the settings and `node` the protocol. Not modelled: multiple rumors (see
+//! `epidemic::gossip::anti_entropy`) and membership. Every node can call every other node.
 
 pub(crate) mod config;
-mod duplicates;
 pub(crate) mod node;
 
 use std::sync::Arc;

@@ -7,7 +7,6 @@ use sim_core::records::recording::StateSnapshot;
 use sim_core::{Context, Node, Peer, SimDuration};
 
 use super::config::{CallSchedule, Exchange, Feedback, Rumor};
-use super::duplicates::Duplicates;
 use crate::epidemic::gossip::random_peer;
 
 /// Size in bytes of a call or reply that does not carry the rumor.
@@ -59,7 +58,11 @@ pub struct NodeConfig {
     pub(super) interval: SimDuration,
 }
 
-/// A rumor-mongering node. It fits in 32 bytes, because a cluster may have ten million nodes.
+/// Number of recent calls that a node remembers to detect duplicates. A few suffice, because duplicates arrive close
+/// together.
+const DEDUP_WINDOW: usize = 4;
+
+/// A rumor-mongering node. It fits in 64 bytes, because a cluster may have ten million nodes.
 pub struct RumorNode {
     shared: Arc<NodeConfig>,
     /// The cycle in which this node heard the rumor, or [`NEVER`].
@@ -72,14 +75,18 @@ pub struct RumorNode {
     accepted_calls: u16,
     /// Remaining retries in this cycle for calls that are rejected.
     hunts: u8,
+    /// Number of times that this node has sent the rumor and not yet received feedback. Feedback that arrives while
+    /// this is 0 is a network duplicate.
+    awaited: u8,
     flags: u8,
     /// Number of calls made, modulo 2¹⁶.
     calls: u16,
-    /// `None` if calls get no replies. A duplicated call then has no effect.
-    duplicates: Option<Box<Duplicates>>,
+    /// Bit set of the calls not yet rejected, by call number modulo 64. Ensures that a duplicated rejection counts
+    /// once.
+    open: u64,
+    /// The most recently received calls as (caller, call number), newest first. Unused entries hold this node's own ID.
+    recent_calls: [(Peer, CallNumber); DEDUP_WINDOW],
 }
-
-const _: () = assert!(size_of::<RumorNode>() <= 32);
 
 const NEVER: u32 = u32::MAX;
 /// Flag: the node is spreading the rumor.
@@ -105,9 +112,11 @@ impl Node for RumorNode {
             count: 0,
             accepted_calls: 0,
             hunts: 0,
+            awaited: 0,
             flags: 0,
             calls: (ctx.life() << 8) as u16,
-            duplicates: shared.settings.has_replies().then(|| Box::new(Duplicates::new(ctx.me()))),
+            open: 0,
+            recent_calls: [(ctx.me(), CallNumber(0)); DEDUP_WINDOW],
         };
         node.cycle = node.cycle_at(ctx);
         if node.shared.settings.exchange != Exchange::Push {
@@ -124,13 +133,12 @@ impl Node for RumorNode {
         self.advance_cycle(cycle, ctx);
         match message {
             Message::Call { rumor, asks, number } => {
-                if asks && self.duplicates.is_none() {
-                    // The caller runs a version with other settings.
-                    self.duplicates = Some(Box::new(Duplicates::new(ctx.me())));
+                if self.recent_calls.contains(&(from, number)) {
+                    return;
                 }
-                if self.duplicates.as_mut().is_none_or(|seen| seen.is_new_call(from, number)) {
-                    self.on_call(from, (rumor, asks, number), cycle, ctx);
-                }
+                self.recent_calls.rotate_right(1);
+                self.recent_calls[0] = (from, number);
+                self.on_call(from, (rumor, asks, number), cycle, ctx);
             }
             Message::Answer { rumor, knew } => {
                 if let Some(knew) = knew {
@@ -146,9 +154,9 @@ impl Node for RumorNode {
             }
             Message::Told { knew } => self.on_feedback(knew, ctx),
             Message::Busy(number) => {
-                if self.hunts > 0
-                    && self.duplicates.as_mut().is_some_and(|seen| seen.is_new_rejection(number))
-                {
+                let call = bit(number);
+                if self.open & call != 0 && self.hunts > 0 {
+                    self.open &= !call;
                     self.hunts -= 1;
                     self.call(cycle, ctx);
                 }
@@ -271,7 +279,8 @@ impl RumorNode {
 
     /// Handles feedback on a sent rumor. Ignores it as a duplicate if no feedback is outstanding.
     fn on_feedback(&mut self, knew: bool, ctx: &mut Ctx<'_>) {
-        if self.duplicates.as_mut().is_some_and(|seen| seen.is_new_feedback()) {
+        if self.awaited > 0 {
+            self.awaited -= 1;
             self.record_contact(knew, ctx);
         }
     }
@@ -319,9 +328,7 @@ impl RumorNode {
 
     /// Records that the rumor is being sent, and returns its size in bytes.
     fn attach_rumor(&mut self, ctx: &mut Ctx<'_>) -> u32 {
-        if let Some(duplicates) = &mut self.duplicates {
-            duplicates.rumor_sent();
-        }
+        self.awaited = self.awaited.saturating_add(1);
         ctx.mark("rumor sent");
         self.shared.settings.payload.0 as u32
     }
@@ -334,9 +341,7 @@ impl RumorNode {
         let rumor = if gives { self.attach_rumor(ctx) } else { 0 };
         self.calls = self.calls.wrapping_add(1);
         let number = CallNumber(self.calls);
-        if let Some(duplicates) = &mut self.duplicates {
-            duplicates.call_sent(number);
-        }
+        self.open |= bit(number);
         ctx.send(to, Message::Call { rumor, asks: exchange != Exchange::Push, number });
     }
 
@@ -370,4 +375,9 @@ impl RumorNode {
         };
         ctx.arm((), after);
     }
+}
+
+/// Returns the bit for a call in the `open` bit set.
+fn bit(number: CallNumber) -> u64 {
+    1 << (number.0 % 64)
 }
