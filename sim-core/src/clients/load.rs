@@ -103,7 +103,6 @@ impl Load {
 
     /// Returns the time to the next arrival (open loop) or the think time (closed loop). `issued` is the number of
     /// operations issued so far, and `since_start` the time since the client started.
-    #[inline]
     pub(crate) fn gap(&self, rng: &mut Rng, issued: u64, since_start: SimDuration) -> SimDuration {
         match self {
             Load::Curve { points, repeats, arrivals } => {

@@ -17,7 +17,7 @@ pub(crate) mod middleware;
 pub(crate) mod operation;
 mod rate_curve;
 pub mod retry;
-mod route;
+pub(crate) mod route;
 pub mod script;
 pub(crate) mod session;
 pub(crate) mod timeouts;

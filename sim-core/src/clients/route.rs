@@ -15,12 +15,28 @@ pub(crate) struct Router {
     reads_from: Peer,
 }
 
-/// The two random numbers for one routing decision. Both are drawn even if unused, so changing the routing mode does
-/// not change later draws.
-#[derive(Clone, Copy)]
-pub(crate) struct RouteDraws {
-    any: u32,
-    other: u32,
+/// The two random numbers for one routing decision, computed on demand. Both are reserved even if unused, so changing
+/// the routing mode does not change later draws.
+pub(crate) struct RouteDraws(Rng);
+
+impl RouteDraws {
+    #[inline(always)]
+    pub(crate) fn reserve(rng: &mut Rng) -> RouteDraws {
+        let draws = RouteDraws(rng.clone());
+        rng.skip(2);
+        draws
+    }
+
+    /// Draws one of `nodes` nodes.
+    fn any(mut self, nodes: u32) -> u32 {
+        self.0.below(u64::from(nodes)) as u32
+    }
+
+    /// Draws one of `nodes` − 1 nodes.
+    fn other(mut self, nodes: u32) -> u32 {
+        self.0.skip(1);
+        self.0.below(u64::from(nodes) - 1) as u32
+    }
 }
 
 impl Router {
@@ -36,18 +52,12 @@ impl Router {
         Router { routing, nodes, target, reads_from: target }
     }
 
-    #[inline(always)]
-    pub(crate) fn draw(&self, rng: &mut Rng) -> RouteDraws {
-        let any = rng.below(u64::from(self.nodes)) as u32;
-        RouteDraws { any, other: rng.below(u64::from(self.nodes.max(2) - 1)) as u32 }
-    }
-
     /// Picks the node for the next attempt. A sticky client switches nodes on every retry.
     #[inline(always)]
     pub(crate) fn route(&mut self, op: &Op, draws: RouteDraws) -> Peer {
         match self.routing {
             Routing::Own | Routing::OwnFrom(_) | Routing::Node(_) => self.target,
-            Routing::Random => Peer::node(draws.any),
+            Routing::Random => Peer::node(draws.any(self.nodes)),
             Routing::RoundRobin => {
                 self.target = self.next_node(self.target);
                 self.target
@@ -123,7 +133,8 @@ impl Router {
         if self.nodes == 1 {
             return current;
         }
-        Peer::node(draws.other + u32::from(draws.other >= current.index() as u32))
+        let other = draws.other(self.nodes);
+        Peer::node(other + u32::from(other >= current.index() as u32))
     }
 
     /// Returns the first node, going round from `start`, that has received neither the latest attempt nor a hedged copy

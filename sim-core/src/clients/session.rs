@@ -312,7 +312,7 @@ impl Clients {
     }
 
     /// Adds a timeout to a client group's list.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn add_timeout(&mut self, group: usize, timeout: PendingTimeout) -> TimeoutSlot {
         if self.groups[group].timeouts.is_full() {
             self.purge_timeouts(group);
@@ -321,6 +321,7 @@ impl Clients {
     }
 
     #[cold]
+    #[inline(never)]
     fn purge_timeouts(&mut self, group: usize) {
         let mut timeouts = std::mem::take(&mut self.groups[group].timeouts);
         timeouts.purge(|attempt| self.is_waited_for(attempt));
@@ -454,12 +455,6 @@ impl Clients {
         }
     }
 
-    /// Draws the random numbers for one routing decision.
-    #[inline(always)]
-    pub(crate) fn route_draws(&self, client: usize, rng: &mut Rng) -> RouteDraws {
-        self.list[client].router.draw(rng)
-    }
-
     /// Returns a client's router and the process's pending operation, if its serial number is `serial`.
     #[inline(always)]
     fn router(&mut self, client: usize, process: u32, serial: u32) -> Option<(&mut Router, &mut Op)> {
@@ -505,7 +500,7 @@ impl Clients {
     #[inline(never)]
     pub(crate) fn fail_over(&mut self, client: usize, process: u32, serial: u32) {
         let Some(op) = self.op_of(client, process, serial).filter(|op| op.attempt > 0) else { return };
-        let draws = self.route_draws(client, &mut self.policy_rng(client, op.number, op.attempt + 1));
+        let draws = RouteDraws::reserve(&mut self.policy_rng(client, op.number, op.attempt + 1));
         if let Some((router, op)) = self.router(client, process, serial) {
             router.fail_over(op, draws);
         }

@@ -34,24 +34,17 @@ impl<T> Slab<T> {
     #[inline(always)]
     pub(crate) fn insert(&mut self, value: impl FnOnce() -> T) -> u32 {
         let slot = self.free;
-        match self.slots.get_mut(slot as usize) {
-            Some(entry) => {
-                if let Slot::Free(before) = *entry {
-                    self.free = before;
-                }
-                // The slot was free, so skip its drop code.
-                std::mem::forget(std::mem::replace(entry, Slot::Full(value())));
-                slot
-            }
-            None => self.grow(value()),
+        let (slot, entry) = if (slot as usize) < self.slots.len() {
+            (slot, &mut self.slots[slot as usize])
+        } else {
+            grow(&mut self.slots)
+        };
+        if let Slot::Free(before) = *entry {
+            self.free = before;
         }
-    }
-
-    #[cold]
-    fn grow(&mut self, value: T) -> u32 {
-        assert!(self.slots.len() < MAX_SLOTS, "more than 2^28 events of a kind pending");
-        self.slots.push(Slot::Full(value));
-        (self.slots.len() - 1) as u32
+        // The slot was free, so skip its drop code.
+        std::mem::forget(std::mem::replace(entry, Slot::Full(value())));
+        slot
     }
 
     /// Returns the value in a slot, or `None` if the slot is free.
@@ -89,6 +82,16 @@ impl<T> Slab<T> {
             Slot::Free(_) => unreachable!(),
         }
     }
+}
+
+/// Adds a free slot, and returns it with its number.
+#[cold]
+#[inline(never)]
+fn grow<T>(slots: &mut Vec<Slot<T>>) -> (u32, &mut Slot<T>) {
+    let slot = slots.len();
+    assert!(slot < MAX_SLOTS, "more than 2^28 events of a kind pending");
+    slots.push(Slot::Free(NONE));
+    (slot as u32, &mut slots[slot])
 }
 
 impl<T> std::ops::Index<u32> for Slab<T> {

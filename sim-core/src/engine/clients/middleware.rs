@@ -9,6 +9,7 @@ use std::ops::ControlFlow;
 
 use crate::clients::middleware::{coalescing_key, tag, untag};
 use crate::clients::operation::FREE_REDIRECTS;
+use crate::clients::route::RouteDraws;
 use crate::engine::clients::{ClientAction, SplitU64};
 use crate::engine::observer::Observer;
 use crate::engine::{Flow, World};
@@ -145,7 +146,7 @@ impl<N: EngineNode> World<N> {
         let is_hedge = self.clients.awaits(client, process, serial);
         let Some(op) = self.clients.op(client, process, serial) else { return ControlFlow::Continue(()) };
         let (number, block) = (op.number, (op.attempt + 1).min(FIRST_STACK_BLOCK - 1));
-        let draws = self.clients.route_draws(client, &mut self.clients.policy_rng(client, number, block));
+        let draws = RouteDraws::reserve(&mut self.clients.policy_rng(client, number, block));
         let to = if is_hedge {
             self.clients.route_copy(client, process, serial, draws)
         } else {

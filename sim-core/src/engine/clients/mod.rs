@@ -8,6 +8,7 @@ use std::hash::{Hash, Hasher};
 use std::ops::ControlFlow;
 
 use crate::clients::operation::Op;
+use crate::clients::route::RouteDraws;
 use crate::clients::timeouts::Attempt;
 use crate::collections::vec_growth;
 use crate::engine::injection::plan::TriggerEvent;
@@ -131,7 +132,7 @@ impl<N: EngineNode> World<N> {
     ) -> Flow {
         let Some(op) = self.clients.op(client, process, serial) else { return ControlFlow::Continue(()) };
         let (number, attempt) = (op.number, op.attempt + 1);
-        let draws = self.clients.route_draws(client, &mut self.clients.policy_rng(client, number, attempt));
+        let draws = RouteDraws::reserve(&mut self.clients.policy_rng(client, number, attempt));
         let now = self.now;
         if !self.clients.client(client).guards.admit_copy(now) {
             self.counts.mark("held back by client");
@@ -188,7 +189,7 @@ impl<N: EngineNode> World<N> {
         let (number, attempt, first) = (op.number, op.attempt + 1, op.tries == 1);
         let maybe_applied = op.may_have_applied();
         let mut rng = self.clients.policy_rng(client, number, attempt);
-        let draws = self.clients.route_draws(client, &mut rng);
+        let draws = RouteDraws::reserve(&mut rng);
         // Skip the draw that is reserved for the backoff.
         rng.bits();
         let now = self.now;

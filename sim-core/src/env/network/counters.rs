@@ -55,11 +55,7 @@ impl Counters {
                 }
             }
             Counters::Senders { nodes, clients } => {
-                let of = if from.is_client() { clients } else { nodes };
-                if of.len() <= from.index() {
-                    grow(of, from.index());
-                }
-                &mut of[from.index()]
+                nodes.get_mut(from.raw() as usize).unwrap_or_else(|| grown_to(clients, from.index()))
             }
         };
         let number = *counter;
@@ -82,19 +78,24 @@ fn other_counter<'a>(
         // Use 64 bits so that 32-bit targets do not overflow.
         let slot_index = client.index() as u64 * u64::from(side) + node.index() as u64;
         if slot_index < MAX_ROW_COUNTERS {
-            let slot_index = slot_index as usize;
-            if slot_index >= rows.len() {
-                grow(rows, slot_index);
-            }
-            return &mut rows[slot_index];
+            return grown_to(rows, slot_index as usize);
         }
     }
     sparse.entry((u64::from(from.raw()) << 32) | u64::from(to.raw()))
 }
 
-#[cold]
-fn grow(counters: &mut Vec<u32>, index: usize) {
-    counters.resize(index + 1, 0);
+/// Returns a counter, after extending the list to it if necessary.
+#[inline]
+fn grown_to(counters: &mut Vec<u32>, index: usize) -> &mut u32 {
+    #[cold]
+    #[inline(never)]
+    fn grow(counters: &mut Vec<u32>, index: usize) {
+        counters.resize(index + 1, 0);
+    }
+    if index >= counters.len() {
+        grow(counters, index);
+    }
+    &mut counters[index]
 }
 
 /// A hash table of counters with 64-bit keys. Uses linear probing and a load factor of at most 2/3.
@@ -106,6 +107,7 @@ pub(super) struct Table {
 }
 
 impl Table {
+    #[inline(never)]
     fn entry(&mut self, key: u64) -> &mut u32 {
         if self.used * 3 >= self.slots.len() * 2 {
             self.grow();

@@ -154,7 +154,7 @@ struct Successes {
 }
 
 impl Successes {
-    #[inline]
+    #[inline(always)]
     fn push(&mut self, success: Success) {
         if self.in_order.back().is_none_or(|last| last.completed < success.completed) {
             self.in_order.push_back(success);
@@ -164,7 +164,7 @@ impl Successes {
     }
 
     /// Removes the earliest success if it completes by `until`.
-    #[inline]
+    #[inline(always)]
     fn pop_by(&mut self, until: Time) -> Option<Success> {
         match self.others.peek() {
             Some(&Reverse(other)) if self.in_order.front().is_none_or(|first| other < *first) => {
