@@ -1,26 +1,22 @@
-//! The CI pipeline: runs its steps in order and times each.
+//! The steps of the gate, and their order.
 
 use std::path::Path;
-use std::time::Instant;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use clap::{Args, ValueEnum};
 use xshell::{Shell, cmd};
 
 use crate::project::{self, FIRST_COMMAND, root};
-use crate::{browser, cluster, compat, engine, examples, packages, readers};
+use crate::{browser, cluster, compat, engine, examples, lanes, packages, readers};
 
 #[derive(Args)]
 pub struct Options {
-    /// Begin with this step
-    #[arg(long, value_name = "STEP", conflicts_with = "only")]
-    from: Option<Step>,
     /// Run only these steps, separated by commas
     #[arg(long, value_name = "STEP", value_delimiter = ',')]
     only: Vec<Step>,
 }
 
-#[derive(Clone, Copy, PartialEq, PartialOrd, ValueEnum)]
+#[derive(Clone, Copy, PartialEq, ValueEnum)]
 enum Step {
     /// Formatting
     Fmt,
@@ -28,68 +24,69 @@ enum Step {
     Clippy,
     /// Builds with few features
     Features,
+    /// API documentation
+    Doc,
+    /// Formatting, lints and tests of the benchmarks
+    Bench,
+    /// The player's engine
+    Engine,
     /// The README's test command, which includes the golden fingerprints
     Test,
     /// Reproduction of published results, over many seeds
     Figures,
-    /// Formatting, lints and tests of the benchmarks
-    Bench,
-    /// API documentation
-    Doc,
-    /// The player's engine
-    Engine,
+    /// Installation from packages and from a git address
+    Packages,
+    /// Protocols in crates of their own
+    Examples,
+    /// Public paths of the released commits, and programs written against them
+    Programs,
     /// The README's first command, which builds the binary for later steps
     Readme,
     /// Instructions and peak memory against their baseline, and the answers of the peers
     Speed,
-    /// The player in a browser
-    Browser,
-    /// Exports in the parsers of other tools
-    Readers,
-    /// Jobs on a real Slurm that loses a node
-    Cluster,
     /// Golden fingerprints in the release build
     Golden,
-    /// Installation from packages, a git address and a wheel
-    Packages,
-    /// Protocols in crates of their own
-    Examples,
-    /// Programs, commands and stored data of the released commits
-    Compat,
+    /// Commands and stored data of the released commits
+    Commands,
+    /// Installation from a wheel
+    Wheel,
+    /// Exports in the parsers of other tools
+    Readers,
+    /// The player in a browser
+    Browser,
+    /// Jobs on a real Slurm that loses a node
+    Cluster,
 }
 
+/// The stages run in order, and the lanes of a stage side by side, because a large crate compiles on one core. Steps
+/// that use the same build share a lane. Every build of the second stage embeds the engine of the first.
+const STAGES: [[&[Step]; 2]; 2] = {
+    use Step::*;
+    [
+        [&[Fmt, Clippy, Features, Doc, Bench], &[Engine]],
+        [
+            &[Test, Figures, Packages, Examples, Programs],
+            &[Readme, Speed, Golden, Commands, Wheel, Readers, Browser, Cluster],
+        ],
+    ]
+};
+
 pub fn run(sh: &Shell, options: &Options) -> Result<()> {
-    // CI builds everything once, and incremental state would take more disk than the rest.
-    sh.set_var("CARGO_INCREMENTAL", "0");
-    sh.set_var("CARGO_PROFILE_DEV_DEBUG", "0");
-    let is_selected = |step: &&Step| {
-        options.from.is_none_or(|first| **step >= first)
-            && (options.only.is_empty() || options.only.contains(step))
-    };
-    let start = Instant::now();
-    let mut times = String::new();
-    for step in Step::value_variants().iter().filter(is_selected) {
-        let value = step.to_possible_value().expect("no step is hidden");
-        let (name, title) = (value.get_name(), value.get_help().cloned().unwrap_or_default());
-        println!("\n== {name}: {title} (after {} s)", start.elapsed().as_secs());
-        let step_start = Instant::now();
-        let result = step.run(sh);
-        let seconds = step_start.elapsed().as_secs();
-        result.with_context(|| {
-            format!("{name} failed after {seconds} s; resume with: cargo xtask ci --from {name}")
-        })?;
-        println!("== {name} took {seconds} s");
-        times += &format!("{name:<10}{seconds:>5} s\n");
+    if let [step] = options.only[..] {
+        // CI builds everything once, and incremental state would take more disk than the rest.
+        sh.set_var("CARGO_INCREMENTAL", "0");
+        sh.set_var("CARGO_PROFILE_DEV_DEBUG", "0");
+        return step.run(sh);
     }
-    println!("\n== done\n{times}{:<10}{:>5} s", "total", start.elapsed().as_secs());
-    Ok(())
+    let is_selected = |step: &&Step| options.only.is_empty() || options.only.contains(step);
+    let lane =
+        |steps: &[Step]| steps.iter().filter(is_selected).filter_map(Step::to_possible_value).collect();
+    lanes::run(&STAGES.map(|stage| stage.map(lane)))
 }
 
 impl Step {
     fn run(self, sh: &Shell) -> Result<()> {
         let squall = || project::binary(sh, None);
-        // The last steps share one target folder, so that they compile Squall's dependencies once.
-        let shared_target = || sh.push_env("CARGO_TARGET_DIR", root().join("target/packages"));
         match self {
             Step::Fmt => cmd!(sh, "cargo fmt --all --check").run()?,
             Step::Clippy => {
@@ -111,16 +108,11 @@ impl Step {
             Step::Readers => readers::run(sh, &squall()?)?,
             Step::Cluster => cluster::run(sh, &squall()?)?,
             Step::Golden => cmd!(sh, "cargo test --release --locked --test golden").run()?,
-            Step::Packages => packages::run(sh)?,
-            Step::Examples => {
-                let _target = shared_target();
-                examples::run(sh, &[])?;
-            }
-            Step::Compat => {
-                let options = compat::Options { squall: Some(squall()?), only: None, quick: false };
-                let _target = shared_target();
-                compat::run(sh, &options)?;
-            }
+            Step::Wheel => packages::install_from_wheel(sh)?,
+            Step::Commands => compat::check_commands(sh, &squall()?, false)?,
+            Step::Packages => packages::install_from_sources(sh)?,
+            Step::Examples => packages::unoptimised(sh, || examples::run(sh, &[]))?,
+            Step::Programs => packages::unoptimised(sh, || compat::check_crates(sh, None))?,
         }
         Ok(())
     }
@@ -170,4 +162,16 @@ fn run_first_command(sh: &Shell) -> Result<()> {
     ["timeline.svg", "latency.svg", "throughput.svg", "record.json", "report.html"]
         .iter()
         .try_for_each(|file| project::ensure_written(&root().join("out").join(file)))
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::ValueEnum;
+
+    use super::{STAGES, Step};
+
+    #[test]
+    fn the_gate_runs_every_step_once() {
+        assert!(STAGES.as_flattened().concat() == Step::value_variants());
+    }
 }

@@ -61,27 +61,29 @@ const RELEASED_BUGS: [PlantedBug; 4] = [
 const INFERENCE_ERRORS: [&str; 4] = ["E0282", "E0283", "E0284", "E0790"];
 
 pub fn run(sh: &Shell, options: &Options) -> Result<()> {
-    let includes = |part| options.only.is_none_or(|only| only == part);
-    if includes(Part::Commands) {
+    if options.only.is_none_or(|only| only == Part::Commands) {
         check_commands(sh, &project::binary(sh, options.squall.as_deref())?, options.quick)?;
     }
-    if includes(Part::Paths) || includes(Part::Programs) {
-        let workspace = tempfile::tempdir()?;
-        let target = examples::target_dir(sh);
-        let _environment = [sh.push_env("CARGO_TARGET_DIR", &target), sh.push_env("CARGO_INCREMENTAL", "0")];
-        let _folder = sh.push_dir(workspace.path());
-        write_workspace(sh)?;
-        if includes(Part::Paths) {
-            check_paths(sh)?;
-        }
-        if includes(Part::Programs) {
-            check_programs(sh, &target)?;
-        }
+    if options.only == Some(Part::Commands) { Ok(()) } else { check_crates(sh, options.only) }
+}
+
+/// Checks the paths and the programs, or only one of these parts.
+pub fn check_crates(sh: &Shell, only: Option<Part>) -> Result<()> {
+    let workspace = tempfile::tempdir()?;
+    let target = examples::target_dir(sh);
+    let _environment = [sh.push_env("CARGO_TARGET_DIR", &target), sh.push_env("CARGO_INCREMENTAL", "0")];
+    let _folder = sh.push_dir(workspace.path());
+    write_workspace(sh)?;
+    if only != Some(Part::Programs) {
+        check_paths(sh)?;
+    }
+    if only != Some(Part::Paths) {
+        check_programs(sh, &target)?;
     }
     Ok(())
 }
 
-fn check_commands(sh: &Shell, squall: &Path, quick: bool) -> Result<()> {
+pub fn check_commands(sh: &Shell, squall: &Path, quick: bool) -> Result<()> {
     let copy = tempfile::tempdir()?;
     let _folder = sh.push_dir(copy.path());
     let (root, quick) = (root(), quick.then_some("--quick"));

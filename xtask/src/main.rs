@@ -11,6 +11,7 @@ mod cluster;
 mod compat;
 mod engine;
 mod examples;
+mod lanes;
 mod mutants;
 mod old_paths;
 mod packages;
@@ -132,7 +133,7 @@ fn main() -> Result<()> {
         Task::Readers(binary) => readers::run(sh, &binary.path(sh)?),
         Task::Cluster { binary, inside: None } => cluster::run(sh, &binary.path(sh)?),
         Task::Cluster { binary, inside: Some(folder) } => cluster::run_inside(sh, &binary.path(sh)?, &folder),
-        Task::Packages => packages::run(sh),
+        Task::Packages => packages::install_from_sources(sh).and_then(|()| packages::install_from_wheel(sh)),
         Task::Examples { cargo_args } => examples::run(sh, &cargo_args),
         Task::Compat(options) => compat::run(sh, &options),
         Task::OldPaths { commit } => old_paths::run(sh, &commit),

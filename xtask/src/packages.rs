@@ -5,23 +5,30 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use xshell::{Shell, cmd};
 
+use crate::examples;
 use crate::project::{self, FIRST_COMMAND, root};
 
-pub fn run(sh: &Shell) -> Result<()> {
+pub fn install_from_sources(sh: &Shell) -> Result<()> {
     let temporary = tempfile::tempdir()?;
     let work = temporary.path();
-    // One folder and one profile, so that Cargo compiles the crates from registries once. Each installation compiles
-    // Squall again and runs it only briefly, so optimising would cost more time than it saves.
+    unoptimised(sh, || {
+        let target = examples::target_dir(sh);
+        install_from_packages(sh, work, &target)?;
+        let address = install_from_git(sh, work, &target)?;
+        test_crate_that_depends_on_git(sh, work, &target, &address)
+    })
+}
+
+/// Runs a task that compiles Squall again and runs it only briefly, so that optimising would cost more time than it
+/// saves. All such tasks share a target folder and a profile, so Cargo compiles the crates from registries once.
+pub fn unoptimised(sh: &Shell, task: impl FnOnce() -> Result<()>) -> Result<()> {
     let _environment = [
+        sh.push_env("CARGO_TARGET_DIR", root().join("target/packages")),
         sh.push_env("CARGO_PROFILE_DEV_DEBUG", "0"),
         sh.push_env("CARGO_PROFILE_DEV_OPT_LEVEL", "0"),
         sh.push_env("CARGO_INCREMENTAL", "0"),
     ];
-    let target = root().join("target/packages");
-    install_from_packages(sh, work, &target)?;
-    let address = install_from_git(sh, work, &target)?;
-    test_crate_that_depends_on_git(sh, work, &target, &address)?;
-    install_from_wheel(sh, work)
+    task()
 }
 
 fn install_from_packages(sh: &Shell, work: &Path, target: &Path) -> Result<()> {
@@ -86,11 +93,11 @@ fn test_crate_that_depends_on_git(sh: &Shell, work: &Path, target: &Path, addres
     Ok(cmd!(sh, "cargo test --quiet --target-dir {target}").run()?)
 }
 
-fn install_from_wheel(sh: &Shell, work: &Path) -> Result<()> {
+pub fn install_from_wheel(sh: &Shell) -> Result<()> {
+    let temporary = tempfile::tempdir()?;
+    let work = temporary.path();
     let programs = project::python_environment(sh, work, &["maturin"])?;
-    cmd!(sh, "{programs}/maturin build --release --quiet --out {work}/wheels")
-        .env_remove("CARGO_PROFILE_DEV_DEBUG")
-        .run()?;
+    cmd!(sh, "{programs}/maturin build --release --quiet --out {work}/wheels").run()?;
     let wheels = project::files_below(&work.join("wheels"), "whl")?;
     cmd!(sh, "{programs}/pip install --quiet --no-index {wheels...}").run()?;
     run_first_scenario(sh, &programs.join("squall"), work, "wheel")
