@@ -61,7 +61,10 @@ enum Step {
 /// The stages run in order, and the lanes of a stage side by side, because a large crate compiles on one core. Steps
 /// that use the same build share a lane. Every build of the second stage embeds the engine of the first.
 const STAGES: [[&[Step]; 2]; 2] = {
-    use Step::*;
+    use Step::{
+        Bench, Browser, Clippy, Cluster, Commands, Doc, Engine, Examples, Features, Figures, Fmt, Golden,
+        Packages, Programs, Readers, Readme, Speed, Test, Wheel,
+    };
     [
         [&[Fmt, Clippy, Features, Doc, Bench], &[Engine]],
         [
@@ -111,8 +114,8 @@ impl Step {
             Step::Wheel => packages::install_from_wheel(sh)?,
             Step::Commands => compat::check_commands(sh, &squall()?, false)?,
             Step::Packages => packages::install_from_sources(sh)?,
-            Step::Examples => packages::unoptimised(sh, || examples::run(sh, &[]))?,
-            Step::Programs => packages::unoptimised(sh, || compat::check_crates(sh, None))?,
+            Step::Examples => examples::run(sh, &[])?,
+            Step::Programs => compat::check_crates(sh, None)?,
         }
         Ok(())
     }

@@ -53,6 +53,11 @@ pub fn run(sh: &Shell, cargo_args: &[String]) -> Result<()> {
     cmd!(sh, "{target}/debug/store new --crate {new_crate}").run()?;
     sh.copy_file("Cargo.lock", &new_crate)?;
     let _folder = sh.push_dir(&new_crate);
+    // Cargo must accept the crate's profile. With the profile of the examples, the crate finds Squall compiled.
+    cmd!(sh, "cargo metadata --format-version 1 --no-deps").ignore_stdout().run()?;
+    let own = project::dev_profile(&new_crate.join("Cargo.toml"))?;
+    let shared = project::dev_profile(&examples.join("Cargo.toml"))?;
+    sh.write_file("Cargo.toml", sh.read_file("Cargo.toml")?.replace(&own, &shared))?;
     cmd!(sh, "cargo test --quiet {cargo_args...}").run()?;
     PlantedBug { example: "my-protocol", ..BUGS[0] }.find(sh, &new_crate)
 }

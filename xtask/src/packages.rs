@@ -11,24 +11,17 @@ use crate::project::{self, FIRST_COMMAND, root};
 pub fn install_from_sources(sh: &Shell) -> Result<()> {
     let temporary = tempfile::tempdir()?;
     let work = temporary.path();
-    unoptimised(sh, || {
-        let target = examples::target_dir(sh);
-        install_from_packages(sh, work, &target)?;
-        let address = install_from_git(sh, work, &target)?;
-        test_crate_that_depends_on_git(sh, work, &target, &address)
-    })
-}
-
-/// Runs a task that compiles Squall again and runs it only briefly, so that optimising would cost more time than it
-/// saves. All such tasks share a target folder and a profile, so Cargo compiles the crates from registries once.
-pub fn unoptimised(sh: &Shell, task: impl FnOnce() -> Result<()>) -> Result<()> {
+    // Each installation compiles Squall again and runs it only briefly, so optimising would cost more time than it
+    // saves. In the target folder of the examples, Cargo compiles the crates from registries once for all.
     let _environment = [
-        sh.push_env("CARGO_TARGET_DIR", root().join("target/packages")),
         sh.push_env("CARGO_PROFILE_DEV_DEBUG", "0"),
         sh.push_env("CARGO_PROFILE_DEV_OPT_LEVEL", "0"),
         sh.push_env("CARGO_INCREMENTAL", "0"),
     ];
-    task()
+    let target = examples::target_dir(sh);
+    install_from_packages(sh, work, &target)?;
+    let address = install_from_git(sh, work, &target)?;
+    test_crate_that_depends_on_git(sh, work, &target, &address)
 }
 
 fn install_from_packages(sh: &Shell, work: &Path, target: &Path) -> Result<()> {
