@@ -1,7 +1,7 @@
 //! Builds a scenario's `World` and runs it to the end.
 //!
-//! A run without an observer gets a `World` of its model's own node type ([`typed`]). All other runs share one `World`
-//! of type-erased nodes. Both produce the same events and fingerprint.
+//! A run without an observer gets a `World` of its model's own node type, if the build has one ([`is_typed`]). All
+//! other runs share one `World` of type-erased nodes. Both produce the same events and fingerprint.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -326,7 +326,8 @@ mod tests {
     /// A message log sends every message down the general path.
     #[test]
     fn simple_links_deliver_as_the_general_path_does() {
-        for link in ["loss=0%", "loss=5%", "duplicate=5%"] {
+        let by_kind = r#"kinds=[("request", Fixed("0")), ("append", Uniform(min: "1ms", max: "9ms"))]"#;
+        for link in ["loss=0%", "loss=5%", "duplicate=5%", "in_order=true", by_kind] {
             let set = [format!("network.link.{link}"), "run.duration=1s".to_string()];
             let loaded = load("raft/healthy", &set).unwrap_or_else(|reason| panic!("{reason}"));
             let (simple, general) =

@@ -42,8 +42,26 @@ impl<N: EngineNode> World<N> {
                 None
             }
             Some(fate) => self.deliver_last(fate, from, to),
-            None => self.send_last_in_general(from, to),
+            None => self.send_last_if_reliable((from, to), bytes),
         }
+    }
+
+    /// Continues [`World::send_last`] for a link that is not simple.
+    #[inline(never)]
+    fn send_last_if_reliable(&mut self, (from, to): (Peer, Peer), bytes: u32) -> Option<DroppedMessage> {
+        let Some(Effect::Send { message, .. }) = self.effects.last() else {
+            unreachable!("the last effect is a send")
+        };
+        let kind = N::kind(message);
+        let Some(after) =
+            self.network.latency_if_reliable(&self.streams, (from, to), (bytes, kind), self.now)
+        else {
+            return self.send_last_in_general(from, to);
+        };
+        if let Some(entry) = self.store_message(self.now + after, from, to, pop_message) {
+            self.queue.push_shared(entry);
+        }
+        None
     }
 
     #[inline(never)]

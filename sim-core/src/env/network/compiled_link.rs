@@ -2,8 +2,10 @@
 
 use crate::env::network::NetworkConfig;
 use crate::env::network::link::LinkConfig;
+use crate::env::random::Rng;
 use crate::env::random::distribution::Distribution;
 use crate::env::random::fast::LogNormalTable;
+use crate::types::time::SimDuration;
 use crate::types::units::Ratio;
 
 /// The code path that a link's settings require, computed once.
@@ -63,6 +65,37 @@ pub(super) enum LatencySampler {
     Other,
 }
 
+impl LatencySampler {
+    fn of(latency: &Distribution) -> LatencySampler {
+        match *latency {
+            Distribution::Fixed(span) => LatencySampler::Uniform(span.0, 1),
+            Distribution::Uniform { min, max } => {
+                LatencySampler::Uniform(min.0, max.0.saturating_sub(min.0).saturating_add(1))
+            }
+            Distribution::LogNormal { median, sigma } => {
+                LogNormalTable::new(median, sigma).map_or(LatencySampler::Other, LatencySampler::LogNormal)
+            }
+            _ => LatencySampler::Other,
+        }
+    }
+
+    /// Returns the sampler of the default latency, if all links are identical and neither lose nor duplicate messages.
+    pub(super) fn if_reliable(config: &NetworkConfig, compiled: CompiledLink) -> Option<LatencySampler> {
+        let is_reliable = matches!(compiled, CompiledLink::Delay | CompiledLink::Ordered);
+        (is_reliable && config.topology.is_none()).then(|| LatencySampler::of(&config.link.latency))
+    }
+
+    /// Samples `latency`, which must be the distribution that this sampler was made from.
+    #[inline(always)]
+    pub(super) fn sample(&self, latency: &Distribution, rng: &mut Rng) -> SimDuration {
+        match self {
+            LatencySampler::Uniform(min, lengths) => SimDuration(min + rng.below(*lengths)),
+            LatencySampler::LogNormal(table) => table.sample(rng),
+            LatencySampler::Other => latency.sample(rng),
+        }
+    }
+}
+
 impl FastPath {
     pub(super) fn of(config: &NetworkConfig, compiled: CompiledLink) -> Option<FastPath> {
         if config.topology.is_some() || !config.link.kinds.is_empty() {
@@ -73,17 +106,7 @@ impl FastPath {
             CompiledLink::Loss { keep, single } => Some((keep, single)),
             CompiledLink::Ordered | CompiledLink::Impaired => return None,
         };
-        let latency = match config.link.latency {
-            Distribution::Fixed(span) => LatencySampler::Uniform(span.0, 1),
-            Distribution::Uniform { min, max } => {
-                LatencySampler::Uniform(min.0, max.0.saturating_sub(min.0).saturating_add(1))
-            }
-            Distribution::LogNormal { median, sigma } => {
-                LogNormalTable::new(median, sigma).map_or(LatencySampler::Other, LatencySampler::LogNormal)
-            }
-            _ => LatencySampler::Other,
-        };
-        Some(FastPath { latency, loss })
+        Some(FastPath { latency: LatencySampler::of(&config.link.latency), loss })
     }
 }
 

@@ -65,8 +65,8 @@ impl OverrideAction {
 impl Network {
     /// Returns the message tracker, enabling it if needed. Enable it before the first message is sent.
     pub(crate) fn message_tracker(&mut self) -> &mut MessageTracker {
-        // Disable the fast path, which bypasses per-message tracking.
-        self.fast_path = None;
+        // Disable the fast paths, which bypass per-message tracking.
+        (self.fast_path, self.reliable_latency) = (None, None);
         self.tracked.get_or_insert_default()
     }
 

@@ -110,6 +110,9 @@ pub struct Network {
     compiled_links: [CompiledLink; 4],
     /// The fast path, available if all links are identical and only delay, lose or duplicate messages.
     fast_path: Option<FastPath>,
+    /// The default latency of reliable links that miss the fast path, because they are ordered or have latencies by
+    /// kind of message.
+    reliable_latency: Option<LatencySampler>,
     /// Per-message tracking, present if the run overrides individual messages or logs lost and duplicated ones.
     pub(crate) tracked: Option<Box<MessageTracker>>,
     /// True if nodes communicate over connections, which discard duplicate messages.
@@ -164,8 +167,13 @@ impl Network {
             let [zone, region, between] = topology.kinds().map(CompiledLink::of);
             [flat, zone, region, between]
         });
+        let fast_path = FastPath::of(&config, flat);
         Network {
-            fast_path: FastPath::of(&config, flat),
+            reliable_latency: fast_path
+                .is_none()
+                .then(|| LatencySampler::if_reliable(&config, flat))
+                .flatten(),
+            fast_path,
             compiled_links: manners,
             counters: Counters::new(config.draws, nodes),
             config,
@@ -195,6 +203,10 @@ impl Network {
         now: Time,
     ) -> MessageDelivery {
         self.decide_if_simple(streams, (from, to), bytes, || kind)
+            .or_else(|| {
+                self.latency_if_reliable(streams, (from, to), (bytes, kind), now)
+                    .map(MessageDelivery::Deliver)
+            })
             .unwrap_or_else(|| self.decide_slow_path(streams, (from, to), (bytes, kind), now))
     }
 
@@ -212,14 +224,35 @@ impl Network {
             self.fast_path.as_ref().filter(|_| self.cuts.is_empty() && self.link_faults.is_empty())?;
         count_sent(&mut self.counts, bytes);
         let mut rng = streams.link(from, to, self.counters.next(from, to));
-        let latency = match &plain.latency {
-            LatencySampler::Uniform(min, lengths) => SimDuration(min + rng.below(*lengths)),
-            LatencySampler::LogNormal(table) => table.sample(&mut rng),
-            LatencySampler::Other => self.config.link.latency.sample(&mut rng),
-        };
+        let latency = plain.latency.sample(&self.config.link.latency, &mut rng);
         Some(match plain.loss {
             None => MessageDelivery::Deliver(latency),
             Some(thresholds) => self.lose_or_duplicate(rng, latency, thresholds, (from, to), kind),
+        })
+    }
+
+    /// Draws the latency of a message and counts it, if links have a [`Network::reliable_latency`] and no fault is
+    /// active. Otherwise does nothing.
+    #[inline(never)]
+    pub(crate) fn latency_if_reliable(
+        &mut self,
+        streams: &Streams,
+        (from, to): (Peer, Peer),
+        (bytes, kind): (u32, &'static str),
+        now: Time,
+    ) -> Option<SimDuration> {
+        let default =
+            self.reliable_latency.as_ref().filter(|_| self.cuts.is_empty() && self.link_faults.is_empty())?;
+        count_sent(&mut self.counts, bytes);
+        let (link, mut rng) = (&self.config.link, streams.link(from, to, self.counters.next(from, to)));
+        let latency = match link.kinds.iter().find(|(name, _)| name == kind) {
+            Some((_, own)) => own.sample(&mut rng),
+            None => default.sample(&link.latency, &mut rng),
+        };
+        Some(if link.in_order {
+            self.states.entry((from, to)).or_default().in_order(now, latency)
+        } else {
+            latency
         })
     }
 
