@@ -26,6 +26,7 @@ pub use state_view::{NodeState, StateView};
 use surviving_writes::SurvivingWrites;
 
 /// Whether this is a native build without debug assertions. Every model then gets an event loop of its own.
+#[doc(hidden)]
 pub const IS_RELEASE_BUILD: bool = !cfg!(any(debug_assertions, target_family = "wasm"));
 
 /// An event loop specialised for model `M`. It runs the simulation until the given time, and checks the invariants if
