@@ -7,11 +7,12 @@ pub mod balancer;
 mod connections;
 mod discovery;
 pub(crate) mod hash_ring;
+mod health_checks;
 mod outlier_ejection;
+mod telemetry;
 
 use sim_core::collections::FxIndexMap;
-use sim_core::records::recording::StateSnapshot;
-use sim_core::{Context, Peer, SimDuration, Time, TraceSpan};
+use sim_core::{Context, Peer, Time, TraceSpan};
 
 use super::database::embedded::DbTimer;
 use super::graph::compile::{Part, Plan};
@@ -19,7 +20,7 @@ use super::message::{Baggage, Message, Tie};
 use super::metrics::EdgeCounters;
 use super::timers::{Timers, Wake};
 use crate::services::policy::{
-    BreakerState, Call, CancelReason, Layer, Outcome, PolicyAction, PolicyActions, Stack, TiedRequest, Token,
+    Call, CancelReason, Layer, Outcome, PolicyAction, PolicyActions, Stack, TiedRequest, Token,
 };
 use balancer::Balancer;
 use connections::Connection;
@@ -450,51 +451,6 @@ impl Caller {
         true
     }
 
-    /// Sends a health check to every instance of an edge.
-    pub(super) fn probe(
-        &mut self,
-        plan: &Plan,
-        part: &Part,
-        edge: u16,
-        timers: &mut Timers,
-        ctx: &mut Ctx<'_>,
-    ) {
-        let out = &mut self.edges[usize::from(edge)];
-        let Some(check) = out.balancer.health() else { return };
-        out.probes += 1;
-        let round = out.probes;
-        let to = &plan.parts[usize::from(part.edges[usize::from(edge)].to)];
-        for instance in 0..to.count {
-            // Instances that an autoscaler has not started have no address.
-            let there = to.fleet.is_none() || out.balancer.is_registered(instance);
-            out.unanswered[instance as usize] = there;
-            if there {
-                ctx.send(Peer::node(to.first + instance), Message::Probe { edge, round });
-            }
-        }
-        timers
-            .at(ctx.now() + SimDuration(check.timeout.0.min(check.every.0)), Wake::ProbeLate { edge, round });
-        timers.at(ctx.now() + check.every, Wake::Probe { edge });
-    }
-
-    /// Records the result of a health check.
-    pub(super) fn probed(&mut self, edge: u16, instance: u32, round: u32, ok: bool, ctx: &mut Ctx<'_>) {
-        let out = &mut self.edges[usize::from(edge)];
-        let waits = out.unanswered.get_mut(instance as usize).is_some_and(std::mem::take);
-        if out.probes == round && waits && out.balancer.probed(instance, ok, ctx.now()) {
-            ctx.mark(if ok { "instance back" } else { "instance left out" });
-        }
-    }
-
-    /// Fails the health checks of `round` that are still unanswered.
-    pub(super) fn on_probe_timeout(&mut self, edge: u16, round: u32, ctx: &mut Ctx<'_>) {
-        if self.edges[usize::from(edge)].probes == round {
-            for instance in 0..self.edges[usize::from(edge)].unanswered.len() as u32 {
-                self.probed(edge, instance, round, false, ctx);
-            }
-        }
-    }
-
     /// Refreshes an edge's instances from service discovery and schedules the next lookup.
     pub(super) fn lookup(
         &mut self,
@@ -509,48 +465,6 @@ impl Caller {
         out.discovery.refresh(&plan.parts[usize::from(plan_edge.to)], &mut out.balancer, ctx.now());
         if let Some(ttl) = plan_edge.spec.ttl {
             timers.at(ctx.now() + ttl, Wake::Lookup { edge });
-        }
-    }
-
-    /// Adds each edge's circuit breaker and retry budget state to a state snapshot.
-    pub(super) fn glance(&self, part: &Part, snapshot: &mut StateSnapshot) {
-        for (out, edge) in self.edges.iter().zip(&part.edges) {
-            if let Some(state) = out.stack.breaker(snapshot.now()) {
-                let word = match state {
-                    BreakerState::Closed => "closed",
-                    BreakerState::HalfOpen { .. } => "half-open",
-                    BreakerState::Open { .. } => "open",
-                };
-                snapshot.item("breakers", edge.spec.to.as_str(), word);
-            }
-            if let Some(may_retry) = out.stack.may_retry(snapshot.now()) {
-                let word = if may_retry { "allowed" } else { "budget empty" };
-                snapshot.item("retries", edge.spec.to.as_str(), word);
-            }
-        }
-    }
-
-    /// Emits each edge's metrics for the current window and resets its counters.
-    pub(super) fn emit_metrics(&mut self, part: &Part, ctx: &mut Ctx<'_>) {
-        for (out, edge) in self.edges.iter_mut().zip(&part.edges) {
-            let carried = std::mem::take(&mut out.counters);
-            ctx.measure(edge.names.calls, carried.calls as i64);
-            ctx.measure(edge.names.attempts, carried.attempts as i64);
-            ctx.measure(edge.names.failures, carried.failures as i64);
-            if out.may_degrade {
-                ctx.measure(edge.names.lesser, carried.degraded as i64);
-            }
-            if let Some(open) = out.balancer.open(ctx.now()) {
-                ctx.measure(edge.names.hosts_open, open as i64);
-            }
-            if let Some(state) = out.stack.breaker(ctx.now()) {
-                let number = match state {
-                    BreakerState::Closed => 0,
-                    BreakerState::HalfOpen { .. } => 1,
-                    BreakerState::Open { .. } => 2,
-                };
-                ctx.measure(edge.names.breaker, number);
-            }
         }
     }
 }

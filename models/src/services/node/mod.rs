@@ -2,6 +2,7 @@
 //! database, autoscaler or controller) or to the code that manages its outgoing calls.
 
 mod inspect;
+mod messages;
 
 use std::sync::Arc;
 
@@ -10,19 +11,17 @@ use sim_core::{Node, PayloadItem, Peer, Reply, Request, SimDuration, SyncId, Syn
 use super::caller::{Caller, Ctx, OutgoingAttempt};
 use super::database::Database;
 use super::database::embedded::{DbContext, DbTimer};
-use super::graph::compile::{NodePlan, Part, PartKind, Plan, Program, READ};
-use super::message::{Baggage, DbCall, HEADER_BYTES, Message, Route, Tie};
-use super::platform::autoscaling::desired_replicas::Load;
+use super::graph::compile::{NodePlan, Part, PartKind, Plan, Program};
+use super::message::Message;
 use super::platform::autoscaling::scaler::{ScaleTarget, Scaler};
 use super::platform::rollout::controller::{Controller, ManagedService};
-use super::server::job::NewJob;
 use super::server::pause_buffer::{BufferedEvent, buffers_message, buffers_timer};
 use super::server::{Env, Server};
 use super::timers::{Timers, Wake};
 use super::topic::Topic;
 use super::users::Users;
 use super::vocabulary::WORDS;
-use crate::services::policy::{Outcome, PolicyAction, Token};
+use crate::services::policy::{Outcome, PolicyAction};
 
 /// A node of a service graph, in any role.
 pub struct ServiceNode {
@@ -290,137 +289,6 @@ impl ServiceNode {
             }
             self.run_actions(plan, part, ctx);
         }
-    }
-
-    /// Dispatches a message that arrived at time `arrived`.
-    #[inline(always)]
-    fn receive(
-        &mut self,
-        arrived: Time,
-        from: Peer,
-        message: Message,
-        plan: &Plan,
-        part: &Part,
-        ctx: &mut Ctx<'_>,
-    ) {
-        match message {
-            Message::Call { .. } => self.on_call(arrived, from, &message, part, ctx),
-            Message::Return { attempt, edge, outcome, .. } => {
-                let attempt = Token::from_raw(attempt);
-                if let Some(tag) = self.caller.on_reply_fast(plan, part, edge, attempt, outcome, ctx) {
-                    self.caller.finish_call(edge, tag, outcome);
-                    self.on_call_done(edge, tag, outcome, part, ctx);
-                }
-            }
-            _ => self.receive_other(arrived, from, message, plan, part, ctx),
-        }
-    }
-
-    /// Dispatches a message that is neither a call nor its reply.
-    #[inline(never)]
-    fn receive_other(
-        &mut self,
-        arrived: Time,
-        from: Peer,
-        message: Message,
-        plan: &Plan,
-        part: &Part,
-        ctx: &mut Ctx<'_>,
-    ) {
-        let instance = |edge: u16| {
-            let to = &plan.parts[usize::from(part.edges[usize::from(edge)].to)];
-            from.index() as u32 - to.first
-        };
-        let is_server = matches!(self.role, Role::Server(_));
-        match message {
-            Message::Call { .. } | Message::Return { .. } => {
-                unreachable!("`receive` handles calls and replies")
-            }
-            Message::Cancel { attempt, edge } => {
-                self.with_server(part, ctx, |server, env| server.cancel(from, edge, attempt, env));
-            }
-            Message::Connect { edge } if !is_server => ctx.send(from, Message::Connected { edge, ok: true }),
-            Message::Connect { edge } => {
-                self.with_server(part, ctx, |server, env| server.connect(from, edge, env));
-            }
-            Message::Connected { edge, ok } => {
-                let outcome = if ok { Outcome::Ok } else { Outcome::Refused };
-                self.caller.connected(plan, part, edge, instance(edge), outcome, ctx);
-            }
-            Message::Closed { edge } => self.caller.closed(edge, instance(edge)),
-            Message::Probe { edge, round } if is_server => self.with_server(part, ctx, |server, env| {
-                server.on_health_check(arrived, from, edge, round, env);
-            }),
-            Message::Probe { edge, round } => ctx.send(from, Message::Health { edge, round, ok: true }),
-            Message::Health { edge, round, ok } => self.caller.probed(edge, instance(edge), round, ok, ctx),
-            Message::Twin { edge, attempt, node, other } => {
-                let tie = Tie::To(node, other);
-                self.with_server(part, ctx, |server, env| server.on_tied((from, edge, attempt), tie, env));
-            }
-            Message::Begun { caller, edge, attempt } if caller == ctx.me() => {
-                self.caller.on_tied_started(edge, Token::from_raw(attempt));
-            }
-            Message::Begun { caller, edge, attempt } => {
-                let copy = (caller, edge, attempt);
-                self.with_server(part, ctx, |server, env| server.on_tied_copy_started(copy, env));
-            }
-            Message::Ask(call) => self.with_database(part, ctx, |db, host| db.on_call(call, host)),
-            Message::Told { process, serial, outcome } => {
-                self.with_database(part, ctx, |db, host| db.complete(process, serial, outcome, host));
-            }
-            Message::Mail(mail) => {
-                let from = Peer::node((from.index() as u32).saturating_sub(part.first));
-                self.with_database(part, ctx, |database, host| database.node.on_message(from, *mail, host));
-            }
-            Message::Report { life, load } => self.on_load_report(from, life, load, plan, part, ctx),
-            Message::Scale { .. } => self.with_server(part, ctx, Server::reconcile),
-            Message::Status => self.with_controller(plan, part, ctx, Controller::reconcile),
-        }
-    }
-
-    /// Passes an instance's load report to the autoscaler.
-    fn on_load_report(
-        &mut self,
-        from: Peer,
-        life: u32,
-        load: Load,
-        plan: &Plan,
-        part: &Part,
-        ctx: &mut Ctx<'_>,
-    ) {
-        if let (Role::Scaler(scaler), Some(of)) = (&mut self.role, scale_target(plan, part)) {
-            scaler.on_report(of, from, life, load, ctx.now());
-        }
-    }
-
-    /// Handles a call to an instance, a topic or a database.
-    #[inline]
-    fn on_call(&mut self, arrived: Time, from: Peer, call: &Message, part: &Part, ctx: &mut Ctx<'_>) {
-        let Message::Call { attempt, edge, baggage, left, bytes: _, reply_bytes, tie, route } = *call else {
-            return;
-        };
-        part.bill.iter().for_each(|bill| bill.request(ctx.now()));
-        let deadline = left.map_or(Time::NEVER, |left| arrived + left);
-        if let (Role::Topic(topic), PartKind::Topic(spec)) = (&mut self.role, &part.kind) {
-            let taken = topic.publish(spec, baggage, &mut self.caller, ctx);
-            let outcome = if taken { Outcome::Ok } else { Outcome::Rejected };
-            return ctx.send(from, Message::Return { attempt, edge, outcome, bytes: HEADER_BYTES });
-        }
-        if let PartKind::Store(_) = part.kind {
-            let Baggage { key, request, .. } = baggage;
-            let writes = route != Route(Some(READ));
-            let asked = DbCall { caller: from, attempt, edge, reply_bytes, key, request, writes, hops: 0 };
-            return self.with_database(part, ctx, |database, host| database.on_call(asked, host));
-        }
-        let Some(program) = self.program(part) else { return };
-        let Some(entry) = program.entry(route) else {
-            // This instance runs a version that lacks the method.
-            return ctx
-                .send(from, Message::Return { attempt, edge, outcome: Outcome::Fatal, bytes: HEADER_BYTES });
-        };
-        let origin =
-            NewJob { from, arrived, attempt, edge, reply_bytes, baggage, deadline, probe: None, tie, entry };
-        self.with_server(part, ctx, |server, env| server.on_call(&origin, env));
     }
 
     fn wake(&mut self, wake: Wake, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) {
