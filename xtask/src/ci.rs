@@ -26,10 +26,10 @@ enum Step {
     Features,
     /// API documentation
     Doc,
-    /// Formatting, lints and tests of the benchmarks
-    Bench,
     /// The player's engine
     Engine,
+    /// Formatting, lints and tests of the benchmarks
+    Bench,
     /// The README's test command, which includes the golden fingerprints
     Test,
     /// Reproduction of published results, over many seeds
@@ -66,7 +66,7 @@ const STAGES: [[&[Step]; 2]; 2] = {
         Packages, Programs, Readers, Readme, Speed, Test, Wheel,
     };
     [
-        [&[Fmt, Clippy, Features, Doc, Bench], &[Engine]],
+        [&[Fmt, Clippy, Features, Doc], &[Engine, Bench]],
         [
             &[Test, Figures, Packages, Examples, Programs],
             &[Readme, Speed, Golden, Commands, Wheel, Readers, Browser, Cluster],
