@@ -21,19 +21,22 @@ impl<T> SyncQueue<T> {
     /// Holds `item` until the log is durable up to `ticket`.
     #[inline(always)]
     pub(crate) fn push(&mut self, ticket: Lsn, item: T) {
-        assert!(self.items.back().is_none_or(|(last, _)| *last <= ticket), "tickets never decrease");
+        debug_assert!(self.items.back().is_none_or(|(last, _)| *last <= ticket), "tickets never decrease");
         self.items.push_back((ticket, item));
     }
 
     /// Removes the oldest item if its ticket is at most `durable`.
     #[inline]
     pub(crate) fn pop_durable(&mut self, durable: Lsn) -> Option<T> {
-        self.items.pop_front_if(|(ticket, _)| *ticket <= durable).map(|(_, item)| item)
+        if self.items.front()?.0 > durable {
+            return None;
+        }
+        self.items.pop_front().map(|(_, item)| item)
     }
 
     /// Drops the newest item if `is_superseded` returns true for it. Call this before pushing an item that may replace
     /// it.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn drop_last_if(&mut self, is_superseded: impl FnOnce(Lsn, &T) -> bool) {
         if self.items.back().is_some_and(|(ticket, item)| is_superseded(*ticket, item)) {
             self.items.pop_back();
@@ -72,6 +75,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg(debug_assertions)]
     #[should_panic(expected = "tickets never decrease")]
     fn an_older_ticket_is_a_bug_of_the_caller() {
         let mut queue = SyncQueue::new();

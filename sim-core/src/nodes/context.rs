@@ -269,6 +269,19 @@ impl<M, T> Context<'_, M, T> {
     ) {
         self.disk().append_later(file, owed, len);
     }
+    /// Like `append_later`, but the file owns the source, which therefore needs no lock. `source` has a test of whether
+    /// the file's source still fits, and a function that makes a new one. `add` puts the bytes into the source.
+    #[doc(hidden)]
+    #[inline(always)]
+    pub fn append_lazy<S: LazyBytes + Send + 'static>(
+        &mut self,
+        file: FileId,
+        len: usize,
+        source: (impl FnOnce(&S) -> bool, impl FnOnce() -> S),
+        add: impl FnOnce(&mut S),
+    ) {
+        self.disk().append_lazy(file, len, source, add);
+    }
     /// Like `append_later`, but generates the bytes immediately.
     ///
     /// # Panics

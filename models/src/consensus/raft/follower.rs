@@ -51,16 +51,14 @@ impl RaftNode {
             let refusal = Message::Refused { term, previous_index, conflict_term, conflict_index, round };
             return self.defer(Deferred::Send(from, Box::new(refusal)), ctx);
         }
-        let entries: &[Arc<Entry>] = entries.as_deref().unwrap_or(&[]);
-        if entries.is_empty() && self.shared.raft.bug == Some(Bug::CutsOnHeartbeat) {
+        let count = entries.as_ref().map_or(0, |entries| entries.len());
+        if let Some(entries) = entries {
+            self.append_from_leader(entries, ctx);
+        } else if self.shared.raft.bug == Some(Bug::CutsOnHeartbeat) {
             self.truncate(previous_index.max(self.commit) + 1, ctx);
         }
-        let fresh = self.first_unknown(entries);
-        if fresh < entries.len() {
-            self.append_from_leader(&entries[fresh..], ctx);
-        }
         self.matched_leader = true;
-        let matched = previous_index + entries.len() as u64;
+        let matched = previous_index + count as u64;
         let term = self.term;
         self.defer(Deferred::Accept { to: from, term, matched, round }, ctx);
         // Commit only up to `matched`: later local entries may be from another leader.
@@ -70,7 +68,7 @@ impl RaftNode {
             self.commit = self.commit.max(known);
             self.apply(ctx);
         }
-        if entries.is_empty() {
+        if count == 0 {
             self.storage.mark_durable(ctx);
         }
         let last = self.log.last_index();
@@ -108,20 +106,34 @@ impl RaftNode {
         entries.iter().take_while(known).count()
     }
 
-    /// Appends the leader's entries, replacing any existing entries from the first one's index on.
-    fn append_from_leader(&mut self, entries: &[Arc<Entry>], ctx: &mut Ctx<'_>) {
-        let first = entries[0].index;
+    /// Appends the leader's new entries, replacing any existing entries from the first one's index on.
+    #[inline(always)]
+    fn append_from_leader(&mut self, entries: Batch, ctx: &mut Ctx<'_>) {
+        let known = self.first_unknown(&entries);
+        let Some(first) = entries.get(known).map(|entry| entry.index) else { return };
         if first > self.log.last_index() + 1 {
             return;
         }
-        self.truncate(first, ctx);
-        for entry in entries {
-            if let Payload::Membership(membership) = &entry.payload {
-                self.memberships.push((entry.index, membership.clone()));
-            }
-            self.log.append(entry.clone());
+        if first <= self.log.last_index() {
+            self.truncate(first, ctx);
         }
-        self.storage.append(entries.iter(), self.log.last_index(), ctx);
+        let fresh = &entries[known..];
+        self.storage.append(fresh.iter(), first - 1 + fresh.len() as u64, ctx);
+        // A single entry moves into the log, because counting references is atomic and slow.
+        match entries {
+            Batch::One(entry) => self.append_to_log(entry),
+            Batch::Many(entries) => {
+                entries[known..].iter().for_each(|entry| self.append_to_log(entry.clone()))
+            }
+        }
+    }
+
+    #[inline(always)]
+    fn append_to_log(&mut self, entry: Arc<Entry>) {
+        if let Payload::Membership(membership) = &entry.payload {
+            self.memberships.push((entry.index, membership.clone()));
+        }
+        self.log.append(entry);
     }
 
     /// Deletes the entries from index `first` on.
@@ -141,6 +153,7 @@ impl RaftNode {
     }
 
     /// Applies committed entries and replies to the clients waiting for them.
+    #[inline(always)]
     pub(super) fn apply(&mut self, ctx: &mut Ctx<'_>) {
         let last = self.log.last_index();
         let early = self.shared.raft.bug == Some(Bug::AppliesEarly);
@@ -148,7 +161,17 @@ impl RaftNode {
         if self.pending.is_empty() && self.orphans.is_empty() {
             // No client is waiting, so defer applying the entries until the state is read.
             self.applied = self.applied.max(end);
+        } else {
+            self.apply_and_reply(end, ctx);
         }
+        self.serve_reads(ctx);
+        if self.shared.raft.snapshots.is_some() {
+            self.compact_if_due(ctx);
+        }
+    }
+
+    #[inline(never)]
+    fn apply_and_reply(&mut self, end: Index, ctx: &mut Ctx<'_>) {
         while self.applied < end {
             let Some(entry) = self.log.get(self.applied + 1) else { break };
             self.applied += 1;
@@ -168,8 +191,6 @@ impl RaftNode {
                 }
             }
         }
-        self.serve_reads(ctx);
-        self.compact_if_due(ctx);
     }
 
     /// Resolves client requests whose entries were truncated, once their index commits. If a different entry committed

@@ -122,6 +122,9 @@ impl LeaderState {
 #[inline(always)]
 pub(super) fn batch(latest: &mut Option<Batch>, log: &Log, from: Index, max_entries: u32) -> Option<Batch> {
     let entries = (log.last_index() + 1 - from).min(u64::from(max_entries)) as usize;
+    if entries == 1 {
+        return log.get(from).cloned().map(Batch::One);
+    }
     let fits = |batch: &&Batch| batch[0].index == from && batch.len() == entries;
     if let Some(batch) = latest.as_ref().filter(fits) {
         return Some(batch.clone());

@@ -48,8 +48,8 @@ impl RaftNode {
             self.memberships.push((index, membership.clone()));
         }
         let entry = Entry::shared(index, self.term, payload);
-        self.log.append(entry.clone());
         self.storage.append(std::iter::once(&entry), index, ctx);
+        self.log.append(entry);
         if self.shared.raft.bug == Some(Bug::AppliesEarly) {
             self.apply(ctx);
         }

@@ -1,7 +1,8 @@
 //! Lazily encoded log records. Their frames become bytes only when the file is read.
 
+use std::cell::RefCell;
 use std::fmt::Debug;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use sim_core::env::disk::LazyBytes;
 
@@ -34,7 +35,7 @@ impl Record for NoRecord {
 pub(super) struct LazyFrames<R> {
     generation: Generation,
     checksums: bool,
-    list: Mutex<FrameChunks<R>>,
+    list: RefCell<FrameChunks<R>>,
 }
 
 /// Frames in file order, stored in fixed-size chunks to avoid reallocation.
@@ -58,15 +59,21 @@ struct Frame<R> {
 
 impl<R> LazyFrames<R> {
     /// Creates an empty list of frames for a file of this generation.
-    pub(super) fn empty(generation: Generation, checksums: bool) -> Arc<LazyFrames<R>> {
+    pub(super) fn empty(generation: Generation, checksums: bool) -> LazyFrames<R> {
         let list = FrameChunks { full: Vec::new(), last: Vec::new() };
-        Arc::new(LazyFrames { generation, checksums, list: Mutex::new(list) })
+        LazyFrames { generation, checksums, list: RefCell::new(list) }
+    }
+
+    /// Returns whether the frames have this generation and format.
+    #[inline(always)]
+    pub(super) fn are_of(&self, generation: Generation, checksums: bool) -> bool {
+        self.generation == generation && self.checksums == checksums
     }
 
     /// Adds a frame for a record, or a durability mark for `None`. `durable` is the file's durable length.
     #[inline(always)]
-    pub(super) fn add(&self, record: Option<Arc<R>>, durable: u64) {
-        self.list.lock().unwrap_or_else(PoisonError::into_inner).push(Frame { record, durable });
+    pub(super) fn add(&mut self, record: Option<Arc<R>>, durable: u64) {
+        self.list.get_mut().push(Frame { record, durable });
     }
 }
 
@@ -99,7 +106,7 @@ impl<R> FrameChunks<R> {
 
 impl<R: Record> LazyBytes for LazyFrames<R> {
     fn pay(&self, file: &mut Vec<u8>) {
-        for Frame { record, durable } in self.list.lock().unwrap_or_else(PoisonError::into_inner).take() {
+        for Frame { record, durable } in self.list.borrow_mut().take() {
             let head = Header { kind: kind(record.as_ref()), generation: self.generation, durable };
             let location = FrameLocation { offset: file.len() as u64, checksums: self.checksums };
             frame::append(file, head, location, |out| write(record.as_ref(), out));

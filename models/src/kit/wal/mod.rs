@@ -27,6 +27,7 @@ pub(crate) mod lazy_record;
 mod tests;
 
 use std::collections::VecDeque;
+use std::marker::PhantomData;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -77,8 +78,8 @@ pub struct Wal<R = NoRecord> {
     truncate_old_at: Option<Lsn>,
     /// Scratch buffer for frames that are written at once.
     buffer: Vec<u8>,
-    /// Frames of the active file whose encoding is deferred.
-    lazy_frames: Arc<LazyFrames<R>>,
+    /// The active file holds the records whose encoding is deferred.
+    records: PhantomData<Arc<R>>,
 }
 
 /// The result of opening a log.
@@ -129,7 +130,7 @@ impl<R: Record + 'static> Wal<R> {
             syncs: VecDeque::new(),
             truncate_old_at: None,
             buffer: Vec::new(),
-            lazy_frames: LazyFrames::empty(generation, checksums),
+            records: PhantomData,
         };
         let mut records = chosen.records;
         match recovery {
@@ -190,8 +191,9 @@ impl<R: Record + 'static> Wal<R> {
             return self.write_frame(ctx, lazy_record::kind(record), |out| lazy_record::write(record, out));
         }
         let bytes = frame::HEADER_LEN + record.map_or(0, |record| record.size());
-        self.lazy_frames.add(record.cloned(), self.durable_len);
-        ctx.append_later(self.file(), &self.lazy_frames, bytes);
+        let fits = |frames: &LazyFrames<R>| frames.are_of(self.generation, self.checksums);
+        let source = (fits, || LazyFrames::empty(self.generation, self.checksums));
+        ctx.append_lazy(self.file(), bytes, source, |frames| frames.add(record.cloned(), self.durable_len));
         self.advance(bytes);
     }
 
@@ -242,7 +244,6 @@ impl<R: Record + 'static> Wal<R> {
         ctx.truncate(self.file(), 0);
         self.generation = Generation(self.latest).next(first);
         self.latest = self.generation.number();
-        self.lazy_frames = LazyFrames::empty(self.generation, self.checksums);
         (self.len, self.durable_len) = (0, 0);
         self.write_frame(ctx, Kind::Opening, |_| ());
     }

@@ -1,6 +1,7 @@
 //! File contents with lazy appends, which are materialized on the first read. A log that is never read back is never
 //! serialized. Readers cannot distinguish lazy bytes from ordinary ones.
 
+use std::any::Any;
 use std::cell::OnceCell;
 use std::fmt::Debug;
 use std::ptr;
@@ -14,6 +15,31 @@ pub trait LazyBytes: Debug {
     fn pay(&self, file: &mut Vec<u8>);
 }
 
+/// A source that a file owns. Its writer gets it back by its type.
+trait OwnedSource: LazyBytes + Any + Send {}
+
+impl<S: LazyBytes + Any + Send> OwnedSource for S {}
+
+/// A source that a file shares with its writer.
+#[derive(Debug)]
+pub(super) struct SharedSource(Arc<dyn LazyBytes + Send + Sync>);
+
+impl SharedSource {
+    pub(super) fn new<O: LazyBytes + Send + Sync + 'static>(source: &Arc<O>) -> SharedSource {
+        SharedSource(source.clone())
+    }
+
+    pub(super) fn is<O>(&self, source: &Arc<O>) -> bool {
+        ptr::addr_eq(Arc::as_ptr(&self.0), Arc::as_ptr(source))
+    }
+}
+
+impl LazyBytes for SharedSource {
+    fn pay(&self, file: &mut Vec<u8>) {
+        self.0.pay(file);
+    }
+}
+
 /// A file's contents, possibly ending in lazy bytes that have not been generated yet.
 #[derive(Debug, Default)]
 pub(super) struct LazyContents {
@@ -24,7 +50,7 @@ pub(super) struct LazyContents {
     /// The full contents, if a read through a shared reference has generated the lazy bytes. `source` is then empty,
     /// and the next mutation moves these bytes into `materialized`.
     cache: OnceCell<Vec<u8>>,
-    source: Option<Arc<dyn LazyBytes + Send + Sync>>,
+    source: Option<Box<dyn OwnedSource>>,
 }
 
 impl Clone for LazyContents {
@@ -111,22 +137,29 @@ impl LazyContents {
         });
     }
 
-    /// Appends `len` lazy bytes that `source` will generate.
+    /// Appends `len` lazy bytes, and lets `add` put them into the source. The current source stays if it `fits`.
     #[inline(always)]
-    pub(super) fn append_lazy<O: LazyBytes + Send + Sync + 'static>(&mut self, owed: &Arc<O>, len: usize) {
-        let same =
-            self.source.as_ref().is_some_and(|current| ptr::addr_eq(Arc::as_ptr(current), Arc::as_ptr(owed)));
-        if !same || self.cache.get().is_some() {
-            self.set_source(owed.clone());
-        }
+    pub(super) fn append_lazy<S: LazyBytes + Send + 'static>(
+        &mut self,
+        len: usize,
+        (fits, new): (impl FnOnce(&S) -> bool, impl FnOnce() -> S),
+        add: impl FnOnce(&mut S),
+    ) {
+        let current = self.source.as_deref_mut().and_then(|source| (source as &mut dyn Any).downcast_mut());
+        let source = match current {
+            Some(source) if fits(source) && self.cache.get().is_none() => source,
+            _ => self.set_source(new()),
+        };
+        add(source);
         self.len += len;
     }
 
-    /// Generates the current source's pending bytes, then makes `owed` the source of lazy bytes.
+    /// Generates the current source's pending bytes, then makes `source` the source of lazy bytes.
     #[cold]
-    fn set_source(&mut self, owed: Arc<dyn LazyBytes + Send + Sync>) {
+    fn set_source<S: LazyBytes + Send + 'static>(&mut self, source: S) -> &mut S {
         self.made();
-        self.source = Some(owed);
+        let source: &mut dyn Any = &mut **self.source.insert(Box::new(source));
+        source.downcast_mut().expect("the source has its own type")
     }
 
     /// Truncates to `len` bytes. Shorter contents are unchanged.

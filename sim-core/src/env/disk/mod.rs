@@ -26,7 +26,7 @@ use crate::types::units::Bandwidth;
 use corruption::DiskSnapshot;
 use file::{Durable, File, FileChange, size};
 pub use lazy_contents::LazyBytes;
-use lazy_contents::LazyContents;
+use lazy_contents::{LazyContents, SharedSource};
 
 /// Size of a sector in bytes. A sector is written atomically.
 const SECTOR: usize = 512;
@@ -193,9 +193,22 @@ impl Disk {
         owed: &Arc<O>,
         len: usize,
     ) {
+        let source = (|shared: &SharedSource| shared.is(owed), || SharedSource::new(owed));
+        self.append_lazy(file, len, source, |_| ());
+    }
+
+    /// Appends `len` bytes that a source in the file generates on the first read.
+    #[inline(always)]
+    pub(crate) fn append_lazy<S: LazyBytes + Send + 'static>(
+        &mut self,
+        file: FileId,
+        len: usize,
+        source: (impl FnOnce(&S) -> bool, impl FnOnce() -> S),
+        add: impl FnOnce(&mut S),
+    ) {
         let seen = &mut self.file(file).visible;
         let offset = seen.len() as u64;
-        seen.append_lazy(owed, len);
+        seen.append_lazy(len, source, add);
         self.push_unsynced(file, FileChange::Write { offset, len });
     }
 

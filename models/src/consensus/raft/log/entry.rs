@@ -8,7 +8,7 @@ use std::hash::{Hash, Hasher};
 use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::{fmt, mem, slice};
+use std::{fmt, slice};
 
 use sim_core::records::fingerprint::content_hash;
 
@@ -76,6 +76,11 @@ impl Hash for Batch {
     }
 }
 
+#[cold]
+fn membership_bytes(membership: &Membership) -> u32 {
+    16 + 4 * membership.everyone().count() as u32
+}
+
 /// Content of a log entry.
 #[derive(Clone, Debug, PartialEq, Hash)]
 pub enum Payload {
@@ -107,19 +112,11 @@ impl Entry {
         Entry { index, term, digest, payload, on_disk: AtomicU32::new(0) }
     }
 
-    /// Creates an entry directly inside an `Arc`. Building it in place avoids a store-forwarding stall from copying
-    /// freshly written fields.
+    /// Creates an entry inside an `Arc`.
     #[must_use]
     #[inline(always)]
     pub fn shared(index: Index, term: Term, payload: Payload) -> Arc<Entry> {
-        let on_disk = AtomicU32::new(0);
-        let mut shared = Arc::new(Entry { index, term, digest: 0, payload: Payload::Noop, on_disk });
-        if let Some(entry) = Arc::get_mut(&mut shared) {
-            // The placeholder `Noop` needs no drop.
-            mem::forget(mem::replace(&mut entry.payload, payload));
-            entry.digest = content_hash(&(index, term, &entry.payload));
-        }
-        shared
+        Arc::new(Entry::new(index, term, payload))
     }
 
     /// Returns the size of the on-disk record, computing it with `count` on first use.
@@ -141,12 +138,12 @@ impl Entry {
 
     /// Returns the approximate size on the wire.
     #[must_use]
-    #[inline]
+    #[inline(always)]
     pub fn bytes(&self) -> u32 {
         match &self.payload {
             Payload::Noop => 16,
             Payload::Command(_) => 48,
-            Payload::Membership(membership) => 16 + 4 * membership.everyone().count() as u32,
+            Payload::Membership(membership) => membership_bytes(membership),
         }
     }
 }

@@ -14,6 +14,8 @@ pub struct Log {
     /// Last position covered by the snapshot; all zeros if there is no snapshot.
     base: Position,
     slots: Vec<Slot>,
+    /// The cumulative digest of the whole log, which the invariants read after every step.
+    chain: u64,
 }
 
 /// A log entry and the digest of all entries up to and including it.
@@ -27,7 +29,7 @@ impl Log {
     /// Creates an empty log that follows a snapshot ending at `base`.
     #[must_use]
     pub fn after_snapshot(base: Position) -> Log {
-        Log { base, slots: Vec::new() }
+        Log { base, slots: Vec::new(), chain: base.chain }
     }
     /// Returns the last position covered by the snapshot.
     #[must_use]
@@ -37,7 +39,7 @@ impl Log {
     /// Returns the index of the last entry, or the snapshot's index if the log is empty.
     #[must_use]
     pub fn last_index(&self) -> Index {
-        self.base.index + self.slots.len() as u64
+        self.base.index.wrapping_add(self.slots.len() as u64)
     }
     /// Returns the index, term and cumulative digest of the last entry.
     #[must_use]
@@ -49,8 +51,8 @@ impl Log {
         })
     }
     fn slot(&self, index: Index) -> Option<&Slot> {
-        let offset = index.checked_sub(self.base.index + 1)?;
-        self.slots.get(offset as usize)
+        // A compacted index wraps around to an offset beyond the end.
+        self.slots.get(usize::try_from(index.wrapping_sub(self.base.index).wrapping_sub(1)).ok()?)
     }
     /// Returns the entry at `index`, or `None` if it is compacted or beyond the end.
     #[must_use]
@@ -74,7 +76,7 @@ impl Log {
     #[must_use]
     #[inline]
     pub fn chain(&self) -> u64 {
-        self.slots.last().map_or(self.base.chain, |slot| slot.chain)
+        self.chain
     }
     /// Returns the digest of all entries up to `index`, or `None` if it is compacted or beyond the end.
     #[must_use]
@@ -96,14 +98,15 @@ impl Log {
     #[inline(always)]
     pub fn append(&mut self, entry: Arc<Entry>) {
         debug_assert_eq!(entry.index, self.last_index() + 1);
-        let before = self.chain();
+        self.chain = entry.chain(self.chain);
         vec_growth::reserve(&mut self.slots, 1);
-        self.slots.push(Slot { chain: entry.chain(before), entry });
+        self.slots.push(Slot { chain: self.chain, entry });
     }
     /// Removes the entries from index `from` on.
     pub fn truncate(&mut self, from: Index) {
         let keep = from.saturating_sub(self.base.index + 1);
         self.slots.truncate(keep as usize);
+        self.chain = self.last().chain;
     }
     /// Returns up to `max_entries` entries starting at index `from`.
     #[must_use]
