@@ -2,6 +2,7 @@
 
 mod commands;
 mod common;
+mod figures;
 mod golden;
 mod input;
 mod library_seeds;

@@ -32,8 +32,6 @@ enum Step {
     Bench,
     /// The README's test command, which includes the golden fingerprints
     Test,
-    /// Reproduction of published results, over many seeds
-    Figures,
     /// Installation from packages and from a git address
     Packages,
     /// Protocols in crates of their own
@@ -46,6 +44,8 @@ enum Step {
     Speed,
     /// Golden fingerprints in the release build
     Golden,
+    /// Reproduction of published results, over many seeds
+    Figures,
     /// Commands and stored data of the released commits
     Commands,
     /// Installation from a wheel
@@ -68,8 +68,8 @@ const STAGES: [[&[Step]; 2]; 2] = {
     [
         [&[Fmt, Clippy, Features, Doc], &[Engine, Bench]],
         [
-            &[Test, Figures, Packages, Examples, Programs],
-            &[Readme, Speed, Golden, Commands, Wheel, Readers, Browser, Cluster],
+            &[Test, Packages, Examples, Programs],
+            &[Readme, Speed, Golden, Figures, Commands, Wheel, Readers, Browser, Cluster],
         ],
     ]
 };
@@ -97,9 +97,7 @@ impl Step {
             }
             Step::Features => check_features(sh)?,
             Step::Test => project::bash(sh, &project::readme_command("cargo test")?).run()?,
-            Step::Figures => {
-                cmd!(sh, "cargo test --workspace --locked --test all -- --ignored _figures::").run()?
-            }
+            Step::Figures => cmd!(sh, "cargo test --release --locked --test figures -- --ignored").run()?,
             Step::Bench => check_benchmarks(sh)?,
             Step::Doc => cmd!(sh, "cargo doc --workspace --no-deps --locked")
                 .env("RUSTDOCFLAGS", "-D warnings")

@@ -8,8 +8,6 @@ mod failover;
 mod gossip;
 mod leaderless;
 mod logs;
-mod quorum_figures;
-mod raft_figures;
 mod raft_mistakes;
 mod raft_recovers;
 mod replicas;

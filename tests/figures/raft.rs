@@ -75,7 +75,7 @@ fn the_earliest_time_out_is_where_it_should_be() {
 /// read from the dissertation's version of the figure (`leaderelection/benchmarks-*.svg` in its sources), whose medians
 /// and maxima match the text. All timeout ranges use the same network and disk settings.
 #[test]
-#[ignore = "a published figure over many seeds; the gate runs it after the other tests"]
+#[ignore = "a published figure over many seeds; the gate runs it in the release build"]
 fn downtime_after_a_leader_crash_is_that_of_figure_16() {
     const SEEDS: u64 = 4_000;
     let mut complaints = Vec::new();
@@ -115,7 +115,7 @@ fn downtime_after_a_leader_crash_is_that_of_figure_16() {
 /// Checks the narrow timeout ranges of figure 16, where less randomness means longer downtime. A run that elects no
 /// leader within 2,000 s counts as 2,000 s.
 #[test]
-#[ignore = "a published figure over many seeds; the gate runs it after the other tests"]
+#[ignore = "a published figure over many seeds; the gate runs it in the release build"]
 fn narrower_ranges_take_longer() {
     let mean = |min_ms: u32, max_us: u32| {
         let mut overrides = range(min_ms, min_ms);
