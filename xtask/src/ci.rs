@@ -30,36 +30,37 @@ enum Step {
     Engine,
     /// Formatting, lints and tests of the benchmarks
     Bench,
-    /// The README's test command, which includes the golden fingerprints
-    Test,
     /// Installation from packages and from a git address
     Packages,
     /// Protocols in crates of their own
     Examples,
     /// Public paths of the released commits, and programs written against them
     Programs,
+    /// The README's test command, which includes the golden fingerprints
+    Test,
     /// The README's first command, which builds the binary for later steps
     Readme,
-    /// Instructions and peak memory against their baseline, and the answers of the peers
-    Speed,
-    /// Golden fingerprints in the release build
-    Golden,
-    /// Reproduction of published results, over many seeds
-    Figures,
-    /// Commands and stored data of the released commits
-    Commands,
-    /// Installation from a wheel
-    Wheel,
-    /// Exports in the parsers of other tools
-    Readers,
     /// The player in a browser
     Browser,
     /// Jobs on a real Slurm that loses a node
     Cluster,
+    /// Exports in the parsers of other tools
+    Readers,
+    /// Instructions and peak memory against their baseline, and the answers of the peers
+    Speed,
+    /// Commands and stored data of the released commits
+    Commands,
+    /// Golden fingerprints in the release build
+    Golden,
+    /// Reproduction of published results, over many seeds
+    Figures,
+    /// Installation from a wheel
+    Wheel,
 }
 
 /// The stages run in order, and the lanes of a stage side by side, because a large crate compiles on one core. Steps
-/// that use the same build share a lane. Every build of the second stage embeds the engine of the first.
+/// that use the same build share a lane. Every build of the second stage embeds the engine of the first. The
+/// tests come last, because they keep every core busy.
 const STAGES: [[&[Step]; 2]; 2] = {
     use Step::{
         Bench, Browser, Clippy, Cluster, Commands, Doc, Engine, Examples, Features, Figures, Fmt, Golden,
@@ -68,8 +69,8 @@ const STAGES: [[&[Step]; 2]; 2] = {
     [
         [&[Fmt, Clippy, Features, Doc], &[Engine, Bench]],
         [
-            &[Test, Packages, Examples, Programs],
-            &[Readme, Speed, Golden, Figures, Commands, Wheel, Readers, Browser, Cluster],
+            &[Packages, Examples, Programs, Test],
+            &[Readme, Browser, Cluster, Readers, Speed, Commands, Golden, Figures, Wheel],
         ],
     ]
 };
