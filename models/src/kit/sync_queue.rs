@@ -21,7 +21,7 @@ impl<T> SyncQueue<T> {
     /// Holds `item` until the log is durable up to `ticket`.
     #[inline(always)]
     pub(crate) fn push(&mut self, ticket: Lsn, item: T) {
-        debug_assert!(self.items.back().is_none_or(|(last, _)| *last <= ticket), "tickets never decrease");
+        assert!(self.items.back().is_none_or(|(last, _)| *last <= ticket), "tickets never decrease");
         self.items.push_back((ticket, item));
     }
 
@@ -75,7 +75,6 @@ mod tests {
     }
 
     #[test]
-    #[cfg(debug_assertions)]
     #[should_panic(expected = "tickets never decrease")]
     fn an_older_ticket_is_a_bug_of_the_caller() {
         let mut queue = SyncQueue::new();

@@ -204,6 +204,25 @@ fn what_is_owed_is_made_when_somebody_looks_and_not_before() {
     assert_eq!(disk.read(0), b"one two 354");
 }
 
+#[test]
+fn a_source_that_the_file_owns_stays_until_it_is_read_or_does_not_fit() {
+    let (mut disk, sources) = (Disk::default(), std::cell::Cell::new(0));
+    let append = |disk: &mut Disk, text: &str, fits: bool| {
+        let new = || {
+            sources.set(sources.get() + 1);
+            Later::default()
+        };
+        let add = |later: &mut Later| later.0.get_mut().expect("nobody panicked").extend(text.bytes());
+        disk.append_lazy(0, text.len(), (|_: &Later| fits, new), add);
+        sources.get()
+    };
+    assert_eq!([append(&mut disk, "a", true), append(&mut disk, "b", true)], [1, 1]);
+    assert_eq!(append(&mut disk, "c", false), 2);
+    assert_eq!(disk.read(0), b"abc");
+    assert_eq!(append(&mut disk, "d", true), 3);
+    assert_eq!(disk.read(0), b"abcd");
+}
+
 /// `Context::append_owed`, kept for programs written against 0.1.0, must give the same file and syncs as a lazy append.
 #[test]
 fn bytes_that_are_made_at_once_are_those_that_are_made_later() {

@@ -39,7 +39,7 @@ impl Log {
     /// Returns the index of the last entry, or the snapshot's index if the log is empty.
     #[must_use]
     pub fn last_index(&self) -> Index {
-        self.base.index.wrapping_add(self.slots.len() as u64)
+        self.base.index + self.slots.len() as u64
     }
     /// Returns the index, term and cumulative digest of the last entry.
     #[must_use]
