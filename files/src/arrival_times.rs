@@ -29,9 +29,10 @@ pub fn parse_arrival_times(text: &str) -> Result<ArrivalTimes, TableError> {
     let lines: Vec<&str> = text.lines().collect();
     let (separator, skipped) = separator(&lines);
     let table = Table::new(text, separator, skipped);
-    let mut rows = table.rows();
+    let all_cells = table.cells();
+    let mut rows = table.rows(&all_cells);
     let (heading, data) = find_header(&rows, &lines)?;
-    let names = heading.map_or(Vec::new(), |heading| std::mem::take(&mut rows[heading].cells));
+    let names = heading.map_or(Vec::new(), |heading| rows[heading].cells.to_vec());
     rows.drain(..data);
     if rows.is_empty() {
         return Err(TableError {
@@ -187,7 +188,7 @@ fn join_decimal_commas<'a>(
         );
         return Err(error_at(rows[first].line, &text, lines, reason));
     }
-    rows.iter_mut().for_each(|row| row.cells = vec![whole(row)]);
+    rows.iter_mut().for_each(|row| row.cells = vec![whole(row)].into());
     Ok(())
 }
 
@@ -195,7 +196,7 @@ fn join_decimal_commas<'a>(
 /// Both cells must be digits, and the joined numbers must increase.
 fn are_split_numbers(rows: &[Row]) -> bool {
     let digits = |cell: &str| cell.parse::<u32>().ok();
-    let parts = |row: &Row| match row.cells.as_slice() {
+    let parts = |row: &Row| match &*row.cells {
         [whole, decimals, ..] if decimals.len() <= 6 => {
             Some((digits(whole)?, format!("0.{decimals}").parse::<f64>().ok()?))
         }
@@ -210,7 +211,7 @@ fn are_split_numbers(rows: &[Row]) -> bool {
 /// Returns true if the first two cells of every row look like a log timestamp split before its milliseconds, as in
 /// `12:00:00,250,/a`.
 fn are_split_dates(rows: &[Row]) -> bool {
-    let is_split = |row: &Row| match row.cells.as_slice() {
+    let is_split = |row: &Row| match &*row.cells {
         [date, millis, ..] => {
             millis.len() == 3
                 && millis.bytes().all(|byte| byte.is_ascii_digit())
@@ -303,18 +304,20 @@ fn decimal_separator(
     }
     let proof =
         |cell: &str| number::infer_separator(cell).filter(|sign| number::parse(cell, *sign).is_some());
-    let mut others = rows.iter().flat_map(|row| &row.cells).filter_map(|cell| Some((proof(cell)?, "")));
+    let mut others = rows.iter().flat_map(|row| row.cells.iter()).filter_map(|cell| Some((proof(cell)?, "")));
     if let (None, Some(first)) = (found, others.next())
         && others.all(|other| other == first)
     {
         found = Some(first);
     }
-    match (found, cells.iter().find(|(_, cell)| cell.contains(','))) {
-        (Some((sign, _)), _) => Ok(sign),
-        (None, None) => Ok(DecimalSeparator::Point),
+    if let Some((sign, _)) = found {
+        return Ok(sign);
+    }
+    match cells.iter().find(|(_, cell)| cell.contains(',')) {
+        None => Ok(DecimalSeparator::Point),
         // Locales that delimit columns with semicolons use a decimal comma.
-        (None, Some(_)) if separator == b';' => Ok(DecimalSeparator::Comma),
-        (None, Some(&(line, cell))) => {
+        Some(_) if separator == b';' => Ok(DecimalSeparator::Comma),
+        Some(&(line, cell)) => {
             let reason = format!(
                 "\"{cell}\" is ambiguous: the comma may separate thousands or decimals; write a decimal point"
             );

@@ -1,7 +1,5 @@
 //! Numbers as spreadsheets write them: `0.25`, `0,25`, `1,200.5`, `1.200,5`.
 
-use std::borrow::Cow;
-
 /// The decimal separator of a column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DecimalSeparator {
@@ -31,7 +29,7 @@ pub(crate) fn looks_numeric(text: &str) -> bool {
 
 /// Infers the decimal separator from one number. Returns `None` if the number is ambiguous or has no separator.
 pub(crate) fn infer_separator(text: &str) -> Option<DecimalSeparator> {
-    let last = text.rfind([',', '.'])?;
+    let last = text.bytes().rposition(|byte| matches!(byte, b',' | b'.'))?;
     let sign = DecimalSeparator::of(text[last..].chars().next()?);
     let before = &text[..last];
     if before.contains(sign.decimal()) {
@@ -41,12 +39,15 @@ pub(crate) fn infer_separator(text: &str) -> Option<DecimalSeparator> {
     let is_group = text[last + 1..].bytes().take_while(u8::is_ascii_digit).count() == 3;
     let whole = before.trim_start_matches(['-', '+']);
     let is_certain =
-        before.contains(sign.thousands()) || !is_group || whole.len() > 3 || matches!(whole, "" | "0");
+        !is_group || before.contains(sign.thousands()) || whole.len() > 3 || matches!(whole, "" | "0");
     is_certain.then_some(sign)
 }
 
 /// Parses a number with the decimal separator `sign`. The other separator may group thousands.
 pub(crate) fn parse(text: &str, sign: DecimalSeparator) -> Option<f64> {
+    if sign == DecimalSeparator::Point && text.bytes().all(|byte| byte != b',') {
+        return parse_plain(text);
+    }
     let (whole, fraction) = match text.split_once(sign.decimal()) {
         Some((_, "")) if sign == DecimalSeparator::Comma => return None,
         Some((whole, fraction)) => (whole, Some(fraction)),
@@ -60,16 +61,14 @@ pub(crate) fn parse(text: &str, sign: DecimalSeparator) -> Option<f64> {
     {
         return None;
     }
-    let plain: Cow<'_, str> = if is_grouped || sign == DecimalSeparator::Comma {
-        let mut plain = whole.replace(sign.thousands(), "");
-        plain.extend(fraction.into_iter().flat_map(|fraction| [".", fraction]));
-        plain.into()
-    } else {
-        text.into()
-    };
-    let is_plain = |byte: u8| byte.is_ascii_digit() || matches!(byte, b'.' | b'-' | b'+' | b'e' | b'E');
-    let number = plain.parse::<f64>().ok().filter(|number| number.is_finite());
-    number.filter(|_| plain.bytes().all(is_plain))
+    let mut plain = whole.replace(sign.thousands(), "");
+    plain.extend(fraction.into_iter().flat_map(|fraction| [".", fraction]));
+    parse_plain(&plain)
+}
+
+/// Parses a finite number with a decimal point and without groups.
+fn parse_plain(text: &str) -> Option<f64> {
+    text.parse::<f64>().ok().filter(|number| number.is_finite())
 }
 
 #[cfg(test)]

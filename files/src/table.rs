@@ -1,5 +1,6 @@
 //! Splitting of CSV-like text into rows and cells, with delimiter detection and error positions.
 
+use std::borrow::Cow;
 use std::fmt;
 
 use crate::number;
@@ -33,7 +34,7 @@ pub(crate) struct Table {
 /// A non-empty row.
 pub(crate) struct Row<'a> {
     pub(crate) line: usize,
-    pub(crate) cells: Vec<&'a str>,
+    pub(crate) cells: Cow<'a, [&'a str]>,
 }
 
 impl Table {
@@ -60,21 +61,30 @@ impl Table {
 
     /// Adds a trimmed cell, with no-break spaces and Unicode minus signs replaced by ASCII.
     fn push(&mut self, cell: &str) {
-        self.text.extend(cell.trim().chars().map(|character| match character {
-            '\u{a0}' => ' ',
-            '\u{2212}' => '-',
-            other => other,
-        }));
+        let cell = cell.trim();
+        if cell.is_ascii() {
+            self.text.push_str(cell);
+        } else {
+            self.text.push_str(&cell.replace('\u{a0}', " ").replace('\u{2212}', "-"));
+        }
         self.ends.push(self.text.len());
     }
 
-    /// Returns the rows that are not empty.
-    pub(crate) fn rows(&self) -> Vec<Row<'_>> {
+    /// Returns all cells, row after row.
+    pub(crate) fn cells(&self) -> Vec<&str> {
         let mut start = 0;
-        let mut cells = self.ends.iter().map(|end| &self.text[std::mem::replace(&mut start, *end)..*end]);
-        let rows =
-            self.rows.iter().map(|&(line, count)| Row { line, cells: cells.by_ref().take(count).collect() });
-        rows.filter(|row| row.cells.iter().any(|cell| !cell.is_empty())).collect()
+        self.ends.iter().map(|end| &self.text[std::mem::replace(&mut start, *end)..*end]).collect()
+    }
+
+    /// Divides [`Table::cells`] into rows, and returns those that are not empty.
+    pub(crate) fn rows<'a>(&self, mut cells: &'a [&'a str]) -> Vec<Row<'a>> {
+        let row = |&(line, count): &(usize, usize)| Row {
+            line,
+            cells: cells.split_off(..count).unwrap_or_default().into(),
+        };
+        let mut rows: Vec<Row<'a>> = self.rows.iter().map(row).collect();
+        rows.retain(|row| row.cells.iter().any(|cell| !cell.is_empty()));
+        rows
     }
 }
 

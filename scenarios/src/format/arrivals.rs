@@ -132,6 +132,7 @@ fn with_times(text: &str, scenario: &Scenario, layout: Layout) -> Option<String>
         let Some((last, others)) = instants.split_last() else { continue };
         let Kind::Tuple(_, lists) = &node.field("load")?.kind else { return None };
         let inside = lists.first()?.span.first().end;
+        whole.reserve(text.len() + instants.len() * (before_item.len() + "\"1234.567891234s\",".len()));
         whole.push_str(&text[copied..inside]);
         for instant in others {
             whole.push_str(before_item);

@@ -173,17 +173,17 @@ fn pad_decimal(f: &mut fmt::Formatter<'_>, mut number: u64, mut decimals: usize,
         (number, decimals) = (number / 10, decimals - 1);
     }
     // Room for 20 digits, a point and a unit. The text grows from the end.
-    let mut text = [b'0'; 24];
-    let mut start = text.len() - unit.len();
-    text[start..].copy_from_slice(unit.as_bytes());
-    for place in 0..=decimals.max(number.checked_ilog10().unwrap_or(0) as usize) {
+    let mut text = [0; 24];
+    let digits = 1 + decimals.max(number.checked_ilog10().unwrap_or(0) as usize);
+    let end = text.len() - unit.len();
+    let start = end - digits - usize::from(decimals > 0);
+    text[end..].copy_from_slice(unit.as_bytes());
+    for (place, byte) in text[start..end].iter_mut().rev().enumerate() {
         if place == decimals && place > 0 {
-            start -= 1;
-            text[start] = b'.';
+            *byte = b'.';
+        } else {
+            (*byte, number) = (b'0' + (number % 10) as u8, number / 10);
         }
-        start -= 1;
-        text[start] += (number % 10) as u8;
-        number /= 10;
     }
     f.pad(str::from_utf8(&text[start..]).map_err(|_| fmt::Error)?)
 }
