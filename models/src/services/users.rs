@@ -3,6 +3,8 @@
 //! The reply gives the outcome as the user saw it, and does not say whether the call took effect downstream. Effects
 //! that must happen once are counted where they happen.
 
+use std::hint::cold_path;
+
 use sim_core::records::history::DEGRADED;
 use sim_core::{Call, Reason, Reply, Request, RequestId, Time, TraceSpan, Value};
 
@@ -74,9 +76,11 @@ impl Users {
         self.free.push(tag as u32);
         self.red.ended(outcome.is_ok(), ctx.now().since(pending.arrived_at));
         if outcome != Outcome::Ok {
+            cold_path();
             ctx.mark(outcome.word());
         }
         if pending.baggage.traced {
+            cold_path();
             ctx.span(TraceSpan {
                 trace: pending.baggage.request,
                 span: pending.baggage.span,

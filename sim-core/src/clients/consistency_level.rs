@@ -3,6 +3,8 @@
 //! The engine picks a level by weight and sends it with the request, and the model interprets it. The scenario loader
 //! rejects levels for models without replicas.
 
+use std::hint::cold_path;
+
 use serde::{Deserialize, Serialize};
 
 use crate::env::random::Rng;
@@ -82,6 +84,7 @@ impl ConsistencyLevels {
             rng.skip(1);
             return None;
         }
+        cold_path();
         let total: f64 = list.iter().map(|(_, weight)| weight).sum();
         let mut left = rng.unit() * total;
         let drawn = list.iter().find(|(_, weight)| {

@@ -4,8 +4,8 @@
 use serde::{Deserialize, Serialize};
 
 use crate::clients::script::Scripted;
-use crate::env::random::Rng;
 use crate::env::random::distribution::Distribution;
+use crate::env::random::{Rng, fast};
 use crate::types::describe::Describe;
 use crate::types::time::SimDuration;
 use crate::types::units::Rate;
@@ -124,7 +124,7 @@ impl Load {
                 rate.interval()
             }
             Load::Open { rate, arrivals: Arrivals::Poisson } => {
-                Distribution::Exponential { mean: rate.interval() }.sample(rng)
+                fast::exponential(rate.interval(), rng.open_unit())
             }
         }
     }

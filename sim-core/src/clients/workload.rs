@@ -225,6 +225,8 @@ pub(crate) struct Generator {
     workload: WorkloadConfig,
     total: f64,
     zipf: Option<Zipf>,
+    /// True if operations depend on the last value that a client saw, as compare-and-set and `Lock` do.
+    pub(crate) needs_last_seen: bool,
 }
 
 impl Generator {
@@ -234,7 +236,12 @@ impl Generator {
             KeyDistribution::Uniform => None,
             KeyDistribution::Zipf(exponent) => Some(Zipf::new(mix.keys, exponent)),
         };
-        Generator { workload: mix, total, zipf }
+        let needs_last_seen = mix.operations.iter().any(|(ask, _)| match ask {
+            OperationKind::Cas => !matches!(mix.values, Values::Below(_)),
+            OperationKind::Lock => true,
+            _ => false,
+        });
+        Generator { workload: mix, total, zipf, needs_last_seen }
     }
 
     #[inline]
@@ -270,17 +277,6 @@ impl Generator {
         let Some(first) = kinds.next() else { return false };
         let has_key = !matches!(first, OperationKind::TxnAppend { .. } | OperationKind::TxnWrite { .. });
         kinds.any(|ask| ask != first) || (has_key && self.workload.keys > 1)
-    }
-
-    /// Returns true if generating operations requires the last value that a client saw, as for compare-and-set or
-    /// `Lock`.
-    #[inline]
-    pub(crate) fn needs_last_seen(&self) -> bool {
-        self.workload.operations.iter().any(|(ask, _)| match ask {
-            OperationKind::Cas => !matches!(self.workload.values, Values::Below(_)),
-            OperationKind::Lock => true,
-            _ => false,
-        })
     }
 
     /// Returns the size of a written value in bytes.

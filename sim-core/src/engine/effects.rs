@@ -1,5 +1,6 @@
 //! Execution of the effects that a handler emitted, in order.
 
+use std::hint::cold_path;
 use std::ops::ControlFlow;
 
 use crate::engine::injection::plan::TriggerEvent;
@@ -202,6 +203,7 @@ impl<N: EngineNode> World<N> {
         let (due, at) = match &slot.hardware {
             None => (now + after, now + after),
             Some(body) => {
+                cold_path();
                 body.processor.count(Activity::Timer);
                 let due = body.clock.monotonic(now) + after;
                 (due, body.clock.when(now, due))
@@ -239,6 +241,7 @@ impl<N: EngineNode> World<N> {
         let result = if disk.fails(&mut rng) { SyncResult::Failed } else { SyncResult::Durable };
         let begun = disk.busy_until.max(self.now);
         if disk.is_slowed() {
+            cold_path();
             return self.sync_slowly(node, (boot, sync, result), begun, whole);
         }
         disk.busy_until = begun + whole;
@@ -262,5 +265,8 @@ impl<N: EngineNode> World<N> {
 
 #[inline(never)]
 fn reverse<T>(effects: &mut [T]) {
-    effects.reverse();
+    match effects {
+        [first, last] | [first, _, last] => std::mem::swap(first, last),
+        _ => effects.reverse(),
+    }
 }

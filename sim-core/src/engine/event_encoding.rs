@@ -13,6 +13,8 @@
 //!
 //! Timers and syncs therefore need no slab, and the message slab stores only the messages.
 
+use std::hint::cold_path;
+
 use crate::collections::slab;
 use crate::engine::queue::Entry;
 use crate::engine::{World, clients};
@@ -146,7 +148,9 @@ impl<N: EngineNode> World<N> {
     #[inline(always)]
     pub(super) fn tie_key(&self, source: Peer, seq: u32) -> u64 {
         let plain = (u64::from(source.raw()) << 32) | u64::from(seq);
-        self.tie_break.map_or(plain, |seed| mix(plain ^ seed))
+        let Some(seed) = self.tie_break else { return plain };
+        cold_path();
+        mix(plain ^ seed)
     }
 
     /// Returns the tie-break key of the last event that a node scheduled.
@@ -175,7 +179,10 @@ impl<N: EngineNode> World<N> {
     /// Returns the peer that scheduled the queue entry with this tie-break key.
     #[inline]
     pub(super) fn source(&self, tie: u64) -> Peer {
-        let plain = self.tie_break.map_or(tie, |seed| unmix(tie) ^ seed);
+        let plain = self.tie_break.map_or(tie, |seed| {
+            cold_path();
+            unmix(tie) ^ seed
+        });
         Peer::from_raw((plain >> 32) as u32)
     }
 

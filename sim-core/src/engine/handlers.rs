@@ -1,5 +1,6 @@
 //! Calls to a node's handlers: builds the context, and reports the call and its result to the observer.
 
+use std::hint::cold_path;
 use std::ops::ControlFlow;
 
 use crate::collections::slab::Slab;
@@ -182,6 +183,7 @@ impl<N: EngineNode> World<N> {
         let (now, conditions) = match &slot.hardware {
             None => (self.now, None),
             Some(hardware) => {
+                cold_path();
                 conditions = hardware.conditions(self.now);
                 (hardware.clock.monotonic(self.now), Some(&conditions))
             }

@@ -398,6 +398,12 @@ impl<N: EngineNode> World<N> {
         self.counts.fingerprint.absorb([self.now.0, tie, what, content]);
     }
 
+    /// Calls [`World::hash_event`] in one copy of its code, for the events that every operation of a client has.
+    #[inline(never)]
+    fn hash_client_event(&mut self, tie: u64, kind: Kind, target: Peer, content: u64) {
+        self.hash_event(tie, kind, target, content);
+    }
+
     /// Notifies the observer of an event before the engine processes it.
     #[inline(always)]
     fn notify_before<O: Observer<N>>(&self, observer: &mut O, happening: &SimEvent<'_, N>) -> Flow {

@@ -1,5 +1,6 @@
 //! Event handling at a node: boot, crash, message arrival, and the CPU queue.
 
+use std::hint::cold_path;
 use std::ops::ControlFlow;
 
 use crate::engine::handlers::{Handled, finished};
@@ -120,22 +121,20 @@ impl<N: EngineNode> World<N> {
         observer: &mut O,
     ) -> Handled {
         let from = self.source(tie);
-        let slot = &self.slots[to.index()];
-        if slot.state.is_none() || self.network.blocks_arrival(from, to) {
+        // No call may come between the tests of the slot and the handler, or the compiler repeats them.
+        if self.network.blocks_arrival(from, to) || self.slots[to.index()].state.is_none() {
             return finished(self.drop_on_arrival(tie, from, to, stored, observer));
         }
-        let has_hardware = slot.hardware.is_some();
         self.network.counts.delivered = self.network.counts.delivered.wrapping_add(1);
         self.hash_event(tie, Kind::Message, to, N::content(&self.messages[stored]));
-        if self.plan.watches_messages {
-            self.check_triggers(TriggerEvent::Receives(N::kind(&self.messages[stored])), to);
-        }
-        if has_hardware {
+        if self.plan.watches_messages || self.slots[to.index()].hardware.is_some() {
+            cold_path();
             return finished(self.submit_message(tie, from, to, stored, observer));
         }
         self.deliver_message(from, to, stored, observer)
     }
 
+    /// Hands over a message that may trigger a fault or wait for a processor.
     #[inline(never)]
     fn submit_message<O: Observer<N>>(
         &mut self,
@@ -146,7 +145,14 @@ impl<N: EngineNode> World<N> {
         observer: &mut O,
     ) -> Flow {
         let message = self.messages.take(stored);
-        self.submit_task(to, (tie, Task::Input(NodeInput::Message { from, message })), observer)
+        if self.plan.watches_messages {
+            self.check_triggers(TriggerEvent::Receives(N::kind(&message)), to);
+        }
+        let input = NodeInput::Message { from, message };
+        if self.slots[to.index()].hardware.is_none() {
+            return self.deliver(to, input, observer);
+        }
+        self.submit_task(to, (tie, Task::Input(input)), observer)
     }
 
     /// Drops an arriving message because a partition blocks it or the receiver is down.
@@ -201,6 +207,7 @@ impl<N: EngineNode> World<N> {
         let (id, content) = (self.requests[stored].id, content_hash(&self.requests[stored]));
         let client = id.client;
         if self.network.blocks_arrival(client, to) {
+            cold_path();
             self.requests.take(stored);
             self.network.counts.blocked += 1;
             return finished(self.record_drop(
@@ -212,10 +219,11 @@ impl<N: EngineNode> World<N> {
                 observer,
             ));
         }
-        self.hash_event(tie, Kind::Request, to, content);
+        self.hash_client_event(tie, Kind::Request, to, content);
         let slot = &self.slots[to.index()];
         let plain = slot.hardware.as_ref().is_none_or(|body| body.processor.is_bypassed());
         if slot.state.is_none() {
+            cold_path();
             // The machine is up but the process is down, so the connection is refused.
             self.network.counts.to_dead += 1;
             self.requests.take(stored);
@@ -255,6 +263,7 @@ impl<N: EngineNode> World<N> {
         // Ignore a timer that was cancelled, re-armed, or armed before the last crash.
         let slot = &mut self.slots[node.index()];
         if slot.hardware.is_some() {
+            cold_path();
             if slot.state.is_none() || !slot.timers.is_armed(arming) {
                 return ControlFlow::Continue(None);
             }
@@ -290,6 +299,7 @@ impl<N: EngineNode> World<N> {
             self.streams.block(Purpose::Disk, u64::from(node.raw()), which).unit()
         };
         if fails {
+            cold_path();
             self.plan.unnoticed.notice(disk.failing.iter().map(|(id, _)| *id));
         } else if disk.skips_sync(draw) {
             disk.record_skipped_sync(sync);
@@ -303,6 +313,7 @@ impl<N: EngineNode> World<N> {
                 state.handle_synced(sync, result, ctx)
             })
         } else {
+            cold_path();
             finished(self.submit_task(node, (tie, Task::Input(to_work(sync))), observer))
         }
     }

@@ -1,5 +1,7 @@
 //! Sending of messages and replies: asks the network what happens to each, and schedules its arrival.
 
+use std::hint::cold_path;
+
 use crate::engine::injection::plan::TriggerEvent;
 use crate::engine::observer::{Observer, SimEvent};
 use crate::engine::{Flow, World};
@@ -49,15 +51,12 @@ impl<N: EngineNode> World<N> {
     /// Continues [`World::send_last`] for a link that is not simple.
     #[inline(never)]
     fn send_last_if_reliable(&mut self, (from, to): (Peer, Peer), bytes: u32) -> Option<DroppedMessage> {
-        let Some(Effect::Send { message, .. }) = self.effects.last() else {
-            unreachable!("the last effect is a send")
-        };
-        let kind = N::kind(message);
-        let Some(after) =
-            self.network.latency_if_reliable(&self.streams, (from, to), (bytes, kind), self.now)
+        let Some(Effect::Send { message, .. }) = self.effects.last().filter(|_| self.network.is_reliable())
         else {
             return self.send_last_in_general(from, to);
         };
+        let after =
+            self.network.draw_reliable(&self.streams, (from, to), (bytes, N::kind(message)), self.now);
         if let Some(entry) = self.store_message(self.now + after, from, to, pop_message) {
             self.queue.push_shared(entry);
         }
@@ -184,6 +183,7 @@ impl<N: EngineNode> World<N> {
         let slot = self.replies.insert(|| (id, reply, node));
         let at = self.now + after;
         if let MessageDelivery::Late(..) = fate {
+            cold_path();
             self.schedule_reply(at.min(LATEST_TIME), node, slot);
             self.network.enqueued(self.latest_tie_key(node), at.min(LATEST_TIME));
         } else {

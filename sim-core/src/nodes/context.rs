@@ -1,5 +1,6 @@
 //! `Context`, through which a node's handlers use the clock, disk and network, and the effects that they emit.
 
+use std::hint::cold_path;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -248,7 +249,10 @@ impl<M, T> Context<'_, M, T> {
     }
     #[inline]
     fn disk(&mut self) -> &mut Disk {
-        self.disk.get_or_insert_default()
+        self.disk.get_or_insert_with(|| {
+            cold_path();
+            Box::default()
+        })
     }
     /// Appends bytes to a file. They are not durable until a later sync completes.
     pub fn append(&mut self, file: FileId, bytes: &[u8]) {

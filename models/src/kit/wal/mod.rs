@@ -27,6 +27,7 @@ pub(crate) mod lazy_record;
 mod tests;
 
 use std::collections::VecDeque;
+use std::hint::cold_path;
 use std::marker::PhantomData;
 use std::ops::Range;
 use std::sync::Arc;
@@ -188,12 +189,19 @@ impl<R: Record + 'static> Wal<R> {
     #[inline(always)]
     fn append_lazy_frame<M, T>(&mut self, ctx: &mut Context<'_, M, T>, record: Option<&Arc<R>>) {
         if ctx.len(self.file()) as u64 != self.len {
+            cold_path();
             return self.write_frame(ctx, lazy_record::kind(record), |out| lazy_record::write(record, out));
         }
         let bytes = frame::HEADER_LEN + record.map_or(0, |record| record.size());
         let fits = |frames: &LazyFrames<R>| frames.are_of(self.generation, self.checksums);
         let source = (fits, || LazyFrames::empty(self.generation, self.checksums));
-        ctx.append_lazy(self.file(), bytes, source, |frames| frames.add(record.cloned(), self.durable_len));
+        ctx.append_lazy(
+            self.file(),
+            bytes,
+            source,
+            #[inline(always)]
+            |frames| frames.add(record.cloned(), self.durable_len),
+        );
         self.advance(bytes);
     }
 
@@ -315,6 +323,7 @@ impl<R: Record + 'static> Wal<R> {
             }
         }
         if self.truncate_old_at.is_some_and(|lsn| lsn <= self.durable) {
+            cold_path();
             self.truncate_old_at = None;
             ctx.truncate(self.files[1 - self.active], 0);
         }

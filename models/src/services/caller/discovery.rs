@@ -1,5 +1,7 @@
 //! Service discovery: updates a caller's balancer with the registered instances of the service that it calls.
 
+use std::hint::cold_path;
+
 use sim_core::{Peer, Rng, Time};
 
 use super::balancer::Balancer;
@@ -18,6 +20,7 @@ impl Discovery {
     #[inline]
     pub(crate) fn refresh(&mut self, to: &Part, balancer: &mut Balancer, now: Time) {
         if to.fleet.is_some() || to.endpoints.is_some() || !to.registered.is_empty() {
+            cold_path();
             self.look_up(to, balancer, now);
         }
     }

@@ -11,6 +11,8 @@ mod health_checks;
 mod outlier_ejection;
 mod telemetry;
 
+use std::hint::cold_path;
+
 use sim_core::collections::FxIndexMap;
 use sim_core::{Context, Peer, Time, TraceSpan};
 
@@ -186,6 +188,7 @@ impl Caller {
         out.counters.failures += u64::from(!outcome.is_ok());
         out.counters.degraded += u64::from(outcome == Outcome::Degraded);
         if out.retry_elsewhere {
+            cold_path();
             out.last_instance.swap_remove(&tag);
         }
     }
@@ -207,6 +210,7 @@ impl Caller {
         let out = &mut self.edges[usize::from(edge)];
         out.counters.attempts += 1;
         let picked = if let Some(fleet) = discovery::on_demand_fleet(to) {
+            cold_path();
             discovery::assigned(fleet, (ctx.me(), edge, attempt.raw()), &mut out.balancer, ctx.rng())
         } else {
             if plan_edge.spec.ttl.is_none() {
@@ -216,11 +220,13 @@ impl Caller {
             out.balancer.pick(baggage.key, avoid, now, ctx.rng())
         };
         let Some(instance) = picked else {
+            cold_path();
             self.acts.stack = edge;
             out.stack.ended(attempt, Outcome::NoInstance, now, ctx.rng(), &mut self.acts);
             return;
         };
         if out.retry_elsewhere {
+            cold_path();
             out.last_instance.insert(tag, instance);
         }
         if let Some(priority) = plan_edge.spec.priority {
@@ -228,18 +234,21 @@ impl Caller {
         }
         let parent = baggage.span;
         if baggage.traced {
+            cold_path();
             self.spans += 1;
             baggage.span = ((ctx.me().index() as u64 + 1) << 32) | (self.spans << 2);
         }
         let flight = InFlightAttempt { attempt, instance, began: now, deadline, baggage, parent, twin };
         let slot = attempt.index() as usize;
         if out.flights.len() <= slot {
+            cold_path();
             out.flights.resize_with(slot + 1, || None);
         }
         out.flights[slot] = Some(flight);
         let Some(connect_timeout) = plan_edge.spec.connect else {
             return self.dispatch(to, plan_edge, edge, attempt, ctx);
         };
+        cold_path();
         let connection = &mut out.connections[instance as usize];
         if connection.is_open(now, plan_edge.spec.idle) {
             return self.dispatch(to, plan_edge, edge, attempt, ctx);
@@ -428,6 +437,7 @@ impl Caller {
         if let Some(fleet) =
             discovery::on_demand_fleet(&plan.parts[usize::from(part.edges[usize::from(edge)].to)])
         {
+            cold_path();
             let is_failure = matches!(outcome, Some(Outcome::Timeout | Outcome::Refused));
             fleet.done(flight.instance, (ctx.me(), edge, attempt.raw()), is_failure);
         }
@@ -437,6 +447,7 @@ impl Caller {
             connection.close();
         }
         if flight.baggage.traced {
+            cold_path();
             ctx.span(TraceSpan {
                 trace: flight.baggage.request,
                 span: flight.baggage.span,

@@ -2,6 +2,7 @@
 //! programs with jumps.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::hint::cold_path;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use sim_core::{Distribution, Peer, SimDuration, Time};
@@ -285,6 +286,7 @@ impl Program {
     #[inline]
     pub fn entry(&self, route: Route) -> Option<u16> {
         let Some(name) = route.0 else { return Some(0) };
+        cold_path();
         self.routes.iter().find(|(other, _)| other == name).map(|(_, at)| *at)
     }
 }

@@ -1,5 +1,7 @@
 //! Passes each message that a node receives to the code for the node's role, or to its outgoing calls.
 
+use std::hint::cold_path;
+
 use sim_core::{Peer, Time};
 
 use super::{Role, ServiceNode, scale_target};
@@ -120,14 +122,19 @@ impl ServiceNode {
         let Message::Call { attempt, edge, baggage, left, bytes: _, reply_bytes, tie, route } = *call else {
             return;
         };
-        part.bill.iter().for_each(|bill| bill.request(ctx.now()));
+        if let Some(bill) = &part.bill {
+            cold_path();
+            bill.request(ctx.now());
+        }
         let deadline = left.map_or(Time::NEVER, |left| arrived + left);
         if let (Role::Topic(topic), PartKind::Topic(spec)) = (&mut self.role, &part.kind) {
+            cold_path();
             let taken = topic.publish(spec, baggage, &mut self.caller, ctx);
             let outcome = if taken { Outcome::Ok } else { Outcome::Rejected };
             return ctx.send(from, Message::Return { attempt, edge, outcome, bytes: HEADER_BYTES });
         }
         if let PartKind::Store(_) = part.kind {
+            cold_path();
             let Baggage { key, request, .. } = baggage;
             let writes = route != Route(Some(READ));
             let asked = DbCall { caller: from, attempt, edge, reply_bytes, key, request, writes, hops: 0 };

@@ -4,6 +4,7 @@
 mod inspect;
 mod messages;
 
+use std::hint::cold_path;
 use std::sync::Arc;
 
 use sim_core::{Node, PayloadItem, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
@@ -114,6 +115,7 @@ impl Node for ServiceNode {
 
     fn on_timer(&mut self, reminder: DbTimer, ctx: &mut Ctx<'_>) {
         if !matches!(reminder, DbTimer::Own) {
+            cold_path();
             return self.handle_event(ctx, |node, _, part, ctx| {
                 node.with_database(part, ctx, |database, host| database.node.on_timer(reminder, host));
             });
@@ -123,6 +125,7 @@ impl Node for ServiceNode {
             let now = ctx.now();
             while let Some(wake) = node.timers.pop_expired(now) {
                 if node.is_paused() && buffers_timer(&wake) {
+                    cold_path();
                     node.pause_buffer.push(BufferedEvent::Wake(wake));
                     continue;
                 }
@@ -398,6 +401,7 @@ impl ServiceNode {
         match (&mut self.role, &part.kind) {
             (Role::Users(users), _) => users.on_call_result(part, tag, outcome, ctx),
             (Role::Topic(topic), PartKind::Topic(spec)) => {
+                cold_path();
                 topic.on_delivery_result(spec, edge, tag, outcome, &mut self.caller, &mut self.timers, ctx);
             }
             _ => {

@@ -1,5 +1,7 @@
 //! Admission at an instance: accepts or rejects calls, cancels tied requests, and answers health checks.
 
+use std::hint::cold_path;
+
 use sim_core::{Peer, SimDuration, Time};
 
 use super::lifecycle::Stage;
@@ -62,6 +64,7 @@ impl Server {
         if spec.shed.is_empty() {
             return true;
         }
+        cold_path();
         let expected = self.service_time_ns * f64::from(self.queue.len() + 1) / f64::from(spec.workers)
             + self.service_time_ns;
         let arrival = Arrival {
@@ -113,12 +116,15 @@ impl Server {
         self.on_jobs_changed(env);
         let name = (origin.from, origin.edge, origin.attempt);
         if tied || env.spec.abandoned != OnCancel::GoesOn {
+            cold_path();
             self.index.insert(name, job);
         }
         if env.spec.abandoned == OnCancel::Stops {
+            cold_path();
             env.timers.at(origin.deadline, Wake::Overdue { job });
         }
         if tied && let Some(position) = self.early_cancels.iter().position(|off| *off == name) {
+            cold_path();
             self.early_cancels.remove(position);
             env.ctx.mark("called off");
             return self.finish(job, Outcome::TakenBack, env);

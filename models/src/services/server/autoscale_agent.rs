@@ -1,5 +1,7 @@
 //! The lifecycle and load reporting of an instance that is started and stopped by an autoscaler or on demand.
 
+use std::hint::cold_path;
+
 use sim_core::{SimDuration, Time};
 
 use super::lifecycle::Stage;
@@ -189,6 +191,7 @@ impl Server {
     #[inline]
     pub(super) fn start_on_demand(&mut self, call: CallId, env: &mut Env<'_, '_>) {
         let Some(fleet) = env.fleet.filter(|fleet| fleet.is_on_demand()) else { return };
+        cold_path();
         if self.stage == Stage::Down {
             self.launch("cold start", env);
         }
@@ -264,6 +267,7 @@ impl Server {
     #[inline]
     pub(in crate::services) fn meter_cpu(&mut self, slot: u32, uses_cpu: bool, now: Time) {
         let Some(scaled) = &mut self.scaled else { return };
+        cold_path();
         let job = self.jobs.get_mut(slot);
         if std::mem::replace(&mut job.on_cpu, uses_cpu) != uses_cpu {
             scaled.meter.advance(now);

@@ -1,5 +1,7 @@
 //! The interpreter for a service's program: it runs a job's instructions until the job finishes or must wait.
 
+use std::hint::cold_path;
+
 use sim_core::{Distribution, SimDuration};
 
 use super::job::{BackgroundWork, JobSource};
@@ -125,6 +127,7 @@ impl Server {
     fn start_work(&mut self, slot: u32, next: u16, time: &Distribution, env: &mut Env<'_, '_>) -> bool {
         let cost = self.cost(time.sample(env.ctx.rng()), env);
         if env.spec.cores.is_some() && cost > SimDuration::ZERO {
+            cold_path();
             let job = self.jobs.get_mut(slot);
             (job.next_step, job.epoch) = (next, job.epoch.wrapping_add(1));
             let epoch = job.epoch;
@@ -142,6 +145,7 @@ impl Server {
         env.timers.at(work.done(), wake);
         self.meter_cpu(slot, true, now);
         if work.is_slowed() {
+            cold_path();
             self.slowed.retain(|(_, other)| other.done() > now);
             self.slowed.push((wake, work));
         }
@@ -366,6 +370,7 @@ pub(crate) fn scalability_factor(spec: &ServiceSpec, instances: u32) -> f64 {
 #[inline]
 fn load_factor(spec: &ServiceSpec, job_count: u32) -> f64 {
     let Some(strain) = spec.strain else { return 1.0 };
+    cold_path();
     let free = 1.0 - f64::from(job_count) / f64::from(strain.full);
     if free <= 1.0 / MAX_SLOWDOWN { MAX_SLOWDOWN } else { 1.0 / free }
 }

@@ -17,6 +17,7 @@ pub(crate) mod pause_buffer;
 mod pod;
 
 use std::collections::VecDeque;
+use std::hint::cold_path;
 
 use sim_core::collections::FxIndexMap;
 use sim_core::nodes::ScheduledWork;
@@ -180,6 +181,7 @@ impl Server {
         let job = self.jobs.get_mut(slot);
         let useless = job.abandoned || now >= job.deadline;
         if useless && env.spec.abandoned != OnCancel::GoesOn {
+            cold_path();
             env.ctx.mark("dropped unserved");
             let end = if job.abandoned { Outcome::TakenBack } else { Outcome::Timeout };
             return self.finish(slot, end, env);
@@ -221,16 +223,19 @@ impl Server {
         let job = self.jobs.get(slot);
         let (waits, leads, key) = (job.waits, job.leads, job.baggage.key);
         if let Some(cache) = job.computing.filter(|_| matches!(outcome, Outcome::Failed | Outcome::Fatal)) {
+            cold_path();
             self.caches[usize::from(cache)].fail(key, now);
         }
         if job.probe.is_none() {
             self.release_connection((job.from, job.edge), env);
         }
         if let Some(cache) = waits {
+            cold_path();
             self.flights[usize::from(cache)].leave(key, slot);
         }
         let copy;
         let job = if leads.is_some() {
+            cold_path();
             // Copy the job, because its slot may be reused while the jobs that waited for its cache miss resume.
             copy = self.jobs.remove(slot, now).clone();
             self.wake_coalesced(leads, key, outcome, env);
@@ -239,15 +244,18 @@ impl Server {
             self.jobs.remove(slot, now)
         };
         if let Some(tester) = job.probe {
+            cold_path();
             let caller = (job.from, job.edge);
             return self.finish_internal_job(tester, caller, key, outcome, env);
         }
         if job.tie != Tie::No || env.spec.abandoned != OnCancel::GoesOn {
+            cold_path();
             self.index.swap_remove(&(job.from, job.edge, job.attempt));
         }
         let outcome = if job.degraded && outcome == Outcome::Ok { Outcome::Degraded } else { outcome };
         let took = now.since(job.arrived);
         if outcome == Outcome::TakenBack {
+            cold_path();
             self.red.cancelled += 1;
             self.shed.forget();
         } else {
@@ -256,11 +264,13 @@ impl Server {
                 scaled.served();
             }
             if !env.spec.shed.is_empty() {
+                cold_path();
                 self.service_time_ns += (now.since(job.began).0 as f64 - self.service_time_ns) * 0.05;
                 self.shed.on_complete(outcome.is_ok(), took);
             }
         }
         if let Some(dedup) = &mut self.dedup {
+            cold_path();
             dedup.end(job.baggage.request, outcome);
         }
         if job.baggage.traced {

@@ -2,6 +2,8 @@
 //!
 //! The kubelet runs on the instance's machine, so its probes do not cross the network.
 
+use std::hint::cold_path;
+
 use sim_core::SimDuration;
 use sim_core::policy::coalesce::Coalesce;
 use sim_core::records::recording::StateSnapshot;
@@ -298,6 +300,7 @@ impl Server {
     #[inline]
     pub(super) fn count_for_rollout(&mut self, outcome: Outcome, took: SimDuration, env: &mut Env<'_, '_>) {
         let (Some(pod), Some(rollout)) = (&mut self.pod, &env.spec.rollout) else { return };
+        cold_path();
         if let (Some(endpoints), Some(rollback)) = (env.endpoints, &rollout.rollback)
             && outcome != Outcome::TakenBack
         {

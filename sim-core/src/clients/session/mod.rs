@@ -4,6 +4,7 @@
 mod routing;
 
 use std::collections::BTreeMap;
+use std::hint::cold_path;
 
 use crate::clients::ClientConfig;
 use crate::clients::consistency_level::ConsistencyLevel;
@@ -161,7 +162,9 @@ impl Clients {
     #[inline]
     fn scripted(&self, client: usize) -> Option<&Scripted> {
         let group = self.group(client);
-        group.script.as_ref()?.get(client - group.first)?.get(self.list[client].issued as usize)
+        let script = group.script.as_ref()?;
+        cold_path();
+        script.get(client - group.first)?.get(self.list[client].issued as usize)
     }
 
     /// Returns the time of a client's first operation, if any.
@@ -179,6 +182,7 @@ impl Clients {
     pub(crate) fn next_arrival(&self, client: usize, now: Time) -> Option<Time> {
         let group = self.group(client);
         if group.script.is_some() {
+            cold_path();
             let at = group.start + self.scripted(client)?.at;
             return (at < group.stop).then_some(at.max(now));
         }
@@ -225,6 +229,7 @@ impl Clients {
             operation.key = key;
         }
         if let Some(step) = step {
+            cold_path();
             step.apply_to(&mut operation);
         }
         let level = group.config.levels.draw(&operation.call, &mut rng);
@@ -237,6 +242,7 @@ impl Clients {
     pub(crate) fn take_process(&mut self, client: usize) -> u32 {
         let state = &mut self.list[client];
         state.idle.pop().unwrap_or_else(|| {
+            cold_path();
             state.processes.push(Process::default());
             (state.processes.len() - 1) as u32
         })
@@ -277,6 +283,7 @@ impl Clients {
         // The slot was `None`. Forgetting it avoids drop code and lets the compiler build the `Op` in place.
         std::mem::forget(process.op.replace(op()));
         if inside && let Some(op) = &mut process.op {
+            cold_path();
             op.tokens = Some(Box::default());
         }
         process.serial
@@ -302,6 +309,7 @@ impl Clients {
     #[inline]
     pub(crate) fn may_be_duplicate(&self, id: &RequestId) -> bool {
         id.attempt > 1 && {
+            cold_path();
             let (client, process) = self.owner(id.process);
             !self.op_of(client, process, id.serial).is_some_and(|op| op.is_clean_attempt(id.attempt))
         }
@@ -444,7 +452,7 @@ impl Clients {
     /// Records which history entry last revealed the value of the operation's key, if the workload needs it.
     #[inline(always)]
     pub(crate) fn record_seen(&mut self, client: usize, (index, entry): (usize, &Entry), answer: &Answer) {
-        if !self.group(client).generator.needs_last_seen()
+        if !self.group(client).generator.needs_last_seen
             || value_revealed_by(&entry.operation.call, answer).is_none()
         {
             return;

@@ -5,6 +5,7 @@ mod replies;
 mod timeouts;
 
 use std::hash::{Hash, Hasher};
+use std::hint::cold_path;
 use std::ops::ControlFlow;
 
 use crate::clients::operation::Op;
@@ -16,6 +17,7 @@ use crate::engine::observer::{CausalLink, Observer, SimEvent};
 use crate::engine::{Event, Flow, Kind, World};
 use crate::env::in_progress::LATEST_TIME;
 use crate::env::network::MessageDelivery;
+use crate::env::random::Rng;
 use crate::nodes::dispatch::EngineNode;
 use crate::nodes::{Request, RequestId};
 use crate::records::Violation;
@@ -148,7 +150,7 @@ impl<N: EngineNode> World<N> {
     /// Invokes a client's next operation.
     fn invoke_operation<O: Observer<N>>(&mut self, tie: u64, client: usize, observer: &mut O) -> Flow {
         let (number, operation, level) = self.clients.next_operation(client, &self.record.history.entries);
-        self.hash_event(tie, Kind::Client, Peer::client(client as u32), content_hash(&operation));
+        self.hash_client_event(tie, Kind::Client, Peer::client(client as u32), content_hash(&operation));
         if self.clients.is_open_loop(client) {
             self.schedule_invocation(client);
         }
@@ -163,6 +165,7 @@ impl<N: EngineNode> World<N> {
         let serial =
             self.clients.begin(client, process, || Op::new(entry_index, number, &entry.operation, level));
         if self.clients.client(client).layers.is_some() {
+            cold_path();
             return self.enter_layers(client, process, serial, observer);
         }
         self.send_attempt(client, process, serial, observer)
@@ -186,23 +189,12 @@ impl<N: EngineNode> World<N> {
     ) -> Flow {
         let Some(op) = self.clients.op(client, process, serial) else { return ControlFlow::Continue(()) };
         op.tries += 1;
-        let (number, attempt, first) = (op.number, op.attempt + 1, op.tries == 1);
-        let maybe_applied = op.may_have_applied();
+        let (number, attempt) = (op.number, op.attempt + 1);
         let mut rng = self.clients.policy_rng(client, number, attempt);
         let draws = RouteDraws::reserve(&mut rng);
-        // Skip the draw that is reserved for the backoff.
-        rng.bits();
-        let now = self.now;
-        let span = self.clients.client(client).guards.deadline();
-        if let (true, Some(span), Some(op)) = (first, span, self.clients.op(client, process, serial)) {
-            op.deadline = now + span;
-        }
-        let state = self.clients.client(client);
-        let (in_flight, guards) = (state.in_flight, &mut state.guards);
-        if !guards.is_empty() && !guards.admit(first, in_flight, now, &mut rng) {
-            self.counts.mark("held back by client");
-            let reason = Reason::Rejected;
-            let outcome = if maybe_applied { Outcome::Unknown(reason) } else { Outcome::Failed(reason) };
+        if !self.clients.client(client).guards.is_empty()
+            && let Some(outcome) = self.ask_guards(client, process, serial, rng)
+        {
             return self.end_operation(client, process, serial, outcome, None, observer);
         }
         // Route after admission, so a rejected attempt does not advance the round-robin.
@@ -210,6 +202,31 @@ impl<N: EngineNode> World<N> {
             return ControlFlow::Continue(());
         };
         self.dispatch(client, process, serial, to, false, observer)
+    }
+
+    /// Asks a client's guards to admit the next attempt, and returns the operation's outcome if they refuse. The first
+    /// attempt also gets its deadline from them.
+    #[cold]
+    #[inline(never)]
+    fn ask_guards(&mut self, client: usize, process: u32, serial: u32, mut rng: Rng) -> Option<Outcome> {
+        // Skip the draw that is reserved for the backoff.
+        rng.bits();
+        let (now, span) = (self.now, self.clients.client(client).guards.deadline());
+        let op = self.clients.op(client, process, serial)?;
+        let (first, maybe_applied) = (op.tries == 1, op.may_have_applied());
+        if let Some(span) = span.filter(|_| first) {
+            op.deadline = now + span;
+        }
+        let state = self.clients.client(client);
+        if state.guards.admit(first, state.in_flight, now, &mut rng) {
+            return None;
+        }
+        self.counts.mark("held back by client");
+        Some(if maybe_applied {
+            Outcome::Unknown(Reason::Rejected)
+        } else {
+            Outcome::Failed(Reason::Rejected)
+        })
     }
 
     /// Sends an attempt to `to`, and schedules its timeout and the next hedged copy. `copy` is true if this attempt is
@@ -224,15 +241,14 @@ impl<N: EngineNode> World<N> {
         observer: &mut O,
     ) -> Flow {
         let (name, now) = (self.clients.process_id(client, process), self.now);
-        let until = self.clients.op(client, process, serial).map_or(Time::NEVER, |op| op.deadline);
-        let until = (until < Time::NEVER).then_some(until);
-        let attempt = self.transmit(client, process, serial, to, until, observer)?;
         let Some(op) = self.clients.op(client, process, serial) else { return ControlFlow::Continue(()) };
         if !copy {
-            (op.copies_from, op.began_at, op.in_flight) = (attempt, now, 0);
+            (op.copies_from, op.began_at, op.in_flight) = (op.attempt + 1, now, 0);
         }
         op.in_flight += 1;
         let (sent, deadline) = (op.hedged_at.len().max(1) as u32, op.deadline);
+        let until = (deadline < Time::NEVER).then_some(deadline);
+        let attempt = self.transmit(client, process, serial, to, until, observer)?;
         let timeout = self.clients.config(client).retry.timeout;
         self.schedule_timeout(
             client,
@@ -240,6 +256,7 @@ impl<N: EngineNode> World<N> {
             Attempt { process: name, serial, number: attempt },
         );
         if let Some(after) = self.clients.client(client).guards.copy_after(sent) {
+            cold_path();
             let action = ClientAction::Hedge { process: name, serial, attempt };
             self.schedule_client(now + after, client, action);
         }
@@ -267,6 +284,7 @@ impl<N: EngineNode> World<N> {
         self.record.history.entries[entry_index].attempts += 1;
         self.notify_before(observer, &SimEvent::Attempt { id, to })?;
         if id.attempt == 1 && self.plan.listens() {
+            cold_path();
             self.check_triggers(TriggerEvent::Asks(id.client), to);
         }
         let token = self.clients.token(client, process, key);
@@ -287,6 +305,7 @@ impl<N: EngineNode> World<N> {
                 });
                 let (seq, mut at) = (self.client_seq(client), self.now + after);
                 if let MessageDelivery::Late(..) = delivery {
+                    cold_path();
                     at = at.min(LATEST_TIME);
                     self.network.enqueued(self.tie_key(id.client, seq), at);
                 }
@@ -294,6 +313,7 @@ impl<N: EngineNode> World<N> {
                 self.link(observer, CausalLink::SetsOut(self.tie_key(id.client, seq)));
             }
             MessageDelivery::Drop(reason) => {
+                cold_path();
                 let (from, kind, reason) = (id.client, "request", Some(reason));
                 self.notify_before(observer, &SimEvent::Dropped { from, to, kind, why: reason })?;
             }

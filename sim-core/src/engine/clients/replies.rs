@@ -1,5 +1,6 @@
 //! Client handling of replies: completing operations and recording their outcomes in the history.
 
+use std::hint::cold_path;
 use std::ops::ControlFlow;
 
 use crate::clients::operation::FREE_REDIRECTS;
@@ -23,6 +24,7 @@ impl<N: EngineNode> World<N> {
         let content = content_hash(&(id, reply));
         let (_, reply, _) = self.replies.take(slot);
         if self.network.blocks_arrival(from, id.client) {
+            cold_path();
             self.network.counts.blocked += 1;
             return self.record_drop(
                 tie,
@@ -34,10 +36,11 @@ impl<N: EngineNode> World<N> {
             );
         }
         self.network.counts.delivered += 1;
-        self.hash_event(tie, Kind::Reply, id.client, content);
+        self.hash_client_event(tie, Kind::Reply, id.client, content);
         let (client, process) = self.clients.owner(id.process);
         let Some(op) = self.clients.op(client, process, id.serial) else { return ControlFlow::Continue(()) };
         if op.tokens.is_some() {
+            cold_path();
             return self.handle_layered_reply(client, process, id, reply, from, observer);
         }
         let answer = match reply {
@@ -120,10 +123,11 @@ impl<N: EngineNode> World<N> {
         let Some(op) = self.clients.op(client, process, serial) else {
             return ControlFlow::Continue(());
         };
-        let (took, entry) = (now.since(op.began_at), op.entry);
+        let (began_at, entry) = (op.began_at, op.entry);
         let guards = &mut self.clients.client(client).guards;
         if !guards.is_empty() {
-            guards.took(took);
+            cold_path();
+            guards.took(now.since(began_at));
             self.report_to_guards(client, process, serial, true);
         }
         self.clients.record_seen(client, (entry, &self.record.history.entries[entry]), &answer);
@@ -160,6 +164,7 @@ impl<N: EngineNode> World<N> {
         let entry_index = op.entry;
         let known = !matches!(outcome, Outcome::Unknown(_));
         if answered_by.is_none() {
+            cold_path();
             self.clients.fail_over(client, process, serial);
         }
         self.clients.end(client, process, known);

@@ -1,5 +1,6 @@
 //! Client timeouts: scheduling them on the event queue, and handling them when they fire.
 
+use std::hint::cold_path;
 use std::ops::ControlFlow;
 
 use crate::clients::timeouts::{Attempt, PendingTimeout, TimeoutSlot};
@@ -34,6 +35,7 @@ impl<N: EngineNode> World<N> {
             TimeoutSlot::Head => ClientAction::FirstTimeout { group: group as u32 },
             TimeoutSlot::OutOfOrder => ClientAction::Timeout { process, serial, attempt: number },
         };
+        cold_path();
         self.schedule(at, Peer::client(client as u32), seq, || Event::Client(due));
     }
 

@@ -140,7 +140,8 @@ impl Queue {
             return insert::from_front(&mut self.run[self.head..], at, tie, slot, target);
         }
         self.run.push(Entry { at: Time(at), tie, slot, target });
-        let run = &mut self.run[self.head..];
+        // Skip the first entry if it is known to stay. Rewriting it would make the next pop wait for this entry's time.
+        let run = &mut self.run[self.head.wrapping_add(usize::from(self.head > 0))..];
         if run.len() <= MAX_BRANCHLESS_LEN {
             insert::branchless(run, at, tie, slot, target);
         } else {

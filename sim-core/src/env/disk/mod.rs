@@ -12,6 +12,7 @@ mod lazy_contents;
 #[cfg(test)]
 mod tests;
 
+use std::hint::cold_path;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -393,7 +394,11 @@ impl Disk {
     /// Decides at random whether a sync is acknowledged without being performed.
     #[inline]
     pub(crate) fn skips_sync(&self, draw: impl FnOnce() -> f64) -> bool {
-        !self.lying.is_empty() && draw() < combined_chance(&self.lying)
+        if self.lying.is_empty() {
+            return false;
+        }
+        cold_path();
+        draw() < combined_chance(&self.lying)
     }
 
     /// Records that the active faults acknowledged `sync` without performing it.
@@ -419,7 +424,11 @@ impl Disk {
     /// Decides at random whether a sync fails.
     #[inline]
     pub(crate) fn fails(&self, rng: &mut Rng) -> bool {
-        !self.failing.is_empty() && rng.chance(self.failure_chance())
+        if self.failing.is_empty() {
+            return false;
+        }
+        cold_path();
+        rng.chance(self.failure_chance())
     }
 
     /// Returns the current probability that a sync fails.
@@ -466,6 +475,8 @@ impl DiskConfig {
     /// Returns the duration of a sync without faults: the `base` latency plus the transfer time of `bytes`.
     #[inline]
     pub(crate) fn sync_time(&self, base: SimDuration, bytes: impl FnOnce() -> u64) -> SimDuration {
-        self.bandwidth.map_or(base, |bandwidth| base.saturating_add(bandwidth.time_for(bytes())))
+        let Some(bandwidth) = self.bandwidth else { return base };
+        cold_path();
+        base.saturating_add(bandwidth.time_for(bytes()))
     }
 }

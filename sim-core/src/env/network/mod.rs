@@ -14,6 +14,8 @@ mod message_overrides;
 pub(crate) mod partition;
 pub(crate) mod topology;
 
+use std::hint::cold_path;
+
 use serde::{Deserialize, Serialize};
 
 use crate::collections::FxIndexMap;
@@ -202,12 +204,13 @@ impl Network {
         kind: &'static str,
         now: Time,
     ) -> MessageDelivery {
-        self.decide_if_simple(streams, (from, to), bytes, || kind)
-            .or_else(|| {
-                self.latency_if_reliable(streams, (from, to), (bytes, kind), now)
-                    .map(MessageDelivery::Deliver)
-            })
-            .unwrap_or_else(|| self.decide_slow_path(streams, (from, to), (bytes, kind), now))
+        self.decide_if_simple(streams, (from, to), bytes, || kind).unwrap_or_else(|| {
+            if self.is_reliable() {
+                MessageDelivery::Deliver(self.draw_reliable(streams, (from, to), (bytes, kind), now))
+            } else {
+                self.decide_slow_path(streams, (from, to), (bytes, kind), now)
+            }
+        })
     }
 
     /// Decides the delivery of a message and counts it, if all links are identical and simple, and no fault is active.
@@ -231,29 +234,33 @@ impl Network {
         })
     }
 
-    /// Draws the latency of a message and counts it, if links have a [`Network::reliable_latency`] and no fault is
-    /// active. Otherwise does nothing.
+    /// Returns true if all links are identical and reliable but not simple, and no fault is active.
+    #[inline(always)]
+    pub(crate) fn is_reliable(&self) -> bool {
+        self.reliable_latency.is_some() && self.cuts.is_empty() && self.link_faults.is_empty()
+    }
+
+    /// Draws the latency of a message and counts it. Requires [`Network::is_reliable`].
     #[inline(never)]
-    pub(crate) fn latency_if_reliable(
+    pub(crate) fn draw_reliable(
         &mut self,
         streams: &Streams,
         (from, to): (Peer, Peer),
         (bytes, kind): (u32, &'static str),
         now: Time,
-    ) -> Option<SimDuration> {
-        let default =
-            self.reliable_latency.as_ref().filter(|_| self.cuts.is_empty() && self.link_faults.is_empty())?;
+    ) -> SimDuration {
+        let default = self.reliable_latency.as_ref().expect("the links are reliable");
         count_sent(&mut self.counts, bytes);
         let (link, mut rng) = (&self.config.link, streams.link(from, to, self.counters.next(from, to)));
         let latency = match link.kinds.iter().find(|(name, _)| name == kind) {
             Some((_, own)) => own.sample(&mut rng),
             None => default.sample(&link.latency, &mut rng),
         };
-        Some(if link.in_order {
+        if link.in_order {
             self.states.entry((from, to)).or_default().in_order(now, latency)
         } else {
             latency
-        })
+        }
     }
 
     /// Applies loss and duplication on a link that has no other impairments.
@@ -362,7 +369,11 @@ impl Network {
     /// Returns true if a partition that began after the message was sent blocks its arrival.
     #[inline]
     pub(crate) fn blocks_arrival(&mut self, from: Peer, to: Peer) -> bool {
-        !self.cuts.is_empty() && self.cuts.blocks_arrival(from, to)
+        if self.cuts.is_empty() {
+            return false;
+        }
+        cold_path();
+        self.cuts.blocks_arrival(from, to)
     }
 }
 

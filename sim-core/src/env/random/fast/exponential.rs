@@ -29,7 +29,7 @@ static LOG_TABLE: OnceLock<[LogEntry; PARTS]> = OnceLock::new();
 
 /// Returns `mean` × −ln(`p`), rounded to the nearest nanosecond, for 0 < `p` ≤ 1.
 #[inline(never)]
-pub(in crate::env::random) fn exponential(mean: SimDuration, p: f64) -> SimDuration {
+pub(crate) fn exponential(mean: SimDuration, p: f64) -> SimDuration {
     // Converting i64 to f64 takes fewer instructions than converting u64.
     let Ok(signed) = i64::try_from(mean.0) else { return exact(mean, p) };
     let mean_ns = signed as f64;

@@ -9,7 +9,7 @@ pub(crate) mod exponential;
 pub(crate) mod log_normal;
 mod table;
 
-pub(super) use exponential::exponential;
+pub(crate) use exponential::exponential;
 pub(super) use log_normal::log_normal;
 pub(crate) use table::LogNormalTable;
 
