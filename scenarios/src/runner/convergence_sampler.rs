@@ -219,7 +219,8 @@ fn loss_sample_times(scenario: &Scenario) -> Vec<Time> {
 
 /// Collects the state that `look` requests from all nodes that are up.
 pub(crate) fn holdings<M: Model>(states: States<'_, M::Node>, at: Time, look: SampleKind) -> ClusterSample {
-    let nodes: Vec<(Peer, &M::Node)> = states.live().collect();
+    let mut nodes: Vec<(Peer, &M::Node)> = Vec::with_capacity(states.len());
+    nodes.extend(states.live());
     let all_up = nodes.len() == states.len();
     let replicas = if M::REPLICATED && look != SampleKind::Held { M::replicas(&nodes, at) } else { None };
     // Skip the stored objects if a replica is down, because its contents are unknown. Also skip them if the replicas

@@ -38,8 +38,8 @@ pub fn steady_state(record: &Record) -> Option<SteadyState> {
         return None;
     }
     let ok = record.history.entries.iter().filter(|entry| entry.is_ok());
-    let mut latencies: Vec<(Time, f64)> =
-        ok.map(|entry| (entry.invoked, entry.completed.since(entry.invoked).0 as f64 / 1e6)).collect();
+    let mut latencies: Vec<(Time, f64)> = Vec::with_capacity(record.history.entries.len());
+    latencies.extend(ok.map(|entry| (entry.invoked, entry.completed.since(entry.invoked).0 as f64 / 1e6)));
     latencies.sort_by_key(|(at, _)| *at);
     let groups = latencies.chunks_exact(GROUP);
     let values: Vec<f64> =

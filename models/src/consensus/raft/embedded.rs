@@ -107,7 +107,7 @@ impl EmbeddedRaft {
     }
 
     /// Returns the next committed record with its index and term.
-    pub(crate) fn next_committed(&mut self) -> Option<(EntryId, Value)> {
+    pub(crate) fn next_committed(&mut self) -> Option<(EntryId, &Value)> {
         while self.consumed < self.server.commit {
             self.consumed += 1;
             let entry = self.server.log.get(self.consumed)?;
@@ -115,7 +115,7 @@ impl EmbeddedRaft {
                 operation: Operation { call: Call::Write(record), .. }, ..
             }) = &entry.payload
             {
-                return Some(((self.consumed, entry.term), record.clone()));
+                return Some(((self.consumed, entry.term), record));
             }
         }
         None

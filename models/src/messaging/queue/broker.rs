@@ -236,7 +236,7 @@ impl Broker {
             if let Some(id) = waiting.remove(&position) {
                 ctx.reply(id, Reply::done());
             }
-            if let Some(change) = Change::decode(&record) {
+            if let Some(change) = Change::decode(record) {
                 self.apply(&change, ctx);
             }
         }

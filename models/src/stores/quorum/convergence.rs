@@ -27,18 +27,20 @@ pub(super) fn compare(nodes: &[(Peer, &QuorumNode)]) -> Replicas {
     let shared = first.shared();
     let ring = shared.rings(latest_epoch(nodes)).0;
     found.states = nodes.iter().map(|(peer, _)| (*peer, ReplicaState::default())).collect();
-    for copies in stored_cells(nodes).chunk_by(|a, b| a.object == b.object) {
+    let cells = stored_cells(nodes);
+    found.agreed.reserve(cells.len().div_ceil(shared.quorum.n as usize));
+    for copies in cells.chunk_by(|a, b| a.object == b.object) {
         let (object, all) = (copies[0].object, merged(copies, shared.quorum.versions));
-        let mut same = true;
+        let (are_equal, mut same) = (matches!(all, Cow::Borrowed(_)), true);
         for home in &shared.replicas_on(ring, object) {
-            let Ok(index) = nodes.binary_search_by_key(home, |(peer, _)| *peer) else {
+            let Some(index) = position(nodes, *home) else {
                 same = false;
                 continue;
             };
             let held = copies.iter().find(|copy| copy.replica == Some(*home)).map(|copy| copy.cell);
             let state = &mut found.states[index].1;
             state.versions = state.versions.max(held.map_or(0, |cell| cell.0.len() as u64));
-            if !held.is_some_and(|cell| cell.has_same_writes(&all)) {
+            if !held.is_some_and(|cell| are_equal || cell.has_same_writes(&all)) {
                 state.behind += 1;
                 same = false;
             }
@@ -59,6 +61,14 @@ pub(super) fn converged_values(nodes: &[(Peer, &QuorumNode)]) -> Contents {
     let cells = stored_cells(nodes);
     let keys = cells.chunk_by(|a, b| a.object == b.object);
     keys.map(|copies| (copies[0].object, values(&merged(copies, rule)))).collect()
+}
+
+/// Returns the index of `node` among the live nodes. That is its number, unless an earlier node is down.
+fn position(nodes: &[(Peer, &QuorumNode)], node: Peer) -> Option<usize> {
+    match nodes.get(node.index()) {
+        Some((peer, _)) if *peer == node => Some(node.index()),
+        _ => nodes.binary_search_by_key(&node, |(peer, _)| *peer).ok(),
+    }
 }
 
 fn latest_epoch(nodes: &[(Peer, &QuorumNode)]) -> Epoch {
@@ -92,7 +102,7 @@ fn stored_cells<'n>(nodes: &[(Peer, &'n QuorumNode)]) -> Vec<StoredCell<'n>> {
     cells
 }
 
-/// Merges the copies of one key.
+/// Merges the copies of one key. The result is borrowed if all hold the same writes.
 fn merged<'n>(copies: &[StoredCell<'n>], rule: Versions) -> Cow<'n, Cell> {
     let mut all = Cow::Borrowed(copies[0].cell);
     for copy in &copies[1..] {

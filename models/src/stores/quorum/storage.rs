@@ -125,6 +125,7 @@ impl Storage {
     }
 
     /// Sends a message once all earlier log writes are durable.
+    #[inline(always)]
     pub(super) fn send_after_sync(&mut self, to: Peer, message: Message, ctx: &mut Ctx<'_>) {
         match &self.wal {
             Some(wal) if !self.skip_sync_wait && wal.written_lsn() > wal.durable() => {

@@ -310,35 +310,38 @@ fn collapse(record: &Record, all: &mut Candidates) {
 
 /// Adds moments for client results: the first reply, the first reply after a long gap and the slowest reply.
 fn client_results(record: &Record, all: &mut Candidates) {
-    let (mut count, mut extremes) = (0, None);
+    // No gap between two answers is longer than `longest_step`.
+    let (mut count, mut extremes, mut longest_step) = (0, None, SimDuration::ZERO);
     let end = |entry: &&Entry| (entry.completed, entry.completed_index);
     let took = |entry: &&Entry| entry.completed.since(entry.invoked);
     for entry in record.history.entries.iter().filter(|entry| entry.is_ok()) {
         count += 1;
+        let latest = extremes.map_or(Time::ZERO, |(_, last, _): (_, &Entry, _)| last.completed);
+        longest_step = longest_step.max(entry.completed.since(latest));
         let (first, last, slowest) = extremes.unwrap_or((entry, entry, entry));
         let slowest = max_by_key(slowest, entry, |entry| (took(entry), end(entry)));
         extremes = Some((min_by_key(first, entry, end), max_by_key(last, entry, end), slowest));
     }
     if let Some((first, last, _)) = extremes.filter(|_| count > 1)
+        && let mean = last.completed.since(first.completed).0 / count
+        && longest_step.0 / 20 > mean
         && let Some(Downtime { length, recovered: Some(at), .. }) = Downtime::of(record)
+        && length.0 / 20 > mean
     {
-        let mean = last.completed.since(first.completed).0 / count;
-        if length.0 / 20 > mean {
-            let text = format!("first answer after {} without one", duration(length.0 as f64));
-            // Attribute the gap in replies to a fault that started during or shortly before it. A short gap without
-            // such a fault gets a low weight.
-            let from = at.0.saturating_sub(length.0.saturating_mul(2));
-            let cause = record
-                .faults
-                .iter()
-                .enumerate()
-                .rfind(|(_, fault)| fault.no_effect().is_none() && (from..at.0).contains(&fault.at.0));
-            let is_long = length.0 >= record.ended.0 / 100;
-            let weight = if cause.is_some() || is_long { 60 } else { WEIGHT_MIN };
-            all.add(weight, "answer", at, text);
-            if let Some((index, fault)) = cause {
-                all.add(69, "fault", fault.at, describe_fault(record, index, fault));
-            }
+        let text = format!("first answer after {} without one", duration(length.0 as f64));
+        // Attribute the gap in replies to a fault that started during or shortly before it. A short gap without
+        // such a fault gets a low weight.
+        let from = at.0.saturating_sub(length.0.saturating_mul(2));
+        let cause = record
+            .faults
+            .iter()
+            .enumerate()
+            .rfind(|(_, fault)| fault.no_effect().is_none() && (from..at.0).contains(&fault.at.0));
+        let is_long = length.0 >= record.ended.0 / 100;
+        let weight = if cause.is_some() || is_long { 60 } else { WEIGHT_MIN };
+        all.add(weight, "answer", at, text);
+        if let Some((index, fault)) = cause {
+            all.add(69, "fault", fault.at, describe_fault(record, index, fault));
         }
     }
     if let Some((first, _, slowest)) = extremes {

@@ -4,7 +4,7 @@
 //! A single read, write or append counts as a one-step transaction, and a compare-and-set as a two-step transaction.
 //! Other calls are skipped.
 
-use std::borrow::Cow;
+use std::ops::Deref;
 
 use sim_core::{Answer, Call, Entry, History, Key, MicroOp, Outcome, Value};
 
@@ -30,9 +30,29 @@ pub(crate) struct Txn<'h> {
     /// History position of the invocation.
     pub invoked: u64,
     pub completed: u64,
-    pub steps: Cow<'h, [MicroOp]>,
+    pub steps: Steps<'h>,
     /// Offset of this transaction's keys in [`Log::step_keys`].
     pub first: u32,
+}
+
+/// The steps of a transaction. A single read or write, the most common case, needs no allocation.
+#[derive(Clone, Debug)]
+pub(crate) enum Steps<'h> {
+    Recorded(&'h [MicroOp]),
+    Single(MicroOp),
+    Cas(Box<[MicroOp; 2]>),
+}
+
+impl Deref for Steps<'_> {
+    type Target = [MicroOp];
+
+    fn deref(&self) -> &[MicroOp] {
+        match self {
+            Steps::Recorded(steps) => steps,
+            Steps::Single(step) => std::slice::from_ref(step),
+            Steps::Cas(steps) => &**steps,
+        }
+    }
 }
 
 /// All transactions of a history, in invocation order.
@@ -222,10 +242,10 @@ pub(crate) fn register(read: &Option<Value>) -> &Value {
 
 /// Converts a history entry to transaction steps, with read results where known. Returns `None` for entries that are
 /// skipped.
-fn steps(entry: &Entry) -> Option<Cow<'_, [MicroOp]>> {
+fn steps(entry: &Entry) -> Option<Steps<'_>> {
     let known = match (&entry.operation.call, &entry.outcome) {
-        (Call::Txn(_), Outcome::Ok(Answer::Txn(completed))) => return Some(Cow::Borrowed(completed)),
-        (Call::Txn(requested), _) => return Some(Cow::Borrowed(requested)),
+        (Call::Txn(_), Outcome::Ok(Answer::Txn(completed))) => return Some(Steps::Recorded(completed)),
+        (Call::Txn(requested), _) => return Some(Steps::Recorded(requested)),
         (Call::Append(value), _) => MicroOp::Append(entry.operation.key.unwrap_or_default(), value.clone()),
         (Call::Write(value), _) => MicroOp::Write(entry.operation.key.unwrap_or_default(), value.clone()),
         (Call::Delete, _) => MicroOp::Write(entry.operation.key.unwrap_or_default(), Value::Nil),
@@ -236,12 +256,12 @@ fn steps(entry: &Entry) -> Option<Cow<'_, [MicroOp]>> {
                 return None;
             }
             let key = entry.operation.key.unwrap_or_default();
-            return Some(Cow::Owned(vec![
+            return Some(Steps::Cas(Box::new([
                 MicroOp::Read(key, Some(from.clone())),
                 MicroOp::Write(key, to.clone()),
-            ]));
+            ])));
         }
         _ => return None,
     };
-    Some(Cow::Owned(vec![known]))
+    Some(Steps::Single(known))
 }

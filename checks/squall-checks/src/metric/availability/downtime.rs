@@ -62,6 +62,7 @@ pub(crate) struct Timeline<'r> {
     /// earlier ones.
     faults: Vec<(Time, Time)>,
     overall: OnceCell<Option<Downtime>>,
+    is_one_method: OnceCell<bool>,
 }
 
 impl<'r> Timeline<'r> {
@@ -72,7 +73,14 @@ impl<'r> Timeline<'r> {
             reach = reach.max(fault.until.or(record.healed).unwrap_or(record.ended)).max(fault.at);
             faults.push((fault.at, reach));
         }
-        Timeline { record, end: stop_at.min(record.ended), in_flight, faults, overall: OnceCell::new() }
+        Timeline {
+            record,
+            end: stop_at.min(record.ended),
+            in_flight,
+            faults,
+            overall: OnceCell::new(),
+            is_one_method: OnceCell::new(),
+        }
     }
 
     /// Returns the longest outage across all operations.
@@ -83,7 +91,8 @@ impl<'r> Timeline<'r> {
     /// Returns the longest outage of any single client, with its reads and updates counted separately.
     pub(crate) fn client_downtime(&self) -> Option<Downtime> {
         let (clients, entries) = (self.record.clients.len(), &self.record.history.entries);
-        if clients == 1 && !entries.iter().any(|entry| entry.operation.call.is_read_only()) {
+        let has_reads = || entries.iter().any(|entry| entry.operation.call.is_read_only());
+        if clients == 1 && (self.is_one_method() || !has_reads()) {
             return self.overall_downtime();
         }
         let class = |entry: &Entry| {
@@ -96,6 +105,9 @@ impl<'r> Timeline<'r> {
     /// Returns the longest outage of writes. Outages are measured separately for each service method, because each
     /// method may use a different database.
     pub(crate) fn write_downtime(&self) -> Option<Downtime> {
+        if self.is_one_method() {
+            return self.overall_downtime().filter(|_| self.record.history.entries.iter().any(Entry::is_ok));
+        }
         let mut methods: BTreeMap<u32, usize> = BTreeMap::new();
         let class = |entry: &Entry| match entry.operation.call {
             Call::Invoke { method, .. } => {
@@ -106,6 +118,18 @@ impl<'r> Timeline<'r> {
         };
         let sweeps = self.sweep_classes(1, class).filter(Sweep::has_success);
         sweeps.map(Sweep::finish).reduce(Downtime::longer)
+    }
+
+    /// Returns true if all operations call the same method of a service. One sweep then serves every kind of downtime.
+    fn is_one_method(&self) -> bool {
+        let method = |entry: &Entry| match entry.operation.call {
+            Call::Invoke { method, .. } => Some(method),
+            _ => None,
+        };
+        *self.is_one_method.get_or_init(|| {
+            let mut methods = self.record.history.entries.iter().map(method);
+            methods.next().flatten().is_some_and(|first| methods.all(|other| other == Some(first)))
+        })
     }
 
     /// Scans for the longest outage separately in each class of operations that occurs in the run.
@@ -311,11 +335,41 @@ impl<'t> Sweep<'t> {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::Time;
+    use sim_core::{Answer, Call, Entry, Operation, Outcome, Reason, Record, Time, Value};
 
-    use super::{Success, Successes};
+    use super::{InFlight, Success, Successes, Timeline};
 
     proptest::proptest! {
+        /// Compares with a sweep for each class.
+        #[test]
+        fn calls_of_one_method_share_their_sweep(calls in proptest::collection::vec((1u64..50, 0u64..90, 0u8..3), 0..40)) {
+            let mut record = Record { ended: Time(2_100), clients: vec!["c0".into()], ..Record::default() };
+            let mut now = Time::ZERO;
+            for (gap, took, outcome) in calls {
+                now.0 += gap;
+                let call = Call::Invoke { method: 1, payload: Value::Nil };
+                let outcome = match outcome {
+                    0 => Outcome::Ok(Answer::Value(Value::Nil)),
+                    _ => Outcome::Failed(Reason::Timeout),
+                };
+                record.history.entries.push(Entry {
+                    process: 0,
+                    operation: Operation { key: None, call },
+                    invoked: now,
+                    invoked_index: 0,
+                    completed: Time(now.0 + took),
+                    completed_index: 0,
+                    outcome,
+                    attempts: 1,
+                    answered_by: None,
+                });
+            }
+            let timeline = || Timeline::new(&record, record.ended, InFlight::of(&record));
+            let (shared, apart) = (timeline(), Timeline { is_one_method: false.into(), ..timeline() });
+            assert_eq!(shared.is_one_method(), !record.history.entries.is_empty());
+            assert_eq!(shared.write_downtime(), apart.write_downtime());
+        }
+
         #[test]
         fn successes_leave_in_sorted_order(steps in proptest::collection::vec((0u64..30, 0u64..3, 0u8..3), 0..80)) {
             let (mut queue, mut list) = (Successes::default(), Vec::<Success>::new());
