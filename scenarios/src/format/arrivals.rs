@@ -100,8 +100,13 @@ fn instant(seconds: f64) -> SimDuration {
     if exact < INEXACT_FROM { exact } else { exact.to_string().parse().unwrap_or(exact) }
 }
 
-/// Returns `serialize(scenario)`, which must be RON in the given layout. Calls `serialize` without the recorded
-/// arrivals, and writes those directly.
+/// Returns true if a client group replays more times than fit on a few lines.
+pub(super) fn has_many_times(scenario: &Scenario) -> bool {
+    scenario.clients.iter().any(|group| matches!(&group.load, Load::Replay(instants) if instants.len() > 100))
+}
+
+/// Returns the RON of `serialize(scenario)`. Calls `serialize` without the recorded arrivals, and writes those directly,
+/// in the given layout.
 pub(super) fn serialize_apart(
     scenario: &Scenario,
     layout: Layout,
@@ -167,6 +172,15 @@ mod tests {
         ] {
             assert_eq!(serialize_apart(&scenario, layout, serialize), serialize(&scenario));
         }
+    }
+
+    #[test]
+    fn a_brief_text_keeps_many_times() {
+        let mut scenario = load("solo/restart", &[]).expect("a scenario").scenario;
+        scenario.clients[0].load = Load::Replay((0..500).map(|step| SimDuration(step * 1_234_567)).collect());
+        let text = scenario.to_brief_text();
+        assert!(text.len() < scenario.to_text().len(), "{text}");
+        assert_eq!(Scenario::parse(&text, "brief").expect("a scenario"), scenario);
     }
 
     #[test]

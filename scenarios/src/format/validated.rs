@@ -3,7 +3,7 @@
 use sim_core::records::fingerprint::content_hash;
 use sim_core::{Describe as _, Ratio};
 
-use crate::format::arrivals::{Arrivals, Layout, serialize_apart};
+use crate::format::arrivals::{Arrivals, Layout, has_many_times, serialize_apart};
 use crate::format::error::ScenarioError;
 use crate::format::header_comment::Header;
 use crate::format::library::comment_of;
@@ -305,7 +305,10 @@ impl Scenario {
     /// Serializes the scenario as RON, omitting fields with default values.
     #[must_use]
     pub fn to_brief_text(&self) -> String {
-        standard_text(&brief(self, Scenario::serialized), Scenario::SHAPE)
+        let text =
+            |scenario: &Scenario| standard_text(&brief(scenario, Scenario::serialized), Scenario::SHAPE);
+        // `brief` reads the whole scenario back for every field.
+        if has_many_times(self) { serialize_apart(self, Layout::Pretty, text) } else { text(self) }
     }
 
     /// Returns a hash of the scenario's contents. Ignores tags, which only affect listings, and whether a check is
