@@ -1,4 +1,4 @@
-//! `--against COMMIT`: measures today's code and an earlier commit in turn. Both sides run the earlier commit's
+//! `--against COMMIT`: measures today's code beside an earlier commit. Both sides run the earlier commit's
 //! scenario files, with the same seeds.
 
 mod commit;
@@ -77,16 +77,12 @@ fn prepare(
     Ok(prepared)
 }
 
-/// Measures both sides of each row. The side that goes first changes with each round.
+/// Measures both sides of each row.
 fn measure_round(round: u32, prepared: &[Prepared], comparison: &mut Comparison) {
-    let first = round as usize % 2;
     for (ready, line) in prepared.iter().zip(&mut comparison.rows) {
         eprintln!("round {round}: {} against {}", line.row, comparison.commit);
-        match ready.measure(first).and_then(|reading| Ok([reading, ready.measure(1 - first)?])) {
-            Ok(mut readings) => {
-                readings.rotate_left(first);
-                line.add(readings);
-            }
+        match ready.measure_both() {
+            Ok(readings) => line.add(readings),
             Err(why) => {
                 eprintln!("  no result: {why}");
                 comparison.failed.push(Note { row: line.row.clone(), why });

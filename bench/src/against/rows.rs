@@ -1,6 +1,7 @@
 //! The rows of a comparison with an earlier commit, and how each is measured on both sides.
 
 use std::path::{Path, PathBuf};
+use std::thread;
 
 use crate::binary::{Binary, Scenario};
 use crate::plan::{CASES, Case};
@@ -110,11 +111,34 @@ impl Prepared {
         Ok((Prepared::Scenario { row, binaries, scenario, seeds }, [today.0.events, earlier.0.events]))
     }
 
-    /// Measures side 0 (today) or side 1 (the earlier commit).
+    /// Measures both sides at the same time on one core. They then take turns every few milliseconds, so a change in
+    /// the machine's speed affects both alike. The sides of a row that needs every core run one after the other.
     ///
     /// # Errors
-    /// Fails if the program gives no result.
-    pub fn measure(&self, side: usize) -> Result<Reading, String> {
+    /// Fails if a program gives no result.
+    pub fn measure_both(&self) -> Result<[Reading; 2], String> {
+        if let Prepared::Scenario { row: Row::Scaling, .. }
+        | Prepared::Engine { case: Case { workload: "S*", .. }, .. } = self
+        {
+            return Ok([self.measure(0)?, self.measure(1)?]);
+        }
+        let core = core_affinity::get_core_ids().and_then(|mut cores| cores.pop());
+        let on_core = |side| {
+            // A program inherits the core of the thread that starts it.
+            if !core.is_some_and(core_affinity::set_for_current) {
+                eprintln!("  cannot choose a core; the result is less precise");
+            }
+            self.measure(side)
+        };
+        let [today, earlier] = thread::scope(|scope| {
+            let sides = [0, 1].map(|side| scope.spawn(move || on_core(side)));
+            sides.map(|side| side.join().expect("a measurement does not panic"))
+        });
+        Ok([today?, earlier?])
+    }
+
+    /// Measures side 0 (today) or side 1 (the earlier commit).
+    fn measure(&self, side: usize) -> Result<Reading, String> {
         match self {
             Prepared::Engine { workers, case, seconds } => {
                 let command = [workers[side].clone(), "worker".into(), "squall".into()];
