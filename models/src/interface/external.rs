@@ -21,4 +21,20 @@ pub trait External {
 
     /// Returns why equal seeds give different runs on this machine, if they do.
     fn unrepeatable(&self) -> Option<String>;
+
+    /// Returns whether the processes are servers: they keep their data on Squall's disk, and they form a cluster before
+    /// the first client starts.
+    fn has_servers(&self) -> bool {
+        false
+    }
+
+    /// Returns the name of each binary that a capsule records, and a hash of its contents.
+    fn binaries(&self) -> Vec<(String, u64)> {
+        Vec::new()
+    }
+
+    /// Returns the limit of the results that every report states, as a sentence.
+    fn caveat(&self) -> Option<&'static str> {
+        None
+    }
 }

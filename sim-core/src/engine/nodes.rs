@@ -68,6 +68,7 @@ impl<N: EngineNode> World<N> {
             if matches!(how, Crash::LoseUnsynced | Crash::Torn) {
                 self.plan.unnoticed.notice(disk.unflushed_faults());
             }
+            disk.last_crash = Some(how);
             match how {
                 Crash::LoseUnsynced => disk.crash(),
                 Crash::KeepAll => disk.flush(),

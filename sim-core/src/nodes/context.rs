@@ -10,6 +10,7 @@ use crate::env::error_replies::ErrorReplies;
 use crate::env::in_progress::{InProgress, LATEST_TIME};
 use crate::env::random::Rng;
 use crate::env::usage::{self, Activity, ActivityCounters};
+use crate::faults::Crash;
 use crate::nodes::request::{Reply, RequestId};
 use crate::records::TraceSpan;
 use crate::types::peer::Peer;
@@ -359,6 +360,19 @@ impl<M, T> Context<'_, M, T> {
         let sync = self.disk().begin_sync();
         self.push_effect(|| Effect::Sync(sync));
         sync
+    }
+    /// Returns the kind of the node's last crash, if it had used its disk before. A node whose files are outside the
+    /// engine applies the crash to them when it boots.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn last_crash(&self) -> Option<Crash> {
+        self.disk.as_deref()?.last_crash
+    }
+    /// Returns true if the fault `SyncLies` has acknowledged the sync that has just completed, without performing it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_false_sync(&self, sync: SyncId) -> bool {
+        self.disk.as_deref().is_some_and(|disk| disk.has_skipped(sync))
     }
     /// Records a named event, such as `leader elected` or `read repaired`. Marks are counted, and can trigger faults.
     #[inline]

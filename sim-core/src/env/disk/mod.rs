@@ -21,6 +21,7 @@ use crate::collections::fifo::Fifo;
 use crate::env::in_progress::InProgress;
 use crate::env::random::Rng;
 use crate::env::random::distribution::Distribution;
+use crate::faults::Crash;
 use crate::types::describe::Describe;
 use crate::types::time::{SimDuration, Time};
 use crate::types::units::Bandwidth;
@@ -109,6 +110,8 @@ pub struct Disk {
     /// For each fault that fakes syncs, the latest sync since boot that was acknowledged but not performed: (fault id,
     /// sync).
     skipped_syncs: Vec<(u32, SyncId)>,
+    /// The kind of the node's last crash.
+    pub(crate) last_crash: Option<Crash>,
 }
 
 impl Disk {
@@ -408,6 +411,11 @@ impl Disk {
         self.skipped_syncs
             .retain(|(id, last)| last.0 >= oldest && lying.iter().all(|(other, _)| other != id));
         self.skipped_syncs.extend(lying.iter().map(|(id, _)| (*id, sync)));
+    }
+
+    /// Returns true if `sync` is the latest sync that a fault has acknowledged without performing it.
+    pub(crate) fn has_skipped(&self, sync: SyncId) -> bool {
+        self.skipped_syncs.iter().any(|(_, skipped)| *skipped == sync)
     }
 
     /// Returns the ids of the faults that faked a sync whose data is still not durable.
