@@ -1,0 +1,240 @@
+//! The sockets of one host. `calls` has what programs do with them, and this file what the network and the clock do.
+
+mod calls;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::net::{Ipv4Addr, SocketAddrV4};
+use std::time::Duration;
+
+use crate::connection::{Connection, Phase};
+use crate::packet::{Body, Packet, Segment};
+use crate::socket::{Error, Protocol, Socket, SocketId, State};
+
+/// The payload of a segment with an MTU of 1,500 bytes, and on the loopback interface.
+const SEGMENT_BYTES: u64 = 1448;
+const LOOPBACK_SEGMENT_BYTES: u64 = 65_483;
+/// Linux's default of `somaxconn`.
+const BACKLOG_MAX: usize = 4096;
+
+/// The network stack of one host. Times count from any fixed moment.
+pub struct Stack {
+    address: Ipv4Addr,
+    /// The addresses of all hosts. No other address has a route.
+    hosts: Vec<Ipv4Addr>,
+    now: Duration,
+    sockets: BTreeMap<SocketId, Socket>,
+    /// The connections by their number and both their addresses.
+    connections: BTreeMap<(u64, SocketAddrV4, SocketAddrV4), SocketId>,
+    last_id: u64,
+    /// The sockets that may have a segment to send.
+    unsent: BTreeSet<SocketId>,
+    /// The sockets that have had an event since the last call of [`Stack::take_changed`].
+    changed: BTreeSet<SocketId>,
+    outgoing: VecDeque<Packet>,
+}
+
+impl Stack {
+    /// Creates the stack of a host that has started `boots` times. No packet of an earlier start reaches its sockets.
+    #[must_use]
+    pub fn new(address: Ipv4Addr, hosts: Vec<Ipv4Addr>, boots: u32) -> Stack {
+        Stack {
+            address,
+            hosts,
+            now: Duration::ZERO,
+            sockets: BTreeMap::new(),
+            connections: BTreeMap::new(),
+            last_id: u64::from(boots) << 32,
+            unsent: BTreeSet::new(),
+            changed: BTreeSet::new(),
+            outgoing: VecDeque::new(),
+        }
+    }
+
+    /// Returns the host's own address.
+    #[must_use]
+    pub fn address(&self) -> Ipv4Addr {
+        self.address
+    }
+
+    /// Sets the time, and handles the timeouts that are due.
+    pub fn advance(&mut self, now: Duration) {
+        self.now = now;
+        for (id, Socket { state, options, .. }) in &mut self.sockets {
+            if let State::Connected(connection) = state
+                && connection.deadline(options).is_some_and(|deadline| deadline <= now)
+            {
+                connection.time_out(options, now);
+                self.unsent.insert(*id);
+                self.changed.extend((connection.phase == Phase::Failed).then_some(*id));
+            }
+        }
+    }
+
+    /// Returns the time of the next timeout. Call it after [`Stack::take_packets`].
+    #[must_use]
+    pub fn deadline(&self) -> Option<Duration> {
+        self.all_connections().filter_map(|(socket, connection)| connection.deadline(&socket.options)).min()
+    }
+
+    /// Handles a packet from the network.
+    pub fn receive(&mut self, packet: &Packet) {
+        let is_taken = match &packet.body {
+            Body::Tcp(number, segment) => self.receive_segment(packet, *number, segment),
+            Body::Datagram(_) | Body::Unreachable => self.receive_datagram(packet),
+        };
+        self.outgoing.extend(packet.refusal().filter(|_| !is_taken));
+    }
+
+    /// Delivers the packets within the host, and returns those for other hosts.
+    pub fn take_packets(&mut self) -> Vec<Packet> {
+        let mut remote = Vec::new();
+        loop {
+            if let Some(packet) = self.outgoing.pop_front() {
+                if self.is_local(*packet.to.ip()) { self.receive(&packet) } else { remote.push(packet) }
+            } else if let Some(id) = self.unsent.pop_first() {
+                self.send_segments(id);
+            } else {
+                return remote;
+            }
+        }
+    }
+
+    /// Returns the sockets that have become ready or have more to read since the last call.
+    pub fn take_changed(&mut self) -> BTreeSet<SocketId> {
+        std::mem::take(&mut self.changed)
+    }
+
+    /// Returns the packets that close all connections to other hosts when the programs are killed.
+    pub fn farewells(&self) -> impl Iterator<Item = Packet> {
+        let remote = self.all_connections().filter(|(_, connection)| !self.is_local(*connection.peer.ip()));
+        remote.filter_map(|(socket, connection)| {
+            let body = Body::Tcp(connection.number, connection.farewell(&socket.options)?);
+            Some(Packet { from: socket.local, to: connection.peer, body })
+        })
+    }
+
+    /// Returns whether a TCP socket listens on `port`.
+    #[must_use]
+    pub fn is_listening(&self, port: u16) -> bool {
+        self.sockets
+            .values()
+            .any(|socket| socket.local.port() == port && matches!(socket.state, State::Listening(_)))
+    }
+
+    fn all_connections(&self) -> impl Iterator<Item = (&Socket, &Connection)> {
+        self.sockets.values().filter_map(|socket| match &socket.state {
+            State::Connected(connection) => Some((socket, &**connection)),
+            _ => None,
+        })
+    }
+
+    fn is_local(&self, address: Ipv4Addr) -> bool {
+        address == self.address || address.is_loopback()
+    }
+
+    fn add(&mut self, socket: Socket) -> SocketId {
+        self.last_id += 1;
+        self.sockets.insert(SocketId(self.last_id), socket);
+        SocketId(self.last_id)
+    }
+
+    /// Begins the handshake of a socket that has its local address.
+    fn open(&mut self, id: SocketId, number: u64, peer: SocketAddrV4, phase: Phase) {
+        let segment_bytes = if self.is_local(*peer.ip()) { LOOPBACK_SEGMENT_BYTES } else { SEGMENT_BYTES };
+        let Some(socket) = self.sockets.get_mut(&id) else { return };
+        socket.state =
+            State::Connected(Box::new(Connection::new(number, peer, phase, segment_bytes, self.now)));
+        self.connections.insert((number, socket.local, peer), id);
+        self.unsent.insert(id);
+    }
+
+    fn send_segments(&mut self, id: SocketId) {
+        let Some(Socket { state: State::Connected(connection), options, local }) = self.sockets.get_mut(&id)
+        else {
+            return;
+        };
+        while let Some(segment) = connection.take(options, self.now) {
+            self.outgoing.push_back(Packet {
+                from: *local,
+                to: connection.peer,
+                body: Body::Tcp(connection.number, segment),
+            });
+        }
+        if connection.is_over() {
+            self.connections.remove(&(connection.number, *local, connection.peer));
+            self.sockets.remove(&id);
+        }
+    }
+
+    fn receive_segment(&mut self, packet: &Packet, number: u64, segment: &Segment) -> bool {
+        let Some(&id) = self.connections.get(&(number, packet.to, packet.from)) else {
+            return *segment == Segment::Syn && self.receive_syn(packet, number);
+        };
+        let Some(Socket { state: State::Connected(connection), options, .. }) = self.sockets.get_mut(&id)
+        else {
+            return false;
+        };
+        let (phase, readiness) = (connection.phase, connection.readiness(options));
+        if connection.receive(segment, self.now) || connection.readiness(options) != readiness {
+            self.changed.insert(id);
+        }
+        self.unsent.insert(id);
+        if let (Phase::Accepting(listener), Phase::Open) = (phase, connection.phase) {
+            match self.sockets.get_mut(&listener) {
+                Some(Socket { state: State::Listening(queue), .. }) => queue.push_back(id),
+                _ => self.abort(id),
+            }
+            self.changed.insert(listener);
+        }
+        true
+    }
+
+    fn receive_syn(&mut self, packet: &Packet, number: u64) -> bool {
+        let listens = |(_, socket): &(&SocketId, &Socket)| {
+            matches!(socket.state, State::Listening(_)) && socket.is_bound_to(packet.to)
+        };
+        let listeners: Vec<_> = self.sockets.iter().filter(listens).collect();
+        let chosen = usize::from(packet.from.port()).checked_rem(listeners.len());
+        let Some((&listener, Socket { state: State::Listening(queue), options, .. })) =
+            chosen.map(|index| listeners[index])
+        else {
+            return false;
+        };
+        if queue.len() < BACKLOG_MAX {
+            let id = self.add(Socket { local: packet.to, options: *options, state: State::Unconnected });
+            self.open(id, number, packet.from, Phase::Accepting(listener));
+        }
+        true
+    }
+
+    fn receive_datagram(&mut self, packet: &Packet) -> bool {
+        let bound = self
+            .sockets
+            .iter_mut()
+            .filter(|(_, socket)| socket.protocol() == Protocol::Udp && socket.is_bound_to(packet.to));
+        for (id, Socket { state, options, .. }) in bound {
+            let State::Udp(inbox) = state else { continue };
+            match &packet.body {
+                _ if inbox.peer.is_some_and(|peer| peer != packet.from) => continue,
+                Body::Datagram(data) => {
+                    let queued: usize = inbox.datagrams.iter().map(|(_, data)| data.len()).sum();
+                    inbox
+                        .datagrams
+                        .extend((queued < options.receive_buffer).then(|| (packet.from, data.clone())));
+                }
+                // Only a connected socket learns of ICMP's errors.
+                _ => inbox.error = inbox.peer.map(|_| Error::Refused),
+            }
+            self.changed.insert(*id);
+            return true;
+        }
+        false
+    }
+
+    fn abort(&mut self, id: SocketId) {
+        if let Ok(options) = self.options(id) {
+            options.aborts = true;
+        }
+        self.close(id);
+    }
+}
