@@ -20,3 +20,6 @@ pub use executable::SpawnError;
 pub use forks::forking;
 pub use process::{Process, Unavailable, virtual_time};
 pub use step::{Clocks, End, Step};
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[doc(hidden)]
+pub use traced::{Machine, PowerLoss, SyncOutcome, Ticket};

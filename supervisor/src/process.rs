@@ -56,7 +56,7 @@ impl Process {
         #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
         if virtual_time().is_ok() {
             return Ok(Process(Mode::Traced(Box::new(
-                traced::Program::spawn(command, now).map_err(failed)?,
+                traced::Program::spawn(command, now, None).map_err(failed)?,
             ))));
         }
         Ok(Process(Mode::WallClock(Box::new(wall_clock::Program::spawn(command, now).map_err(failed)?))))
@@ -82,6 +82,39 @@ impl Process {
             #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
             Mode::Traced(program) => program.cpu_time(),
             Mode::WallClock(program) => program.cpu_time(),
+        }
+    }
+}
+
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[doc(hidden)]
+impl Process {
+    /// Starts a program in virtual time that uses the network and the disk of `machine`. With `may_detach`, it goes
+    /// on in a child when its first process exits with status 0, as a daemon does.
+    ///
+    /// # Errors
+    /// If the program is missing or cannot run on this machine.
+    pub fn spawn_on(
+        machine: &traced::Machine,
+        command: &Command,
+        now: Clocks,
+        may_detach: bool,
+    ) -> Result<Process, SpawnError> {
+        let command = &Command { folder: machine.folder(), ..command.clone() };
+        executable::check(command)?;
+        let program = traced::Program::spawn(command, now, Some(machine.seat(may_detach)));
+        Ok(Process(Mode::Traced(Box::new(program.map_err(|cause| executable::explain(command, cause))?))))
+    }
+
+    /// Returns whether something has happened on its machine for which the program needs a step.
+    pub fn is_woken(&self) -> bool {
+        matches!(&self.0, Mode::Traced(program) if program.is_woken())
+    }
+
+    /// Sends SIGTERM to the first process, which takes it in the next step.
+    pub fn terminate(&mut self) {
+        if let Mode::Traced(program) = &mut self.0 {
+            program.terminate();
         }
     }
 }

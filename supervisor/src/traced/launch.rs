@@ -52,7 +52,13 @@ pub(super) fn start_shell(command: &Command, pipes: Pipes) -> io::Result<(Tracee
 }
 
 /// Replaces the shell with the program, and leaves it stopped at the return of `execve`.
-pub(super) fn execute(tracee: Tracee, events: &mut Events, command: &Command) -> Result<()> {
+pub(super) fn execute(
+    tracee: Tracee,
+    events: &mut Events,
+    command: &Command,
+    is_on_machine: bool,
+) -> Result<()> {
+    let filter = x86_64::filter(is_on_machine);
     let instruction = attach(tracee, events)?;
     for (resource, soft, hard) in LIMITS {
         let hard = getrlimit(resource).maximum.unwrap_or(u64::MAX).min(hard);
@@ -64,10 +70,10 @@ pub(super) fn execute(tracee: Tracee, events: &mut Events, command: &Command) ->
         error if number == Sysno::execve => Err(Fault::Errno(Errno::from_raw(-error as i32))),
         _ => Err(Fault::Unsupported(number.name().into())),
     };
-    let size = Block::of(command, 0)?.bytes.len() as u64;
+    let size = Block::of(command, &filter, 0)?.bytes.len() as u64;
     let (protection, flags) = (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS);
     let zeros = call(Sysno::mmap, &[0, PAGE_BYTES + size, protection as u64, flags as u64, u64::MAX, 0])?;
-    let block = Block::of(command, zeros + PAGE_BYTES)?;
+    let block = Block::of(command, &filter, zeros + PAGE_BYTES)?;
     tracee.write(block.address, &block.bytes)?;
 
     // Ignored and blocked signals, open descriptors and the umask would all survive from Squall's own parent.
@@ -123,10 +129,9 @@ struct Block {
 }
 
 impl Block {
-    fn of(command: &Command, address: u64) -> Result<Block> {
+    fn of(command: &Command, filter: &[u64], address: u64) -> Result<Block> {
         let mut block = Block { address, ..Block::default() };
-        let filter = x86_64::filter();
-        let instructions = block.push_words(&filter);
+        let instructions = block.push_words(filter);
         block.filter = block.push_words(&[filter.len() as u64, instructions]);
         let program = command.program.as_os_str().as_bytes();
         let args = command.args.iter().map(|arg| arg.as_bytes().to_vec());

@@ -10,6 +10,7 @@ use super::clock::SECOND_NS;
 use super::state::{Id, Member, Next, Origin, State, Wait, Zombie};
 use super::tracee::{Fault, Result, Tracee};
 use super::{Program, x86_64};
+use crate::step::End;
 
 /// The CPU time of this many start scripts and shims does not count against the program that they execute.
 const LAUNCHERS_MAX: u32 = 10;
@@ -66,18 +67,25 @@ impl Program {
         for (_, thread) in self.threads.extract_if(.., |_, thread| thread.process == id) {
             let end = self.events.reap(thread.tracee);
             if id == self.root && thread.tracee == member.leader {
-                self.end.get_or_insert(end);
+                let detaches =
+                    end == End::Exited(0) && self.seat.as_ref().is_some_and(|seat| seat.may_detach);
+                match self.members.keys().next().filter(|_| detaches) {
+                    Some(heir) => self.root = *heir,
+                    None => drop(self.end.get_or_insert(end)),
+                }
             }
         }
         self.has_transferred = true;
         self.release_vfork(id);
         self.timers.forget_process(id);
+        self.ipc.forget_process(id);
         self.zombies.retain(|zombie| zombie.parent != id);
         for orphan in self.members.values_mut().filter(|other| other.parent == id) {
             orphan.parent = 1;
         }
         let Some(parent) = self.members.get_mut(&member.parent) else { return };
-        parent.is_signalled = true;
+        parent.is_signalled =
+            !self.ipc.divert(member.parent, libc::SIGCHLD, Origin::Child(id)) || parent.is_signalled;
         parent.origins.insert(libc::SIGCHLD, Origin::Child(id));
         self.zombies.push(Zombie { id, real: member.leader, parent: member.parent, group: member.group });
         for thread in self.threads.values_mut() {

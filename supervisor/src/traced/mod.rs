@@ -10,6 +10,7 @@ mod clock;
 mod events;
 mod launch;
 mod lifecycle;
+mod machine;
 mod random;
 mod scheduler;
 mod state;
@@ -25,9 +26,11 @@ use std::time::Duration;
 
 use crate::command::Command;
 use crate::step::{Clocks, End};
-use calls::{Files, Streams, Timers};
+use calls::{Files, Ipc, Streams, Timers};
 use clock::Clock;
 use events::Events;
+use machine::Seat;
+pub use machine::{Machine, PowerLoss, SyncOutcome, Ticket};
 use random::Random;
 use state::{Id, Member, Thread, Zombie};
 use watchdog::Watch;
@@ -54,6 +57,7 @@ pub(crate) struct Program {
     streams: Streams,
     files: Files,
     timers: Timers,
+    ipc: Ipc,
     /// The time at which the limits on CPU and output last began anew.
     busy_since: u64,
     /// Until this time the program may use twice the CPU limit, because the JVM needs that to start.
@@ -64,6 +68,8 @@ pub(crate) struct Program {
     /// Whether a descriptor may have become ready since the scheduler last asked the kernel.
     has_transferred: bool,
     end: Option<End>,
+    /// Comes last, so that the processes are gone when dropping it closes their sockets.
+    seat: Option<Seat>,
 }
 
 /// Starts a shell to find out whether this machine permits every call that the supervisor relies on.
@@ -71,7 +77,7 @@ pub(crate) fn probe() -> Result<(), String> {
     launch::raise_descriptor_limit();
     let mut command = Command::new("/bin/sh".into(), "/".into(), 0);
     command.args = vec!["-c".into(), "read line; echo $line".into()];
-    let mut program = Program::spawn(&command, Clocks::default()).map_err(|error| error.to_string())?;
+    let mut program = Program::spawn(&command, Clocks::default(), None).map_err(|error| error.to_string())?;
     if program.descriptor(0).is_err() {
         return Err("pidfd_getfd is not permitted".into());
     }
@@ -80,7 +86,7 @@ pub(crate) fn probe() -> Result<(), String> {
 }
 
 impl Program {
-    pub(crate) fn spawn(command: &Command, now: Clocks) -> io::Result<Program> {
+    pub(crate) fn spawn(command: &Command, now: Clocks, seat: Option<Seat>) -> io::Result<Program> {
         let files = Files::new(command)?;
         let watch = Watch::start(command.limits)?;
         let (streams, pipes) = Streams::new(command.limits.output)?;
@@ -105,14 +111,16 @@ impl Program {
             streams,
             files,
             timers: Timers::default(),
+            ipc: Ipc::default(),
             busy_since: now.monotonic,
             grace_until: 0,
             images: 0,
             steps: 0,
             has_transferred: false,
             end: None,
+            seat,
         };
-        launch::execute(tracee, &mut program.events, command)?;
+        launch::execute(tracee, &mut program.events, command, program.seat.is_some())?;
         program.add_member(root, tracee, 1, root)?;
         program.prepare_image()?;
         Ok(program)
@@ -120,6 +128,18 @@ impl Program {
 
     pub(crate) fn cpu_time(&self) -> Duration {
         self.watch.cpu_time()
+    }
+
+    pub(crate) fn is_woken(&self) -> bool {
+        self.seat.as_ref().is_some_and(Seat::is_woken)
+    }
+
+    fn seat(&self) -> &Seat {
+        self.seat.as_ref().expect("only a program on a machine reaches this handler")
+    }
+
+    fn machine(&self) -> &Machine {
+        &self.seat().machine
     }
 
     fn thread(&mut self) -> &mut Thread {

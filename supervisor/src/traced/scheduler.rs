@@ -11,6 +11,7 @@ use super::affinity::Pin;
 use super::calls::{self, Outcome};
 use super::clock::{SECOND_NS, TICK_NS};
 use super::events::Event;
+use super::machine::Seat;
 use super::state::{Call, Id, Next, State, Thread, Wait};
 use super::tracee::{Fault, Result, gone};
 use super::x86_64::{self, Registers, Trapped};
@@ -32,8 +33,13 @@ impl Program {
         if self.end.is_none() {
             self.clock.set(now);
             self.streams.queue(input);
+            self.has_transferred |= self.seat.as_ref().is_some_and(Seat::begin_step);
+            let stops = self.watch.stops();
             wake_at = self.run_slice();
             self.watch.rest();
+            if let Some(seat) = self.seat.as_ref().filter(|_| self.watch.stops() > stops) {
+                seat.end_step();
+            }
             self.end = self.watch.verdict().or(self.end.take());
         }
         if self.end.is_some() {
@@ -99,6 +105,13 @@ impl Program {
         let may_be_ready = std::mem::take(&mut self.has_transferred) || (has_run && is_idle());
         for thread in self.threads.values_mut() {
             let State::Blocked(wait) = &thread.state else { continue };
+            if let (&Wait::Disk { ticket, result }, Some(seat)) = (wait, &self.seat) {
+                if may_be_ready && let Some(is_durable) = seat.machine.lock().disk.take_result(ticket) {
+                    thread.state =
+                        State::Ready(Next::Return(if is_durable { result } else { -(Errno::EIO as i64) }));
+                }
+                continue;
+            }
             let is_due = thread.call.deadline.is_some_and(|deadline| self.clock.until(deadline) == 0);
             let is_ready = || match wait {
                 Wait::Descriptors(copies) if may_be_ready => {
@@ -192,6 +205,7 @@ impl Program {
                 return Ok(Some(Next::Return(result)));
             }
             Outcome::Return(result) => State::Ready(Next::Return(result)),
+            Outcome::Block(wait @ Wait::Disk { .. }) => State::Blocked(wait),
             Outcome::Block(Wait::Time | Wait::Futex { .. }) if is_interrupted && has_deadline => {
                 return Ok(Some(Next::Return(-(Errno::EINTR as i64))));
             }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use rustix::event::PollFlags;
 
 use super::clock::Deadline;
+use super::machine::Ticket;
 use super::tracee::Tracee;
 use super::x86_64::Registers;
 
@@ -61,6 +62,11 @@ pub(super) enum Wait {
     Child,
     /// One of a set of signals, which the call accepts without a handler.
     Signal(u64),
+    /// A sync, after which the call returns `result`. No signal interrupts it.
+    Disk {
+        ticket: Ticket,
+        result: i64,
+    },
 }
 
 /// A call in progress. It survives from one attempt to the next.
@@ -80,7 +86,7 @@ pub(super) struct Call {
     pub(super) is_interrupted: bool,
     /// The signals that are blocked during the call, if it has its own mask.
     pub(super) mask: Option<u64>,
-    /// The bytes that earlier attempts have written.
+    /// The bytes that earlier attempts have transferred.
     pub(super) written: u64,
 }
 

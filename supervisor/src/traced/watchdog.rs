@@ -82,6 +82,10 @@ impl Watch {
         self.stops.fetch_add(1, Relaxed);
     }
 
+    pub(super) fn stops(&self) -> u64 {
+        self.stops.load(Relaxed)
+    }
+
     pub(super) fn rest(&self) {
         self.running.store(0, Relaxed);
     }

@@ -15,8 +15,10 @@ use rustix::fs::{FlockOperation, SeekFrom, seek};
 
 use super::{FOLDER, Outcome};
 use crate::command::Command;
+use crate::environment;
 use crate::traced::Program;
 use crate::traced::clock::{EPOCH_NS, SECOND_NS};
+use crate::traced::machine::USER_ID;
 use crate::traced::state::{Id, Wait};
 use crate::traced::tracee::{Fault, PAGE_BYTES, Result};
 use crate::traced::x86_64::stat;
@@ -28,6 +30,8 @@ const F_SETOWN_EX: i32 = 15;
 pub(in crate::traced) struct Files {
     /// The real, canonical name of the program's folder.
     pub(super) folder: PathBuf,
+    /// The text of the command and its environment, and Squall's own folder.
+    pub(super) mentions: Vec<u8>,
     /// The synthetic file that the last call named.
     pub(super) synthetic: Option<File>,
     /// Inode numbers in the order of discovery, by real device and inode.
@@ -47,8 +51,13 @@ struct Entry {
 impl Files {
     pub(in crate::traced) fn new(command: &Command) -> io::Result<Files> {
         let folder = command.folder.canonicalize()?;
+        let values = environment::variables(command, FOLDER.as_ref()).into_values();
+        let paths = [command.program.clone(), std::env::current_dir().unwrap_or_default()]
+            .map(PathBuf::into_os_string);
+        let words = values.chain(paths).chain(command.args.iter().map(Into::into));
         Ok(Files {
             folder,
+            mentions: words.flat_map(OsStringExt::into_vec).collect(),
             synthetic: None,
             inodes: BTreeMap::new(),
             last_inode: 1,
@@ -106,6 +115,10 @@ impl Program {
         let mut words = self.tracee().read_words(buffer, stat::WORDS)?;
         words[stat::INODE] = self.files.inode(words[stat::DEVICE], words[stat::INODE]);
         words[stat::DEVICE] = 1;
+        if self.seat.is_some() && words[stat::MODE] >> 32 == rustix::process::geteuid().as_raw().into() {
+            let user = u64::from(USER_ID);
+            (words[stat::MODE], words[stat::GROUP]) = (user << 32 | words[stat::MODE] << 32 >> 32, user);
+        }
         if words[stat::MODE] as u32 & libc::S_IFMT == libc::S_IFDIR {
             (words[stat::LINKS], words[stat::SIZE]) = (1, PAGE_BYTES);
         }
@@ -127,7 +140,10 @@ impl Program {
         if result == 0 {
             // After the type: the block size, three counts of blocks, two of inodes, and the id.
             let count = 1 << 24;
-            self.tracee().write_words(args[1] + 8, &[PAGE_BYTES, count, count, count, count, count, 0])?;
+            let space = self.seat.as_ref().map_or((None, None), |seat| seat.machine.lock().disk.space());
+            let [size, free] =
+                <[_; 2]>::from(space).map(|bytes| bytes.map_or(count, |bytes| bytes / PAGE_BYTES));
+            self.tracee().write_words(args[1] + 8, &[PAGE_BYTES, size, free, free, count, count, 0])?;
         }
         Ok(Outcome::Return(result))
     }

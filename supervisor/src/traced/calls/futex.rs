@@ -93,8 +93,8 @@ impl Program {
     }
 }
 
-/// Returns the file and the offset behind an address in shared memory.
-fn locate(tracee: Tracee, address: u64) -> Option<(String, u64)> {
+/// Returns the device and inode of the file behind an address in shared memory, and the offset.
+pub(super) fn locate(tracee: Tracee, address: u64) -> Option<((String, u64), u64)> {
     let maps = std::fs::read_to_string(tracee.proc("maps")).ok()?;
     let hex = |text| u64::from_str_radix(text, 16).ok();
     maps.lines().find_map(|line| {
@@ -102,6 +102,7 @@ fn locate(tracee: Tracee, address: u64) -> Option<(String, u64)> {
         let (start, end) = range.split_once('-')?;
         let (start, end, offset) = (hex(start)?, hex(end)?, hex(offset)?);
         let is_shared = (start..end).contains(&address) && access.ends_with('s');
-        is_shared.then(|| (format!("{device} {inode}"), offset + (address - start)))
+        let inode = inode.parse().ok().filter(|_| is_shared)?;
+        Some(((device.into(), inode), offset + (address - start)))
     })
 }

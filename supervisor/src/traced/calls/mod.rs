@@ -3,8 +3,11 @@
 //! A handler attempts the current thread's call. If the call blocks, the scheduler runs the same handler again later,
 //! so a handler that blocks keeps its progress in the thread's `Call`.
 
+mod disk;
 mod files;
 mod futex;
+mod ipc;
+mod network;
 mod paths;
 mod poll;
 mod processes;
@@ -28,6 +31,7 @@ use super::tracee::{Fault, Result};
 use super::x86_64::Registers;
 use super::{Program, x86_64};
 pub(super) use files::Files;
+pub(super) use ipc::Ipc;
 pub(super) use paths::FOLDER;
 pub(super) use poll::{Timeout, any_ready};
 pub(super) use signals::signal_set;

@@ -41,8 +41,7 @@ impl Program {
         if flags & libc::O_CREAT == 0 {
             return self.with_paths(args, &[index]);
         }
-        let base = if base as i32 == libc::AT_FDCWD { "cwd".into() } else { format!("fd/{}", base as i32) };
-        let file = Path::new(&self.tracee().proc(base)).join(self.real_path(&path)?.unwrap_or(path));
+        let file = self.base_folder(base).join(self.real_path(&path)?.unwrap_or(path));
         let is_new = file.symlink_metadata().is_err();
         let real = self.real_args(args, &[index])?;
         let result = self.execute(real)?;
@@ -81,6 +80,12 @@ impl Program {
         Ok(Outcome::Return(path.len() as i64))
     }
 
+    /// Returns a name of the folder with the descriptor `base`, from which a relative path counts.
+    pub(super) fn base_folder(&self, base: u64) -> PathBuf {
+        let base = if base as i32 == libc::AT_FDCWD { "cwd".into() } else { format!("fd/{}", base as i32) };
+        self.tracee().proc(base).into()
+    }
+
     pub(super) fn path_at(&self, address: u64) -> Result<PathBuf> {
         Ok(OsStr::from_bytes(&self.tracee().read_path(address)?).into())
     }
@@ -102,7 +107,7 @@ impl Program {
     }
 
     /// Returns the real name of `path`, or nothing if it is the same.
-    fn real_path(&mut self, path: &Path) -> Result<Option<PathBuf>> {
+    pub(super) fn real_path(&mut self, path: &Path) -> Result<Option<PathBuf>> {
         if let Ok(rest) = path.strip_prefix(FOLDER) {
             let is_folder_itself = rest.as_os_str().is_empty();
             return Ok(Some(if is_folder_itself {
@@ -116,6 +121,11 @@ impl Program {
         }
         if SHARED_STATE.iter().any(|prefix| path.as_os_str().as_bytes().starts_with(prefix.as_bytes())) {
             return Err(Errno::EACCES.into());
+        }
+        if let Some(real) =
+            self.seat.as_ref().and_then(|seat| seat.machine.layout.real(path, &self.files.mentions))
+        {
+            return Ok(Some(real));
         }
         if !path.starts_with("/proc") && !path.starts_with("/sys") || path == Path::new("/proc") {
             return Ok(None);
@@ -134,6 +144,10 @@ impl Program {
     fn shown_path(&self, real: Vec<u8>) -> Vec<u8> {
         if let Some(kind) = ["pipe:[", "socket:["].iter().find(|kind| real.starts_with(kind.as_bytes())) {
             return format!("{kind}1]").into_bytes();
+        }
+        let layout = self.seat.as_ref().map(|seat| &seat.machine.layout);
+        if let Some(shown) = layout.and_then(|layout| layout.shown(Path::new(OsStr::from_bytes(&real)))) {
+            return shown.into_os_string().into_vec();
         }
         match real.strip_prefix(self.files.folder.as_os_str().as_bytes()) {
             Some(rest @ ([] | [b'/', ..])) => [FOLDER.as_bytes(), rest].concat(),

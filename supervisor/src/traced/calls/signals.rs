@@ -20,6 +20,8 @@ const IGNORED_BY_DEFAULT: u64 =
     bit(libc::SIGCHLD) | bit(libc::SIGCONT) | bit(libc::SIGURG) | bit(libc::SIGWINCH);
 /// The kernel's own result for a call that restarts if the handler has `SA_RESTART`, and otherwise fails with EINTR.
 const ERESTARTSYS: i64 = 512;
+/// Java interrupts a thread that waits for a descriptor with this real-time signal, whose handler does nothing.
+const JAVA_WAKEUP: i32 = 62;
 
 /// Offsets in `siginfo_t`.
 const INFO_CODE: u64 = 8;
@@ -56,9 +58,9 @@ impl Sets {
     fn concern(&self, thread: &Thread) -> bool {
         let (blocked, accepted) = match thread.state {
             State::Ready(_) => (self.blocked, 0),
+            State::InVfork(_) | State::Retired | State::Blocked(Wait::Disk { .. }) => return false,
             State::Blocked(Wait::Signal(accepted)) => (thread.call.mask.unwrap_or(self.blocked), accepted),
             State::Blocked(_) => (thread.call.mask.unwrap_or(self.blocked), 0),
-            State::InVfork(_) | State::Retired => return false,
         };
         self.pending & (accepted | !(blocked | self.ignored)) != 0
     }
@@ -129,6 +131,13 @@ impl Program {
     pub(in crate::traced) fn kill_thread(&mut self, target: Id, number: i32) -> Result<Outcome> {
         let thread = self.threads.get(&target).ok_or(Errno::ESRCH)?;
         let (tracee, process) = (thread.tracee, thread.process);
+        if number == JAVA_WAKEUP && self.is_java() {
+            let thread = self.threads.get_mut(&target).expect("the thread exists");
+            if matches!(thread.state, State::Blocked(Wait::Descriptors(_))) {
+                thread.state = State::Ready(Next::Return(-(Errno::EINTR as i64)));
+            }
+            return Ok(Outcome::Return(0));
+        }
         match supported("tgkill", number)? {
             // Go preempts goroutines with SIGURG. Here its threads only ever stand at system calls, where it cannot.
             None | Some(Signal::SIGURG) => return Ok(Outcome::Return(0)),
@@ -170,11 +179,17 @@ impl Program {
         Ok(Outcome::Return(signal))
     }
 
+    pub(crate) fn terminate(&mut self) {
+        self.send_signal(self.root, Signal::SIGTERM, Origin::Process(1));
+    }
+
     pub(super) fn send_signal(&mut self, process: Id, signal: Signal, origin: Origin) {
         if signal == Signal::SIGKILL {
             return self.kill_member(process);
         }
-        if let Some(member) = self.members.get_mut(&process) {
+        if self.ipc.divert(process, signal as i32, origin) {
+            self.has_transferred = true;
+        } else if let Some(member) = self.members.get_mut(&process) {
             member.is_signalled |= nix::sys::signal::kill(member.leader.0, signal).is_ok();
             member.origins.insert(signal as i32, origin);
         }

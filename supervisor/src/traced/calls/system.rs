@@ -40,6 +40,15 @@ impl Program {
         Ok(Outcome::Return(0))
     }
 
+    /// Handles `uname` on a machine, which has its own host name.
+    pub(in crate::traced) fn system_name(&mut self, args: [u64; 6]) -> Result<Outcome> {
+        let result = self.execute(args)?;
+        let mut name = self.machine().layout.name().as_bytes().to_vec();
+        name.resize(64, 0);
+        self.tracee().write(args[0] + std::mem::offset_of!(libc::utsname, nodename) as u64, &name)?;
+        Ok(Outcome::Return(result))
+    }
+
     pub(in crate::traced) fn prctl(&mut self, option: i32) -> Result<Outcome> {
         match option {
             libc::PR_SET_NAME | libc::PR_GET_NAME | libc::PR_SET_VMA | libc::PR_GET_DUMPABLE => {

@@ -8,7 +8,9 @@ use nix::libc;
 use rustix::event::{PollFd, PollFlags};
 use rustix::fs::{FileType, OFlags, fcntl_getfl, fcntl_setfl, fstat, makedev};
 use rustix::net::SendFlags;
+use transport::SocketId;
 
+use super::network::Socket;
 use super::streams::Stream;
 use super::time::Spin;
 use super::{Outcome, any_ready};
@@ -18,7 +20,7 @@ use crate::traced::state::Wait;
 use crate::traced::tracee::{Fault, Result, Tracee};
 
 /// More than a pipe or a socket holds.
-const CHUNK_BYTES: u64 = 1 << 20;
+pub(super) const CHUNK_BYTES: u64 = 1 << 20;
 /// The kernel's limit for one read of random bytes.
 const RANDOM_BYTES_MAX: u64 = (32 << 20) - 1;
 const ANONYMOUS_FILE_SYSTEM: u32 = 0x0904_1934;
@@ -32,6 +34,8 @@ pub(in crate::traced) enum Buffers {
     Vector(u64, u64),
     /// The address of a `msghdr`.
     Message(u64),
+    /// The arguments of `sendto` and `recvfrom`: a buffer, and a `sockaddr` with its length.
+    Addressed { data: (u64, u64), name: (u64, u64) },
 }
 
 enum Kind {
@@ -40,15 +44,19 @@ enum Kind {
     Random,
     Output(Stream),
     Socket,
+    /// A socket of the machine's network.
+    Simulated(SocketId),
     /// Any other descriptor that may block.
     Channel,
 }
 
 impl Buffers {
     /// Returns the address and length of each buffer.
-    fn ranges(self, tracee: Tracee) -> Result<Vec<[u64; 2]>> {
+    pub(super) fn ranges(self, tracee: Tracee) -> Result<Vec<[u64; 2]>> {
         match self {
-            Buffers::One(address, length) => Ok(vec![[address, length]]),
+            Buffers::One(address, length) | Buffers::Addressed { data: (address, length), .. } => {
+                Ok(vec![[address, length]])
+            }
             Buffers::Vector(_, 1025..) => Err(Errno::EINVAL.into()),
             Buffers::Vector(address, count) => {
                 Ok(tracee.read_words(address, count as usize * 2)?.as_chunks().0.to_vec())
@@ -67,7 +75,8 @@ impl Program {
         match self.kind(&copy)? {
             Kind::File | Kind::Output(_) => return Ok(Outcome::Pass),
             Kind::Random => return self.fill_randomly(buffers),
-            Kind::Socket | Kind::Channel if !self.call().is_scheduled => return Ok(Outcome::Schedule),
+            _ if !self.call().is_scheduled => return Ok(Outcome::Schedule),
+            Kind::Simulated(id) => return self.receive(Socket { id, copy }, buffers, flags),
             Kind::Socket | Kind::Channel => {}
         }
         let length = total(&buffers.ranges(self.tracee())?);
@@ -105,7 +114,9 @@ impl Program {
         let copy = self.descriptor(number)?;
         let ranges = buffers.ranges(self.tracee())?;
         match self.kind(&copy)? {
-            Kind::File | Kind::Random => Ok(Outcome::Pass),
+            Kind::Random => Ok(Outcome::Pass),
+            Kind::File => self.write_file(copy, total(&ranges), None),
+            Kind::Simulated(id) => self.send(Socket { id, copy }, buffers, flags),
             Kind::Output(stream) => self.write_output(stream, &ranges),
             kind => self.write_channel(copy, matches!(kind, Kind::Socket), &ranges, flags),
         }
@@ -167,7 +178,7 @@ impl Program {
     }
 
     /// Waits for a descriptor that is not ready. Without blocking, the call is an empty poll.
-    fn wait_on(&mut self, copy: OwnedFd, event: PollFlags, flags: i32) -> Result<Outcome> {
+    pub(super) fn wait_on(&mut self, copy: OwnedFd, event: PollFlags, flags: i32) -> Result<Outcome> {
         if is_nonblocking(&copy, flags)? {
             self.back_off(Spin::Poll);
         }
@@ -185,18 +196,18 @@ impl Program {
                 Kind::Channel
             }
             FileType::RegularFile | FileType::Directory | FileType::CharacterDevice => Kind::File,
-            FileType::Socket => Kind::Socket,
+            FileType::Socket => self.socket_of(&stat).map_or(Kind::Socket, Kind::Simulated),
             _ => self.streams.identify(&stat).map_or(Kind::Channel, Kind::Output),
         })
     }
 }
 
-fn total(ranges: &[[u64; 2]]) -> u64 {
+pub(super) fn total(ranges: &[[u64; 2]]) -> u64 {
     ranges.iter().fold(0, |sum, [_, length]| sum.saturating_add(*length))
 }
 
 /// Reads at most `limit` bytes of `ranges`, after the first `skip`.
-fn gather(tracee: Tracee, ranges: &[[u64; 2]], mut skip: u64, limit: u64) -> Result<Vec<u8>> {
+pub(super) fn gather(tracee: Tracee, ranges: &[[u64; 2]], mut skip: u64, limit: u64) -> Result<Vec<u8>> {
     let mut bytes = Vec::new();
     for [address, length] in ranges {
         let skipped = skip.min(*length);
@@ -207,7 +218,7 @@ fn gather(tracee: Tracee, ranges: &[[u64; 2]], mut skip: u64, limit: u64) -> Res
     Ok(bytes)
 }
 
-fn is_nonblocking(copy: &OwnedFd, flags: i32) -> Result<bool> {
+pub(super) fn is_nonblocking(copy: &OwnedFd, flags: i32) -> Result<bool> {
     Ok(flags & libc::MSG_DONTWAIT != 0 || fcntl_getfl(copy)?.contains(OFlags::NONBLOCK))
 }
 

@@ -1,23 +1,23 @@
 //! The seccomp filter. It stops every call except those that neither block nor reveal anything that differs between
 //! runs, so that a call unknown to the supervisor cannot break determinism unnoticed.
 
-use nix::libc::{self, BPF_ABS, BPF_JEQ, BPF_JMP, BPF_K, BPF_LD, BPF_RET, BPF_W};
+use nix::libc::{self, BPF_ABS, BPF_JEQ, BPF_JMP, BPF_JSET, BPF_K, BPF_LD, BPF_RET, BPF_W};
 use syscalls::Sysno;
 
 const AUDIT_ARCH_X86_64: u32 = 0xc000_003e;
 /// Offsets in `struct seccomp_data`.
 const NUMBER: u32 = 0;
 const ARCHITECTURE: u32 = 4;
+const PROTECTION: u32 = 32;
+const MAP_FLAGS: u32 = 40;
 
 const UNTRACED: &[Sysno] = &[
     // Memory.
     Sysno::brk,
-    Sysno::mmap,
     Sysno::munmap,
     Sysno::mremap,
     Sysno::mprotect,
     Sysno::madvise,
-    Sysno::msync,
     Sysno::mlock,
     Sysno::mlock2,
     Sysno::munlock,
@@ -47,18 +47,34 @@ const UNTRACED: &[Sysno] = &[
     Sysno::pipe,
     Sysno::pipe2,
     Sysno::socketpair,
-    Sysno::shutdown,
-    Sysno::getsockname,
-    Sysno::getpeername,
-    Sysno::setsockopt,
     Sysno::eventfd,
     Sysno::eventfd2,
     Sysno::epoll_create,
     Sysno::epoll_create1,
     Sysno::epoll_ctl,
-    Sysno::ioctl,
     // Open files.
     Sysno::lseek,
+    Sysno::fadvise64,
+    Sysno::readahead,
+    Sysno::fchdir,
+    Sysno::fchmod,
+    Sysno::umask,
+    // Constants of the user and the machine.
+    Sysno::getrlimit,
+    Sysno::setrlimit,
+    Sysno::sched_get_priority_max,
+    Sysno::sched_get_priority_min,
+];
+
+/// These reach a machine's network, disk or user. Only programs without a machine make them untraced.
+const OF_MACHINE: &[Sysno] = &[
+    Sysno::mmap,
+    Sysno::msync,
+    Sysno::shutdown,
+    Sysno::getsockname,
+    Sysno::getpeername,
+    Sysno::setsockopt,
+    Sysno::ioctl,
     Sysno::pwrite64,
     Sysno::pwritev,
     Sysno::ftruncate,
@@ -66,13 +82,7 @@ const UNTRACED: &[Sysno] = &[
     Sysno::fsync,
     Sysno::fdatasync,
     Sysno::sync_file_range,
-    Sysno::fadvise64,
-    Sysno::readahead,
-    Sysno::fchdir,
-    Sysno::fchmod,
     Sysno::fchown,
-    Sysno::umask,
-    // Constants of the user and the machine.
     Sysno::getuid,
     Sysno::geteuid,
     Sysno::getgid,
@@ -80,29 +90,38 @@ const UNTRACED: &[Sysno] = &[
     Sysno::getresuid,
     Sysno::getresgid,
     Sysno::getgroups,
-    Sysno::getrlimit,
-    Sysno::setrlimit,
     Sysno::uname,
-    Sysno::sched_get_priority_max,
-    Sysno::sched_get_priority_min,
 ];
 
 /// Returns the filter's instructions, each a `struct sock_filter`.
-pub(in crate::traced) fn filter() -> Vec<u64> {
-    let instruction =
-        |code: u32, skip: usize, value: u32| u64::from(code) | (skip as u64) << 16 | u64::from(value) << 32;
-    let load = |offset| instruction(BPF_LD | BPF_W | BPF_ABS, 0, offset);
-    let skip_if = |value, skip| instruction(BPF_JMP | BPF_JEQ | BPF_K, skip, value);
-    let decide = |action| instruction(BPF_RET | BPF_K, 0, action);
+pub(in crate::traced) fn filter(is_on_machine: bool) -> Vec<u64> {
+    let instruction = |code: u32, [if_true, if_false]: [usize; 2], value: u32| {
+        u64::from(code) | (if_true as u64) << 16 | (if_false as u64) << 24 | u64::from(value) << 32
+    };
+    let load = |offset| instruction(BPF_LD | BPF_W | BPF_ABS, [0, 0], offset);
+    let skip_if = |value, skips| instruction(BPF_JMP | BPF_JEQ | BPF_K, skips, value);
+    let skip_unless_set =
+        |bit: i32, skip| instruction(BPF_JMP | BPF_JSET | BPF_K, [0, skip], bit.cast_unsigned());
+    let decide = |action| instruction(BPF_RET | BPF_K, [0, 0], action);
     let mut filter = vec![
         load(ARCHITECTURE),
-        skip_if(AUDIT_ARCH_X86_64, 1),
+        skip_if(AUDIT_ARCH_X86_64, [1, 0]),
         decide(libc::SECCOMP_RET_KILL_PROCESS),
         load(NUMBER),
     ];
-    for (index, call) in UNTRACED.iter().enumerate() {
-        filter.push(skip_if(call.id().cast_unsigned(), UNTRACED.len() - index));
+    let untraced = [UNTRACED, if is_on_machine { &[] } else { OF_MACHINE }].concat();
+    // Each jump leads to one of the last two instructions. Of the mappings, only shared and writable ones stop.
+    let mappings = [
+        skip_if(Sysno::mmap.id().cast_unsigned(), [0, 4]),
+        load(PROTECTION),
+        skip_unless_set(libc::PROT_WRITE, 3),
+        load(MAP_FLAGS),
+        skip_unless_set(libc::MAP_SHARED, 1),
+    ];
+    for (index, call) in untraced.iter().enumerate() {
+        filter.push(skip_if(call.id().cast_unsigned(), [untraced.len() - index + mappings.len(), 0]));
     }
+    filter.extend(mappings);
     filter.extend([decide(libc::SECCOMP_RET_TRACE), decide(libc::SECCOMP_RET_ALLOW)]);
     filter
 }

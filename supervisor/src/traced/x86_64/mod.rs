@@ -2,6 +2,7 @@
 
 mod cpuid;
 mod filter;
+mod machine_table;
 mod registers;
 pub(super) mod stat;
 mod table;

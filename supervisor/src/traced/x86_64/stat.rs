@@ -4,8 +4,9 @@ pub(in crate::traced) const WORDS: usize = 18;
 pub(in crate::traced) const DEVICE: usize = 0;
 pub(in crate::traced) const INODE: usize = 1;
 pub(in crate::traced) const LINKS: usize = 2;
-/// The mode is the lower half of this word.
+/// The mode is the lower half of this word, and the user the upper.
 pub(in crate::traced) const MODE: usize = 3;
+pub(in crate::traced) const GROUP: usize = 4;
 pub(in crate::traced) const SIZE: usize = 6;
 pub(in crate::traced) const BLOCK_SIZE: usize = 7;
 pub(in crate::traced) const BLOCKS: usize = 8;

@@ -8,15 +8,16 @@ use crate::traced::Program;
 use crate::traced::calls::{Buffers, Outcome, Timeout};
 use crate::traced::tracee::{Fault, Result, TIMESPEC, TIMEVAL};
 
-type Table = fn(&mut Program, Sysno, [u64; 6]) -> Option<Result<Outcome>>;
+pub(super) type Table = fn(&mut Program, Sysno, [u64; 6]) -> Option<Result<Outcome>>;
 
-const CWD: u64 = libc::AT_FDCWD as u64;
+pub(super) const CWD: u64 = libc::AT_FDCWD as u64;
 
 pub(in crate::traced) fn handle(program: &mut Program, number: u64, args: [u64; 6]) -> Result<Outcome> {
     let call =
         Sysno::new(number as usize).ok_or_else(|| Fault::Unsupported(format!("system call {number}")))?;
     let tables: [Table; 7] = [waits, descriptors, paths, processes, signals, system, refusals];
-    let outcome = tables.iter().find_map(|table| table(program, call, args));
+    let first = if program.seat.is_some() { &super::machine_table::TABLES[..] } else { &[] };
+    let outcome = first.iter().chain(&tables).find_map(|table| table(program, call, args));
     outcome.unwrap_or_else(|| Err(Fault::Unsupported(call.name().into())))
 }
 

@@ -1,0 +1,81 @@
+//! Unix sockets. The real kernel serves them, under names that only the programs of one machine share.
+
+use std::ffi::OsStr;
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Path, PathBuf};
+
+use nix::errno::Errno;
+use nix::libc;
+use rustix::event::{PollFd, PollFlags};
+
+use crate::traced::Program;
+use crate::traced::calls::{Outcome, any_ready};
+use crate::traced::machine::Place;
+use crate::traced::tracee::{Fault, Result};
+use crate::traced::x86_64::SCRATCH;
+
+const ADDRESS_BYTES_MAX: usize = size_of::<libc::sockaddr_un>();
+
+impl Program {
+    pub(super) fn bind_unix(&mut self, args: [u64; 6]) -> Result<Outcome> {
+        let (name, file) = self.unix_name(args[1], args[2])?;
+        let place = file.as_deref().map(|file| self.writable_place(file)).transpose()?;
+        let result = self.execute_named(args, 1, &name)?;
+        if let (0, Some(file), Some(place)) = (result, file, place) {
+            self.created(file, place);
+        }
+        Ok(Outcome::Return(result))
+    }
+
+    /// Handles `connect` and `sendto`. The address is the argument at `index`, and its length follows.
+    pub(super) fn with_unix_address(&mut self, args: [u64; 6], index: usize) -> Result<Outcome> {
+        let (name, file) = self.unix_name(args[index], args[index + 1])?;
+        let file = file.map(|file| file.canonicalize()).transpose()?;
+        if file.is_some_and(|file| self.machine().layout.place(&file) == Place::Outside) {
+            return Err(Errno::ENOENT.into());
+        }
+        self.execute_named(args, index, &name).map(Outcome::Return)
+    }
+
+    pub(super) fn accept_unix(&mut self, number: u64) -> Result<Outcome> {
+        let copy = self.descriptor(number)?;
+        if any_ready([PollFd::new(&copy, PollFlags::IN)]) {
+            Ok(Outcome::Pass)
+        } else {
+            self.wait_on(copy, PollFlags::IN, 0)
+        }
+    }
+
+    /// Returns the real `sun_path` of an address, and its file unless the address is abstract.
+    fn unix_name(&mut self, address: u64, length: u64) -> Result<(Vec<u8>, Option<PathBuf>)> {
+        let bytes = self.tracee().read(address, (length as u32 as usize).min(ADDRESS_BYTES_MAX))?;
+        let name = bytes.strip_prefix(&(libc::AF_UNIX as u16).to_ne_bytes()).ok_or(Errno::EINVAL)?;
+        match name.split(|byte| *byte == 0).next().unwrap_or_default() {
+            [] => {
+                let end = name.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
+                Ok(([&[0], self.machine().layout.root().as_os_str().as_bytes(), &name[..end]].concat(), None))
+            }
+            path => {
+                let file = self.resolve(libc::AT_FDCWD as u64, Path::new(OsStr::from_bytes(path)))?;
+                Ok((file.as_os_str().as_bytes().into(), Some(file)))
+            }
+        }
+    }
+
+    fn execute_named(&mut self, mut args: [u64; 6], index: usize, name: &[u8]) -> Result<i64> {
+        let address = [&(libc::AF_UNIX as u16).to_ne_bytes(), name].concat();
+        if address.len() > ADDRESS_BYTES_MAX {
+            return Err(Fault::Unsupported(
+                "a Unix socket with a long name; set TMPDIR to a shorter path".into(),
+            ));
+        }
+        self.tracee().write(SCRATCH[0], &address)?;
+        (args[index], args[index + 1]) = (SCRATCH[0], address.len() as u64);
+        let result = self.execute(args)?;
+        if result >= 0 {
+            self.has_transferred = true;
+            self.machine().lock().neighbours.insert(self.seat().number);
+        }
+        Ok(result)
+    }
+}

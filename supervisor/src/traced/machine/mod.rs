@@ -1,0 +1,198 @@
+//! A machine: the network stack and the disk that the programs of one node share.
+//!
+//! The owner carries its packets, times its syncs and cuts its power. It steps a program whenever that is woken.
+
+pub(super) mod disk;
+pub(super) mod interfaces;
+mod layout;
+pub(super) mod network;
+
+use std::collections::BTreeSet;
+use std::io;
+use std::net::Ipv4Addr;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use transport::{Packet, SocketId, Stack};
+
+use disk::Disk;
+pub use disk::{PowerLoss, SyncOutcome, Ticket};
+pub(super) use layout::{Layout, Place, USER_ID};
+use network::Network;
+
+/// One node's kernel. Clones refer to the same machine.
+#[derive(Clone)]
+pub struct Machine {
+    pub(super) layout: Arc<Layout>,
+    kernel: Arc<Mutex<Kernel>>,
+}
+
+pub(super) struct Kernel {
+    pub(super) network: Network,
+    pub(super) disk: Disk,
+    /// The number of programs that have started.
+    programs: u32,
+    /// The programs for which something has happened since their last step.
+    pub(super) woken: BTreeSet<u32>,
+    /// The programs that use Unix sockets. The real kernel connects those, so each wakes the others when it runs.
+    pub(super) neighbours: BTreeSet<u32>,
+}
+
+/// A program's place on a machine.
+pub(crate) struct Seat {
+    pub(super) machine: Machine,
+    pub(super) number: u32,
+    /// Whether the program goes on in a child when its first process exits with status 0.
+    pub(super) may_detach: bool,
+}
+
+impl Machine {
+    /// Creates host number `index` of `hosts`. Its files are in the folder `root`, which may hold those of another.
+    ///
+    /// # Errors
+    /// If the folder cannot be written.
+    pub fn new(root: &Path, hosts: Vec<(String, Ipv4Addr)>, index: usize) -> io::Result<Machine> {
+        let layout = Arc::new(Layout::create(root, hosts, index)?);
+        let kernel = Kernel {
+            network: Network::new(&layout, 0),
+            disk: Disk::new(layout.clone())?,
+            programs: 0,
+            woken: BTreeSet::new(),
+            neighbours: BTreeSet::new(),
+        };
+        Ok(Machine { layout, kernel: Arc::new(Mutex::new(kernel)) })
+    }
+
+    /// Returns the real name of the programs' folder.
+    #[must_use]
+    pub fn folder(&self) -> PathBuf {
+        self.layout.folder()
+    }
+
+    /// Replaces the files with copies of those of `other`, which are then durable.
+    ///
+    /// # Errors
+    /// If a file cannot be copied.
+    pub fn install(&self, other: &Machine) -> io::Result<()> {
+        self.lock().disk.forget();
+        self.layout.copy_from(&other.layout)
+    }
+
+    /// Prepares the machine for its start number `boots`, after all its programs have ended. From its first start on,
+    /// data is durable only after a sync.
+    pub fn boot(&self, boots: u32, disk_bytes: Option<u64>) {
+        let mut kernel = self.lock();
+        kernel.network = Network::new(&self.layout, boots);
+        kernel.disk.mount(disk_bytes);
+        kernel.woken.clear();
+        kernel.neighbours.clear();
+    }
+
+    /// Takes back changes that are not durable, and empties the folders in memory. No program may be running.
+    ///
+    /// # Errors
+    /// If the real disk fails.
+    pub fn lose_power(&self, loss: PowerLoss) -> io::Result<()> {
+        self.lock().disk.lose_power(loss)?;
+        self.layout.clear_memory()
+    }
+
+    /// Sets whether files cannot grow.
+    pub fn set_disk_full(&self, is_full: bool) {
+        self.lock().disk.is_full = is_full;
+    }
+
+    /// Returns whether a call has failed because of the disk since the last call of this.
+    #[must_use]
+    pub fn take_disk_error(&self) -> bool {
+        std::mem::take(&mut self.lock().disk.has_failed)
+    }
+
+    /// Returns the syncs that programs have begun since the last call.
+    #[must_use]
+    pub fn take_syncs(&self) -> Vec<Ticket> {
+        self.lock().disk.take_requests()
+    }
+
+    /// Ends a sync.
+    pub fn finish_sync(&self, ticket: Ticket, outcome: SyncOutcome) {
+        let mut kernel = self.lock();
+        let owner = kernel.disk.finish_sync(ticket, outcome);
+        kernel.woken.extend(owner);
+    }
+
+    /// Lets `action` use the network stack: to set its time, to hand it a packet, or for sockets of the owner's own.
+    pub fn with_stack<T>(&self, action: impl FnOnce(&mut Stack) -> T) -> T {
+        let mut kernel = self.lock();
+        let result = action(&mut kernel.network.stack);
+        kernel.pump();
+        result
+    }
+
+    /// Returns the owner's own sockets that have had an event since the last call.
+    #[must_use]
+    pub fn take_changed(&self) -> BTreeSet<SocketId> {
+        std::mem::take(&mut self.lock().network.changed)
+    }
+
+    /// Closes the sockets that no program holds any more. Returns the packets for other hosts, and the time of the
+    /// stack's next timeout.
+    #[must_use]
+    pub fn take_packets(&self) -> (Vec<Packet>, Option<Duration>) {
+        let mut kernel = self.lock();
+        kernel.pump();
+        (std::mem::take(&mut kernel.network.outbox), kernel.network.stack.deadline())
+    }
+
+    pub(crate) fn seat(&self, may_detach: bool) -> Seat {
+        let mut kernel = self.lock();
+        kernel.programs += 1;
+        Seat { machine: self.clone(), number: kernel.programs, may_detach }
+    }
+
+    pub(super) fn lock(&self) -> MutexGuard<'_, Kernel> {
+        self.kernel.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Kernel {
+    /// Moves packets, and shows the programs what has changed.
+    pub(super) fn pump(&mut self) {
+        self.network.pump(&mut self.woken);
+    }
+
+    /// Closes the sockets that no program holds any more.
+    pub(super) fn sweep(&mut self) {
+        if self.network.close_abandoned() {
+            self.pump();
+        }
+    }
+}
+
+impl Seat {
+    pub(super) fn is_woken(&self) -> bool {
+        self.machine.lock().woken.contains(&self.number)
+    }
+
+    /// Returns whether the program was woken.
+    pub(super) fn begin_step(&self) -> bool {
+        self.machine.lock().woken.remove(&self.number)
+    }
+
+    /// Follows a step in which a thread has run.
+    pub(super) fn end_step(&self) {
+        let kernel = &mut *self.machine.lock();
+        kernel.woken.remove(&self.number);
+        kernel.sweep();
+        if kernel.neighbours.contains(&self.number) {
+            kernel.woken.extend(kernel.neighbours.iter().filter(|other| **other != self.number));
+        }
+    }
+}
+
+impl Drop for Seat {
+    fn drop(&mut self) {
+        self.end_step();
+    }
+}
