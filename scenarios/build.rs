@@ -24,7 +24,9 @@ fn sources() -> io::Result<u64> {
         "models/src",
         "checks/squall-checks/src",
         "supervisor/src",
+        "transport/src",
         "programs/src",
+        "servers/src",
         "scenarios/src",
     ] {
         let folder = root.join(folder);

@@ -2,7 +2,7 @@
 //!
 //! A scenario is valid only if its program is admitted, so nothing that loads a scenario can start one without consent.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{self, Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::{env, fs};
@@ -21,8 +21,16 @@ pub struct Consent {
     pub bin: Option<String>,
     /// Whether the scenario's own program may run.
     pub is_trusted: bool,
-    /// If set, the scenario's `bin` and `args` must be these. A page's engine gets such a consent.
-    only: Option<Request>,
+    /// If set, nothing else may start. A page's engine gets such a consent.
+    only: Option<Only>,
+}
+
+/// The commands of the scenario that a page shows.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+enum Only {
+    Program(Request),
+    /// The hash of a cluster's settings, and its files.
+    Cluster(u64, Vec<PathBuf>),
 }
 
 /// A scenario's `bin` and `args`.
@@ -40,11 +48,18 @@ struct Admitted {
 struct State {
     consent: Consent,
     admitted: BTreeMap<Request, Admitted>,
+    /// The hash of the first admitted cluster's settings, and those of the files of all clusters.
+    cluster: Option<u64>,
+    files: BTreeMap<PathBuf, u64>,
+    is_only_reading: bool,
 }
 
 static STATE: Mutex<State> = Mutex::new(State {
     consent: Consent { bin: None, is_trusted: false, only: None },
     admitted: BTreeMap::new(),
+    cluster: None,
+    files: BTreeMap::new(),
+    is_only_reading: false,
 });
 
 fn state() -> MutexGuard<'static, State> {
@@ -64,7 +79,11 @@ impl Consent {
         let mut state = state();
         *state = State { consent: self, ..State::default() };
         // The build's identity includes the program, and a page asks for it before it sends a scenario.
-        let _ = only.map(|request| state.admit(request));
+        match only {
+            Some(Only::Program(request)) => drop(state.admit(request)),
+            Some(Only::Cluster(_, files)) => files.iter().for_each(|file| drop(state.admit_file(file))),
+            None => {}
+        }
     }
 
     /// Returns the consent of this process.
@@ -77,15 +96,52 @@ impl Consent {
     #[must_use]
     pub fn in_use() -> Option<Consent> {
         let state = state();
-        Some(Consent { only: Some(state.admitted.keys().next()?.clone()), ..state.consent.clone() })
+        let cluster = || Some(Only::Cluster(state.cluster?, state.files.keys().cloned().collect()));
+        let only = state.admitted.keys().next().cloned().map(Only::Program).or_else(cluster)?;
+        Some(Consent { only: Some(only), ..state.consent.clone() })
     }
 }
 
 /// Returns a hash of all admitted programs, if there are any. Stored runs are reused only if it is equal.
 #[must_use]
 pub fn identity() -> Option<u64> {
-    let hashes: Vec<u64> = state().admitted.values().map(|admitted| admitted.hash).collect();
+    let state = state();
+    // The same binaries may be in other folders elsewhere.
+    let of_clusters: BTreeSet<u64> = state.files.values().copied().collect();
+    let hashes: Vec<u64> = state.admitted.values().map(|admitted| admitted.hash).chain(of_clusters).collect();
     (!hashes.is_empty()).then(|| content_hash(&hashes))
+}
+
+/// Declares that this process only prints scenarios, so that those of clusters are valid without consent.
+pub fn only_read() {
+    state().is_only_reading = true;
+}
+
+/// Returns whether [`only_read`] applies.
+#[must_use]
+pub fn is_only_reading() -> bool {
+    state().is_only_reading
+}
+
+/// Lets a cluster start `programs`, and returns the replacement of its first. `settings` is a hash of its commands.
+/// `--bin` alone suffices if the cluster `is_simple`: it has one program and sets no variables.
+///
+/// # Errors
+/// The reason why it may not.
+pub fn admit_cluster(
+    settings: u64,
+    programs: &BTreeSet<String>,
+    is_simple: bool,
+) -> Result<Option<String>, String> {
+    state().admit_cluster(settings, programs, is_simple)
+}
+
+/// Returns the hash of a file that an admitted cluster uses.
+///
+/// # Errors
+/// If it cannot be read.
+pub fn admit_file(path: &Path) -> Result<u64, String> {
+    state().admit_file(path)
 }
 
 /// Returns the command that runs for these settings, or the reason why none may. Each node sets its folder and seed.
@@ -94,12 +150,41 @@ pub(crate) fn admit(program: &Program) -> Result<Command, String> {
 }
 
 impl State {
+    fn admit_cluster(
+        &mut self,
+        settings: u64,
+        programs: &BTreeSet<String>,
+        is_simple: bool,
+    ) -> Result<Option<String>, String> {
+        let Consent { bin, is_trusted, only } = &self.consent;
+        if only.as_ref().is_some_and(|only| !matches!(only, Only::Cluster(own, _) if *own == settings)) {
+            return Err("a page cannot change the settings of servers".into());
+        }
+        if !(*is_trusted || bin.is_some() && is_simple) {
+            let names: Vec<String> = programs.iter().map(|name| format!("{name:?}")).collect();
+            return Err(format!(
+                "this scenario starts programs, which can do all that you can: {}; if you trust it, add --allow-programs",
+                names.join(", ")
+            ));
+        }
+        self.cluster.get_or_insert(settings);
+        Ok(bin.clone())
+    }
+
+    fn admit_file(&mut self, path: &Path) -> Result<u64, String> {
+        if let Some(hash) = self.files.get(path) {
+            return Ok(*hash);
+        }
+        let contents = fs::read(path).map_err(|error| format!("{}: {error}", path.display()))?;
+        Ok(*self.files.entry(path.into()).or_insert(content_hash(&contents)))
+    }
+
     fn admit(&mut self, request: Request) -> Result<Admitted, String> {
         if let Some(admitted) = self.admitted.get(&request) {
             return Ok(admitted.clone());
         }
         let Consent { bin, is_trusted, only } = &self.consent;
-        if only.as_ref().is_some_and(|only| *only != request) {
+        if only.as_ref().is_some_and(|only| *only != Only::Program(request.clone())) {
             return Err("a page cannot choose the program or its arguments".into());
         }
         if bin.is_none() && !is_trusted {
@@ -125,7 +210,8 @@ fn resolve(bin: &str, args: &[String]) -> Result<Admitted, String> {
     let program = shims::behind(&program).unwrap_or(program);
     let contents = fs::read(&program).map_err(|error| format!("{bin}: {error}"))?;
     let mut command = Command::new(program, env::temp_dir(), 0);
-    command.env.extend(shims::path_for(&contents).map(|path| ("PATH".into(), path)));
+    let path = shims::interpreter_path(&command.program).and_then(|path| path.into_string().ok());
+    command.env.extend(path.map(|path| ("PATH".into(), path)));
     let mut hashes = vec![content_hash(&contents), content_hash(&args)];
     for arg in args {
         let contents = Path::new(arg).is_file().then(|| fs::read(arg).ok()).flatten();
@@ -152,7 +238,7 @@ fn find(bin: &str) -> Result<PathBuf, String> {
 
 #[cfg(all(test, unix))]
 mod tests {
-    use super::{Consent, State};
+    use super::{Consent, Only, State};
 
     const FILE: &str = "/bin/sh";
 
@@ -181,8 +267,27 @@ mod tests {
     }
 
     #[test]
+    fn a_cluster_needs_consent_to_all_its_programs() {
+        let admits = |consent, is_simple| {
+            State { consent, ..State::default() }.admit_cluster(1, &[FILE.into()].into(), is_simple).is_ok()
+        };
+        let (bin, page) = (Consent::new(Some(FILE.into()), false), |only| Consent {
+            only: Some(only),
+            ..Consent::new(None, true)
+        });
+        assert!(!admits(Consent::default(), true) && admits(Consent::new(None, true), false));
+        assert!(admits(bin.clone(), true) && !admits(bin, false));
+        assert!(
+            admits(page(Only::Cluster(1, Vec::new())), false)
+                && !admits(page(Only::Cluster(2, Vec::new())), false)
+        );
+        assert!(!admits(page(Only::Program((FILE.into(), Vec::new()))), true));
+    }
+
+    #[test]
     fn a_page_keeps_the_program_and_its_arguments() {
-        let consent = Consent { only: Some((FILE.into(), Vec::new())), ..Consent::new(None, true) };
+        let consent =
+            Consent { only: Some(Only::Program((FILE.into(), Vec::new()))), ..Consent::new(None, true) };
         assert!(admit(consent.clone(), &[(FILE, &[])]).is_ok());
         assert!(admit(consent.clone(), &[(FILE, &["x"])]).is_err());
         assert!(admit(consent, &[("sh", &[])]).is_err());

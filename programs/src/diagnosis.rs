@@ -49,7 +49,8 @@ pub(crate) enum Clue {
 }
 
 /// Cuts a program's text to a length that a diagnosis or a log can show.
-pub(crate) fn shortened(text: &str, max_chars: usize) -> String {
+#[must_use]
+pub fn shortened(text: &str, max_chars: usize) -> String {
     text.char_indices().nth(max_chars).map_or_else(|| text.into(), |(end, _)| format!("{}…", &text[..end]))
 }
 

@@ -344,7 +344,7 @@ fn clocks(ctx: Ctx<'_, '_>) -> Clocks {
 }
 
 /// Appends `bytes` to `unfinished`, and takes the whole lines from it, without their newlines.
-fn take_lines(unfinished: &mut Vec<u8>, bytes: &[u8]) -> Vec<Vec<u8>> {
+pub fn take_lines(unfinished: &mut Vec<u8>, bytes: &[u8]) -> Vec<Vec<u8>> {
     let mut pieces = bytes.split(|byte| *byte == b'\n');
     unfinished.extend(pieces.next().unwrap_or_default());
     pieces.map(|next| mem::replace(unfinished, next.to_vec())).collect()

@@ -20,10 +20,12 @@ mod workload;
 
 #[doc(hidden)]
 pub use crate::{
-    checks::{Answered, Echoes, FinalSum, Isolation, KafkaLogs, RECOVERY, SetFull, UniqueIds},
+    checks::{Answered, Echoes, FinalSum, Isolation, KafkaLogs, RECOVERY, SetFull, UniqueIds, ask},
     config::Program,
-    host::SETUP_TIMEOUT,
+    diagnosis::shortened,
+    host::{SETUP_TIMEOUT, take_lines},
     message::intern,
+    shims::{behind, in_path, interpreter_path},
     topology::BroadcastTopology,
     workload::MaelstromWorkload,
 };

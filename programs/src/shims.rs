@@ -3,33 +3,50 @@
 //! A shim is a shell script that would run at every start of a node, for longer than most runs take. It would also miss
 //! a project's `.python-version`, because a node has a folder of its own.
 
+use std::collections::BTreeMap;
 use std::env;
+use std::ffi::OsString;
+use std::fs::File;
+use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::{Mutex, PoisonError};
 
 /// Returns the program behind `path` if that is a shim, as its manager chooses it for the current folder.
-pub(crate) fn behind(path: &Path) -> Option<PathBuf> {
+pub fn behind(path: &Path) -> Option<PathBuf> {
+    static KNOWN: Mutex<BTreeMap<PathBuf, Option<PathBuf>>> = Mutex::new(BTreeMap::new());
+    let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
+    known.entry(path.into()).or_insert_with(|| ask_manager(path)).clone()
+}
+
+fn ask_manager(path: &Path) -> Option<PathBuf> {
     let root = path.parent().filter(|folder| folder.ends_with("shims"))?.parent()?;
     let manager = root.file_name()?.to_str()?.trim_start_matches('.');
     let manager =
         Some(root.join("bin").join(manager)).filter(|own| own.is_file()).or_else(|| in_path(manager))?;
+    let name = path.file_name()?;
     let which =
-        Command::new(manager).arg("which").arg(path.file_name()?).stderr(Stdio::null()).output().ok()?;
+        supervisor::forking(|| Command::new(manager).arg("which").arg(name).stderr(Stdio::null()).output())
+            .ok()?;
     let found = PathBuf::from(String::from_utf8(which.stdout).ok()?.trim_end());
     (found.is_absolute() && found.is_file()).then_some(found)
 }
 
 /// Returns a `PATH` in which a script that begins with `#!/usr/bin/env NAME` finds the interpreter before its shim.
-pub(crate) fn path_for(script: &[u8]) -> Option<String> {
-    let line = script.strip_prefix(b"#!/usr/bin/env ")?.split(|byte| *byte == b'\n').next()?;
+#[must_use]
+pub fn interpreter_path(script: &Path) -> Option<OsString> {
+    let mut head = Vec::new();
+    File::open(script).ok()?.take(256).read_to_end(&mut head).ok()?;
+    let line = head.strip_prefix(b"#!/usr/bin/env ")?.split(|byte| *byte == b'\n').next()?;
     let name = str::from_utf8(line).ok()?.split_whitespace().find(|word| *word != "-S")?;
     let folder = behind(&in_path(name)?)?.parent()?.to_path_buf();
     let others = env::var_os("PATH")?;
-    env::join_paths([folder].into_iter().chain(env::split_paths(&others))).ok()?.into_string().ok()
+    env::join_paths([folder].into_iter().chain(env::split_paths(&others))).ok()
 }
 
 /// Looks a command up as a shell does.
-pub(crate) fn in_path(name: &str) -> Option<PathBuf> {
+#[must_use]
+pub fn in_path(name: &str) -> Option<PathBuf> {
     let file = format!("{name}{}", env::consts::EXE_SUFFIX);
     env::split_paths(&env::var_os("PATH")?).map(|folder| folder.join(&file)).find(|path| path.is_file())
 }

@@ -10,12 +10,12 @@ use scenarios::load;
 
 /// Completes the name of a library scenario, or a file.
 pub fn scenarios() -> ArgValueCompleter {
-    ArgValueCompleter::new(|current: &OsStr| named(current, &library::names()))
+    ArgValueCompleter::new(|current: &OsStr| named(current, &library::listed()))
 }
 
 /// Completes the name of a library scenario or comparison, or a file.
 pub fn comparisons() -> ArgValueCompleter {
-    let all: Vec<&str> = library::names().into_iter().chain(library::comparisons()).collect();
+    let all: Vec<&str> = library::listed().into_iter().chain(library::comparisons()).collect();
     ArgValueCompleter::new(move |current: &OsStr| named(current, &all))
 }
 

@@ -48,6 +48,10 @@ pub fn command_line() -> ExitCode {
     let cli = usage_errors::parse();
     #[cfg(feature = "programs")]
     cli.consent.grant();
+    #[cfg(feature = "programs")]
+    if matches!(cli.command, Command::List(_) | Command::Show(_) | Command::Explain(_) | Command::New(_)) {
+        scenarios::programs::consent::only_read();
+    }
     let mut command = cli.command;
     command.apply_limits();
     let result = std::panic::catch_unwind(|| dispatch(command));

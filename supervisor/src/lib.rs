@@ -22,4 +22,4 @@ pub use process::{Process, Unavailable, virtual_time};
 pub use step::{Clocks, End, Step};
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[doc(hidden)]
-pub use traced::{Machine, PowerLoss, SyncOutcome, Ticket};
+pub use traced::{Image, Machine, PowerLoss, SyncOutcome, Ticket};

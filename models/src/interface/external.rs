@@ -29,7 +29,8 @@ pub trait External {
     }
 
     /// Returns the name of each binary that a capsule records, and a hash of its contents.
-    fn binaries(&self) -> Vec<(String, u64)> {
+    fn binaries(&self, nodes: u32) -> Vec<(String, u64)> {
+        let _ = nodes;
         Vec::new()
     }
 

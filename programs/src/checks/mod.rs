@@ -151,7 +151,7 @@ impl Check for Isolation {
 }
 
 /// Judges the run's history with a model of `squall check`, after `restate` has put each entry in that model's terms.
-fn ask(record: &Record, args: &QueryArgs<'_>, restate: impl FnMut(&mut Entry)) -> Verdict {
+pub fn ask(record: &Record, args: &QueryArgs<'_>, restate: impl FnMut(&mut Entry)) -> Verdict {
     let mut history = record.history.clone();
     history.entries.iter_mut().for_each(restate);
     let keys = KeyNames::of_run(record.clients.len());

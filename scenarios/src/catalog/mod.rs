@@ -114,7 +114,7 @@ pub fn list(kind: Kind) -> Vec<Item> {
         }
         Kind::Scenarios => {
             let about = |name: &str| library::about(name).unwrap_or_default();
-            library::names().into_iter().map(|name| item(name, about(name))).collect::<Vec<_>>()
+            library::listed().into_iter().map(|name| item(name, about(name))).collect::<Vec<_>>()
         }
         Kind::Comparisons => {
             let about = |name: &str| library::about(name).unwrap_or_default();

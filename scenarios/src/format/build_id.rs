@@ -46,9 +46,10 @@ pub fn program() -> &'static str {
     let name = command_name();
     #[cfg(feature = "programs")]
     if let Some(consent) = programs::consent::Consent::in_use() {
-        let option = |bin| format!("--bin {}", crate::format::escape::file_argument(bin));
-        let option = consent.bin.as_deref().map_or_else(|| "--allow-programs".into(), option);
-        return programs::intern(&format!("{name} {option}"));
+        let bin =
+            consent.bin.as_deref().map(|bin| format!(" --bin {}", crate::format::escape::file_argument(bin)));
+        let trust = if consent.is_trusted { " --allow-programs" } else { "" };
+        return programs::intern(&format!("{name}{trust}{}", bin.unwrap_or_default()));
     }
     name
 }

@@ -1,6 +1,8 @@
 //! Capsules: self-contained files that reproduce one run. A capsule has the scenario with its overrides applied, the
 //! seed, and the expected fingerprint.
 
+use std::collections::BTreeMap;
+
 use serde::Deserialize;
 use sim_core::types::describe::{Member, Shape};
 use sim_core::{Describe as _, Fingerprint};
@@ -38,6 +40,9 @@ struct Envelope {
     fingerprint: Option<Fingerprint>,
     #[serde(default)]
     check: Option<String>,
+    /// The hashes of the programs that the scenario starts.
+    #[serde(default)]
+    binaries: BTreeMap<String, String>,
     #[serde(rename = "scenario")]
     _scenario: serde::de::IgnoredAny,
 }
@@ -68,6 +73,10 @@ impl Capsule {
         }
         if let Some(check) = &self.check {
             line("check", format!("{check:?}"));
+        }
+        let binaries = binaries_of(&self.loaded.scenario);
+        if !binaries.is_empty() && self.build.is_none() {
+            line("binaries", format!("{binaries:?}"));
         }
         line("scenario", self.loaded.scenario.untagged().to_short_text().trim_end().replace('\n', "\n    "));
         text.push_str(")\n");
@@ -120,12 +129,17 @@ impl Capsule {
     }
 
     fn read(document: &Document) -> Result<Capsule, ScenarioError> {
-        let Envelope { squall, name, seed, fingerprint, check: failing, .. } = document.read()?;
+        let Envelope { squall, name, seed, fingerprint, check: failing, binaries, .. } = document.read()?;
         let Some(inner) = document.field("scenario") else {
             return Err(document.error_at("", "missing field `scenario`", &[]).into());
         };
         let scenario = check(inner)?;
-        let loaded = ValidScenario { seed: Some(seed), ..ValidScenario::of(&name, scenario) };
+        let mut loaded = ValidScenario { seed: Some(seed), ..ValidScenario::of(&name, scenario) };
+        for (name, found) in binaries_of(&loaded.scenario) {
+            loaded.notes.extend(binaries.get(&name).filter(|stored| **stored != found).map(|stored| {
+                format!("{name} is not the binary that this run was saved with: its hash was {stored}, and is {found}")
+            }));
+        }
         let build = Some(squall).filter(|theirs| theirs != build());
         Ok(Capsule { loaded, seed, fingerprint, check: failing, build })
     }
@@ -136,6 +150,11 @@ impl Capsule {
         let lines = text.lines().map(str::trim).find(|line| !line.is_empty() && !line.starts_with("//"));
         lines.is_some_and(|line| line.starts_with(HEADER))
     }
+}
+
+fn binaries_of(scenario: &Scenario) -> BTreeMap<String, String> {
+    let binaries = scenario.model.external().into_iter().flat_map(|model| model.binaries(scenario.cluster.nodes));
+    binaries.map(|(name, hash)| (name, format!("{hash:016x}"))).collect()
 }
 
 /// Splits a text into capsules. Returns each capsule's text, including its leading comment, and the number of lines

@@ -62,7 +62,9 @@ impl ScenarioError {
         const FIRST: usize = 4;
         let stem = name.trim_end_matches(".ron").trim_end_matches('/');
         let parts = || {
-            library::names().into_iter().filter_map(|full_name| Some((full_name, full_name.split_once('/')?)))
+            library::listed()
+                .into_iter()
+                .filter_map(|full_name| Some((full_name, full_name.split_once('/')?)))
         };
         let group: Vec<&str> = parts()
             .filter(|(_, (group, _))| group.eq_ignore_ascii_case(stem))
@@ -77,7 +79,7 @@ impl ScenarioError {
         }
         let last =
             parts().find(|(_, (_, last))| last.eq_ignore_ascii_case(stem)).map(|(full_name, _)| full_name);
-        let all = library::names().into_iter().chain(library::comparisons());
+        let all = library::listed().into_iter().chain(library::comparisons());
         let nearest = last.or_else(|| crate::format::syntax::nearest(stem, all)).map(str::to_string);
         ScenarioError::NotFound { name: name.to_string(), nearest }
     }

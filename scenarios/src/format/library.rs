@@ -10,13 +10,24 @@ use crate::format::syntax::Document;
 /// Name and contents of each library scenario, sorted by name.
 const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/library.rs"));
 
+/// The group of the scenarios that start real servers.
+const SERVERS: &str = "server/";
+
 /// Name and contents of each library comparison.
 const COMPARISONS: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/comparisons.rs"));
 
-/// Returns the sorted names of the library's scenarios, such as `raft/healthy`.
+/// Returns the sorted names of the library's scenarios, such as `raft/healthy`. Each runs without consent, and gives
+/// the same result on every machine.
 #[must_use]
 pub fn names() -> Vec<&'static str> {
-    FILES.iter().map(|(name, _)| *name).collect()
+    FILES.iter().map(|(name, _)| *name).filter(|name| !name.starts_with(SERVERS)).collect()
+}
+
+/// Like [`names`], with the scenarios that start real servers, if this build can run those.
+#[doc(hidden)]
+#[must_use]
+pub fn listed() -> Vec<&'static str> {
+    if cfg!(feature = "programs") { FILES.iter().map(|(name, _)| *name).collect() } else { names() }
 }
 
 /// Returns the sorted names of the library's comparisons, such as `compare/jitter`.
@@ -59,7 +70,7 @@ pub fn tags(name: &str) -> Vec<String> {
 /// Returns all tags used in the library, sorted.
 #[must_use]
 pub fn all_tags() -> Vec<String> {
-    let mut all: Vec<String> = names().into_iter().flat_map(tags).collect();
+    let mut all: Vec<String> = listed().into_iter().flat_map(tags).collect();
     all.sort();
     all.dedup();
     all

@@ -217,6 +217,7 @@ fn warnings(scenario: &Scenario) -> Vec<String> {
     found.extend(unrepeatable.map(|reason| {
         format!("the programs run on the wall clock, so this run is not reproducible: {reason}")
     }));
+    found.extend(scenario.model.external().and_then(|model| model.caveat()).map(String::from));
     let cluster = scenario.cluster.machines();
     for (i, line) in scenario.faults.iter().enumerate() {
         let reason = model.doubtful_fault(&cluster, &line.fault);

@@ -30,7 +30,7 @@ use calls::{Files, Ipc, Streams, Timers};
 use clock::Clock;
 use events::Events;
 use machine::Seat;
-pub use machine::{Machine, PowerLoss, SyncOutcome, Ticket};
+pub use machine::{Image, Machine, PowerLoss, SyncOutcome, Ticket};
 use random::Random;
 use state::{Id, Member, Thread, Zombie};
 use watchdog::Watch;

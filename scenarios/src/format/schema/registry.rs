@@ -60,6 +60,7 @@ built_in_models! {
     models::RabbitMq: "messaging",
     models::Transactions: "coordination",
     programs::Program: "programs",
+    servers::Servers: "programs",
 }
 
 /// The checks of programs, and those that other crates register. All others are variants of [`CheckSpec`].
@@ -75,6 +76,7 @@ static CHECKS: GlobalRegistry<CustomCheck> = GlobalRegistry::new(|| {
         check::<programs::FinalSum>(),
         check::<programs::Isolation>(),
         check::<programs::KafkaLogs>(),
+        check::<servers::Bank>(),
     ];
     Registry::of(built_in)
 });
@@ -110,7 +112,7 @@ pub(crate) struct Entry {
 
 impl Entry {
     pub(crate) fn is_of_programs(&self) -> bool {
-        self.settings.starts_with("programs::")
+        ["programs::", "servers::"].iter().any(|home| self.settings.starts_with(home))
     }
 
     /// Describes the entry as an enum variant that contains its settings, as scenario files write it.
@@ -173,7 +175,7 @@ impl<T> GlobalRegistry<T> {
     fn add(&'static self, kind: &str, (entry, reader): (Entry, Reader<T>)) {
         let mut extended = self.extended.write().unwrap_or_else(PoisonError::into_inner);
         let known = extended.unwrap_or(&self.built_in);
-        // Crates that were written against a release may use the names of the crate `programs`, which then give way.
+        // Crates that were written against a release may use the names of `programs` and `servers`, which then give way.
         let stays = |existing: &&Entry| existing.settings == entry.settings || !existing.is_of_programs();
         if let Some(existing) = known.find(entry.name).filter(stays) {
             let (name, theirs, ours) = (entry.name, existing.settings, entry.settings);

@@ -1,7 +1,6 @@
 //! A hunt in progress: generates each run from what the earlier rounds have shown.
 
 use sim_core::faults::intervention::{Change, Entity};
-use sim_core::faults::{Fault, PlannedFault};
 use sim_core::{Rng, SimDuration};
 
 use super::aims::Aims;
@@ -13,7 +12,7 @@ use super::settings::{Fixed, turned};
 use super::states::Watcher;
 use super::trial::Trial;
 use super::variation::{turn_knobs, vary_clients, vary_environment};
-use super::{Hunt, HuntOptions, ROUND, Strategy, pct, with_safety_checks};
+use super::{Hunt, HuntOptions, ROUND, Strategy, pct, processes, with_safety_checks};
 use crate::format::limits;
 use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;
@@ -78,16 +77,7 @@ impl<'a> Hunter<'a> {
     /// Generates a run of the current round.
     pub(super) fn trial(&self, number: u64) -> Trial {
         let mut trial = self.draw_trial(number);
-        // Most programs keep their data in memory. They must survive a kill only if their own scenario has one.
-        let kills = |line: &PlannedFault| matches!(line.fault, Fault::Crash(_) | Fault::Restart);
-        if self.base.model.external().is_some() && !self.base.faults.iter().any(kills) {
-            trial
-                .scenario
-                .faults
-                .iter_mut()
-                .filter(|line| kills(line))
-                .for_each(|line| line.fault = Fault::Pause);
-        }
+        processes::fit(&self.base, &mut trial.scenario);
         trial
     }
 
@@ -122,10 +112,10 @@ impl<'a> Hunter<'a> {
             vary_environment(scenario, &self.knobs, &self.fixed, rng);
             vary_clients(scenario, &self.fixed, rng);
             trial.turned = turned(&self.knobs, scenario).map(|changed| changed.setting).collect();
-            let chaos = Chaos::new(&self.aims, scenario, SimDuration::ZERO);
+            let chaos = Chaos::new(&self.aims, scenario, processes::faults_from(scenario));
             match stall {
                 Some(lasts) => vec![chaos.stall(lasts, rng)],
-                None => chaos.plan(rng),
+                None => chaos.plan(rng).into_iter().chain(processes::crash_at_reply(scenario, rng)).collect(),
             }
         };
         faults.into_iter().for_each(|fault| trial.add_fault(fault));
@@ -134,7 +124,7 @@ impl<'a> Hunter<'a> {
 
     /// Returns a run that repeats an entry's run up to its moment, and then has other faults or other random draws.
     fn continued(&self, entry: &Entry, rng: &mut Rng) -> Trial {
-        let from = entry.at + SimDuration(1);
+        let from = (entry.at + SimDuration(1)).max(processes::faults_from(&self.base));
         let mut trial = Trial { repeats: from, ..Trial::clone(&entry.trial) };
         let longest = self.base.run.duration;
         let rest = rounded(longest.times(log_uniform(0.05, 0.5, rng)));
@@ -157,7 +147,7 @@ impl<'a> Hunter<'a> {
     /// Returns an entry's run with one of the hunt's faults replaced, removed or added.
     fn mutated(&self, entry: &Entry, rng: &mut Rng) -> Trial {
         let mut trial = Trial { repeats: SimDuration::ZERO, ..Trial::clone(&entry.trial) };
-        let fault = Chaos::new(&self.aims, &trial.scenario, SimDuration::ZERO).fault(rng);
+        let fault = Chaos::new(&self.aims, &trial.scenario, processes::faults_from(&self.base)).fault(rng);
         let mut added = trial.scenario.faults.split_off(self.base.faults.len());
         let index = rng.below(added.len() as u64) as usize;
         match rng.below(3) {

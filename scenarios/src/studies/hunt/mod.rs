@@ -15,6 +15,7 @@ mod hunter;
 mod listed_run;
 mod load;
 mod pct;
+mod processes;
 mod settings;
 pub mod shard;
 mod states;

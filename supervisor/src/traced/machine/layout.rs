@@ -4,7 +4,6 @@ use std::fs;
 use std::io;
 use std::net::Ipv4Addr;
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
 use crate::traced::calls::FOLDER;
@@ -128,32 +127,6 @@ impl Layout {
     pub(super) fn clear_memory(&self) -> io::Result<()> {
         fs::remove_dir_all(self.root.join("memory"))?;
         self.create_folders()
-    }
-
-    pub(super) fn copy_from(&self, other: &Layout) -> io::Result<()> {
-        fs::remove_dir_all(self.disk())?;
-        self.copy(other, &other.disk(), &self.disk())
-    }
-
-    fn copy(&self, other: &Layout, from: &Path, to: &Path) -> io::Result<()> {
-        let metadata = from.symlink_metadata()?;
-        if metadata.is_symlink() {
-            let target = fs::read_link(from)?;
-            symlink(
-                target.strip_prefix(&other.root).map_or(target.clone(), |rest| self.root.join(rest)),
-                to,
-            )?;
-        } else if metadata.is_file() {
-            fs::copy(from, to)?;
-        } else if metadata.is_dir() {
-            fs::create_dir(to)?;
-            for entry in fs::read_dir(from)? {
-                let name = entry?.file_name();
-                self.copy(other, &from.join(&name), &to.join(&name))?;
-            }
-            fs::set_permissions(to, metadata.permissions())?;
-        }
-        Ok(())
     }
 
     fn create_folders(&self) -> io::Result<()> {

@@ -3,6 +3,7 @@
 //! The owner carries its packets, times its syncs and cuts its power. It steps a program whenever that is woken.
 
 pub(super) mod disk;
+mod image;
 pub(super) mod interfaces;
 mod layout;
 pub(super) mod network;
@@ -14,10 +15,11 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use transport::{Packet, SocketId, Stack};
+use transport::{Packet, Stack};
 
 use disk::Disk;
 pub use disk::{PowerLoss, SyncOutcome, Ticket};
+pub use image::Image;
 pub(super) use layout::{Layout, Place, USER_ID};
 use network::Network;
 
@@ -48,7 +50,7 @@ pub(crate) struct Seat {
 }
 
 impl Machine {
-    /// Creates host number `index` of `hosts`. Its files are in the folder `root`, which may hold those of another.
+    /// Creates host number `index` of `hosts`. Its files are in the folder `root`.
     ///
     /// # Errors
     /// If the folder cannot be written.
@@ -70,13 +72,20 @@ impl Machine {
         self.layout.folder()
     }
 
-    /// Replaces the files with copies of those of `other`, which are then durable.
+    /// Returns a copy of the files on the disk.
     ///
     /// # Errors
-    /// If a file cannot be copied.
-    pub fn install(&self, other: &Machine) -> io::Result<()> {
-        self.lock().disk.forget();
-        self.layout.copy_from(&other.layout)
+    /// If a file cannot be read.
+    pub fn image(&self) -> io::Result<Image> {
+        Image::of(&self.layout.disk())
+    }
+
+    /// Copies files to the disk of a machine that has never booted.
+    ///
+    /// # Errors
+    /// If a file cannot be written.
+    pub fn install(&self, image: &Image) -> io::Result<()> {
+        image.write_to(&self.layout.disk())
     }
 
     /// Prepares the machine for its start number `boots`, after all its programs have ended. From its first start on,
@@ -130,14 +139,13 @@ impl Machine {
         result
     }
 
-    /// Returns the owner's own sockets that have had an event since the last call.
+    /// Returns whether one of the owner's own sockets has had an event since the last call.
     #[must_use]
-    pub fn take_changed(&self) -> BTreeSet<SocketId> {
-        std::mem::take(&mut self.lock().network.changed)
+    pub fn take_news(&self) -> bool {
+        std::mem::take(&mut self.lock().network.has_news)
     }
 
-    /// Closes the sockets that no program holds any more. Returns the packets for other hosts, and the time of the
-    /// stack's next timeout.
+    /// Returns the packets for other hosts, and the time of the stack's next timeout.
     #[must_use]
     pub fn take_packets(&self) -> (Vec<Packet>, Option<Duration>) {
         let mut kernel = self.lock();

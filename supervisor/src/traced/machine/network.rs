@@ -20,8 +20,8 @@ pub(in crate::traced) struct Network {
     /// The sockets by the inode of the program's end.
     inodes: BTreeMap<u64, SocketId>,
     pub(super) outbox: Vec<Packet>,
-    /// The sockets without an endpoint that have had an event.
-    pub(super) changed: BTreeSet<SocketId>,
+    /// Whether a socket without an endpoint has had an event.
+    pub(super) has_news: bool,
 }
 
 /// A socket that a program holds.
@@ -65,7 +65,7 @@ impl Network {
             endpoints: BTreeMap::new(),
             inodes: BTreeMap::new(),
             outbox: Vec::new(),
-            changed: BTreeSet::new(),
+            has_news: false,
         }
     }
 
@@ -88,7 +88,6 @@ impl Network {
             options: BTreeMap::new(),
             replies: VecDeque::new(),
         };
-        self.changed.remove(&id);
         self.inodes.insert(inode, id);
         self.endpoints.insert(id, endpoint);
     }
@@ -105,7 +104,7 @@ impl Network {
         self.outbox.extend(self.stack.take_packets());
         for id in self.stack.take_changed() {
             let Some(endpoint) = self.endpoints.get_mut(&id) else {
-                self.changed.insert(id);
+                self.has_news = true;
                 continue;
             };
             // New data is a new edge for `epoll`, even if older data is unread.

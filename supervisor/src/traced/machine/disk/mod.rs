@@ -112,13 +112,6 @@ impl Disk {
         self.finished.clear();
     }
 
-    /// Makes all changes durable.
-    pub(super) fn forget(&mut self) {
-        self.journal.commit(u64::MAX);
-        self.files.clear();
-        self.pretended.clear();
-    }
-
     /// Returns the size and the free space in bytes, if they are limited.
     pub(in crate::traced) fn space(&self) -> (Option<u64>, Option<u64>) {
         (self.size, if self.is_full { Some(0) } else { self.size.map(|size| size.saturating_sub(self.used)) })

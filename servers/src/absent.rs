@@ -1,0 +1,41 @@
+//! Stands in for `run` on platforms without the supervisor. No scenario of servers is admitted there.
+
+use sim_core::{Context, Node, Peer, Time, Violation};
+
+use crate::config::Servers;
+
+pub(crate) const CRASH: &str = "crash";
+
+pub struct Session;
+
+pub enum Host {}
+
+impl Session {
+    pub(crate) fn new(_: &Servers, _: u32) -> Session {
+        Session
+    }
+}
+
+impl Host {
+    pub(crate) fn violation(&self, _: Time) -> Option<Violation> {
+        match *self {}
+    }
+
+    pub(crate) fn last_line(&self) -> Option<&str> {
+        match *self {}
+    }
+}
+
+impl Node for Host {
+    type Config = std::sync::Arc<Session>;
+    type Message = ();
+    type Timer = ();
+
+    fn boot(_: &Self::Config, _: &mut Context<'_, (), ()>) -> Host {
+        unreachable!("validation rejects servers without virtual time")
+    }
+
+    fn on_message(&mut self, _: Peer, (): (), _: &mut Context<'_, (), ()>) {}
+
+    fn on_timer(&mut self, (): (), _: &mut Context<'_, (), ()>) {}
+}

@@ -1,0 +1,238 @@
+//! The settings of the model `Servers`. `client` has those of its clients.
+
+mod client;
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use sim_core::{Bytes, ConfigError, Describe, SimDuration};
+
+pub use client::{Exchange, Exchanges, ServerClient};
+
+/// Maximum number of nodes, and of the CPUs that a server sees.
+const COUNT_MAX: u32 = 64;
+
+/// Real servers, unmodified, on Squall's network, disk and clocks. They start only with `--allow-programs`. Commands,
+/// variables and files are Jinja templates with `name`, `address`, `index`, `nodes`, `groups` and `folder`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Servers {
+    /// Kinds of nodes.
+    pub groups: Vec<ServerGroup>,
+    /// Commands that form the cluster. They run in order on the first node once all nodes are ready, each until it
+    /// succeeds. Default: none.
+    #[serde(default)]
+    pub init: Vec<String>,
+    /// Meaning of the clients' operations.
+    pub workload: ServerWorkload,
+    /// Protocol in which operations reach the servers. The client runs on the node that gets the operation.
+    pub client: ServerClient,
+    /// Time after which a node drops the connection or client program of an operation. Default: 5s.
+    #[serde(default = "seconds::<5>")]
+    pub timeout: SimDuration,
+    /// Limits that end a run with the verdict `unknown`.
+    #[serde(default)]
+    pub limits: ServerLimits,
+}
+
+/// Nodes that run the same commands.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct ServerGroup {
+    /// Start of the nodes' names, which are also their host names: `db` for `db0`, `db1` and so on. Default: `n`.
+    #[serde(default = "default_name")]
+    pub name: String,
+    /// Number of nodes. One group may omit it. Default: the rest of `cluster.nodes`.
+    #[serde(default)]
+    pub count: Option<u32>,
+    /// Command of the server, with a shell's quotes but without a shell. A word that names a file becomes its absolute
+    /// path.
+    pub command: String,
+    /// Commands of further servers on each node. They start when the node is ready. Default: none.
+    #[serde(default)]
+    pub sidecars: Vec<String>,
+    /// Commands that replace `command` in each start from a time on, as (time, command). Default: none.
+    #[serde(default)]
+    pub upgrades: Vec<(SimDuration, String)>,
+    /// Environment variables of all commands. Default: none.
+    #[serde(default)]
+    pub env: BTreeMap<String, String>,
+    /// Files in each node's folder at its first start: name and text. Default: none.
+    #[serde(default)]
+    pub files: BTreeMap<String, String>,
+    /// Commands that prepare a node's folder, such as `initdb`. They run before the simulation, without a network.
+    /// Default: none.
+    #[serde(default)]
+    pub setup: Vec<String>,
+    /// Sign that the server has started. Until then the node rejects operations.
+    pub ready: Readiness,
+    /// Roles, each with the text of a log line that announces it. Faults can target them. Default: none.
+    #[serde(default)]
+    pub roles: BTreeMap<String, String>,
+    /// Whether a server that exits by itself starts again after 1 s. If not, that is a bug. Default: false.
+    #[serde(default)]
+    pub restarts: bool,
+    /// Number of processors that a server sees. Its threads still run one at a time. Default: 1.
+    #[serde(default = "one")]
+    pub cpus: u32,
+    /// Capacity of each node's disk. Default: unlimited.
+    #[serde(default)]
+    pub disk_size: Option<Bytes>,
+    /// Periods in which no file can grow, as (node, start, end). Default: none.
+    #[serde(default)]
+    pub disk_full: Vec<(String, SimDuration, SimDuration)>,
+    /// Folders in which to look for programs after `PATH`. A part `*` stands for the highest version. Default: none.
+    #[serde(default)]
+    pub path: Vec<String>,
+    /// Further programs and files that the commands need. A capsule has their hashes too. Default: none.
+    #[serde(default)]
+    pub requires: Vec<String>,
+    /// Debian packages to name if a program is missing. Default: none.
+    #[serde(default)]
+    pub packages: Vec<String>,
+}
+
+/// Sign that a server has started.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub enum Readiness {
+    /// It listens on this TCP port.
+    Port(u16),
+    /// A line of its standard output or standard error has this text.
+    Log(String),
+    /// This command exits with status 0. It runs every 250 ms until then.
+    Command(String),
+}
+
+/// Meaning of the clients' operations.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
+pub enum ServerWorkload {
+    /// `Read`, `Write` and `Cas` on keys. Check it with `Linearizable`.
+    Register,
+    /// `Insert` into one set, and `Read` of all of it. Check it with `SetFull`.
+    Set,
+    /// `TxnAppend`: transactions that read lists and append to them. Check it with `Isolation`.
+    ListAppend,
+    /// `Invoke(0)` transfers money between accounts, and `Read` returns all balances. Check it with `Bank`.
+    Bank,
+}
+
+/// Limits of a server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
+pub struct ServerLimits {
+    /// Real CPU time that a command may use before it waits again. Default: 10s.
+    pub cpu: SimDuration,
+    /// Resident memory of a command's processes. Default: 2GB.
+    pub memory: Bytes,
+    /// Time in which a node must become ready in its first start. Default: 10s.
+    pub ready: SimDuration,
+    /// Time between SIGTERM and SIGKILL in the fault `Restart`. Default: 10s.
+    pub stop: SimDuration,
+}
+
+impl Default for ServerLimits {
+    fn default() -> ServerLimits {
+        let time = SimDuration::secs(10);
+        ServerLimits { cpu: time, memory: Bytes(2_000_000_000), ready: time, stop: time }
+    }
+}
+
+fn seconds<const N: u64>() -> SimDuration {
+    SimDuration::secs(N)
+}
+
+fn one() -> u32 {
+    1
+}
+
+fn default_name() -> String {
+    "n".into()
+}
+
+pub(crate) fn invalid(path: impl Into<String>, message: impl Into<String>) -> ConfigError {
+    ConfigError { path: path.into(), message: message.into() }
+}
+
+impl Servers {
+    /// Returns the number of nodes in each group.
+    pub(crate) fn counts(&self, nodes: u32) -> Vec<u32> {
+        let rest = nodes.saturating_sub(self.stated_nodes());
+        self.groups.iter().map(|group| group.count.unwrap_or(rest)).collect()
+    }
+
+    pub(crate) fn stated_nodes(&self) -> u32 {
+        self.groups.iter().filter_map(|group| group.count).fold(0, u32::saturating_add)
+    }
+
+    /// Checks what needs no template.
+    pub(crate) fn check(&self, nodes: u32) -> Result<(), ConfigError> {
+        if self.groups.is_empty() {
+            return Err(invalid("groups", "add a group with the server's `command`"));
+        }
+        let mut open = self.groups.iter().enumerate().filter(|(_, group)| group.count.is_none());
+        let (has_open, stated) = (open.next().is_some(), self.stated_nodes());
+        if let Some((index, _)) = open.next() {
+            return Err(invalid(format!("groups[{index}]"), "only one group may omit `count`"));
+        }
+        let allowed = if has_open { stated.saturating_add(1)..=COUNT_MAX } else { stated..=stated };
+        if nodes > COUNT_MAX || !allowed.contains(&nodes) {
+            let wanted = if has_open {
+                format!("{} to {COUNT_MAX}", allowed.start())
+            } else {
+                stated.min(COUNT_MAX).to_string()
+            };
+            return Err(invalid("cluster.nodes", format!("these groups need {wanted} nodes, found {nodes}")));
+        }
+        for (index, group) in self.groups.iter().enumerate() {
+            let is_repeated = self.groups[..index].iter().any(|other| other.name == group.name);
+            let checked =
+                if is_repeated { Err(invalid("name", "another group has this name")) } else { group.check() };
+            checked.map_err(|error| invalid(format!("groups[{index}].{}", error.path), error.message))?;
+        }
+        let ServerLimits { cpu, memory, ready, stop } = self.limits;
+        let amounts = [
+            ("timeout", self.timeout.0),
+            ("limits.cpu", cpu.0),
+            ("limits.memory", memory.0),
+            ("limits.ready", ready.0),
+            ("limits.stop", stop.0),
+        ];
+        amounts
+            .iter()
+            .find(|(_, amount)| *amount == 0)
+            .map_or(Ok(()), |(path, _)| Err(invalid(*path, "use a value above 0")))
+    }
+}
+
+impl ServerGroup {
+    fn check(&self) -> Result<(), ConfigError> {
+        let is_word = self.name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'-');
+        if !is_word || !(1..=40).contains(&self.name.len()) || self.name.starts_with('-') || self.name == "c"
+        {
+            return Err(invalid(
+                "name",
+                "a host name has 1 to 40 lowercase letters and hyphens; `c` is for the clients",
+            ));
+        }
+        for (path, count) in [("count", self.count.unwrap_or(1)), ("cpus", self.cpus)] {
+            if !(1..=COUNT_MAX).contains(&count) {
+                return Err(invalid(path, format!("use 1 to {COUNT_MAX}, found {count}")));
+            }
+        }
+        let leaves = |name: &&String| name.split('/').any(|part| ["", ".", ".."].contains(&part));
+        if let Some(name) = self.files.keys().find(leaves) {
+            return Err(invalid("files", format!("{name:?} is not a name within the node's folder")));
+        }
+        if let Some(name) = self.env.keys().find(|name| name.is_empty() || name.contains(['=', '\0'])) {
+            return Err(invalid("env", format!("{name:?} is not the name of a variable")));
+        }
+        if let Some(index) = self.disk_full.iter().position(|(_, start, end)| start >= end) {
+            return Err(invalid(format!("disk_full[{index}]"), "the end must be later than the start"));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,21 @@
+//! Runs unmodified servers as the nodes of a simulation, with Squall's network, disk and clocks.
+//!
+//! `config` has the settings, `plan` turns them into each node's commands, and `run` hosts the processes and their
+//! clients. Scenario files are the interface; this crate has no API.
+#![cfg_attr(
+    not(all(target_os = "linux", target_arch = "x86_64")),
+    expect(dead_code, reason = "this platform reads the settings, but runs no server")
+)]
+
+mod bank;
+mod config;
+mod lookup;
+mod model;
+mod operation;
+mod plan;
+#[cfg_attr(not(all(target_os = "linux", target_arch = "x86_64")), path = "absent.rs")]
+mod run;
+mod template;
+
+#[doc(hidden)]
+pub use crate::{bank::Bank, config::Servers};

@@ -1,0 +1,163 @@
+//! Connects `Servers` to the rest of Squall.
+
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use models::interface::external::External;
+use models::{Cluster, Delays, Model, NodeState, StateView};
+use programs::{MaelstromWorkload, Program, consent};
+use sim_core::clients::Refiner;
+use sim_core::records::terminology::MethodNames;
+use sim_core::{Call, ClientConfig, ConfigError, Crash, Fault, NodeGroup, Observer, Step, Value, Violation};
+
+use crate::bank::Transfers;
+use crate::config::{ServerClient, ServerWorkload, Servers, invalid};
+use crate::operation::Function;
+use crate::plan::Plan;
+use crate::run::{CRASH, Host, Session};
+
+/// Ends a run as soon as a node cannot go on.
+#[derive(Debug, Default)]
+pub struct Watchdog;
+
+impl Observer<Host> for Watchdog {
+    const NODES_ONLY: bool = true;
+
+    fn after(&mut self, step: &Step<'_, Host>) -> ControlFlow<Violation> {
+        let violation = step.states.get(step.node).and_then(|host| host.violation(step.at));
+        violation.map_or(ControlFlow::Continue(()), ControlFlow::Break)
+    }
+}
+
+impl Model for Servers {
+    type Node = Host;
+    type Invariants = Watchdog;
+
+    const NAME: &'static str = "Servers";
+    const SUMMARY: &'static str =
+        "real servers, such as etcd, Redis or PostgreSQL, on a simulated network and disk";
+    const TYPED_LOOP: bool = false;
+
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Arc<Session>>> {
+        let session = Arc::new(Session::new(self, cluster.nodes));
+        let groups = self.groups.iter().zip(self.counts(cluster.nodes));
+        groups.map(|(group, count)| cluster.group(&group.name, count, session.clone())).collect()
+    }
+
+    fn inspect(state: NodeState<'_, Servers>, view: &mut StateView<'_>) {
+        if let NodeState::Up(host) = state
+            && let Some(line) = host.last_line()
+        {
+            view.put("log", line);
+        }
+    }
+
+    fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
+        self.client.check(&Plan::new(self, cluster.nodes)?.nodes[0].variables)?;
+        if cluster.disk.bandwidth.is_some() {
+            return Err(invalid(
+                "cluster.disk.bandwidth",
+                "a server's sync takes the time `sync`, whatever its size",
+            ));
+        }
+        if consent::is_only_reading() { Ok(()) } else { Plan::admitted(self, cluster.nodes).map(drop) }
+    }
+
+    fn validate_versions(&self) -> Result<(), (String, String)> {
+        Err((
+            "groups".into(),
+            "sets the versions, with `upgrades` or several groups; remove `cluster.versions`".into(),
+        ))
+    }
+
+    fn validate_clients(&self, _: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
+        for (index, group) in clients.iter().enumerate() {
+            for (kind, _) in &group.mix.operations {
+                let reason = match Function::of(&kind.call(Value::Nil, 0), self.workload) {
+                    None => format!("the workload {:?} has no operation {kind:?}", self.workload),
+                    Some(function) if !self.has_request(function) => {
+                        format!("{kind:?} needs `{}` among the client's `requests`", function.name())
+                    }
+                    Some(_) => continue,
+                };
+                return Err((format!("clients[{index}].workload.operations"), reason));
+            }
+            if matches!(self.workload, ServerWorkload::Set | ServerWorkload::Bank) && group.mix.keys > 0 {
+                let reason = format!("the workload {:?} has one object; use `keys: 0`", self.workload);
+                return Err((format!("clients[{index}].workload.keys"), reason));
+            }
+        }
+        Ok(())
+    }
+
+    fn doubtful_fault(&self, _: &Cluster, fault: &Fault) -> Option<String> {
+        let corrupts = fault.destroys_data() && *fault != Fault::Crash(Crash::Wipe);
+        corrupts.then(|| format!("{} does not change a server's files", fault.name()))
+    }
+
+    fn has_planned_stops(&self) -> bool {
+        true
+    }
+
+    fn size(&self) -> Option<u32> {
+        self.groups.iter().all(|group| group.count.is_some()).then(|| self.stated_nodes())
+    }
+
+    fn time_passes(&self, delays: &Delays) -> bool {
+        delays.waits
+    }
+
+    fn offers(&self, call: &Call) -> bool {
+        Function::of(call, self.workload).is_some_and(|function| self.has_request(function))
+    }
+
+    fn external(&self) -> Option<&dyn External> {
+        Some(self)
+    }
+}
+
+impl Servers {
+    fn has_request(&self, function: Function) -> bool {
+        matches!(self.client, ServerClient::Program(_))
+            || self.client.exchange(function, self.workload).is_some()
+    }
+}
+
+impl External for Servers {
+    fn refiner(&self) -> Box<dyn Refiner> {
+        match self.workload {
+            ServerWorkload::Register => Program::new(String::new(), MaelstromWorkload::LinKv).refiner(),
+            _ => Box::new(Transfers),
+        }
+    }
+
+    fn method_names(&self) -> MethodNames {
+        match self.workload {
+            ServerWorkload::Bank => MethodNames::new(vec![Function::Transfer.name().into()]),
+            ServerWorkload::Set => MethodNames::default().with_insert(Function::Add.name()),
+            ServerWorkload::Register | ServerWorkload::ListAppend => MethodNames::default(),
+        }
+    }
+
+    fn is_bug(&self, violation: &Violation) -> bool {
+        violation.property == CRASH
+    }
+
+    fn unrepeatable(&self) -> Option<String> {
+        None
+    }
+
+    fn has_servers(&self) -> bool {
+        true
+    }
+
+    fn binaries(&self, nodes: u32) -> Vec<(String, u64)> {
+        Plan::admitted(self, nodes).map(|plan| plan.binaries.into_iter().collect()).unwrap_or_default()
+    }
+
+    fn caveat(&self) -> Option<&'static str> {
+        Some(
+            "computing takes no simulated time, so correctness and timers are meaningful, and throughput and latency are not",
+        )
+    }
+}

@@ -1,0 +1,267 @@
+//! The commands and files of each node, with their templates filled in.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::Ipv4Addr;
+use std::path::{self, Path, PathBuf};
+use std::time::Duration;
+
+use serde_json::json;
+use sim_core::records::fingerprint::content_hash;
+use sim_core::{ConfigError, SimDuration};
+use supervisor::Command;
+
+use crate::config::{Readiness, ServerClient, ServerGroup, Servers, invalid};
+use crate::lookup;
+use crate::template::{self, Variables};
+
+/// The name by which every server knows its folder.
+const FOLDER: &str = "/squall-node";
+
+pub(crate) struct Plan {
+    pub(crate) nodes: Vec<NodePlan>,
+    /// The binaries and other files that the commands use, by the scenario's names for them. Empty without consent.
+    pub(crate) binaries: BTreeMap<String, u64>,
+}
+
+pub(crate) struct NodePlan {
+    pub(crate) name: String,
+    pub(crate) address: Ipv4Addr,
+    pub(crate) group: usize,
+    pub(crate) variables: Variables,
+    /// Each command of the server, with the time from which it applies, in order.
+    pub(crate) versions: Vec<(SimDuration, Job)>,
+    pub(crate) sidecars: Vec<Job>,
+    pub(crate) setup: Vec<Job>,
+    pub(crate) probe: Option<Job>,
+    pub(crate) init: Vec<Job>,
+    pub(crate) client: Option<Job>,
+    /// The address to which a built-in client connects.
+    pub(crate) server: Ipv4Addr,
+    pub(crate) files: Vec<(String, String)>,
+}
+
+/// A command, and the setting that it comes from.
+#[derive(Clone, Debug)]
+pub(crate) struct Job {
+    /// The program as the scenario names it.
+    pub(crate) name: String,
+    setting: String,
+    pub(crate) command: Command,
+}
+
+impl Plan {
+    /// Fills in the templates. The commands cannot start yet.
+    pub(crate) fn new(settings: &Servers, nodes: u32) -> Result<Plan, ConfigError> {
+        settings.check(nodes)?;
+        let mut all = Vec::new();
+        for (number, (group, count)) in settings.groups.iter().zip(settings.counts(nodes)).enumerate() {
+            for index in 0..count {
+                let (name, address) =
+                    (format!("{}{index}", group.name), Ipv4Addr::new(10, 0, 0, all.len() as u8 + 1));
+                let fields = json!({ "name": name, "address": address, "index": index, "group": group.name });
+                all.push((name, address, number, fields));
+            }
+        }
+        let of =
+            |number: usize| all.iter().filter(|node| node.2 == number).map(|node| node.3.clone()).collect();
+        let groups: Variables = settings
+            .groups
+            .iter()
+            .enumerate()
+            .map(|(number, group)| (group.name.clone(), of(number)))
+            .collect();
+        let everyone: Vec<_> = all.iter().map(|node| &node.3).collect();
+        let hosts: Vec<(&str, Ipv4Addr)> = all.iter().map(|node| (node.0.as_str(), node.1)).collect();
+        let plan = |(name, address, group, fields): &(String, Ipv4Addr, usize, serde_json::Value)| {
+            let mut variables =
+                template::variables(json!({ "nodes": everyone, "groups": groups, "folder": FOLDER }));
+            variables.extend(template::variables(fields.clone()));
+            Filler { settings, group: *group, variables }.node(name, *address, &hosts)
+        };
+        Ok(Plan { nodes: all.iter().map(plan).collect::<Result<_, _>>()?, binaries: BTreeMap::new() })
+    }
+
+    /// Returns a plan whose commands may start, or the reason why they may not.
+    pub(crate) fn admitted(settings: &Servers, nodes: u32) -> Result<Plan, ConfigError> {
+        let mut plan = Plan::new(settings, nodes)?;
+        supervisor::virtual_time()
+            .map_err(|reason| invalid("groups", format!("servers run only in virtual time, but {reason}")))?;
+        let server = plan.nodes[0].versions[0].1.name.clone();
+        let names: BTreeSet<String> =
+            plan.nodes.iter_mut().flat_map(NodePlan::jobs).map(|job| job.name.clone()).collect();
+        let is_simple = names.len() == 1 && settings.groups.iter().all(|group| group.env.is_empty());
+        let digest = content_hash(&serde_json::to_string(settings).unwrap_or_default());
+        let replacement = programs::consent::admit_cluster(digest, &names, is_simple)
+            .map_err(|message| invalid("groups[0].command", message))?;
+        for node in &mut plan.nodes {
+            let (number, group) = (node.group, &settings.groups[node.group]);
+            let mut record = |name: &str, path: &Path| {
+                plan.binaries.insert(name.into(), programs::consent::admit_file(path)?);
+                Ok(())
+            };
+            for job in node.jobs() {
+                let name =
+                    replacement.as_deref().filter(|_| job.name == server).unwrap_or(&job.name).to_owned();
+                job.resolve(&name, group, &mut record).map_err(|message| invalid(&job.setting, message))?;
+            }
+            for (index, name) in group.requires.iter().enumerate() {
+                let recorded = lookup::find(name, group).and_then(|path| record(name, &path));
+                recorded
+                    .map_err(|message| invalid(format!("groups[{number}].requires[{index}]"), message))?;
+            }
+        }
+        Ok(plan)
+    }
+}
+
+impl NodePlan {
+    fn jobs(&mut self) -> impl Iterator<Item = &mut Job> {
+        let lists = [&mut self.sidecars, &mut self.setup, &mut self.init].into_iter().flatten();
+        self.versions
+            .iter_mut()
+            .map(|(_, job)| job)
+            .chain(lists)
+            .chain(&mut self.probe)
+            .chain(&mut self.client)
+    }
+}
+
+impl Job {
+    /// Makes the paths absolute, because each node runs in a folder of its own.
+    fn resolve(
+        &mut self,
+        program: &str,
+        group: &ServerGroup,
+        record: &mut impl FnMut(&str, &Path) -> Result<(), String>,
+    ) -> Result<(), String> {
+        let command = &mut self.command;
+        command.program = lookup::find(program, group)?;
+        command.check().map_err(|error| error.to_string())?;
+        record(&self.name, &command.program)?;
+        let is_real =
+            |arg: &str| !group.files.contains_key(arg.trim_start_matches("./")) && Path::new(arg).is_file();
+        for arg in command.args.iter_mut().filter(|arg| is_real(arg)) {
+            let absolute = path::absolute(&arg).map_err(|error| format!("{arg}: {error}"))?;
+            record(arg, &absolute)?;
+            *arg = absolute.to_string_lossy().into_owned();
+        }
+        let inherited = programs::interpreter_path(&command.program).or_else(|| std::env::var_os("PATH"));
+        let folders = inherited.iter().flat_map(std::env::split_paths).chain(lookup::folders(group));
+        let path = std::env::join_paths(folders).map_err(|error| error.to_string())?;
+        // Python finds the packages of `pip install --user` through the home folder, which is now the node's.
+        let packages = std::env::home_dir().unwrap_or_default().join(".local");
+        let defaults = [("PATH", path.to_string_lossy()), ("PYTHONUSERBASE", packages.to_string_lossy())];
+        command.env.splice(..0, defaults.map(|(name, value)| (name.into(), value.into_owned())));
+        Ok(())
+    }
+}
+
+/// Fills in the templates of one node.
+struct Filler<'a> {
+    settings: &'a Servers,
+    group: usize,
+    variables: Variables,
+}
+
+impl Filler<'_> {
+    fn node(
+        self,
+        name: &str,
+        address: Ipv4Addr,
+        hosts: &[(&str, Ipv4Addr)],
+    ) -> Result<NodePlan, ConfigError> {
+        let (group, at) =
+            (&self.settings.groups[self.group], |field: &str| format!("groups[{}].{field}", self.group));
+        let list = |setting: String, sources: &[String]| -> Result<Vec<Job>, ConfigError> {
+            sources
+                .iter()
+                .enumerate()
+                .map(|(index, source)| self.job(format!("{setting}[{index}]"), source))
+                .collect()
+        };
+        let find = |setting: String, wanted: &str| {
+            let known: Vec<&str> = hosts.iter().map(|(name, _)| *name).chain(["localhost"]).collect();
+            let mut all = hosts.iter().chain(&[("localhost", Ipv4Addr::LOCALHOST)]);
+            let found = all.find(|(name, address)| *name == wanted || address.to_string() == wanted);
+            found
+                .map(|(_, address)| *address)
+                .ok_or_else(|| invalid(setting, template::unknown("node", wanted, &known)))
+        };
+        for (index, (node, ..)) in group.disk_full.iter().enumerate() {
+            find(at(&format!("disk_full[{index}]")), node)?;
+        }
+        let mut versions = vec![(SimDuration::ZERO, self.job(at("command"), &group.command)?)];
+        for (index, (from, source)) in group.upgrades.iter().enumerate() {
+            versions.push((*from, self.job(at(&format!("upgrades[{index}]")), source)?));
+        }
+        versions.sort_by_key(|(from, _)| *from);
+        let setting = format!("client.{}", self.settings.client.name());
+        let (server, client) = match &self.settings.client {
+            ServerClient::Program(source) => (address, Some(self.job(setting, source)?)),
+            ServerClient::Http { host, .. }
+            | ServerClient::Redis { host, .. }
+            | ServerClient::Postgres { host, .. } => {
+                let setting = format!("{setting}.host");
+                (find(setting.clone(), &self.text(&setting, host.as_deref().unwrap_or(name))?)?, None)
+            }
+        };
+        let probe = if let Readiness::Command(source) = &group.ready {
+            Some(self.job(at("ready"), source)?)
+        } else {
+            None
+        };
+        Ok(NodePlan {
+            name: name.into(),
+            address,
+            group: self.group,
+            versions,
+            sidecars: list(at("sidecars"), &group.sidecars)?,
+            setup: list(at("setup"), &group.setup)?,
+            probe,
+            init: if address == hosts[0].1 { list("init".into(), &self.settings.init)? } else { Vec::new() },
+            client,
+            server,
+            files: self.texts(&at("files"), &group.files)?,
+            variables: self.variables,
+        })
+    }
+
+    fn job(&self, setting: String, source: &str) -> Result<Job, ConfigError> {
+        let (group, limits) = (&self.settings.groups[self.group], self.settings.limits);
+        let words = shlex::split(&self.text(&setting, source)?);
+        let mut words = words.ok_or_else(|| invalid(&setting, "a quote is not closed"))?.into_iter();
+        let name = words.next().ok_or_else(|| invalid(&setting, "the command is empty"))?;
+        let mut command = Command::new(PathBuf::new(), std::env::temp_dir(), 0);
+        command.args = words.collect();
+        if let Some(word) =
+            command.args.iter().find(|word| ["&&", "||", "|", ">", ">>", "2>&1"].contains(&word.as_str()))
+        {
+            return Err(invalid(
+                setting,
+                format!("`{word}` needs a shell; write the command as `sh -c '…'`"),
+            ));
+        }
+        let fixed = [("HOME", FOLDER), ("TMPDIR", "/tmp"), ("USER", "squall"), ("LOGNAME", "squall")];
+        command.env = fixed.map(|(name, value)| (name.into(), value.into())).into();
+        command.env.extend(self.texts(&format!("groups[{}].env", self.group), &group.env)?);
+        (command.cpus, command.limits.cpu, command.limits.memory) =
+            (group.cpus, Duration::from(limits.cpu), limits.memory.0);
+        Ok(Job { name, setting, command })
+    }
+
+    fn texts(
+        &self,
+        setting: &str,
+        sources: &BTreeMap<String, String>,
+    ) -> Result<Vec<(String, String)>, ConfigError> {
+        let render = |(name, source): (&String, &String)| {
+            let text = template::render(source, &self.variables);
+            Ok((name.clone(), text.map_err(|message| invalid(setting, format!("{name}: {message}")))?))
+        };
+        sources.iter().map(render).collect()
+    }
+
+    fn text(&self, setting: &str, source: &str) -> Result<String, ConfigError> {
+        template::render(source, &self.variables).map_err(|message| invalid(setting, message))
+    }
+}

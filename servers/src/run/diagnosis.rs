@@ -1,0 +1,87 @@
+//! The reasons why a node cannot go on, and the words for each.
+
+use std::io;
+
+use programs::shortened;
+use sim_core::{Peer, Time, Violation};
+use supervisor::End;
+
+use super::process::Supervised;
+
+/// The name of the one diagnosis that proves a bug. With the others, the run has no verdict.
+pub(crate) const CRASH: &str = "crash";
+const CANNOT_START: &str = "cannot start";
+/// Maximum number of characters of a server's line in a diagnosis.
+const QUOTE_MAX: usize = 240;
+
+#[derive(Clone, Debug)]
+pub(super) struct Diagnosis {
+    name: &'static str,
+    headline: String,
+    /// Advice and evidence.
+    lines: Vec<String>,
+}
+
+impl Diagnosis {
+    pub(super) fn new(name: &'static str, headline: String) -> Diagnosis {
+        Diagnosis { name, headline, lines: Vec::new() }
+    }
+
+    pub(super) fn cannot_start(headline: String) -> Diagnosis {
+        Diagnosis::new(CANNOT_START, headline)
+    }
+
+    /// Describes a process that has ended by itself.
+    pub(super) fn ended(process: &Supervised, end: &End) -> Diagnosis {
+        let raise = |limit| format!("; if that is intended, raise model.Servers.limits.{limit}");
+        let (name, what) = match end {
+            End::Exited(status) => (CRASH, format!("exited with status {status}")),
+            End::Killed { signal } => (CRASH, format!("crashed with {signal}")),
+            End::Cpu => ("spin", format!("reached the limit of CPU time without waiting{}", raise("cpu"))),
+            End::Memory => ("memory", format!("reached the limit of memory{}", raise("memory"))),
+            End::Output => ("output", "writes its log without a pause".into()),
+            End::Unsupported { call } => {
+                ("unsupported call", format!("made a system call that Squall does not support: {call}"))
+            }
+        };
+        Diagnosis::new(name, format!("{} {what}", process.name)).with_log(process)
+    }
+
+    /// Makes this a mistake in the scenario, rather than a bug of the server.
+    pub(super) fn before_start(mut self, when: &str) -> Diagnosis {
+        if self.name == CRASH {
+            (self.name, self.headline) = (CANNOT_START, format!("{} {when}", self.headline));
+        }
+        self
+    }
+
+    pub(super) fn with_log(mut self, process: &Supervised) -> Diagnosis {
+        if process.last_lines.iter().any(|line| line.to_lowercase().contains("read-only file system")) {
+            self.lines.push(
+                "A server can write only to its own folder, which is `{{ folder }}`, and to /tmp.".into(),
+            );
+        }
+        self.lines.extend((!process.last_lines.is_empty()).then(|| "Its output ends with:".into()));
+        self.lines.extend(process.last_lines.iter().map(|line| format!("  {}", shortened(line, QUOTE_MAX))));
+        self
+    }
+
+    pub(super) fn on(self, node: &str) -> Diagnosis {
+        Diagnosis { headline: format!("on {node}, {}", self.headline), ..self }
+    }
+
+    pub(super) fn violation(&self, node: Peer, at: Time) -> Violation {
+        let lines =
+            [format!("at {:.3} s {}", at.as_secs_f64(), self.headline)].into_iter().chain(self.lines.clone());
+        Violation { at, node, property: self.name.into(), detail: lines.collect::<Vec<_>>().join("\n") }
+    }
+}
+
+impl From<io::Error> for Diagnosis {
+    fn from(error: io::Error) -> Diagnosis {
+        Diagnosis::cannot_start(format!(
+            "Squall cannot write the node's files in {}: {error}",
+            std::env::temp_dir().display()
+        ))
+    }
+}

@@ -1,0 +1,79 @@
+//! A node's disk at its first start: its `files`, and what its `setup` commands make of them.
+//!
+//! The commands run with a fixed seed, so all runs of a process share the result.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+
+use sim_core::SimDuration;
+use sim_core::records::fingerprint::content_hash;
+use supervisor::{Clocks, End, Image, Machine};
+use tempfile::TempDir;
+
+use super::diagnosis::Diagnosis;
+use super::process::Supervised;
+use super::{WAKEUP_NS, nanoseconds};
+use crate::plan::{Job, Plan};
+
+/// The virtual time after which a command is taken to be a server.
+const SETUP_TIME_MAX: SimDuration = SimDuration::secs(600);
+
+type Slot = Arc<OnceLock<Result<Image, Diagnosis>>>;
+
+/// By a hash of all that determines an image.
+static IMAGES: Mutex<BTreeMap<u64, Slot>> = Mutex::new(BTreeMap::new());
+
+/// Returns a new machine for a node, and the folder that holds its files.
+pub(super) fn installed(plan: &Plan, index: usize) -> Result<(Machine, TempDir), Diagnosis> {
+    let node = &plan.nodes[index];
+    if node.setup.is_empty() {
+        return with_files(plan, index);
+    }
+    let names: Vec<&String> = plan.nodes.iter().map(|node| &node.name).collect();
+    let key = content_hash(&(index, names, &node.files, format!("{:?}", node.setup), &plan.binaries));
+    let slot = IMAGES.lock().unwrap_or_else(PoisonError::into_inner).entry(key).or_default().clone();
+    let image = slot.get_or_init(|| {
+        let (machine, _folder) = with_files(plan, index)?;
+        (0..)
+            .zip(&node.setup)
+            .try_for_each(|(number, job)| run(&machine, job, (index as u64) << 32 | number))?;
+        Ok(machine.image()?)
+    });
+    let (machine, folder) = empty(plan, index)?;
+    machine.install(image.as_ref().map_err(Diagnosis::clone)?)?;
+    Ok((machine, folder))
+}
+
+fn empty(plan: &Plan, index: usize) -> Result<(Machine, TempDir), Diagnosis> {
+    let folder = TempDir::with_prefix("squall-")?;
+    let hosts = plan.nodes.iter().map(|node| (node.name.clone(), node.address)).collect();
+    Ok((Machine::new(folder.path(), hosts, index)?, folder))
+}
+
+fn with_files(plan: &Plan, index: usize) -> Result<(Machine, TempDir), Diagnosis> {
+    let (machine, folder) = empty(plan, index)?;
+    for (name, text) in &plan.nodes[index].files {
+        let path = machine.folder().join(name);
+        path.parent().map_or(Ok(()), fs::create_dir_all)?;
+        fs::write(path, text)?;
+    }
+    Ok((machine, folder))
+}
+
+fn run(machine: &Machine, job: &Job, seed: u64) -> Result<(), Diagnosis> {
+    let mut process = Supervised::spawn(machine, job, seed, Clocks::default(), false)?;
+    let mut now = Some(0);
+    while let Some(time) = now.filter(|time| *time < SETUP_TIME_MAX.0) {
+        machine.with_stack(|stack| stack.advance(SimDuration(time).into()));
+        match process.step(Clocks { monotonic: time, wall: time }).and_then(|output| output.end) {
+            Some(End::Exited(0)) => return Ok(()),
+            Some(end) => return Err(Diagnosis::ended(&process, &end).before_start("in its setup")),
+            None => {}
+        }
+        let wanted = [process.wake_at(), machine.take_packets().1.map(nanoseconds)];
+        now = wanted.into_iter().flatten().min().map(|at| at.max(time + WAKEUP_NS));
+    }
+    Err(Diagnosis::cannot_start(format!("{} does not end, and a command of `setup` must", job.name))
+        .with_log(&process))
+}

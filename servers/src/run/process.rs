@@ -1,0 +1,90 @@
+//! A running command, and its output as lines.
+
+use std::collections::VecDeque;
+use std::mem;
+
+use programs::{shortened, take_lines};
+use supervisor::{Clocks, End, Machine, Process};
+
+use super::diagnosis::Diagnosis;
+use crate::plan::Job;
+
+/// Number of lines that a diagnosis shows.
+const LAST_LINES: usize = 12;
+/// Maximum number of characters in a line of the log.
+pub(super) const LINE_CHARS_MAX: usize = 2000;
+/// A longer line of output is broken up.
+const LINE_BYTES_MAX: usize = 16 << 20;
+
+pub(super) struct Supervised {
+    /// The file name of its program.
+    pub(super) name: String,
+    process: Process,
+    wake_at: Option<u64>,
+    input: String,
+    /// The unfinished last lines of standard output and standard error.
+    unfinished: [Vec<u8>; 2],
+    pub(super) last_lines: VecDeque<String>,
+}
+
+/// The result of a step.
+pub(super) struct Output {
+    pub(super) stdout: Vec<String>,
+    pub(super) stderr: Vec<String>,
+    pub(super) end: Option<End>,
+}
+
+impl Supervised {
+    pub(super) fn spawn(
+        machine: &Machine,
+        job: &Job,
+        seed: u64,
+        now: Clocks,
+        is_server: bool,
+    ) -> Result<Supervised, Diagnosis> {
+        let mut command = job.command.clone();
+        command.seed = seed;
+        let process = Process::spawn_on(machine, &command, now, is_server);
+        Ok(Supervised {
+            name: job.name.rsplit('/').next().unwrap_or_default().into(),
+            process: process.map_err(|error| Diagnosis::cannot_start(error.to_string()))?,
+            wake_at: Some(0),
+            input: String::new(),
+            unfinished: Default::default(),
+            last_lines: VecDeque::new(),
+        })
+    }
+
+    /// Returns the time of the next step. It may have passed.
+    pub(super) fn wake_at(&self) -> Option<u64> {
+        if self.process.is_woken() { Some(0) } else { self.wake_at }
+    }
+
+    pub(super) fn write_line(&mut self, line: &str) {
+        self.input.extend([line, "\n"]);
+        self.wake_at = Some(0);
+    }
+
+    pub(super) fn terminate(&mut self) {
+        self.process.terminate();
+        self.wake_at = Some(0);
+    }
+
+    /// Runs the process until it waits, if it has something to do.
+    pub(super) fn step(&mut self, now: Clocks) -> Option<Output> {
+        self.wake_at().filter(|at| *at <= now.monotonic)?;
+        let step = self.process.step(now, mem::take(&mut self.input).as_bytes());
+        self.wake_at = step.wake_at;
+        let [stdout, stderr] = [(0, &step.stdout), (1, &step.stderr)].map(|(stream, bytes)| {
+            let unfinished = &mut self.unfinished[stream];
+            let mut lines = take_lines(unfinished, bytes);
+            if !unfinished.is_empty() && (step.end.is_some() || unfinished.len() > LINE_BYTES_MAX) {
+                lines.push(mem::take(unfinished));
+            }
+            lines.iter().map(|line| String::from_utf8_lossy(line).trim_end().to_owned()).collect::<Vec<_>>()
+        });
+        self.last_lines.extend(stdout.iter().chain(&stderr).map(|line| shortened(line, LINE_CHARS_MAX)));
+        self.last_lines.drain(..self.last_lines.len().saturating_sub(LAST_LINES));
+        Some(Output { stdout, stderr, end: step.end })
+    }
+}

@@ -1,0 +1,218 @@
+//! The commands that run on a node, in their order: the server, its probe, its sidecars, and those that form the cluster.
+
+use programs::{intern, shortened};
+use sim_core::SimDuration;
+use supervisor::End;
+
+use super::diagnosis::Diagnosis;
+use super::process::{LINE_CHARS_MAX, Supervised};
+use super::{Ctx, Site};
+use crate::config::Readiness;
+use crate::plan::Job;
+
+/// The time before a server starts again, and before a probe or a command of `init` does.
+const RESTART_DELAY: SimDuration = SimDuration::secs(1);
+pub(super) const RETRY_DELAY: SimDuration = SimDuration::ms(250);
+
+pub(super) struct Services {
+    running: Vec<(Role, Supervised)>,
+    /// The commands that start later, each with its time.
+    planned: Vec<(Role, u64)>,
+    phase: Phase,
+    /// Whether a call has failed because of the disk in this life of the node.
+    has_disk_error: bool,
+    role: &'static str,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Role {
+    Server,
+    Sidecar(usize),
+    Probe,
+    Init,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Phase {
+    /// After a restart there is no deadline, because faults may keep a sound server from getting ready.
+    Starting {
+        deadline: Option<u64>,
+    },
+    Ready,
+    Stopping,
+}
+
+impl Services {
+    pub(super) fn start(site: &Site, ctx: Ctx<'_, '_>) -> Result<Services, Diagnosis> {
+        let deadline = (ctx.life() == 1).then(|| site.after(site.session.settings.limits.ready));
+        let planned = site.node().probe.iter().map(|_| (Role::Probe, site.after(RETRY_DELAY))).collect();
+        let phase = Phase::Starting { deadline };
+        let mut services = Services { running: Vec::new(), planned, phase, has_disk_error: false, role: "" };
+        services.launch(Role::Server, site, ctx).map(|()| services)
+    }
+
+    pub(super) fn is_ready(&self) -> bool {
+        self.phase == Phase::Ready
+    }
+
+    /// Returns whether this is the first node, and all nodes and all commands of `init` have done their part.
+    pub(super) fn is_formed(&self, site: &Site) -> bool {
+        site.index == 0 && self.is_ready() && site.session.shared().init_steps > site.node().init.len()
+    }
+
+    pub(super) fn last_line(&self) -> Option<&str> {
+        self.server()?.last_lines.back().map(String::as_str)
+    }
+
+    pub(super) fn wake_at(&self) -> Option<u64> {
+        let deadline = if let Phase::Starting { deadline } = self.phase { deadline } else { None };
+        let steps = self.running.iter().filter_map(|(_, process)| process.wake_at());
+        steps.chain(self.planned.iter().map(|(_, at)| *at)).chain(deadline).min()
+    }
+
+    /// Sends SIGTERM to the servers. The node exits when they have.
+    pub(super) fn stop(&mut self) {
+        self.phase = Phase::Stopping;
+        self.planned.clear();
+        self.running.retain(|(role, _)| matches!(role, Role::Server | Role::Sidecar(_)));
+        self.running.iter_mut().for_each(|(_, process)| process.terminate());
+    }
+
+    pub(super) fn step(&mut self, site: &Site, ctx: Ctx<'_, '_>) -> Result<(), Diagnosis> {
+        let due: Vec<_> = self.planned.extract_if(.., |(_, at)| *at <= site.now.monotonic).collect();
+        due.into_iter().try_for_each(|(role, _)| self.launch(role, site, ctx))?;
+        for (role, mut process) in std::mem::take(&mut self.running) {
+            let output = process.step(site.now);
+            for line in output.iter().flat_map(|output| output.stdout.iter().chain(&output.stderr)) {
+                self.read(role, &process.name, line, site, ctx);
+            }
+            match output.and_then(|output| output.end) {
+                Some(end) => self.bury(role, &process, &end, site, ctx)?,
+                None => self.running.push((role, process)),
+            }
+        }
+        match (self.phase, &site.group().ready) {
+            (Phase::Starting { .. }, Readiness::Port(port))
+                if site.machine.with_stack(|stack| stack.is_listening(*port)) =>
+            {
+                self.become_ready(site, ctx);
+            }
+            (Phase::Starting { deadline: Some(deadline) }, sign) if deadline <= site.now.monotonic => {
+                let limit = site.session.settings.limits.ready;
+                let late = Diagnosis::cannot_start(format!(
+                    "the server is not ready within {limit}: {}",
+                    missing(sign)
+                ));
+                return Err(self.server().into_iter().fold(late, Diagnosis::with_log));
+            }
+            (Phase::Stopping, _) if self.running.is_empty() => ctx.exit(),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn server(&self) -> Option<&Supervised> {
+        self.running.iter().find(|(role, _)| *role == Role::Server).map(|(_, process)| process)
+    }
+
+    fn launch(&mut self, role: Role, site: &Site, ctx: Ctx<'_, '_>) -> Result<(), Diagnosis> {
+        let node = site.node();
+        let job: Option<&Job> = match role {
+            Role::Server => {
+                node.versions.iter().rfind(|(from, _)| from.0 <= site.now.monotonic).map(|(_, job)| job)
+            }
+            Role::Sidecar(index) => node.sidecars.get(index),
+            Role::Probe => node.probe.as_ref(),
+            Role::Init => self.next_init(site),
+        };
+        if let Some(job) = job {
+            let is_server = matches!(role, Role::Server | Role::Sidecar(_));
+            self.running
+                .push((role, Supervised::spawn(&site.machine, job, ctx.rng().bits(), site.now, is_server)?));
+        }
+        Ok(())
+    }
+
+    /// Returns the next command of `init`. The first step of forming the cluster is to wait for all nodes.
+    fn next_init<'a>(&mut self, site: &'a Site) -> Option<&'a Job> {
+        let mut shared = site.session.shared();
+        if shared.ready.len() < site.plan.nodes.len() {
+            self.planned.push((Role::Init, site.after(RETRY_DELAY)));
+            return None;
+        }
+        shared.init_steps = shared.init_steps.max(1);
+        site.node().init.get(shared.init_steps - 1)
+    }
+
+    fn read(&mut self, role: Role, program: &str, line: &str, site: &Site, ctx: Ctx<'_, '_>) {
+        let shown = shortened(line, LINE_CHARS_MAX);
+        ctx.log(if role == Role::Server { shown } else { format!("{program}: {shown}") });
+        if role != Role::Server {
+            return;
+        }
+        let announced = site.group().roles.iter().find(|(_, text)| line.contains(*text));
+        if let Some((name, _)) = announced.filter(|(name, _)| *name != self.role) {
+            self.role = intern(name);
+            ctx.status(self.role, 0);
+        }
+        if matches!(&site.group().ready, Readiness::Log(text) if line.contains(text)) {
+            self.become_ready(site, ctx);
+        }
+    }
+
+    fn become_ready(&mut self, site: &Site, ctx: Ctx<'_, '_>) {
+        if matches!(self.phase, Phase::Starting { .. }) {
+            self.phase = Phase::Ready;
+            ctx.mark("ready");
+            site.session.shared().ready.insert(site.index);
+            let roles = (0..site.node().sidecars.len())
+                .map(Role::Sidecar)
+                .chain((site.index == 0).then_some(Role::Init));
+            self.planned.extend(roles.map(|role| (role, 0)));
+        }
+    }
+
+    /// Handles the end of a process.
+    fn bury(
+        &mut self,
+        role: Role,
+        process: &Supervised,
+        end: &End,
+        site: &Site,
+        ctx: Ctx<'_, '_>,
+    ) -> Result<(), Diagnosis> {
+        let diagnosis = Diagnosis::ended(process, end);
+        self.has_disk_error |= site.machine.take_disk_error();
+        let (has_been_ready, is_wiped) = {
+            let shared = site.session.shared();
+            (shared.ready.contains(&site.index), shared.wiped.contains(&site.index))
+        };
+        match (role, end) {
+            (_, End::Cpu | End::Memory | End::Output | End::Unsupported { .. }) => return Err(diagnosis),
+            _ if self.phase == Phase::Stopping => {}
+            (Role::Probe, End::Exited(0)) => self.become_ready(site, ctx),
+            (Role::Init, End::Exited(0)) => {
+                site.session.shared().init_steps += 1;
+                self.planned.push((role, 0));
+            }
+            (Role::Probe | Role::Init, _) => self.planned.push((role, site.after(RETRY_DELAY))),
+            // To stop is a sound response to a broken disk.
+            _ if site.group().restarts || self.has_disk_error || is_wiped => {
+                ctx.log(format!("squall: {} has ended, and starts again in {RESTART_DELAY}", process.name));
+                ctx.mark("server exited");
+                self.planned.push((role, site.after(RESTART_DELAY)));
+            }
+            _ if has_been_ready => return Err(diagnosis),
+            _ => return Err(diagnosis.before_start("before it was ready")),
+        }
+        Ok(())
+    }
+}
+
+fn missing(sign: &Readiness) -> String {
+    match sign {
+        Readiness::Port(port) => format!("nothing listens on port {port}"),
+        Readiness::Log(text) => format!("no line of its output has {text:?}"),
+        Readiness::Command(_) => "the command of `ready` has not succeeded".into(),
+    }
+}

@@ -1,0 +1,93 @@
+//! What outlives a node's crash in one run: the machines with their disks, and the progress of forming the cluster.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+
+use sim_core::Crash;
+use supervisor::{Machine, PowerLoss};
+use tempfile::TempDir;
+
+use super::diagnosis::Diagnosis;
+use super::image;
+use crate::config::Servers;
+use crate::plan::Plan;
+
+/// One run.
+pub struct Session {
+    pub(super) settings: Servers,
+    nodes: u32,
+    plan: OnceLock<Result<Arc<Plan>, String>>,
+    /// See `Message::is_powered`.
+    pub(super) is_powered: Vec<Arc<AtomicBool>>,
+    shared: Mutex<Shared>,
+}
+
+#[derive(Default)]
+pub(super) struct Shared {
+    machines: BTreeMap<usize, (Machine, TempDir)>,
+    /// The nodes that have been ready at some time.
+    pub(super) ready: BTreeSet<usize>,
+    /// The nodes that have lost their disk.
+    pub(super) wiped: BTreeSet<usize>,
+    /// The steps of forming the cluster that are done: the wait for all nodes, and then each command of `init`.
+    pub(super) init_steps: usize,
+    /// Whether the client's `init` has succeeded.
+    pub(super) has_data: bool,
+}
+
+impl Session {
+    pub(crate) fn new(settings: &Servers, nodes: u32) -> Session {
+        let is_powered = (0..nodes).map(|_| Arc::default()).collect();
+        Session {
+            settings: settings.clone(),
+            nodes,
+            plan: OnceLock::new(),
+            is_powered,
+            shared: Mutex::default(),
+        }
+    }
+
+    pub(super) fn plan(&self) -> Result<Arc<Plan>, String> {
+        let admit =
+            || Plan::admitted(&self.settings, self.nodes).map(Arc::new).map_err(|error| error.message);
+        self.plan.get_or_init(admit).clone()
+    }
+
+    pub(super) fn shared(&self) -> MutexGuard<'_, Shared> {
+        self.shared.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn is_initialized(&self) -> bool {
+        self.shared().has_data
+    }
+
+    /// Returns a node's machine for its start number `life`, with what its last crash has left on the disk.
+    pub(super) fn boot(
+        &self,
+        plan: &Plan,
+        index: usize,
+        (life, crash): (u32, Option<Crash>),
+        seed: u64,
+    ) -> Result<Machine, Diagnosis> {
+        let mut shared = self.shared();
+        self.is_powered[index].store(false, Relaxed);
+        if crash == Some(Crash::Wipe) {
+            shared.machines.remove(&index);
+            shared.wiped.insert(index);
+        }
+        let machine = match (shared.machines.get(&index), crash) {
+            (Some((machine, _)), Some(Crash::LoseUnsynced)) => {
+                machine.lose_power(PowerLoss::Clean).map(|()| machine)?
+            }
+            (Some((machine, _)), Some(Crash::Torn)) => {
+                machine.lose_power(PowerLoss::Torn(seed)).map(|()| machine)?
+            }
+            (Some((machine, _)), _) => machine,
+            (None, _) => &shared.machines.entry(index).or_insert(image::installed(plan, index)?).0,
+        };
+        machine.boot(life, self.settings.groups[plan.nodes[index].group].disk_size.map(|size| size.0));
+        Ok(machine.clone())
+    }
+}

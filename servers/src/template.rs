@@ -1,0 +1,140 @@
+//! Jinja templates and expressions, through which a scenario names nodes and describes requests.
+
+use std::sync::LazyLock;
+
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use minijinja::syntax::SyntaxConfig;
+use minijinja::value::Serde;
+use minijinja::{Environment, Error, ErrorKind, UndefinedBehavior, Value};
+use serde_json::{Map, Value as Json};
+
+/// The variables of a template, by name.
+pub(crate) type Variables = Map<String, Json>;
+
+/// Stops a template that loops for long.
+const INSTRUCTIONS_MAX: u64 = 10_000_000;
+
+/// In a template, a missing value is a mistake. In the expression for a reply, it is an absent key.
+static TEMPLATES: LazyLock<Environment> = LazyLock::new(|| environment(UndefinedBehavior::Strict));
+static EXPRESSIONS: LazyLock<Environment> = LazyLock::new(|| environment(UndefinedBehavior::Chainable));
+
+fn environment(undefined: UndefinedBehavior) -> Environment<'static> {
+    let mut environment = Environment::new();
+    environment.set_undefined_behavior(undefined);
+    environment.set_fuel(Some(INSTRUCTIONS_MAX));
+    environment.set_syntax(SyntaxConfig::builder().keep_trailing_newline(true).build().unwrap_or_default());
+    environment.add_filter("b64encode", |value: Value| BASE64_STANDARD.encode(value.to_string()));
+    environment.add_filter("b64decode", |value: Value| {
+        let Some(text) = value.as_str() else { return Ok(value) };
+        let bytes = BASE64_STANDARD
+            .decode(text)
+            .map_err(|_| Error::new(ErrorKind::InvalidOperation, "not base64"))?;
+        Ok::<_, Error>(Value::from(String::from_utf8_lossy(&bytes).into_owned()))
+    });
+    environment
+}
+
+/// Returns the fields of a JSON object.
+pub(crate) fn variables(object: Json) -> Variables {
+    if let Json::Object(fields) = object { fields } else { Variables::new() }
+}
+
+/// Fills in a template. One that begins with a line break loses that and its indentation.
+pub(crate) fn render(source: &str, variables: &Variables) -> Result<String, String> {
+    let source = dedented(source);
+    let template = TEMPLATES.template_from_str(&source).map_err(|error| describe(&error, &source))?;
+    template.render(Serde(variables)).map_err(|error| {
+        let known = variables.keys().map(String::as_str).collect::<Vec<_>>();
+        check_names(template.undeclared_variables(false), &known)
+            .err()
+            .unwrap_or_else(|| describe(&error, &source))
+    })
+}
+
+pub(crate) fn evaluate(source: &str, variables: &Variables) -> Result<Json, String> {
+    let value =
+        EXPRESSIONS.compile_expression(source).and_then(|expression| expression.eval(Serde(variables)));
+    serde_json::to_value(value.map_err(|error| describe(&error, source))?).map_err(|error| error.to_string())
+}
+
+pub(crate) fn is_true(source: &str, variables: &Variables) -> Result<bool, String> {
+    let value =
+        EXPRESSIONS.compile_expression(source).and_then(|expression| expression.eval(Serde(variables)));
+    value.map(|value| value.is_true()).map_err(|error| describe(&error, source))
+}
+
+/// Checks the syntax of a template, and that it uses only `known` names.
+pub(crate) fn check_template(source: &str, known: &[&str]) -> Result<(), String> {
+    let template = TEMPLATES.template_from_str(source).map_err(|error| describe(&error, source))?;
+    check_names(template.undeclared_variables(false), known)
+}
+
+/// Like [`check_template`], for an expression.
+pub(crate) fn check_expression(source: &str, known: &[&str]) -> Result<(), String> {
+    if source.contains("{{") {
+        return Err("this is an expression, so write it without {{ and }}".into());
+    }
+    let expression = EXPRESSIONS.compile_expression(source).map_err(|error| describe(&error, source))?;
+    check_names(expression.undeclared_variables(false), known)
+}
+
+/// Says that `name` is none of the `known` names of its kind, and which is closest.
+pub(crate) fn unknown(kind: &str, name: &str, known: &[&str]) -> String {
+    let distance = |other: &&&str| strsim::damerau_levenshtein(name, other);
+    let near = known.iter().min_by_key(distance).filter(|near| distance(near) <= 2.max(name.len() / 3));
+    let hint = near
+        .map_or_else(|| format!("there are {}", known.join(", ")), |near| format!("did you mean `{near}`?"));
+    format!("there is no {kind} `{name}`; {hint}")
+}
+
+fn check_names(used: impl IntoIterator<Item = String>, known: &[&str]) -> Result<(), String> {
+    let is_known =
+        |name: &str| known.contains(&name) || TEMPLATES.globals().any(|(global, _)| global == name);
+    used.into_iter()
+        .filter(|name| !is_known(name))
+        .min()
+        .map_or(Ok(()), |name| Err(unknown("variable", &name, known)))
+}
+
+fn describe(error: &Error, source: &str) -> String {
+    let what = error
+        .detail()
+        .map_or_else(|| error.kind().to_string(), |detail| format!("{}: {detail}", error.kind()));
+    let line = error.line().and_then(|number| source.lines().nth(number.checked_sub(1)?));
+    line.map_or(what.clone(), |line| format!("{what}, in `{}`", programs::shortened(line.trim(), 100)))
+}
+
+fn dedented(text: &str) -> String {
+    let text = text.replace("\r\n", "\n");
+    let Some(rest) = text.strip_prefix('\n') else { return text };
+    let indentation = |line: &str| line.len() - line.trim_start_matches([' ', '\t']).len();
+    let common = rest.lines().filter(|line| !line.trim().is_empty()).map(indentation).min().unwrap_or(0);
+    rest.split('\n').map(|line| &line[common.min(indentation(line))..]).collect::<Vec<_>>().join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::{check_expression, evaluate, render, variables};
+
+    #[test]
+    fn a_template_loses_its_indentation_and_names_a_misspelt_variable() {
+        let node = variables(json!({ "name": "n0", "address": "10.0.0.1" }));
+        assert_eq!(render("\r\n    a {{ name }}\r\n      b\r\n  ", &node).as_deref(), Ok("a n0\n  b\n"));
+        assert_eq!(
+            render("{{ adress }}", &node).unwrap_err(),
+            "there is no variable `adress`; did you mean `address`?"
+        );
+        assert!(render("x\n{{ name", &node).unwrap_err().contains("in `{{ name`"));
+    }
+
+    #[test]
+    fn an_absent_part_of_a_reply_is_null() {
+        let value = |body| evaluate("body.kvs[0].value | b64decode", &variables(json!({ "body": body })));
+        assert_eq!(value(json!({ "kvs": [{ "value": "NDI=" }] })), Ok(json!("42")));
+        assert_eq!(value(json!({})), Ok(json!(null)));
+        assert!(check_expression("bdy.x", &["body"]).unwrap_err().contains("`body`"));
+    }
+}

@@ -1,0 +1,68 @@
+//! A copy of a machine's disk in memory.
+
+use std::fs::{self, File, Permissions};
+use std::io::{self, Write};
+use std::os::unix::fs::symlink;
+use std::path::{Path, PathBuf};
+
+/// The files of a disk, each with its path below the disk's real folder. A folder precedes its entries.
+#[derive(Debug, Default)]
+pub struct Image(Vec<(PathBuf, Permissions, Entry)>);
+
+#[derive(Debug)]
+enum Entry {
+    Folder,
+    /// The contents without the zeros at their end, and the length.
+    File(Vec<u8>, u64),
+    /// The target, and whether it counts from the disk's real folder.
+    Link(PathBuf, bool),
+}
+
+impl Image {
+    pub(super) fn of(disk: &Path) -> io::Result<Image> {
+        let (mut image, mut waiting) = (Image::default(), vec![PathBuf::new()]);
+        while let Some(name) = waiting.pop() {
+            let path = disk.join(&name);
+            let metadata = path.symlink_metadata()?;
+            let entry = if metadata.is_symlink() {
+                let target = fs::read_link(&path)?;
+                target
+                    .strip_prefix(disk)
+                    .map_or(Entry::Link(target.clone(), false), |rest| Entry::Link(rest.into(), true))
+            } else if metadata.is_file() {
+                let mut bytes = fs::read(&path)?;
+                bytes.truncate(bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1));
+                bytes.shrink_to_fit();
+                Entry::File(bytes, metadata.len())
+            } else if metadata.is_dir() {
+                for entry in fs::read_dir(&path)? {
+                    waiting.push(name.join(entry?.file_name()));
+                }
+                Entry::Folder
+            } else {
+                continue;
+            };
+            image.0.push((name, metadata.permissions(), entry));
+        }
+        Ok(image)
+    }
+
+    pub(super) fn write_to(&self, disk: &Path) -> io::Result<()> {
+        for (name, permissions, entry) in &self.0 {
+            let path = disk.join(name);
+            match entry {
+                Entry::Folder => fs::create_dir_all(&path)
+                    .and_then(|()| fs::set_permissions(&path, permissions.clone()))?,
+                Entry::File(bytes, length) => {
+                    let mut file = File::create(path)?;
+                    file.write_all(bytes)?;
+                    file.set_len(*length)?;
+                    file.set_permissions(permissions.clone())?;
+                }
+                Entry::Link(target, true) => symlink(disk.join(target), path)?,
+                Entry::Link(target, false) => symlink(target, path)?,
+            }
+        }
+        Ok(())
+    }
+}
