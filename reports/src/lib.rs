@@ -23,7 +23,7 @@ pub mod pages;
 pub use crate::data::{Distributions, Failure, Finding, MetricOverSeeds, Run};
 pub use crate::pages::atomic_write::ReportError;
 #[cfg(feature = "pictures")]
-pub use crate::pages::write_reports::{write_exploration, write_run};
+pub use crate::pages::write_reports::{write_exploration, write_exploration_with, write_run};
 
 // The paths of released versions.
 #[doc(hidden)]

@@ -157,7 +157,7 @@ impl External for Servers {
 
     fn caveat(&self) -> Option<&'static str> {
         Some(
-            "computing takes no simulated time, so correctness and timers are meaningful, and throughput and latency are not",
+            "Computing takes no simulated time: correctness and timers are meaningful, and throughput is not.",
         )
     }
 }

@@ -17,12 +17,13 @@ use crate::findings::findings;
 const SCENARIOS_MAX: usize = 8;
 
 /// Checks one seed of a campaign's scenarios for determinism. If there are many, checks an evenly spaced sample that
-/// includes the first and the last.
+/// includes the first and the last. Also states the limit of the model's results, if it has one.
 pub fn check_sample<'a>(
     scenarios: impl IntoIterator<Item = &'a ValidScenario>,
     seed: u64,
 ) -> Option<ExitCode> {
     let all: Vec<&ValidScenario> = scenarios.into_iter().collect();
+    all.iter().find_map(|loaded| loaded.scenario.model.caveat()).inspect(|caveat| say!("squall: {caveat}"));
     let count = all.len().min(SCENARIOS_MAX);
     let mut chosen = (0..count).map(|index| all[index * (all.len() - 1) / (count - 1).max(1)]);
     report(chosen.try_for_each(|loaded| determinism::sample(loaded, seed)))

@@ -122,7 +122,7 @@ fn write_recorded(
         checks: checks.map(|c| StoredCheck { name: c.name, verdict: c.verdict, detail: c.detail }).collect(),
         metrics: outcome.metrics.into_iter().collect(),
         replay,
-        about: loaded.scenario.about.trim().to_string(),
+        about: loaded.about(),
         as_expected,
         record: outcome.record,
     };

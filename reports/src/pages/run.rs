@@ -84,6 +84,14 @@ fn report(run: &Run<'_>, pictures: &[Picture]) -> Markup {
 /// Renders the HTML report of an exploration (one scenario, many seeds).
 #[must_use]
 pub fn exploration_page(input: &Distributions, pictures: &[&str]) -> String {
+    exploration_page_with(input, None, pictures)
+}
+
+pub(crate) fn exploration_page_with(
+    input: &Distributions,
+    caveat: Option<&str>,
+    pictures: &[&str],
+) -> String {
     let scenario = if input.scenario.is_empty() { "unnamed scenario" } else { &input.scenario };
     let title = format!("{scenario} · {}", count(input.seeds.len() as u64, "seed"));
     let failed = input.failures.len() as u64;
@@ -103,6 +111,7 @@ pub fn exploration_page(input: &Distributions, pictures: &[&str]) -> String {
     let body = html! {
         h1 { (title) }
         p class={ "verdict " (class) } { (text) }
+        @if let Some(caveat) = caveat { p { (caveat) } }
         (replay_command(&input.replay))
         @for svg in pictures { (figure(svg, None)) }
         (table("Failures", &["seed", "check", "why", "replay"], &rows, &[0]))

@@ -26,7 +26,7 @@ use crate::draw::paint::to_dark_theme;
 use crate::draw::text::count;
 use crate::pages::atomic_write::{PAGE, ReportError, make_folder, remove_stale, write_file};
 use crate::pages::player::Player;
-use crate::pages::run::{Picture, exploration_page, page_with_player, run_page};
+use crate::pages::run::{Picture, exploration_page_with, page_with_player, run_page};
 use crate::pages::study::{CampaignReport, write_campaign};
 
 /// Writes a run's charts as slides, in light and dark themes (`timeline.svg`, `timeline-dark.svg`). Creates `folder` if
@@ -113,6 +113,16 @@ fn write(
 /// # Errors
 /// Fails if a file cannot be written. Each file is written atomically.
 pub fn write_exploration(input: &Distributions, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
+    write_exploration_with(input, None, folder)
+}
+
+/// Like [`write_exploration`], with a sentence on the limit of the results.
+#[doc(hidden)]
+pub fn write_exploration_with(
+    input: &Distributions,
+    caveat: Option<&str>,
+    folder: &Path,
+) -> Result<Vec<PathBuf>, ReportError> {
     make_folder(folder)?;
     let mut pictures = vec![("distributions.svg", distributions(input))];
     match infection(input) {
@@ -120,7 +130,7 @@ pub fn write_exploration(input: &Distributions, folder: &Path) -> Result<Vec<Pat
         None => remove_stale(folder, "infection.svg")?,
     }
     let svgs: Vec<&str> = pictures.iter().map(|(_, svg)| svg.as_str()).collect();
-    let mut paths = vec![write_file(folder, PAGE, &exploration_page(input, &svgs))?];
+    let mut paths = vec![write_file(folder, PAGE, &exploration_page_with(input, caveat, &svgs))?];
     for (name, svg) in &pictures {
         paths.push(write_file(folder, name, svg)?);
     }

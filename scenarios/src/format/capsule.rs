@@ -153,7 +153,8 @@ impl Capsule {
 }
 
 fn binaries_of(scenario: &Scenario) -> BTreeMap<String, String> {
-    let binaries = scenario.model.external().into_iter().flat_map(|model| model.binaries(scenario.cluster.nodes));
+    let binaries =
+        scenario.model.external().into_iter().flat_map(|model| model.binaries(scenario.cluster.nodes));
     binaries.map(|(name, hash)| (name, format!("{hash:016x}"))).collect()
 }
 

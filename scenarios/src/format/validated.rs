@@ -116,6 +116,16 @@ impl ValidScenario {
         ValidScenario { name: name.to_string(), text, hash, ..ValidScenario::bare(scenario) }
     }
 
+    /// Returns the description for a report, followed by the model's caveat.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn about(&self) -> String {
+        let about = self.scenario.about.trim();
+        let with =
+            |caveat| format!("{}. {caveat}", about.trim_end_matches('.')).trim_start_matches(". ").into();
+        self.scenario.model.caveat().map_or_else(|| about.into(), with)
+    }
+
     /// Wraps a valid scenario for an internal run, without computing a name, text or hash.
     pub(crate) fn bare(scenario: Scenario) -> ValidScenario {
         ValidScenario {
@@ -217,7 +227,6 @@ fn warnings(scenario: &Scenario) -> Vec<String> {
     found.extend(unrepeatable.map(|reason| {
         format!("the programs run on the wall clock, so this run is not reproducible: {reason}")
     }));
-    found.extend(scenario.model.external().and_then(|model| model.caveat()).map(String::from));
     let cluster = scenario.cluster.machines();
     for (i, line) in scenario.faults.iter().enumerate() {
         let reason = model.doubtful_fault(&cluster, &line.fault);

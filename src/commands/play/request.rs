@@ -92,7 +92,7 @@ fn play(world: &World, from: Option<Time>) -> Result<String, String> {
         findings: &findings,
         metrics: &metrics,
         replay: &command("replay"),
-        about: loaded.scenario.about.trim(),
+        about: &loaded.about(),
         as_expected: Some(as_expected),
         ..reports::Run::of(&record)
     };

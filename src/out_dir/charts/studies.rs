@@ -50,7 +50,8 @@ pub fn write_exploration(loaded: &ValidScenario, found: &Exploration, dir: &Path
         curves: finished.iter().filter_map(|(_, summary)| summary.curve.clone()).collect(),
         replay: format!("{} explore {}{sets} --seeds {seeds}", program(), file_argument(&loaded.name)),
     };
-    reports::write_exploration(&distributions, dir).context("cannot write the pictures")?;
+    reports::write_exploration_with(&distributions, loaded.scenario.model.caveat(), dir)
+        .context("cannot write the pictures")?;
     Ok(())
 }
 

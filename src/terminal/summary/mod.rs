@@ -34,7 +34,7 @@ pub fn summary(loaded: &ValidScenario, outcome: &Outcome, options: &SummaryOptio
     let colour = colour::is_enabled();
     let seed = outcome.record.seed;
     let header = loaded.opening();
-    let heading = format!("{} · seed {seed}\n{}", loaded.name, loaded.scenario.about.trim());
+    let heading = format!("{} · seed {seed}\n{}", loaded.name, loaded.about());
     let mut text = format!("{}\n", heading.trim_end());
     text.push_str(&key_moments(outcome));
     // Skip the hints from the file's header comment if the scenario was modified, because they may not apply.

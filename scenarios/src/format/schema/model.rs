@@ -193,6 +193,13 @@ impl ModelSpec {
         self.model.external()
     }
 
+    /// Returns the limit of this model's results that every report states, as a sentence.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn caveat(&self) -> Option<&'static str> {
+        self.external()?.caveat()
+    }
+
     pub(crate) fn get(&self) -> &dyn AnyModel {
         &*self.model
     }

@@ -32,7 +32,8 @@ pub(super) fn crash_at_reply(scenario: &Scenario, rng: &mut Rng) -> Option<Plann
     let start = faults_from(scenario);
     let from = rounded(start + SimDuration(rng.below((scenario.run.duration.0 - start.0).max(1)))).max(start);
     let times = 1 + rng.below(RESTARTS_MAX.into()) as u32;
-    let when = Trigger::On { event: TriggerCondition::Answers, after: SimDuration::ZERO, skip: 0, times, from };
+    let when =
+        Trigger::On { event: TriggerCondition::Answers, after: SimDuration::ZERO, skip: 0, times, from };
     let target = if rng.chance(0.6) { Target::Cause } else { Target::All };
     let down = duration(SimDuration::ms(10), SimDuration::secs(1), rng);
     Some(PlannedFault::new(when, target, Fault::Crash(Crash::LoseUnsynced)).lasting(down))
@@ -56,7 +57,9 @@ pub(super) fn fit(base: &Scenario, run: &mut Scenario) {
             }
             match &mut line.when {
                 Trigger::On { times, .. } => *times = RESTARTS_MAX.min(*times),
-                Trigger::Every { gap: Distribution::Exponential { mean }, .. } => *mean = RESTART_GAP_MIN.max(*mean),
+                Trigger::Every { gap: Distribution::Exponential { mean }, .. } => {
+                    *mean = RESTART_GAP_MIN.max(*mean)
+                }
                 _ => {}
             }
         }

@@ -113,8 +113,12 @@ impl Program {
             return Ok(Outcome::Return(result));
         }
         let mut words = self.tracee().read_words(buffer, stat::WORDS)?;
-        words[stat::INODE] = self.files.inode(words[stat::DEVICE], words[stat::INODE]);
-        words[stat::DEVICE] = 1;
+        // MariaDB skips its syncs for a log that is on the device of `/dev/shm`.
+        let file = (words[stat::DEVICE], words[stat::INODE]);
+        let is_in_memory =
+            self.seat.as_ref().is_some_and(|seat| seat.machine.lock().in_memory.contains(&file));
+        (words[stat::DEVICE], words[stat::INODE]) =
+            (1 + u64::from(is_in_memory), self.files.inode(file.0, file.1));
         if self.seat.is_some() && words[stat::MODE] >> 32 == rustix::process::geteuid().as_raw().into() {
             let user = u64::from(USER_ID);
             (words[stat::MODE], words[stat::GROUP]) = (user << 32 | words[stat::MODE] << 32 >> 32, user);
@@ -200,6 +204,8 @@ impl Program {
         let without_waiting = match command as i32 {
             libc::F_SETLKW => libc::F_SETLK,
             libc::F_OFD_SETLKW => libc::F_OFD_SETLK,
+            // nginx requires this, but does not rely on the signals.
+            libc::F_SETOWN if self.seat.is_some() => return Ok(Outcome::Return(0)),
             // These would send signals to a real process id.
             libc::F_SETOWN | libc::F_SETLEASE | libc::F_NOTIFY | F_SETOWN_EX => {
                 return Err(Errno::EINVAL.into());

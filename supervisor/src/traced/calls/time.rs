@@ -12,6 +12,8 @@ use crate::traced::tracee::{Result, TIMESPEC};
 /// A thread may make this many calls in a row that find nothing to do, before each takes time.
 const FREE_SPINS: u32 = 8;
 const BACKOFF_NS_MAX: u64 = 5_000_000;
+/// On a machine, a sleep lasts this much longer, as it does under Linux's default timer slack.
+const TIMER_SLACK_NS: u64 = 50_000;
 
 /// A way of waiting without blocking.
 #[derive(Clone, Copy)]
@@ -35,7 +37,10 @@ impl Program {
         match (is_absolute, time) {
             (true, _) => self.set_deadline(Some(Deadline::at(clock, time))),
             (false, 0) => self.back_off(Spin::Clock),
-            (false, _) => self.set_deadline(Some(self.clock.after(time))),
+            (false, _) => {
+                let slack = if self.seat.is_some() { TIMER_SLACK_NS } else { 0 };
+                self.set_deadline(Some(self.clock.after(time.saturating_add(slack))));
+            }
         }
         if self.call().is_interrupted && !self.is_due() && !is_absolute {
             self.tracee().write_time(left, self.time_left(), TIMESPEC)?;

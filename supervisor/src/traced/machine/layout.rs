@@ -1,9 +1,11 @@
 //! The real folders behind a machine's writable folders, and its own files in `/etc`.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::io;
 use std::net::Ipv4Addr;
 use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use crate::traced::calls::FOLDER;
@@ -124,9 +126,14 @@ impl Layout {
         }
     }
 
-    pub(super) fn clear_memory(&self) -> io::Result<()> {
-        fs::remove_dir_all(self.root.join("memory"))?;
-        self.create_folders()
+    /// Empties the folders in memory, and returns the device and inode of each.
+    pub(super) fn clear_memory(&self) -> io::Result<BTreeSet<(u64, u64)>> {
+        let memory = self.root.join("memory");
+        fs::remove_dir_all(&memory)?;
+        self.create_folders()?;
+        fs::read_dir(memory)?
+            .map(|entry| entry?.metadata().map(|folder| (folder.dev(), folder.ino())))
+            .collect()
     }
 
     fn create_folders(&self) -> io::Result<()> {

@@ -33,6 +33,8 @@ pub struct Machine {
 pub(super) struct Kernel {
     pub(super) network: Network,
     pub(super) disk: Disk,
+    /// The real device and inode of each file in `/dev/shm` and `/run`.
+    pub(super) in_memory: BTreeSet<(u64, u64)>,
     /// The number of programs that have started.
     programs: u32,
     /// The programs for which something has happened since their last step.
@@ -59,6 +61,7 @@ impl Machine {
         let kernel = Kernel {
             network: Network::new(&layout, 0),
             disk: Disk::new(layout.clone())?,
+            in_memory: layout.clear_memory()?,
             programs: 0,
             woken: BTreeSet::new(),
             neighbours: BTreeSet::new(),
@@ -103,8 +106,9 @@ impl Machine {
     /// # Errors
     /// If the real disk fails.
     pub fn lose_power(&self, loss: PowerLoss) -> io::Result<()> {
-        self.lock().disk.lose_power(loss)?;
-        self.layout.clear_memory()
+        let mut kernel = self.lock();
+        kernel.in_memory = self.layout.clear_memory()?;
+        kernel.disk.lose_power(loss)
     }
 
     /// Sets whether files cannot grow.

@@ -138,6 +138,12 @@ impl Program {
             && (metadata.is_dir() || metadata.nlink() == 1)
         {
             self.files.renumber(&metadata);
+            let (file, in_memory) = ((metadata.dev(), metadata.ino()), &mut self.machine().lock().in_memory);
+            if place == Place::Memory {
+                in_memory.insert(file)
+            } else {
+                in_memory.remove(&file)
+            };
         }
         if place == Place::Disk {
             self.machine().lock().disk.record(Change::Create(real));
