@@ -47,7 +47,9 @@ const CODE: &[&str] = &[
     "scenarios",
     "reports",
     "supervisor",
+    "transport",
     "programs/src",
+    "servers/src",
     "tests",
     "xtask",
 ];
@@ -132,11 +134,13 @@ fn crates_depend_one_way() {
     let allowed: &[(&str, &[&str])] = &[
         ("files", &[]),
         ("derive", &[]),
-        ("supervisor", &[]),
+        ("transport", &[]),
+        ("supervisor", &["transport"]),
         ("sim-core", &["files", "squall-derive"]),
         ("models", &["sim-core"]),
         ("checks/squall-checks", &["files", "sim-core"]),
-        ("scenarios", &["files", "models", "checks", "sim-core", "programs"]),
+        ("scenarios", &["files", "models", "checks", "sim-core", "programs", "servers"]),
+        ("servers", &["models", "checks", "sim-core", "programs", "supervisor", "transport"]),
         ("programs", &["models", "checks", "sim-core", "supervisor"]),
         ("reports", &["checks", "sim-core", "squall-player"]),
         ("player", &[]),
@@ -153,6 +157,8 @@ fn crates_depend_one_way() {
         "squall-player",
         "supervisor",
         "programs",
+        "servers",
+        "transport",
     ];
     let mut complaints = Vec::new();
     for (name, arrows) in allowed {

@@ -5,5 +5,6 @@ mod determinism;
 mod harness;
 mod hosts;
 mod limits;
+mod machines;
 mod spawning;
 mod waits;

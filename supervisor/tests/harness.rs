@@ -45,7 +45,11 @@ impl Node {
 
     /// Returns a case of `cases.py` in virtual time, or nothing if this machine cannot run it.
     pub fn python(case: &str) -> Option<Node> {
-        let script = format!("{}/tests/programs/cases.py", env!("CARGO_MANIFEST_DIR"));
+        Node::script("cases.py", case)
+    }
+
+    pub fn script(name: &str, case: &str) -> Option<Node> {
+        let script = format!("{}/tests/programs/{name}", env!("CARGO_MANIFEST_DIR"));
         has_virtual_time().then(python)?.map(|python| Node::new(python, &["-S", &script, case]))
     }
 

@@ -15,6 +15,8 @@ mod programs;
 mod puzzles;
 mod regressions;
 mod server;
+#[cfg(feature = "programs")]
+mod servers;
 mod service_output;
 mod stale_capsules;
 mod stopping_hunt;

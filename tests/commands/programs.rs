@@ -53,7 +53,7 @@ impl Project {
 }
 
 /// Returns whether the supervisor works here, and says so if a test is skipped.
-fn has_virtual_time(test: &str) -> bool {
+pub fn has_virtual_time(test: &str) -> bool {
     let program =
         scenarios::programs::Program::new(String::new(), scenarios::programs::MaelstromWorkload::Echo);
     let reason = models::interface::external::External::unrepeatable(&program);

@@ -8,7 +8,9 @@ use xshell::{Shell, cmd};
 
 use crate::lanes::{self, Job};
 use crate::project::{self, RUN_COMMAND, root};
-use crate::{browser, cluster, compat, editor, engine, examples, nodes, packages, readers, scripts, wheel};
+use crate::{
+    browser, cluster, compat, editor, engine, examples, nodes, packages, readers, scripts, servers, wheel,
+};
 
 #[derive(Args)]
 pub struct Options {
@@ -53,6 +55,8 @@ enum Step {
     Products,
     /// Lints of the starter nodes and the test programs, and a sample of their runs under the supervisor
     Nodes,
+    /// A sample of the scenarios of etcd and Redis
+    Servers,
     /// The player in a browser
     Browser,
     /// Instructions and peak memory against their baseline, and the answers of the peers
@@ -141,6 +145,7 @@ impl Step {
             }
             Step::Products => check_products(sh, &squall()?)?,
             Step::Nodes => nodes::run(sh, &squall()?, &nodes::Options::quick())?,
+            Step::Servers => servers::run(sh, &squall()?, &servers::Options::quick())?,
             Step::Wheel => check_python(sh)?,
             Step::Commands => compat::check_commands(sh, &squall()?, true)?,
             Step::Packages => packages::install_from_sources(sh)?,

@@ -23,7 +23,9 @@ mod project;
 mod readers;
 mod scripts;
 mod semver;
+mod servers;
 mod site;
+mod testbed;
 mod wheel;
 
 use std::path::PathBuf;
@@ -104,6 +106,16 @@ enum Task {
         #[command(flatten)]
         options: nodes::Options,
     },
+    /// Test the scenarios of real servers: determinism, false alarms, known losses and speed
+    ///
+    /// Requires Linux on x86-64, python3 with pip, and the Debian packages that the scenarios name. Started as root, it
+    /// runs Squall as the user nobody.
+    Servers {
+        #[command(flatten)]
+        binary: Binary,
+        #[command(flatten)]
+        options: servers::Options,
+    },
     /// Install Squall from packages, a git address and a wheel, and run each installation
     ///
     /// Run it in a clean checkout, after `cargo xtask engine` and `cargo build --release`.
@@ -172,6 +184,7 @@ fn main() -> Result<()> {
         Task::Cluster { binary, inside: None } => cluster::run(sh, &binary.path(sh)?),
         Task::Cluster { binary, inside: Some(folder) } => cluster::run_inside(sh, &binary.path(sh)?, &folder),
         Task::Nodes { binary, options } => nodes::run(sh, &binary.path(sh)?, &options),
+        Task::Servers { binary, options } => servers::run(sh, &binary.path(sh)?, &options),
         Task::Packages => packages::install_from_sources(sh).and_then(|()| wheel::check(sh)),
         Task::Examples { cargo_args } => examples::run(sh, &cargo_args),
         Task::Compat(options) => compat::run(sh, &options),

@@ -2,8 +2,7 @@
 
 use anyhow::{Context, Result};
 
-use super::cpu;
-use super::testbed::Testbed;
+use crate::testbed::{Testbed, cpu};
 
 pub fn run(testbed: &Testbed, programs: &[&(&str, &str)], quick: bool) -> Result<()> {
     // The quick sample only shows that the benchmark works.

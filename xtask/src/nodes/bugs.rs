@@ -4,8 +4,8 @@ use std::time::Instant;
 
 use anyhow::{Context, Result, bail, ensure};
 
-use super::cpu;
-use super::testbed::Testbed;
+use crate::testbed::Testbed;
+use crate::testbed::cpu;
 
 const BUGS_PROGRAM: &str = "nodes/python/bugs.py";
 const SEEDS_TO_FIND: u32 = 100;

@@ -1,13 +1,10 @@
 //! Repeats one test of each runtime under different loads, and requires a single fingerprint.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
-use std::{hint, thread};
 
 use anyhow::{Context, Result, ensure};
 
-use super::testbed::Testbed;
+use crate::testbed::{Testbed, beside_busy_loop};
 
 /// With two seeds, two jobs really run at once.
 const TEST: &str = "test -w broadcast --node-count 3 --topology line --time-limit 2 --rate 20 --latency 5 \
@@ -16,9 +13,6 @@ const TEST: &str = "test -w broadcast --node-count 3 --topology line --time-limi
 /// The number of jobs, and whether a busy loop runs. The quick sample has the first two, since the
 /// gate is busy enough.
 const CONDITIONS: [(u32, bool); 4] = [(1, false), (2, false), (1, true), (2, true)];
-
-/// The busy loop ends after this time even if Squall hangs.
-const BUSY_MAX: Duration = Duration::from_secs(60);
 
 pub fn run(testbed: &Testbed, programs: &[&(&str, &str)], quick: bool) -> Result<()> {
     let runs = if quick { 2 } else { 20 };
@@ -42,18 +36,4 @@ pub fn run(testbed: &Testbed, programs: &[&(&str, &str)], quick: bool) -> Result
     }
     ensure!(differences.is_empty(), "`squall {TEST}` is not deterministic\n{}", differences.join("\n"));
     Ok(())
-}
-
-fn beside_busy_loop<T>(work: impl FnOnce() -> T) -> T {
-    let (start, is_done) = (Instant::now(), AtomicBool::new(false));
-    thread::scope(|scope| {
-        scope.spawn(|| {
-            while !is_done.load(Ordering::Relaxed) && start.elapsed() < BUSY_MAX {
-                hint::spin_loop();
-            }
-        });
-        let result = work();
-        is_done.store(true, Ordering::Relaxed);
-        result
-    })
 }

@@ -2,10 +2,9 @@
 
 mod bench;
 mod bugs;
-mod cpu;
+mod build;
 mod determinism;
 mod lint;
-mod testbed;
 
 use std::path::Path;
 
@@ -13,7 +12,7 @@ use anyhow::Result;
 use clap::{Args, ValueEnum};
 use xshell::Shell;
 
-use testbed::Testbed;
+use crate::testbed::Testbed;
 
 /// The name of each runtime, and its broadcast node that gossips every 100 ms, as a path in the testbed.
 const GOSSIP: [(&str, &str); 7] = [
@@ -70,7 +69,7 @@ impl Options {
 }
 
 pub fn run(sh: &Shell, squall: &Path, options: &Options) -> Result<()> {
-    let _environment = testbed::compiler_environment(sh);
+    let _environment = build::compiler_environment(sh);
     if options.includes(Part::Lint) {
         lint::run(sh)?;
     }
@@ -80,7 +79,8 @@ pub fn run(sh: &Shell, squall: &Path, options: &Options) -> Result<()> {
     let (gossip, cases) =
         (options.select(&GOSSIP, |(_, program)| program), options.select(bugs::CASES, |case| case.program));
     anyhow::ensure!(gossip.len() + cases.len() > 0, "no program's path contains {:?}", options.program);
-    let testbed = Testbed::new(sh, squall, options.quick)?;
+    let testbed =
+        Testbed::new(sh, squall, |work| build::run(sh, work, if options.quick { "dev" } else { "release" }))?;
     if options.includes(Part::Determinism) {
         determinism::run(&testbed, &gossip, options.quick)?;
     }

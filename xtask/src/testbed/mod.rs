@@ -1,19 +1,23 @@
-//! A temporary folder with Squall and the built programs, in which Squall runs without root.
+//! A temporary folder with Squall and the programs to test, in which Squall runs without root.
+
+pub mod cpu;
 
 use std::ffi::OsString;
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
-use std::{env, fs};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+use std::{env, hint, thread};
 
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 use tempfile::TempDir;
-use xshell::{PushEnv, Shell, cmd};
-
-use crate::project;
+use xshell::{Shell, cmd};
 
 /// The user and group `nobody`.
 const NOBODY: u32 = 65534;
+/// The busy loop ends after this time even if Squall hangs.
+const BUSY_MAX: Duration = Duration::from_secs(60);
 
 pub struct Testbed {
     folder: TempDir,
@@ -22,23 +26,12 @@ pub struct Testbed {
     path: OsString,
 }
 
-/// Sends the output of Cargo and Go to `target/nodes`, and makes Go independent of git and of a C compiler.
-pub fn compiler_environment(sh: &Shell) -> [PushEnv<'_>; 4] {
-    let target = project::target_dir(sh, "target").join("nodes");
-    [
-        sh.push_env("CARGO_TARGET_DIR", &target),
-        sh.push_env("GOCACHE", target.join("go")),
-        sh.push_env("GOFLAGS", "-buildvcs=false"),
-        sh.push_env("CGO_ENABLED", "0"),
-    ]
-}
-
 impl Testbed {
     /// Copies everything, because `nobody` may have no access to the repository, or to the `TMPDIR` of root.
-    pub fn new(sh: &Shell, squall: &Path, quick: bool) -> Result<Testbed> {
+    pub fn new(sh: &Shell, squall: &Path, fill: impl FnOnce(&Path) -> Result<()>) -> Result<Testbed> {
         let folder = tempfile::tempdir_in("/tmp")?;
         let work = folder.path();
-        build(sh, work, if quick { "dev" } else { "release" })?;
+        fill(work)?;
         sh.copy_file(squall, work.join("squall"))?;
         cmd!(sh, "chmod -R a+rX {work}").quiet().run()?;
         let user = (cmd!(sh, "id -u").read()? == "0").then_some(NOBODY);
@@ -51,11 +44,11 @@ impl Testbed {
         Ok(Testbed { folder, user, path })
     }
 
-    /// Returns a command of Squall that prints JSON. Spaces separate the arguments.
+    /// Returns a command of Squall that prints JSON. The arguments have a shell's quotes.
     pub fn command(&self, arguments: &str) -> Command {
         let work = self.folder.path();
         let mut command = Command::new(work.join("squall"));
-        command.args(arguments.split_whitespace()).arg("--json").current_dir(work).stdin(Stdio::null());
+        command.args(shlex::Shlex::new(arguments)).arg("--json").current_dir(work).stdin(Stdio::null());
         command.env_clear().env("PATH", &self.path).env("HOME", work);
         #[cfg(unix)]
         if let Some(user) = self.user {
@@ -94,23 +87,16 @@ fn document(arguments: &str, output: &Output) -> Result<Value> {
     Ok(document)
 }
 
-/// Copies the scripts to `work`, and builds the other programs beside their sources there.
-fn build(sh: &Shell, work: &Path, profile: &str) -> Result<()> {
-    cmd!(sh, "cp -r programs/starter programs/nodes {work}").run()?;
-    for module in ["starter/go", "nodes/go"] {
-        let _folder = sh.push_dir(work.join(module));
-        cmd!(sh, "go build -trimpath -o bin/ ./...").run()?;
-    }
-    cmd!(sh, "cc -O2 -Wall -Wextra -Werror -pthread -o {work}/nodes/c/gossip programs/nodes/c/gossip.c")
-        .run()?;
-    cmd!(
-        sh,
-        "cargo build --quiet --locked --profile {profile} --manifest-path programs/nodes/rust/Cargo.toml"
-    )
-    .run()?;
-    let built = project::target_dir(sh, "target").join(profile.replace("dev", "debug"));
-    for program in ["gossip-threads", "gossip-tokio"] {
-        fs::copy(built.join(program), work.join("nodes/rust").join(program))?;
-    }
-    Ok(())
+pub fn beside_busy_loop<T>(work: impl FnOnce() -> T) -> T {
+    let (start, is_done) = (Instant::now(), AtomicBool::new(false));
+    thread::scope(|scope| {
+        scope.spawn(|| {
+            while !is_done.load(Ordering::Relaxed) && start.elapsed() < BUSY_MAX {
+                hint::spin_loop();
+            }
+        });
+        let result = work();
+        is_done.store(true, Ordering::Relaxed);
+        result
+    })
 }

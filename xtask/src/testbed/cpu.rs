@@ -8,7 +8,7 @@ use std::{fs, thread};
 use anyhow::{Context, Result};
 use serde_json::Value;
 
-use super::testbed::{self, Testbed};
+use super::Testbed;
 
 /// The unit of times in `/proc`, which is the same on every x86-64 Linux.
 const TICKS_PER_SECOND: f64 = 100.0;
@@ -36,7 +36,7 @@ pub fn measure(testbed: &Testbed, arguments: &str) -> Result<(Value, CpuSeconds)
         thread::sleep(Duration::from_millis(50));
     };
     let output = Output { status: child.wait()?, stdout: contents(stdout)?, stderr: contents(stderr)? };
-    Ok((testbed::passed(arguments, &output)?, cpu))
+    Ok((super::passed(arguments, &output)?, cpu))
 }
 
 /// Parses `/proc/PID/stat`, whose fields 14 to 17 are the user and system times of a process and of its children.
