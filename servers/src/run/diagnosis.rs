@@ -37,7 +37,13 @@ impl Diagnosis {
         let (name, what) = match end {
             End::Exited(status) => (CRASH, format!("exited with status {status}")),
             End::Killed { signal } => (CRASH, format!("crashed with {signal}")),
-            End::Cpu => ("spin", format!("reached the limit of CPU time without waiting{}", raise("cpu"))),
+            End::Cpu => (
+                "spin",
+                format!(
+                    "reached the limit of CPU time without waiting, as a thread does that spins until another runs{}",
+                    raise("cpu")
+                ),
+            ),
             End::Memory => ("memory", format!("reached the limit of memory{}", raise("memory"))),
             End::Output => ("output", "writes its log without a pause".into()),
             End::Unsupported { call } => {
