@@ -219,7 +219,7 @@ fn the_built_in_clients_run_every_workload() {
                 &clients,
                 &workload,
                 &checks,
-                "expect=Pass",
+                "expect=Holds",
                 "faults=[]",
                 "run=(duration: \"2s\", drain: \"1s\")",
             ];

@@ -17,7 +17,7 @@ const SERVERS: [&str; 5] = ["etcd", "redis-sentinel", "nats-jetstream", "postgre
 const SOUND: [&str; 4] = [
     "etcd",
     "etcd --set cluster.nodes=1",
-    r#"redis-everysec --set 'model.Servers.groups[0].files={"redis.conf":"appendfsync always"}' --set expect=Pass"#,
+    r#"redis-everysec --set 'model.Servers.groups[0].files={"redis.conf":"appendfsync always"}' --set expect=Holds"#,
     "postgres",
 ];
 
@@ -167,7 +167,7 @@ fn benchmark(testbed: &Testbed, scenarios: &[&str], seconds: u32) -> Result<()> 
     for scenario in scenarios {
         let steady = format!(
             "{scenario} --set faults=[] --set 'run=(duration: \"{seconds}s\")' --set clients[0].stop={seconds}s \
-             --set checks=[Answered] --set expect=Pass"
+             --set checks=[Answered] --set expect=Holds"
         );
         let has_final_reads = UNSOUND.contains(scenario);
         let last =
