@@ -21,6 +21,10 @@ impl Host {
         match *self {}
     }
 
+    pub(crate) fn total_failure(&self) -> Option<String> {
+        match *self {}
+    }
+
     pub(crate) fn last_line(&self) -> Option<&str> {
         match *self {}
     }

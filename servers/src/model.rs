@@ -8,7 +8,9 @@ use models::{Cluster, Delays, Model, NodeState, StateView};
 use programs::{MaelstromWorkload, Program, consent};
 use sim_core::clients::Refiner;
 use sim_core::records::terminology::MethodNames;
-use sim_core::{Call, ClientConfig, ConfigError, Crash, Fault, NodeGroup, Observer, Step, Value, Violation};
+use sim_core::{
+    Call, ClientConfig, ConfigError, Crash, Fault, NodeGroup, Observer, Peer, Step, Value, Violation,
+};
 
 use crate::bank::Transfers;
 use crate::config::{ServerClient, ServerWorkload, Servers, invalid};
@@ -109,6 +111,11 @@ impl Model for Servers {
 
     fn offers(&self, call: &Call) -> bool {
         Function::of(call, self.workload).is_some_and(|function| self.has_request(function))
+    }
+
+    fn final_marks<'n>(mut nodes: impl Iterator<Item = (Peer, &'n Host)>) -> Vec<(&'static str, u64)> {
+        let reason = nodes.find_map(|(_, host)| host.total_failure());
+        reason.map(|reason| (programs::intern(&format!("no success: {reason}")), 1)).into_iter().collect()
     }
 
     fn external(&self) -> Option<&dyn External> {

@@ -82,9 +82,9 @@ pub(crate) fn check_expression(source: &str, known: &[&str]) -> Result<(), Strin
 /// Says that `name` is none of the `known` names of its kind, and which is closest.
 pub(crate) fn unknown(kind: &str, name: &str, known: &[&str]) -> String {
     let distance = |other: &&&str| strsim::damerau_levenshtein(name, other);
-    let near = known.iter().min_by_key(distance).filter(|near| distance(near) <= 2.max(name.len() / 3));
-    let hint = near
-        .map_or_else(|| format!("there are {}", known.join(", ")), |near| format!("did you mean `{near}`?"));
+    let near = known.iter().min_by_key(distance).filter(|near| distance(near) <= 1.max(name.len() / 3));
+    let all = format!("there are {}", known.join(", "));
+    let hint = near.map_or(all, |near| format!("did you mean `{near}`?"));
     format!("there is no {kind} `{name}`; {hint}")
 }
 

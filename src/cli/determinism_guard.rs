@@ -29,6 +29,13 @@ pub fn check_sample<'a>(
     report(chosen.try_for_each(|loaded| determinism::sample(loaded, seed)))
 }
 
+/// Prints the notes of a scenario that starts programs. They say when a capsule was saved with other binaries.
+pub fn warn_of_binaries(loaded: &ValidScenario) {
+    if loaded.scenario.model.external().is_some() {
+        loaded.notes.iter().for_each(|note| say!("squall: {note}"));
+    }
+}
+
 /// Reruns each capsule (a saved scenario and seed) and checks that the run gives the stored result.
 pub fn confirm<'a>(capsules: impl IntoIterator<Item = &'a Capsule>) -> Option<ExitCode> {
     report(capsules.into_iter().try_for_each(determinism::confirm))

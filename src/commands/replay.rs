@@ -91,10 +91,8 @@ pub fn replay(args: &ReplayArgs) -> Result<ExitCode, CliError> {
     };
     let seed = args.seed.unwrap_or(capsule.seed);
     say!("squall: {} with seed {seed}", capsule.loaded.name);
-    if capsule.loaded.scenario.model.external().is_some() {
-        let notes = capsule.loaded.notes.iter().map(String::as_str);
-        notes.chain(capsule.loaded.scenario.model.caveat()).for_each(|note| say!("squall: {note}"));
-    }
+    crate::cli::determinism_guard::warn_of_binaries(&capsule.loaded);
+    capsule.loaded.scenario.model.caveat().inspect(|caveat| say!("squall: {caveat}"));
     if let Some(line) = args.why {
         let lines = past(&capsule.loaded, seed, line).map_err(cli_error)?;
         let text =

@@ -46,7 +46,7 @@ impl Pair {
             let (mut packets, mut times) = (Vec::new(), Vec::new());
             for (index, (process, wake_at)) in processes.iter_mut().enumerate().rev() {
                 let machine = &self.machines[index];
-                machine.with_stack(|stack| stack.advance(Duration::from_nanos(now)));
+                machine.advance(Duration::from_nanos(now)).unwrap();
                 if process.is_woken() || wake_at.is_some_and(|time| time <= now) {
                     let step = process.step(at(now), b"");
                     output.extend([step.stdout, step.stderr].concat());
@@ -80,6 +80,8 @@ impl Pair {
     }
 }
 
+const VOLATILE: [&str; 9] =
+    ["plain", "append", "o_trunc", "mmap", "truncate", "fallocate", "unlink", "moved", "replaced"];
 const DURABLE: [&str; 8] =
     ["sync", "fsync", "fdatasync", "o_sync", "o_dsync", "msync", "pwritev", "replaced"];
 
@@ -95,14 +97,25 @@ fn every_way_to_sync_survives_a_power_loss_unless_the_disk_lies() {
 
 #[test]
 fn a_power_loss_takes_back_every_other_change() {
-    let names =
-        ["plain", "append", "o_trunc", "mmap", "truncate", "fallocate", "unlink", "moved", "replaced"];
-    let pair = Pair::new(&names);
+    let pair = Pair::new(&VOLATILE);
     let Some(_) = pair.run(&["volatile"]) else { return };
-    names.iter().for_each(|name| assert_ne!(pair.text(name), "old", "{name}"));
+    VOLATILE.iter().for_each(|name| assert_ne!(pair.text(name), "old", "{name}"));
     pair.machines[0].lose_power(PowerLoss::Clean).unwrap();
-    names.iter().for_each(|name| assert_eq!(pair.text(name), "old", "{name}"));
+    VOLATILE.iter().for_each(|name| assert_eq!(pair.text(name), "old", "{name}"));
     assert!(!pair.machines[0].folder().join("folder").exists());
+}
+
+#[test]
+fn names_are_durable_after_5_s_and_data_after_35_s_without_a_sync() {
+    for (seconds, expected) in
+        [(4, ["old", "old", "old"]), (6, ["absent", "old", "old"]), (36, ["absent", "new", "new"])]
+    {
+        let pair = Pair::new(&VOLATILE);
+        let Some(_) = pair.run(&["volatile"]) else { return };
+        pair.machines[0].advance(Duration::from_secs(seconds)).unwrap();
+        pair.machines[0].lose_power(PowerLoss::Clean).unwrap();
+        assert_eq!(["unlink", "plain", "mmap"].map(|name| pair.text(name)), expected);
+    }
 }
 
 #[test]

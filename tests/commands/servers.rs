@@ -232,3 +232,42 @@ fn the_built_in_clients_run_every_workload() {
         }
     }
 }
+
+#[test]
+fn a_cluster_that_serves_nothing_says_why() {
+    let Some(project) = Project::new("nothing") else { return };
+    for (set, reason) in [
+        (r#"model.Servers.groups[0].ready=Log("typo")"#, "no success: the server is not ready"),
+        ("model.Servers.client=Redis()", "failed: connection refused"),
+    ] {
+        assert_says(&project.squall("run file.ron", &[set]), 1, reason);
+    }
+}
+
+#[test]
+fn shards_merge_and_the_capsule_of_a_crash_replays() {
+    let Some(project) = Project::new("campaigns") else { return };
+    for shard in 0..2 {
+        assert_eq!(
+            code(
+                &project.squall(&format!("explore file.ron --seeds 2 --shard {shard}/2 --out {shard}"), &[])
+            ),
+            0
+        );
+    }
+    assert_says(&project.squall("merge 0 1", &[]), 0, "2 runs");
+    project.write_server("echo up; sleep 0.5; exit 3");
+    assert_says(&project.squall("hunt file.ron --first --out found", &[]), 1, "crash");
+    assert_says(&project.squall("replay found/crash.capsule", &[]), 0, "matches the stored one");
+}
+
+#[test]
+fn yaml_keeps_the_text_of_commands_and_files() {
+    let Some(project) = Project::new("yaml") else { return };
+    for name in ["server/etcd", "server/zookeeper"] {
+        assert_says(&project.squall(&format!("new {name}.yaml --from {name}"), &[]), 0, "--allow-programs");
+        let data =
+            |file: &str| json(&project.squall(&format!("show {file} --format json"), &[]))["model"].take();
+        assert_eq!(data(&format!("{name}.yaml")), data(name));
+    }
+}

@@ -11,7 +11,7 @@ use checks::{Check, Finished};
 use serde::{Deserialize, Serialize};
 use sim_core::records::terminology::MethodNames;
 use sim_core::types::number::counted;
-use sim_core::{Call, Describe, Entry, MicroOp, Record, Value};
+use sim_core::{Call, Describe, Entry, MicroOp, Outcome, Reason, Record, Value};
 
 use crate::workload::kafka;
 pub use final_reads::{FinalSum, RECOVERY, SetFull};
@@ -80,7 +80,10 @@ fn first_failure(record: &Record, kind: &str) -> String {
         return String::new();
     };
     let fate = entry.answered_by.map_or_else(
-        || "got no reply in time".into(),
+        || match entry.outcome {
+            Outcome::Failed(Reason::Rejected | Reason::Unreachable) => "was rejected".into(),
+            _ => "got an error, or no reply in time".into(),
+        },
         |node| format!("got an error or no result from {}", record.name_of(node)),
     );
     let (request, at) = (names.describe(&entry.operation), entry.invoked.as_secs_f64());

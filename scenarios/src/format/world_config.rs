@@ -415,7 +415,9 @@ fn validate_checks(scenario: &Scenario) -> Result<(), InvalidSetting> {
         names.push(check.name());
     }
     if let Expect::Violates { check, share } = &scenario.expect {
-        if !names.contains(check) {
+        let is_of_program =
+            check == models::interface::external::CHECK && scenario.model.external().is_some();
+        if !names.contains(check) && !is_of_program {
             let message =
                 format!("check: this scenario has no check \"{check}\"; use one of {}", names.join(", "));
             return Err(InvalidSetting { error: ConfigError { path: "expect".into(), message }, names });

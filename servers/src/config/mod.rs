@@ -124,7 +124,7 @@ pub enum ServerWorkload {
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct ServerLimits {
-    /// Real CPU time that a command may use before it waits again. Default: 60s.
+    /// Real CPU time that a command may use before it waits again. Default: 20s.
     pub cpu: SimDuration,
     /// Resident memory of a command's processes. Default: 2GB.
     pub memory: Bytes,
@@ -137,7 +137,7 @@ pub struct ServerLimits {
 impl Default for ServerLimits {
     fn default() -> ServerLimits {
         let time = SimDuration::secs(10);
-        ServerLimits { cpu: SimDuration::secs(60), memory: Bytes(2_000_000_000), ready: time, stop: time }
+        ServerLimits { cpu: SimDuration::secs(20), memory: Bytes(2_000_000_000), ready: time, stop: time }
     }
 }
 

@@ -65,7 +65,7 @@ fn run(machine: &Machine, job: &Job, seed: u64) -> Result<(), Diagnosis> {
     let mut process = Supervised::spawn(machine, job, seed, Clocks::default(), false)?;
     let mut now = Some(0);
     while let Some(time) = now.filter(|time| *time < SETUP_TIME_MAX.0) {
-        machine.with_stack(|stack| stack.advance(SimDuration(time).into()));
+        machine.advance(SimDuration(time).into())?;
         match process.step(Clocks { monotonic: time, wall: time }).and_then(|output| output.end) {
             Some(End::Exited(0)) => return Ok(()),
             Some(end) => return Err(Diagnosis::ended(&process, &end).before_start("in its setup")),

@@ -104,15 +104,15 @@ impl Running {
     }
 
     /// Brings the machine to the node's time.
-    fn advance(&mut self, ctx: Ctx<'_, '_>) {
+    fn advance(&mut self, ctx: Ctx<'_, '_>) -> Result<(), Diagnosis> {
         let (site, read) = (&mut self.site, clocks(ctx));
         site.now = Clocks { monotonic: read.monotonic.max(site.now.monotonic), ..read };
         let now = SimDuration(site.now.monotonic);
-        site.machine.with_stack(|stack| stack.advance(now.into()));
         let mut periods = site.session.settings.groups.iter().flat_map(|group| &group.disk_full);
         site.machine.set_disk_full(
             periods.any(|(name, start, end)| *name == site.node().name && (start..end).contains(&&now)),
         );
+        Ok(site.machine.advance(now.into())?)
     }
 
     /// Lets everything run that can, and hands the effects to the engine.
@@ -146,6 +146,12 @@ impl Host {
         self.state.as_ref().err().map(|diagnosis| diagnosis.violation(self.me, at))
     }
 
+    /// Returns the reason for a failure, if no operation of the run has succeeded.
+    pub(crate) fn total_failure(&self) -> Option<String> {
+        let shared = self.state.as_ref().ok()?.site.session.shared();
+        shared.last_failure.clone().filter(|_| !shared.has_succeeded)
+    }
+
     pub(crate) fn last_line(&self) -> Option<&str> {
         self.state.as_ref().ok()?.services.last_line()
     }
@@ -156,8 +162,9 @@ impl Host {
         input: impl FnOnce(&mut Running, Ctx<'_, '_>) -> Result<(), Diagnosis>,
     ) {
         let Ok(running) = &mut self.state else { return };
-        running.advance(ctx);
-        if let Err(diagnosis) = input(running, ctx).and_then(|()| running.settle(ctx)) {
+        if let Err(diagnosis) =
+            running.advance(ctx).and_then(|()| input(running, ctx)).and_then(|()| running.settle(ctx))
+        {
             self.state = Err(diagnosis.on(&running.site.node().name));
         }
     }
@@ -203,9 +210,12 @@ impl Node for Host {
             return ctx.reply(request.id, Reply::Reset);
         }
         self.handle(ctx, |running, ctx| {
-            if running.services.is_ready() && running.site.session.is_initialized() {
-                return running.client.begin(Some(request), &running.site, ctx);
-            }
+            let site = &running.site;
+            let Some(reason) = running.services.obstacle(site) else {
+                return running.client.begin(Some(request), site, ctx);
+            };
+            ctx.log(format!("squall: rejected, because {reason}"));
+            site.session.shared().last_failure.get_or_insert(reason);
             ctx.reply(request.id, Reply::Rejected);
             Ok(())
         });

@@ -51,13 +51,23 @@ impl Services {
         services.launch(Role::Server, site, ctx).map(|()| services)
     }
 
-    pub(super) fn is_ready(&self) -> bool {
-        self.phase == Phase::Ready
+    /// Returns the reason why the node cannot take an operation.
+    pub(super) fn obstacle(&self, site: &Site) -> Option<String> {
+        match self.phase {
+            Phase::Starting { .. } => {
+                Some(format!("the server is not ready: {}", missing(&site.group().ready)))
+            }
+            Phase::Stopping => Some("the server is stopping".into()),
+            Phase::Ready if site.session.is_initialized() => None,
+            Phase::Ready => Some("a node has never been ready, or `init` has not succeeded".into()),
+        }
     }
 
     /// Returns whether this is the first node, and all nodes and all commands of `init` have done their part.
     pub(super) fn is_formed(&self, site: &Site) -> bool {
-        site.index == 0 && self.is_ready() && site.session.shared().init_steps > site.node().init.len()
+        site.index == 0
+            && self.phase == Phase::Ready
+            && site.session.shared().init_steps > site.node().init.len()
     }
 
     pub(super) fn last_line(&self) -> Option<&str> {

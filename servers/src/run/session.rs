@@ -35,6 +35,9 @@ pub(super) struct Shared {
     pub(super) init_steps: usize,
     /// Whether the client's `init` has succeeded.
     pub(super) has_data: bool,
+    /// Whether an operation has succeeded, and why one has not. A client's reason replaces a node's.
+    pub(super) has_succeeded: bool,
+    pub(super) last_failure: Option<String>,
 }
 
 impl Session {

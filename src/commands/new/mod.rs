@@ -67,8 +67,10 @@ pub fn new(args: &NewArgs) -> Result<ExitCode, CliError> {
     };
     atomic_write::write_atomic(&path, text.as_bytes())?;
     let command = if library::comparison(&args.from).is_some() { "compare" } else { "run" };
+    let starts_servers = command == "run" && !library::names().contains(&args.from.as_str());
+    let consent = if starts_servers { " --allow-programs" } else { "" };
     terminal::print(&format!(
-        "{} is a copy of {}; edit it, then run\n  {} {command} {}\n",
+        "{} is a copy of {}; edit it, then run\n  {} {command} {}{consent}\n",
         path.display(),
         args.from,
         program(),

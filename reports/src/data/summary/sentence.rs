@@ -88,7 +88,8 @@ fn starved_clients(record: &Record) -> Option<String> {
         waits.iter().filter(|wait| wait.0 * 4 < longest.0),
     );
     let (cut, served) = (many.count(), few.count());
-    (cut + served == waits.len() && served > 0).then(|| {
+    let has_success = record.history.entries.iter().any(|entry| entry.is_ok());
+    (cut + served == waits.len() && served > 0 && has_success).then(|| {
         let total = count(waits.len() as u64, "client");
         format!(
             "{cut} of {total} had no success for up to {}, while the others were served.",

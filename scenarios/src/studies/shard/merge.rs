@@ -87,6 +87,11 @@ pub fn merge(dirs: &[PathBuf]) -> Result<Merged, ScenarioError> {
         let Some(text) = folder.read(log)? else {
             return refuse(format!("{}: there is no {log}", dir.display()));
         };
+        // The programs that a scenario starts are a part of the build, from the moment when it is loaded.
+        let own = RunManifest::read(&folder)?;
+        if manifest.version.starts_with(&format!("{}.", build())) {
+            own.scenarios().keys().try_for_each(|hash| own.load(hash).map(drop))?;
+        }
         // Accept hunt logs from other builds too: a hunt's failures are capsules, and each capsule records its own
         // build.
         let builds =
@@ -96,7 +101,7 @@ pub fn merge(dirs: &[PathBuf]) -> Result<Merged, ScenarioError> {
             let (a, b) = (other.dir.display(), dir.display());
             return refuse(format!("{a} and {b} are both part {}/{}", part.index, part.of));
         }
-        recipe.add_all(RunManifest::read(&folder)?);
+        recipe.add_all(own);
     }
     let Some(Shard { dir, manifest: first, .. }) = parts.values().next() else {
         return refuse("there is nothing to merge".into());

@@ -150,7 +150,9 @@ impl Client {
         if let Completion::Fail(reason) | Completion::Info(reason) = &completion {
             let outcome =
                 if matches!(completion, Completion::Fail(_)) { "failed" } else { "has an unknown outcome" };
-            ctx.log(format!("squall: {name} {outcome}: {}", shortened(reason, 300)));
+            let line = format!("{name} {outcome}: {}", shortened(reason, 300));
+            ctx.log(format!("squall: {line}"));
+            site.session.shared().last_failure = Some(line);
         }
         let Some(request) = task.request else {
             site.session.shared().has_data = matches!(completion, Completion::Ok(_));
@@ -159,6 +161,7 @@ impl Client {
         };
         let reply = match completion {
             Completion::Ok(result) => {
+                site.session.shared().has_succeeded = true;
                 let answer =
                     operation::answer(&request.operation.call, site.session.settings.workload, &result);
                 Reply::Done(answer.map_err(|reason| broken(format!("for {name}, {reason}")))?)

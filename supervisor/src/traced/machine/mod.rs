@@ -135,7 +135,18 @@ impl Machine {
         kernel.woken.extend(owner);
     }
 
-    /// Lets `action` use the network stack: to set its time, to hand it a packet, or for sockets of the owner's own.
+    /// Sets the time, and handles the timeouts of the network stack and the disk.
+    ///
+    /// # Errors
+    /// If the real disk fails.
+    pub fn advance(&self, now: Duration) -> io::Result<()> {
+        let mut kernel = self.lock();
+        kernel.network.stack.advance(now);
+        kernel.pump();
+        kernel.disk.advance(now)
+    }
+
+    /// Lets `action` use the network stack: to hand it a packet, or for sockets of the owner's own.
     pub fn with_stack<T>(&self, action: impl FnOnce(&mut Stack) -> T) -> T {
         let mut kernel = self.lock();
         let result = action(&mut kernel.network.stack);
@@ -149,12 +160,13 @@ impl Machine {
         std::mem::take(&mut self.lock().network.has_news)
     }
 
-    /// Returns the packets for other hosts, and the time of the stack's next timeout.
+    /// Returns the packets for other hosts, and the time of the machine's next timeout.
     #[must_use]
     pub fn take_packets(&self) -> (Vec<Packet>, Option<Duration>) {
         let mut kernel = self.lock();
         kernel.pump();
-        (std::mem::take(&mut kernel.network.outbox), kernel.network.stack.deadline())
+        let deadline = kernel.network.stack.deadline().into_iter().chain(kernel.disk.deadline()).min();
+        (std::mem::take(&mut kernel.network.outbox), deadline)
     }
 
     pub(crate) fn seat(&self, may_detach: bool) -> Seat {

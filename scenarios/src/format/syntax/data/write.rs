@@ -133,6 +133,9 @@ impl Serialize for Data {
             _ => item.is_scalar(),
         };
         match self {
+            Data::Scalar(Value::String(text)) if text.starts_with('\n') => {
+                serde_saphyr::LitStr(text).serialize(serializer)
+            }
             Data::Scalar(scalar) => scalar.serialize(serializer),
             Data::List(items) if items.len() <= FLOW_MAX && items.iter().all(is_short) => {
                 serde_saphyr::FlowSeq(items).serialize(serializer)

@@ -1,16 +1,17 @@
 //! A machine's disk. The files are real, and the disk keeps what it needs to take back each change that is not durable.
 //!
 //! It follows ext4 with `data=ordered`, on which databases are known to be sound: a sync covers the data of one file,
-//! and all earlier changes of names.
+//! and all earlier changes of names. Without a sync, the journal is committed every 5 s, and data is written after 30 s.
 
 mod file;
 mod journal;
 
-use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, VecDeque};
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 use std::{fs, io};
 
 use nix::errno::Errno;
@@ -20,6 +21,10 @@ use crate::traced::random::Random;
 use file::Unsynced;
 use journal::Journal;
 pub(in crate::traced) use journal::{Change, Deleted};
+
+/// The defaults of ext4's option `commit` and of Linux's `dirty_expire_centisecs`.
+const COMMIT_INTERVAL: Duration = Duration::from_secs(5);
+const DIRTY_EXPIRY: Duration = Duration::from_secs(30);
 
 /// Identifies a sync that a program waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -71,6 +76,9 @@ pub(in crate::traced) struct Disk {
     /// By inode. Real inodes differ between runs, so nothing may depend on their order.
     files: BTreeMap<u64, Unsynced>,
     journal: Journal,
+    /// The time of the next periodic commit, and the time and number of those whose data is not written yet.
+    next_commit: Duration,
+    commits: VecDeque<(Duration, u64)>,
     requests: Vec<Ticket>,
     /// The scope of each sync in progress, and the program that waits for it.
     pending: BTreeMap<Ticket, (Scope, u32)>,
@@ -92,6 +100,8 @@ impl Disk {
             sequence: 0,
             files: BTreeMap::new(),
             journal: Journal::new(layout.trash()),
+            next_commit: COMMIT_INTERVAL,
+            commits: VecDeque::new(),
             requests: Vec::new(),
             pending: BTreeMap::new(),
             pretended: Vec::new(),
@@ -110,6 +120,28 @@ impl Disk {
         self.requests.clear();
         self.pending.clear();
         self.finished.clear();
+    }
+
+    /// Does the kernel's own writing up to `now`.
+    pub(super) fn advance(&mut self, now: Duration) -> io::Result<()> {
+        while self.next_commit <= now {
+            self.sequence += 2;
+            self.files.values_mut().try_for_each(|unsynced| unsynced.save_mapped(self.sequence - 1))?;
+            self.commit_names(self.sequence);
+            self.commits.push_back((self.next_commit, self.sequence));
+            if let Some((_, number)) =
+                self.commits.pop_front_if(|(time, _)| *time + DIRTY_EXPIRY <= self.next_commit)
+            {
+                self.commit_data(Scope::All, number);
+            }
+            self.next_commit += COMMIT_INTERVAL;
+        }
+        Ok(())
+    }
+
+    /// Returns the time at which [`Disk::advance`] may have something to write.
+    pub(super) fn deadline(&self) -> Option<Duration> {
+        (!self.journal.is_empty() || !self.files.is_empty()).then_some(self.next_commit)
     }
 
     /// Returns the size and the free space in bytes, if they are limited.
