@@ -93,19 +93,22 @@ impl Connection {
         if length == 0 && !bytes.is_empty() { Err(Error::WouldBlock) } else { Ok(length) }
     }
 
-    /// Returns no bytes at the end of the stream.
-    pub(crate) fn read(&mut self, limit: usize, peeks: bool) -> Result<Vec<u8>, Error> {
+    /// Takes no bytes at the end of the stream.
+    pub(crate) fn read(&mut self, limit: usize, peeks: bool, mut take: impl FnMut(&[u8])) -> Result<(), Error> {
         let has_end = self.receiver.has_end();
         let unread = &mut self.receiver.unread;
         if unread.is_empty() && !has_end && limit > 0 {
             return if self.phase == Phase::Failed {
-                self.error.take().map_or(Ok(Vec::new()), Err)
+                self.error.take().map_or(Ok(()), Err)
             } else {
                 Err(Error::WouldBlock)
             };
         }
-        let range = ..limit.min(unread.len());
-        Ok(if peeks { unread.range(range).copied().collect() } else { unread.drain(range).collect() })
+        let (length, (first, second)) = (limit.min(unread.len()), unread.as_slices());
+        take(&first[..length.min(first.len())]);
+        take(&second[..length.saturating_sub(first.len())]);
+        unread.drain(..if peeks { 0 } else { length });
+        Ok(())
     }
 
     pub(crate) fn close(&mut self, options: &Options) {

@@ -23,7 +23,7 @@ use sim_core::{
 use crate::format::schema::{AnyModel, CheckSpec, Scenario};
 use crate::format::{limits, mixed_versions};
 use crate::runner::convergence_sampler::{ReplicaSampler, holdings};
-use crate::runner::panics::catch;
+use crate::runner::panics::{catch, isolated};
 use crate::runner::stop::StopAt;
 
 /// An optional observer of a run.
@@ -128,6 +128,7 @@ fn advance(
     (observer, looks): (OptionalObserver<'_>, &mut ReplicaSampler),
 ) {
     let machines = scenario.cluster.machines();
+    let isolate = model.constants().isolate;
     if observer.is_some() {
         world.enable_causal_links();
     }
@@ -140,13 +141,15 @@ fn advance(
             Some(checker) => world.run_erased(until, Some(&mut **checker)),
             None => world.run_erased(until, None),
         };
-        looks.drive(world, end, &mut go_on, &see);
+        isolated(isolate, false, &mut || looks.drive(world, end, &mut go_on, &see));
     } else {
+        let is_observed = observer.is_some();
         let mut all = (
             observer.map(ErasedObserver),
             (invariants.as_mut().map(|checker| ErasedObserver(&mut **checker)), StopAt::of(scenario)),
         );
-        looks.drive(world, end, &mut |world, until| world.run_erased(until, Some(&mut all)), &see);
+        let mut go_on = |world: &mut World<AnyNode>, until: Time| world.run_erased(until, Some(&mut all));
+        isolated(isolate, is_observed, &mut || looks.drive(world, end, &mut go_on, &see));
     }
 }
 
@@ -210,7 +213,8 @@ fn typed<M: Model>(
     let mut world: World<M::Node> = build_world(scenario, groups, seed, &mut looks);
     let see = |world: &World<M::Node>, look| holdings::<M>(world.states(), world.now(), look);
     let mut invariants = checks_invariants(scenario).then(|| model.invariants(&machines));
-    looks.drive(&mut world, end(scenario), &mut |world, until| run(world, until, invariants.as_mut()), &see);
+    let mut go_on = |world: &mut World<M::Node>, until: Time| run(world, until, invariants.as_mut());
+    isolated(M::ISOLATE, false, &mut || looks.drive(&mut world, end(scenario), &mut go_on, &see));
     let states = world.states();
     let last = FinalState {
         cost: M::cost(states.live(), world.now()),

@@ -9,6 +9,7 @@ use std::sync::Once;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use checks::verdict::{Verdict, Witness};
+use models::interface::Isolate;
 use sim_core::{Peer, Record, Time, Violation};
 
 use crate::format::escape::{panic_message, shortened};
@@ -66,7 +67,23 @@ pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Result<T, Panic> {
     })
 }
 
-fn install_hook() {
+/// Runs `work` through a model's `isolate`, if it has one. A panic on another thread counts as one on this.
+pub(crate) fn isolated(isolate: Option<Isolate>, is_observed: bool, work: &mut dyn FnMut()) {
+    let Some(isolate) = isolate else { return work() };
+    let (is_catching, mut ended) = (IS_CATCHING.get(), (Ok(()), None));
+    isolate(is_observed, &mut || {
+        IS_CATCHING.set(is_catching);
+        ended = (panic::catch_unwind(AssertUnwindSafe(&mut *work)), LINE.take());
+    });
+    if let (Err(payload), line) = ended {
+        LINE.set(line);
+        panic::resume_unwind(payload);
+    }
+}
+
+/// Installs the hook that notes the line of a panic, once.
+#[doc(hidden)]
+pub fn install_hook() {
     static INSTALLED: Once = Once::new();
     // If panics abort, as in the player, they cannot be caught. Install no hook, so that the existing hook still gets
     // the message.

@@ -54,8 +54,10 @@ pub fn write_trace(
         TraceFormat::Text => Ok(()),
         TraceFormat::JsonLines => writeln!(out, "{}", heading(loaded, seed)),
     };
-    // A process has timers of its runtime and of its host. Text shows only those that have a visible effect.
-    let is_terse = options.form == TraceFormat::Text && loaded.scenario.model.external().is_some();
+    // A process or a runtime has timers of its own and of its host. Text shows only those that have a visible effect.
+    let model = &loaded.scenario.model;
+    let has_runtime = model.external().is_some() || model.get().constants().isolate.is_some();
+    let is_terse = options.form == TraceFormat::Text && has_runtime;
     let mut timer: Option<TraceLine> = None;
     let record = for_each_line(loaded, seed, (options.from, options.until), |line| {
         match line.what {

@@ -27,8 +27,9 @@ pub use squall_derive::Describe;
 /// A type that can appear in scenario files and that documents its own syntax.
 #[diagnostic::on_unimplemented(note = "add `Describe` to the type's `#[derive(…)]`, beside `Deserialize`")]
 pub trait Describe {
-    /// The syntax of this type's values in a scenario file.
-    const SHAPE: Shape;
+    /// The syntax of this type's values in a scenario file. Default: undocumented, so `impl Describe for T {}` is
+    /// enough to use a type in settings.
+    const SHAPE: Shape = Shape::UNDESCRIBED;
 }
 
 /// The syntax of a value in a scenario file.
@@ -146,6 +147,9 @@ fn aliases_in(text: &'static str) -> impl Iterator<Item = &'static str> {
 impl Shape {
     /// The shape of a unit variant.
     pub const NOTHING: Shape = Shape::Tuple(&[]);
+
+    /// The shape of a type without a description. Its `Deserialize` alone decides what is valid.
+    pub const UNDESCRIBED: Shape = Shape::Plain("value", "any value of its type");
 
     /// Returns the element shape, after unwrapping all options and lists.
     #[must_use]

@@ -114,7 +114,11 @@ impl Stack {
     ) -> Result<(Vec<u8>, SocketAddrV4), Error> {
         self.unsent.insert(id);
         match &mut self.get(id)?.state {
-            State::Connected(connection) => Ok((connection.read(limit, peeks)?, connection.peer)),
+            State::Connected(connection) => {
+                let mut bytes = Vec::new();
+                connection.read(limit, peeks, |piece| bytes.extend(piece))?;
+                Ok((bytes, connection.peer))
+            }
             State::Udp(inbox) => {
                 inbox.error.take().map_or(Ok(()), Err)?;
                 let first =
@@ -123,6 +127,14 @@ impl Stack {
             }
             State::Unconnected | State::Listening(_) => Err(Error::NotConnected),
         }
+    }
+
+    /// Like [`Stack::read`] on a stream, but hands the bytes to `take` in pieces.
+    pub fn read_stream(&mut self, id: SocketId, limit: usize, take: impl FnMut(&[u8])) -> Result<(), Error> {
+        let State::Connected(connection) = &mut self.get(id)?.state else { return Err(Error::NotConnected) };
+        connection.read(limit, false, take)?;
+        self.unsent.insert(id);
+        Ok(())
     }
 
     /// Ends the stream to the peer. The socket can still read.

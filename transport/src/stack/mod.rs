@@ -70,7 +70,7 @@ impl Stack {
         }
     }
 
-    /// Returns the time of the next timeout. Call it after [`Stack::take_packets`].
+    /// Returns the time of the next timeout. Call it after [`Stack::send_packets`].
     #[must_use]
     pub fn deadline(&self) -> Option<Duration> {
         self.all_connections().filter_map(|(socket, connection)| connection.deadline(&socket.options)).min()
@@ -85,16 +85,15 @@ impl Stack {
         self.outgoing.extend(packet.refusal().filter(|_| !is_taken));
     }
 
-    /// Delivers the packets within the host, and returns those for other hosts.
-    pub fn take_packets(&mut self) -> Vec<Packet> {
-        let mut remote = Vec::new();
+    /// Delivers the packets within the host, and appends those for other hosts to `remote`.
+    pub fn send_packets(&mut self, remote: &mut Vec<Packet>) {
         loop {
             if let Some(packet) = self.outgoing.pop_front() {
                 if self.is_local(*packet.to.ip()) { self.receive(&packet) } else { remote.push(packet) }
             } else if let Some(id) = self.unsent.pop_first() {
                 self.send_segments(id);
             } else {
-                return remote;
+                return;
             }
         }
     }

@@ -122,6 +122,7 @@ pub(crate) struct ModelConstants {
     pub(crate) values: bool,
     pub(crate) replicated: bool,
     pub(crate) has_invariants: bool,
+    pub(crate) isolate: Option<models::interface::Isolate>,
     pub(crate) message_kinds: &'static [&'static str],
     /// The role, mark and message names declared by `[the model, its node type]`. The engine validates faults against
     /// the node type's.

@@ -14,7 +14,7 @@ mod normal;
 pub mod zipf;
 
 use rand_chacha::ChaCha8Rng;
-use rand_chacha::rand_core::{Rng as _, SeedableRng};
+use rand_chacha::rand_core::{Infallible, Rng as _, SeedableRng, TryRng, utils};
 
 use crate::types::peer::Peer;
 
@@ -123,11 +123,28 @@ fn block_key([k0, k1]: [u64; 2], entity: u64, block: u64) -> u64 {
     folded_multiply(entity ^ k0, block ^ k1) ^ k1
 }
 
-/// A counter-based random number generator: a key and the number of draws so far, 16 bytes in all.
+/// A counter-based random number generator: a key and the number of draws so far, 16 bytes in all. It
+/// implements `Rng` of `rand` 0.10.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rng {
     key: u64,
     lane: u64,
+}
+
+impl TryRng for Rng {
+    type Error = Infallible;
+
+    fn try_next_u32(&mut self) -> Result<u32, Infallible> {
+        Ok((self.bits() >> 32) as u32)
+    }
+
+    fn try_next_u64(&mut self) -> Result<u64, Infallible> {
+        Ok(self.bits())
+    }
+
+    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), Infallible> {
+        utils::fill_bytes_via_next_word(bytes, || self.try_next_u64())
+    }
 }
 
 /// Multiplies to 128 bits and XORs the two halves of the product.

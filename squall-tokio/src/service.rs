@@ -1,0 +1,133 @@
+//! The trait that users implement, and the model that runs it.
+
+use std::error::Error;
+use std::fmt::Debug;
+use std::sync::Arc;
+
+use models::interface::Isolate;
+use models::{Cluster, Knob, Model, NodeState, StateView};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use sim_core::types::describe::Shape;
+use sim_core::{Call, ConfigError, Describe, NodeGroup, Terminology};
+
+use crate::host::{Host, Setup};
+use crate::kernel::Directory;
+use crate::node::Node;
+use crate::{logs, platform};
+
+/// The result of [`Service::run`].
+pub type Result = std::result::Result<(), Box<dyn Error + Send + Sync>>;
+
+/// A system of async nodes. Implement this on the type that holds its settings in a scenario file.
+pub trait Service: Clone + Debug + Serialize + DeserializeOwned + Send + Sync + 'static {
+    /// The name in scenario files, which matches the type: `Store` for `model: Store(…)`.
+    const NAME: &'static str;
+
+    /// A one-sentence description for listings.
+    const SUMMARY: &'static str = "async nodes on tokio";
+
+    /// The fields and their documentation, for `explain`, `schema` and hints. With `#[derive(Describe)]`, set it to
+    /// `Self::SHAPE`. Default: undocumented.
+    const SETTINGS: Shape = Shape::UNDESCRIBED;
+
+    /// The type of [`Node::send`] and [`Node::call`], or `()`. Stories name a message after its variant.
+    type Message: Debug + Send + 'static;
+
+    /// The result of [`Node::call`], or `()`.
+    type Response: Debug + Send + 'static;
+
+    /// The main function of each node, at its first start and after each crash. Its tasks go on after it returns. An
+    /// error fails the run, unless a sync has failed; the node then stops until its disk works again.
+    fn run(self, node: Node<Self>) -> impl Future<Output = Result> + Send;
+
+    /// Returns the name and the size of each group of nodes. The group `db` has the hosts `db0`, `db1` and so on.
+    /// Default: all `nodes` are in the group `n`.
+    fn groups(&self, nodes: u32) -> Vec<(&'static str, u32)> {
+        vec![("n", nodes)]
+    }
+
+    /// Returns whether the nodes support a kind of client operation. Default: all.
+    fn offers(&self, call: &Call) -> bool {
+        let _ = call;
+        true
+    }
+
+    /// Checks the settings. Default: all are valid.
+    ///
+    /// # Errors
+    /// The invalid field, and what to change.
+    fn check_settings(&self, cluster: &Cluster) -> std::result::Result<(), ConfigError> {
+        let _ = cluster;
+        Ok(())
+    }
+
+    /// Declares the settings that a hunt may vary. Default: none.
+    fn knobs(&self, cluster: &Cluster) -> Vec<Knob> {
+        let _ = cluster;
+        Vec::new()
+    }
+
+    /// Declares the classes of roles and the labels of messages. Default: names have their conventional meaning.
+    #[must_use]
+    fn terminology() -> Terminology {
+        Terminology::new()
+    }
+}
+
+/// The model of a [`Service`]: `squall::main!(Tokio<Store>)`. A scenario file writes it as the service itself.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Tokio<S>(pub S);
+
+impl<S: Service> Describe for Tokio<S> {
+    const SHAPE: Shape = S::SETTINGS;
+}
+
+impl<S: Service> Model for Tokio<S> {
+    type Node = Host<S>;
+    type Invariants = ();
+
+    const NAME: &'static str = S::NAME;
+    const SUMMARY: &'static str = S::SUMMARY;
+    const ISOLATE: Option<Isolate> =
+        Some(|is_observed, run| platform::isolate(&mut || logs::collecting(is_observed, run)));
+
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Setup<S>>> {
+        let groups = self.0.groups(cluster.nodes);
+        let directory = Arc::new(Directory::new(&groups));
+        let setup = || Setup { service: self.0.clone(), directory: directory.clone() };
+        groups.iter().map(|(name, count)| cluster.group(name, *count, setup())).collect()
+    }
+
+    fn inspect(state: NodeState<'_, Self>, view: &mut StateView<'_>) {
+        if let NodeState::Up(host) = state {
+            host.kernel.lock().shown.iter().for_each(|(name, value)| view.put(name, value));
+        }
+    }
+
+    fn check_settings(&self, cluster: &Cluster) -> std::result::Result<(), ConfigError> {
+        let total: u32 = self.0.groups(cluster.nodes).iter().map(|(_, count)| count).sum();
+        if total != cluster.nodes {
+            let message = format!("the groups of {} have {total} nodes, found {}", S::NAME, cluster.nodes);
+            return Err(ConfigError { path: "cluster.nodes".into(), message });
+        }
+        self.0.check_settings(cluster)
+    }
+
+    fn has_planned_stops(&self) -> bool {
+        true
+    }
+
+    fn offers(&self, call: &Call) -> bool {
+        self.0.offers(call)
+    }
+
+    fn knobs(&self, cluster: &Cluster) -> Vec<Knob> {
+        self.0.knobs(cluster)
+    }
+
+    fn terminology() -> Terminology {
+        S::terminology()
+    }
+}

@@ -1,0 +1,134 @@
+//! Time, scheduling and randomness follow the seed. Panics and logs reach the run.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use rand::RngExt as _;
+
+use crate::harness::{Run, fault, sleep_ms};
+
+/// Asserts that each of the notes repeats with its seed, also in a traced run, and differs between seeds.
+fn assert_follows_the_seed(run: &Run) {
+    let runs: Vec<_> = (1..=4).map(|seed| run.notes(seed)).collect();
+    run.trace(1);
+    assert_eq!(run.take_notes(), runs[0]);
+    assert_eq!(run.notes(2), runs[1]);
+    for index in 0..runs[0].len() {
+        assert!(runs.iter().map(|notes| &notes[index]).collect::<BTreeSet<_>>().len() > 1, "{}", runs[0][index]);
+    }
+}
+
+#[test]
+fn select_and_the_node_s_generator_follow_the_seed() {
+    assert_follows_the_seed(&Run::new(&fault("1s", "n0", "Crash(KeepAll)"), |node, notes| async move {
+        let mut picks = Vec::new();
+        for _ in 0..30 {
+            picks.push(tokio::select! { () = async {} => 0, () = async {} => 1 });
+        }
+        notes.add(picks);
+        notes.add(node.rng().random_range(0..1_000_000));
+        Ok(())
+    }));
+}
+
+#[test]
+fn timers_fire_on_time_and_a_task_may_wait_by_yielding() {
+    let run = Run::new("", |node, notes| async move {
+        let start = tokio::time::Instant::now();
+        sleep_ms(150 + 3000 * node.me().index() as u64).await;
+        notes.add(start.elapsed());
+        let timer = tokio::spawn(sleep_ms(2));
+        while !timer.is_finished() {
+            tokio::task::yield_now().await;
+        }
+        Ok(())
+    });
+    assert_eq!(run.notes(1), ["150ms", "3.15s"]);
+}
+
+#[test]
+fn a_panic_in_any_task_fails_the_run_with_its_line() {
+    let run = Run::new("", |_, _| async {
+        let task = tokio::spawn(async {
+            sleep_ms(5).await;
+            panic!("the first")
+        });
+        task.await.expect("the second")
+    });
+    let detail = run.outcome(1).checks.into_iter().find(|check| check.name == "panic").expect("a panic").detail;
+    assert!(detail.contains("tests/determinism.rs:") && detail.contains("the first (at 5ms, n0)"), "{detail}");
+    let failing = Run::new("", |_, _| async { Err("no config".into()) }).outcome(1);
+    assert!(failing.checks.iter().any(|check| check.detail.contains("`run` returned an error: no config")));
+}
+
+#[test]
+fn tracing_and_log_appear_in_the_trace() {
+    let run = Run::new("", |_, _| async {
+        sleep_ms(7).await;
+        tracing::info!(term = 3, "elected");
+        tracing::debug!("hidden");
+        log::warn!("from log");
+        Ok(())
+    });
+    run.notes(1);
+    let trace = run.trace(1);
+    let has = |text| trace.lines().any(|line| line.contains("0.007000  n1") && line.contains(text));
+    assert!(has("elected term=3") && has("from log") && !trace.contains("hidden"), "{trace}");
+}
+
+#[test]
+fn a_planned_stop_waits_for_the_main_function() {
+    let run = Run::new(&fault("1s", "n0", "Restart"), |node, notes| async move {
+        notes.add((node.me().index(), node.life()));
+        node.stopping(Duration::from_secs(5)).await;
+        sleep_ms(100).await;
+        Ok(())
+    });
+    assert_eq!(run.notes(1), ["(0, 1)", "(1, 1)", "(0, 2)"]);
+    assert!(run.trace(1).contains("2.100000  n0    boot"));
+}
+
+#[cfg(all(target_os = "linux", target_env = "gnu", not(feature = "portable")))]
+#[expect(clippy::disallowed_types, clippy::disallowed_methods, reason = "they are what is tested")]
+mod linux {
+    use std::collections::HashSet;
+    use std::time::{Instant, SystemTime, UNIX_EPOCH};
+
+    use super::assert_follows_the_seed;
+    use crate::harness::{Run, fault, sleep_ms};
+
+    #[test]
+    fn rand_and_the_order_of_hash_maps_follow_the_seed() {
+        assert_follows_the_seed(&Run::new(&fault("1s", "n0", "Crash(KeepAll)"), |_, notes| async move {
+            let draw = || (rand::random::<u64>(), (0..20).collect::<HashSet<_>>());
+            sleep_ms(10).await;
+            tracing::info!("only a traced run formats this");
+            notes.add(rand08::random::<u64>());
+            for (number, set) in [draw(), tokio::task::spawn_blocking(draw).await?] {
+                notes.add(number);
+                notes.add(set);
+            }
+            Ok(())
+        }));
+    }
+
+    #[test]
+    fn the_standard_clocks_are_the_node_s() {
+        let run = Run::new(&fault("1s", "n1", r#"ClockForward("1h")"#), |_, notes| async move {
+            let start = Instant::now();
+            sleep_ms(1500).await;
+            notes.add((start.elapsed(), SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs()));
+            Ok(())
+        });
+        assert_eq!(run.notes(1), ["(1.5s, 1704067201)", "(1.5s, 1704070801)"]);
+    }
+
+    #[test]
+    fn idle_time_costs_no_events() {
+        let run = Run::new("", |_, _| async {
+            sleep_ms(9000).await;
+            Ok(())
+        });
+        assert!(run.outcome(1).record.events < 10);
+    }
+}
