@@ -44,9 +44,13 @@ impl Gate {
     /// Lets the thread run, and waits for its end.
     pub(crate) fn run_tasks(&self, ambient: Ambient) {
         self.pass(Turn::Blocking(ambient));
-        let waited = self.changed.wait_timeout_while(self.lock(), TIME_MAX, |turn| matches!(turn, Turn::Blocking(_)));
+        let waited =
+            self.changed.wait_timeout_while(self.lock(), TIME_MAX, |turn| matches!(turn, Turn::Blocking(_)));
         let is_stuck = waited.unwrap_or_else(PoisonError::into_inner).1.timed_out();
-        assert!(!is_stuck, "a task of `spawn_blocking` does not end; under simulation it cannot wait for an async task");
+        assert!(
+            !is_stuck,
+            "a task of `spawn_blocking` does not end; under simulation it cannot wait for an async task"
+        );
     }
 
     pub(crate) fn close(&self) {

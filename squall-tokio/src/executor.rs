@@ -10,8 +10,8 @@ use sim_core::Rng;
 use tokio::runtime::{Builder, RngSeed, Runtime, RuntimeMetrics};
 
 use crate::blocking::Gate;
-use crate::platform::{self, Ambient};
 use crate::panics;
+use crate::platform::{self, Ambient};
 
 /// After this many polls at one instant, a step ends and time passes, so that a task may wait by yielding.
 const POLLS_MAX: u32 = 10_000;

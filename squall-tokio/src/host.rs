@@ -57,7 +57,10 @@ impl<S: Service> Host<S> {
             ctx.send(to, self.wire(to, Body::Packet(packet)));
         }
         self.inputs.mailbox.lock().outbox.drain(..).for_each(|(to, body)| ctx.send(to, self.wire(to, body)));
-        kernel.reports.drain(..).for_each(|effect| ctx.pass(effect.map(|()| unreachable!("a report is no message"), |()| ())));
+        kernel
+            .reports
+            .drain(..)
+            .for_each(|effect| ctx.pass(effect.map(|()| unreachable!("a report is no message"), |()| ())));
         let wake_at = kernel.sockets.deadline().min(self.due);
         if wake_at < self.armed {
             self.armed = wake_at;
@@ -124,7 +127,19 @@ impl<S: Service> sim_core::Node for Host<S> {
         });
         let directory = directory.clone();
         let (has_returned, is_stopping, armed) = (false, false, u64::MAX);
-        let mut host = Host { executor, me, directory, kernel, inputs, result, has_returned, is_stopping, now, due: now, armed };
+        let mut host = Host {
+            executor,
+            me,
+            directory,
+            kernel,
+            inputs,
+            result,
+            has_returned,
+            is_stopping,
+            now,
+            due: now,
+            armed,
+        };
         host.settle(true, ctx);
         host
     }
@@ -171,7 +186,12 @@ impl<S: Service> sim_core::Node for Host<S> {
         for packet in self.kernel.lock().sockets.stack.farewells() {
             reset(Directory::node_at(*packet.to().ip()), Body::Packet(packet));
         }
-        self.inputs.mailbox.lock().serving.iter().for_each(|(to, call)| reset(*to, Body::Failure(*call, CallError::Reset)));
+        self.inputs
+            .mailbox
+            .lock()
+            .serving
+            .iter()
+            .for_each(|(to, call)| reset(*to, Body::Failure(*call, CallError::Reset)));
     }
 
     fn refusal(wire: &Wire<S>) -> Option<Wire<S>> {

@@ -41,7 +41,8 @@ thread_local! {
 
 impl Directory {
     pub(crate) fn new(groups: &[(&str, u32)]) -> Directory {
-        let names = groups.iter().flat_map(|(name, count)| (0..*count).map(move |index| format!("{name}{index}")));
+        let names =
+            groups.iter().flat_map(|(name, count)| (0..*count).map(move |index| format!("{name}{index}")));
         let names: Vec<String> = names.collect();
         Directory { is_powered: names.iter().map(|_| Arc::default()).collect(), names }
     }
@@ -74,7 +75,9 @@ impl<T> Clone for Shared<T> {
 impl Shared<Kernel> {
     /// Returns the kernel of the node whose task is running.
     pub(crate) fn current() -> Shared<Kernel> {
-        CURRENT.with_borrow(Clone::clone).expect("the sockets and files of squall-tokio work only in the tasks of a node")
+        CURRENT
+            .with_borrow(Clone::clone)
+            .expect("the sockets and files of squall-tokio work only in the tasks of a node")
     }
 
     /// Makes this the current kernel while `work` runs.

@@ -53,7 +53,10 @@ pub mod net;
 mod node;
 mod panics;
 #[cfg_attr(
-    any(feature = "portable", not(all(target_os = "linux", target_env = "gnu", target_pointer_width = "64"))),
+    any(
+        feature = "portable",
+        not(all(target_os = "linux", target_env = "gnu", target_pointer_width = "64"))
+    ),
     path = "portable.rs"
 )]
 mod platform;

@@ -30,7 +30,9 @@ struct Lines;
 
 impl io::Write for Lines {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        LINES.with_borrow_mut(|lines| lines.extend(String::from_utf8_lossy(bytes).trim().lines().map(String::from)));
+        LINES.with_borrow_mut(|lines| {
+            lines.extend(String::from_utf8_lossy(bytes).trim().lines().map(String::from))
+        });
         Ok(bytes.len())
     }
 

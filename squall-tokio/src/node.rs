@@ -66,7 +66,12 @@ impl<S: Service> Node<S> {
             kinds: (Kinds::new(), Kinds::new()),
         });
         let (messages, requests, stop) = (unbounded_channel(), unbounded_channel(), watch::channel(false));
-        let inputs = Inputs { mailbox: mailbox.clone(), messages: messages.0, requests: requests.0, is_stopping: stop.0 };
+        let inputs = Inputs {
+            mailbox: mailbox.clone(),
+            messages: messages.0,
+            requests: requests.0,
+            is_stopping: stop.0,
+        };
         let (messages, requests) = (Mutex::new(messages.1), Mutex::new(requests.1));
         (Node(Arc::new(Inner { me, life, kernel, mailbox, messages, requests, is_stopping: stop.1 })), inputs)
     }

@@ -94,7 +94,9 @@ pub(crate) fn adopt(ambient: Option<Ambient>) {
 
 /// Has `on_idle` called with the time until tokio's next timer, whenever every task waits.
 pub(crate) fn watch_parks(builder: &mut Builder, on_idle: fn(Duration)) {
-    builder.on_thread_park(|| TIMEOUT.set(None)).on_thread_unpark(move || TIMEOUT.take().into_iter().for_each(on_idle));
+    builder
+        .on_thread_park(|| TIMEOUT.set(None))
+        .on_thread_unpark(move || TIMEOUT.take().into_iter().for_each(on_idle));
 }
 
 /// tokio reads the node's clock by itself.
@@ -108,7 +110,8 @@ pub(crate) fn isolate(run: &mut dyn FnMut()) {
     unsafe impl Send for Lent<'_> {}
     let lent = Lent(run);
     let result = std::thread::scope(|scope| {
-        let thread = std::thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, || ({ lent }.0)());
+        let thread =
+            std::thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, || ({ lent }.0)());
         thread.expect("the system can start a thread for a run").join()
     });
     result.unwrap_or_else(|payload| panic::resume_unwind(payload));
@@ -132,7 +135,9 @@ fn find_keys() -> *mut [u64; 2] {
             let (module, (wanted, found)) = (&*module, &mut *search.cast::<Search>());
             let headers = std::slice::from_raw_parts(module.dlpi_phdr, module.dlpi_phnum.into());
             let block = module.dlpi_tls_data.cast::<u64>();
-            let header = headers.iter().find(|header| header.p_type == libc::PT_TLS && !block.is_null() && block.is_aligned());
+            let header = headers
+                .iter()
+                .find(|header| header.p_type == libc::PT_TLS && !block.is_null() && block.is_aligned());
             let words = header.map_or(0, |header| header.p_memsz as usize / 8);
             let mut places = (1..words).map(|end| block.add(end - 1).cast::<[u64; 2]>());
             *found = places.find(|place| place.read_volatile() == *wanted).unwrap_or_default();
@@ -144,7 +149,10 @@ fn find_keys() -> *mut [u64; 2] {
     let mut search: Search = ([first.wrapping_add(1), second], std::ptr::null_mut());
     // SAFETY: `visit` expects this type, and the call returns before `search` ends.
     unsafe { libc::dl_iterate_phdr(Some(visit), (&raw mut search).cast()) };
-    assert!(!search.1.is_null(), "squall-tokio cannot seed `HashMap` in this version of Rust; use its feature `portable`");
+    assert!(
+        !search.1.is_null(),
+        "squall-tokio cannot seed `HashMap` in this version of Rust; use its feature `portable`"
+    );
     search.1
 }
 
@@ -166,7 +174,8 @@ unsafe extern "C" fn clock_gettime(clock: libc::clockid_t, time: *mut libc::time
         return unsafe { transmute::<*mut c_void, Real>(real(c"clock_gettime", &REAL))(clock, time) };
     };
     let is_wall = matches!(clock, libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE);
-    let now = if is_wall { EPOCH_NS.wrapping_add(ambient.wall) } else { BOOT_NS + ambient.monotonic + JUMP.take() };
+    let now =
+        if is_wall { EPOCH_NS.wrapping_add(ambient.wall) } else { BOOT_NS + ambient.monotonic + JUMP.take() };
     // SAFETY: The caller passes a place for the result.
     unsafe { time.write(libc::timespec { tv_sec: (now / SECOND_NS) as _, tv_nsec: (now % SECOND_NS) as _ }) };
     0
@@ -175,12 +184,22 @@ unsafe extern "C" fn clock_gettime(clock: libc::clockid_t, time: *mut libc::time
 #[unsafe(no_mangle)]
 unsafe extern "C" fn getrandom(buffer: *mut u8, length: usize, flags: c_uint) -> isize {
     // SAFETY: These are the caller's arguments.
-    unsafe { syscall(libc::SYS_getrandom, buffer as c_long, length as c_long, flags.into(), 0, 0, 0) as isize }
+    unsafe {
+        syscall(libc::SYS_getrandom, buffer as c_long, length as c_long, flags.into(), 0, 0, 0) as isize
+    }
 }
 
 /// The real function is variadic. On 64-bit Linux, that passes integers exactly as fixed parameters do.
 #[unsafe(no_mangle)]
-unsafe extern "C" fn syscall(number: c_long, a: c_long, b: c_long, c: c_long, d: c_long, e: c_long, f: c_long) -> c_long {
+unsafe extern "C" fn syscall(
+    number: c_long,
+    a: c_long,
+    b: c_long,
+    c: c_long,
+    d: c_long,
+    e: c_long,
+    f: c_long,
+) -> c_long {
     type Real = unsafe extern "C" fn(c_long, ...) -> c_long;
     static REAL: AtomicPtr<c_void> = AtomicPtr::new(std::ptr::null_mut());
     let operation = b as c_int & libc::FUTEX_CMD_MASK;
@@ -188,11 +207,15 @@ unsafe extern "C" fn syscall(number: c_long, a: c_long, b: c_long, c: c_long, d:
         (Some(mut ambient), libc::SYS_getrandom) => {
             let bytes = std::iter::repeat_with(|| ambient.draw().to_le_bytes()).flatten();
             // SAFETY: The caller passes a buffer of `b` bytes.
-            (0..b as usize).zip(bytes).for_each(|(index, byte)| unsafe { (a as *mut u8).add(index).write(byte) });
+            (0..b as usize)
+                .zip(bytes)
+                .for_each(|(index, byte)| unsafe { (a as *mut u8).add(index).write(byte) });
             AMBIENT.set(Some(ambient));
             b
         }
-        (Some(ambient), libc::SYS_futex) if d != 0 && matches!(operation, libc::FUTEX_WAIT | libc::FUTEX_WAIT_BITSET) => {
+        (Some(ambient), libc::SYS_futex)
+            if d != 0 && matches!(operation, libc::FUTEX_WAIT | libc::FUTEX_WAIT_BITSET) =>
+        {
             // SAFETY: The fourth argument of these operations is a time.
             let time = unsafe { (d as *const libc::timespec).read() };
             let mut timeout = Duration::new(time.tv_sec as u64, time.tv_nsec as u32);

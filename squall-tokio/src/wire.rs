@@ -55,7 +55,8 @@ impl<T: Debug> Kinds<T> {
 
     /// `unnamed` is the kind of a value whose text begins with no name, such as a number.
     pub(crate) fn wrap(&mut self, value: T, unnamed: &'static str) -> Parcel<T> {
-        let known = self.0.iter().find(|(variant, _)| *variant == discriminant(&value)).map(|(_, kind)| *kind);
+        let known =
+            self.0.iter().find(|(variant, _)| *variant == discriminant(&value)).map(|(_, kind)| *kind);
         let kind = known.unwrap_or_else(|| {
             let mut word = FirstWord(String::new());
             let _ = write!(word, "{value:?}");

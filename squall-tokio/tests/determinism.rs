@@ -14,7 +14,11 @@ fn assert_follows_the_seed(run: &Run) {
     assert_eq!(run.take_notes(), runs[0]);
     assert_eq!(run.notes(2), runs[1]);
     for index in 0..runs[0].len() {
-        assert!(runs.iter().map(|notes| &notes[index]).collect::<BTreeSet<_>>().len() > 1, "{}", runs[0][index]);
+        assert!(
+            runs.iter().map(|notes| &notes[index]).collect::<BTreeSet<_>>().len() > 1,
+            "{}",
+            runs[0][index]
+        );
     }
 }
 
@@ -55,8 +59,12 @@ fn a_panic_in_any_task_fails_the_run_with_its_line() {
         });
         task.await.expect("the second")
     });
-    let detail = run.outcome(1).checks.into_iter().find(|check| check.name == "panic").expect("a panic").detail;
-    assert!(detail.contains("tests/determinism.rs:") && detail.contains("the first (at 5ms, n0)"), "{detail}");
+    let detail =
+        run.outcome(1).checks.into_iter().find(|check| check.name == "panic").expect("a panic").detail;
+    assert!(
+        detail.contains("tests/determinism.rs:") && detail.contains("the first (at 0.005s, n0)"),
+        "{detail}"
+    );
     let failing = Run::new("", |_, _| async { Err("no config".into()) }).outcome(1);
     assert!(failing.checks.iter().any(|check| check.detail.contains("`run` returned an error: no config")));
 }

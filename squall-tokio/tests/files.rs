@@ -13,7 +13,11 @@ fn after(crash: &str) -> Run {
     Run::new(&fault("1s", "n0", crash), |node, notes| async move {
         if node.life() == 2 {
             for path in fs::list("data").await {
-                notes.add(format!("{}={}", path.display(), fs::read_to_string(&path).await?.replace('\0', "_")));
+                notes.add(format!(
+                    "{}={}",
+                    path.display(),
+                    fs::read_to_string(&path).await?.replace('\0', "_")
+                ));
             }
             return Ok(());
         }
@@ -30,7 +34,10 @@ fn after(crash: &str) -> Run {
 
 #[test]
 fn a_power_loss_keeps_what_was_synced_and_a_kill_everything() {
-    assert_eq!(after("Crash(LoseUnsynced)").notes(1), [r#""data/a=kept""#, r#""data/b=old""#, r#""data/log=one""#]);
+    assert_eq!(
+        after("Crash(LoseUnsynced)").notes(1),
+        [r#""data/a=kept""#, r#""data/b=old""#, r#""data/log=one""#]
+    );
     assert_eq!(after("Crash(KeepAll)").notes(1), [r#""data/a=kept""#, r#""data/log=onetwo""#]);
     assert!(after("Crash(Wipe)").notes(1).is_empty());
     let torn = after("Crash(Torn)");

@@ -9,7 +9,8 @@ use scenarios::{Scenario, ValidScenario};
 use serde::{Deserialize, Serialize};
 use squall_tokio::{Node, Service, Tokio};
 
-type Main = dyn Fn(Node<Test>, Notes) -> Pin<Box<dyn Future<Output = squall_tokio::Result> + Send>> + Send + Sync;
+type Main =
+    dyn Fn(Node<Test>, Notes) -> Pin<Box<dyn Future<Output = squall_tokio::Result> + Send>> + Send + Sync;
 
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Test {
@@ -67,7 +68,8 @@ impl Run {
             r#"(description: "a test", model: Test(), cluster: (nodes: 2, disk: (sync: "2ms")),
                 network: (link: (latency: "1ms")), faults: [{faults}], run: (duration: "10s"))"#
         );
-        let (mut loaded, notes) = (ValidScenario::parse("test", &text, &[]).expect("a scenario"), Notes::default());
+        let (mut loaded, notes) =
+            (ValidScenario::parse("test", &text, &[]).expect("a scenario"), Notes::default());
         let main: Arc<Main> = Arc::new(move |node, notes| Box::pin(main(node, notes)));
         let Scenario { model, .. } = &mut loaded.scenario;
         *model = ModelSpec::new(Tokio(Test { main: Some((main, notes.clone())) }));
@@ -80,7 +82,7 @@ impl Run {
 
     /// Returns the notes of a run that must not panic.
     pub fn notes(&self, seed: u64) -> Vec<String> {
-        scenarios::runner::run(&self.loaded, seed, &RunOptions::default());
+        let _ = scenarios::runner::run(&self.loaded, seed, &RunOptions::default());
         self.take_notes()
     }
 
@@ -90,7 +92,11 @@ impl Run {
 
     pub fn trace(&self, seed: u64) -> String {
         use scenarios::runner::replay::{ReplayOptions, TraceFormat, write_trace};
-        let options = ReplayOptions { form: TraceFormat::Text, from: sim_core::Time::ZERO, until: sim_core::Time::NEVER };
+        let options = ReplayOptions {
+            form: TraceFormat::Text,
+            from: sim_core::Time::ZERO,
+            until: sim_core::Time::NEVER,
+        };
         let mut text = Vec::new();
         write_trace(&self.loaded, seed, &options, &mut text).expect("a vector");
         String::from_utf8(text).expect("text")

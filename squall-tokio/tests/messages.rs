@@ -21,7 +21,11 @@ fn calls(faults: &str) -> Run {
         let start = tokio::time::Instant::now();
         for at in [500, 950, 1500] {
             tokio::time::sleep_until(start + Duration::from_millis(at)).await;
-            notes.add(timeout(Duration::from_millis(400), node.call(Peer::node(1), Message::Double(1.5))).await.ok());
+            notes.add(
+                timeout(Duration::from_millis(400), node.call(Peer::node(1), Message::Double(1.5)))
+                    .await
+                    .ok(),
+            );
         }
         Ok(())
     })
@@ -31,7 +35,10 @@ fn calls(faults: &str) -> Run {
 fn a_kill_resets_and_refuses_calls_and_a_power_loss_is_silent() {
     let three = "Some(Ok(3.0))";
     assert_eq!(calls(&fault("0s", "n1", r#"Duplicate("100%")"#)).notes(1), [three; 3]);
-    assert_eq!(calls(&fault("1s", "n1", "Crash(KeepAll)")).notes(1), [three, "Some(Err(Reset))", "Some(Err(Refused))"]);
+    assert_eq!(
+        calls(&fault("1s", "n1", "Crash(KeepAll)")).notes(1),
+        [three, "Some(Err(Reset))", "Some(Err(Refused))"]
+    );
     assert_eq!(calls(&fault("1s", "n1", "Crash(LoseUnsynced)")).notes(1), [three, "None", "None"]);
 }
 

@@ -133,10 +133,7 @@ fn an_unanswered_request_is_named() {
     }
     let document = json(&Project::new("unanswered", ":").test("--json"));
     let detail = check(&document, "answered")["detail"].as_str().expect("text");
-    assert!(
-        detail.starts_with("no generate succeeded") && detail.contains("no reply in time"),
-        "{detail}"
-    );
+    assert!(detail.starts_with("no generate succeeded") && detail.contains("no reply in time"), "{detail}");
 }
 
 #[test]

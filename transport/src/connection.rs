@@ -94,7 +94,12 @@ impl Connection {
     }
 
     /// Takes no bytes at the end of the stream.
-    pub(crate) fn read(&mut self, limit: usize, peeks: bool, mut take: impl FnMut(&[u8])) -> Result<(), Error> {
+    pub(crate) fn read(
+        &mut self,
+        limit: usize,
+        peeks: bool,
+        mut take: impl FnMut(&[u8]),
+    ) -> Result<(), Error> {
         let has_end = self.receiver.has_end();
         let unread = &mut self.receiver.unread;
         if unread.is_empty() && !has_end && limit > 0 {

@@ -62,9 +62,11 @@ impl Link {
     fn run(&mut self, seconds: f64) {
         let end = self.now + Duration::from_secs_f64(seconds);
         while self.now < end {
-            let first = self.hosts[0].take_packets();
+            let mut first = Vec::new();
+            self.hosts[0].send_packets(&mut first);
             self.sent.extend(first.iter().map(|packet| (self.now, packet.kind())));
-            self.in_flight.extend(first.into_iter().chain(self.hosts[1].take_packets()));
+            self.in_flight.extend(first);
+            self.hosts[1].send_packets(&mut self.in_flight);
             self.now += TICK;
             self.hosts.iter_mut().for_each(|host| host.advance(self.now));
             for packet in std::mem::take(&mut self.in_flight) {

@@ -106,7 +106,11 @@ impl File {
     /// Under the fault `SyncFails`.
     pub async fn sync_all(&self) -> io::Result<()> {
         let is_durable = self.kernel.lock().store.sync();
-        if is_durable.await == Ok(true) { Ok(()) } else { Err(io::Error::other("the disk has failed a sync")) }
+        if is_durable.await == Ok(true) {
+            Ok(())
+        } else {
+            Err(io::Error::other("the disk has failed a sync"))
+        }
     }
 
     /// Does the same as [`File::sync_all`].
@@ -137,10 +141,21 @@ impl File {
 }
 
 impl AsyncRead for File {
-    fn poll_read(mut self: Pin<&mut Self>, _: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        _: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
         permit(self.options.read, "reading")?;
         let length = self.len().saturating_sub(self.position).min(buffer.remaining());
-        buffer.put_slice(self.kernel.lock().store.bytes(self.id).get(self.position..self.position + length).unwrap_or_default());
+        buffer.put_slice(
+            self.kernel
+                .lock()
+                .store
+                .bytes(self.id)
+                .get(self.position..self.position + length)
+                .unwrap_or_default(),
+        );
         self.position += length;
         Poll::Ready(Ok(()))
     }
@@ -252,7 +267,14 @@ pub async fn create_dir_all(_: impl AsRef<Path>) -> io::Result<()> {
 /// Returns the paths of all files below a folder, in order.
 pub async fn list(folder: impl AsRef<Path>) -> Vec<PathBuf> {
     let folder = normal(folder);
-    Shared::<Kernel>::current().lock().store.names.keys().filter(|path| path.starts_with(&folder)).cloned().collect()
+    Shared::<Kernel>::current()
+        .lock()
+        .store
+        .names
+        .keys()
+        .filter(|path| path.starts_with(&folder))
+        .cloned()
+        .collect()
 }
 
 fn normal(path: impl AsRef<Path>) -> PathBuf {
@@ -260,6 +282,7 @@ fn normal(path: impl AsRef<Path>) -> PathBuf {
 }
 
 fn permit(is_open: bool, purpose: &str) -> io::Result<()> {
-    let refusal = || io::Error::new(ErrorKind::PermissionDenied, format!("the file is not open for {purpose}"));
+    let refusal =
+        || io::Error::new(ErrorKind::PermissionDenied, format!("the file is not open for {purpose}"));
     if is_open { Ok(()) } else { Err(refusal()) }
 }

@@ -117,7 +117,8 @@ impl Store {
 
     fn apply(&mut self, file: FileId, path: &Path) {
         self.names.retain(|_, other| *other != file);
-        let replaced = if file == JOURNAL { self.names.remove(path) } else { self.names.insert(path.into(), file) };
+        let replaced =
+            if file == JOURNAL { self.names.remove(path) } else { self.names.insert(path.into(), file) };
         self.deleted.extend(replaced);
     }
 }

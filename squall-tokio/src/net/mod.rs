@@ -81,7 +81,8 @@ impl TcpStream {
     /// If the host is unknown, nothing listens, or the host stays silent for two minutes.
     pub async fn connect(address: impl Display) -> io::Result<TcpStream> {
         let (socket, address) = Socket::new(&address.to_string())?;
-        poll_fn(|context| socket.poll(Interest::Write, context, |stack| stack.connect(socket.id, address))).await?;
+        poll_fn(|context| socket.poll(Interest::Write, context, |stack| stack.connect(socket.id, address)))
+            .await?;
         Ok(TcpStream(socket))
     }
 
@@ -111,9 +112,15 @@ impl TcpStream {
 }
 
 impl AsyncRead for TcpStream {
-    fn poll_read(self: Pin<&mut Self>, context: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+    fn poll_read(
+        self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
         let (id, limit) = (self.0.id, buffer.remaining());
-        self.0.poll(Interest::Read, context, |stack| stack.read_stream(id, limit, |bytes| buffer.put_slice(bytes)))
+        self.0.poll(Interest::Read, context, |stack| {
+            stack.read_stream(id, limit, |bytes| buffer.put_slice(bytes))
+        })
     }
 }
 
@@ -168,13 +175,21 @@ impl fmt::Debug for Socket {
 
 fn resolve(address: &str, directory: &Directory) -> io::Result<SocketAddrV4> {
     let parts = address.rsplit_once(':').and_then(|(host, port)| Some((host, port.parse().ok()?)));
-    let (host, port) =
-        parts.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, format!("{address:?} is not `host:port`")))?;
+    let (host, port) = parts.ok_or_else(|| {
+        io::Error::new(io::ErrorKind::InvalidInput, format!("{address:?} is not `host:port`"))
+    })?;
     let ip = match host {
         "localhost" | "[::1]" => Some(Ipv4Addr::LOCALHOST),
         "[::]" => Some(Ipv4Addr::UNSPECIFIED),
-        _ => directory.names.iter().position(|name| name == host).map(Directory::address).or_else(|| host.parse().ok()),
+        _ => directory
+            .names
+            .iter()
+            .position(|name| name == host)
+            .map(Directory::address)
+            .or_else(|| host.parse().ok()),
     };
-    let unknown = || io::Error::other(format!("there is no host {host:?}; the nodes are {}", directory.names.join(", ")));
+    let unknown = || {
+        io::Error::other(format!("there is no host {host:?}; the nodes are {}", directory.names.join(", ")))
+    };
     Ok(SocketAddrV4::new(ip.ok_or_else(unknown)?, port))
 }

@@ -25,7 +25,8 @@ pub(super) enum Interest {
 
 impl Sockets {
     pub(crate) fn new(me: Peer, nodes: usize, life: u32) -> Sockets {
-        let stack = Stack::new(Directory::address(me.index()), (0..nodes).map(Directory::address).collect(), life);
+        let stack =
+            Stack::new(Directory::address(me.index()), (0..nodes).map(Directory::address).collect(), life);
         Sockets { stack, outbox: Vec::new(), wakers: BTreeMap::new() }
     }
 
