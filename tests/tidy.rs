@@ -48,6 +48,7 @@ const CODE: &[&str] = &[
     "reports",
     "supervisor",
     "transport",
+    "squall-tokio",
     "programs/src",
     "servers/src",
     "tests",
@@ -143,6 +144,7 @@ fn crates_depend_one_way() {
         ("servers", &["models", "checks", "sim-core", "programs", "supervisor", "transport"]),
         ("programs", &["models", "checks", "sim-core", "supervisor"]),
         ("reports", &["checks", "sim-core", "squall-player"]),
+        ("squall-tokio", &["models", "scenarios", "sim-core", "transport"]),
         ("player", &[]),
         (".", &["files", "sim-core", "models", "checks", "scenarios", "reports"]),
     ];
@@ -317,7 +319,16 @@ fn every_page_is_in_the_book() {
 #[test]
 fn every_test_file_runs() {
     let mut forgotten = Vec::new();
-    for folder in [".", "sim-core", "models", "checks/squall-checks", "scenarios", "reports", "supervisor"] {
+    for folder in [
+        ".",
+        "sim-core",
+        "models",
+        "checks/squall-checks",
+        "scenarios",
+        "reports",
+        "supervisor",
+        "squall-tokio",
+    ] {
         let manifest = fs::read_to_string(root().join(folder).join("Cargo.toml")).expect("a manifest");
         let sources = files(&[&format!("{folder}/tests")], ".rs");
         let texts: Vec<String> = sources.iter().map(|path| fs::read_to_string(path).expect("text")).collect();
@@ -336,13 +347,19 @@ fn every_test_file_runs() {
     none(forgotten);
 }
 
-/// `squall new --crate` writes a copy of the `store` example. A package cannot include another package's files, so the
-/// binary embeds the copy in `template/`, which must match the example.
+/// `squall new --crate` writes a copy of an example. A package cannot include another package's files, so the binary
+/// embeds the copy in `template/`, which must match the example.
 #[test]
 fn the_template_of_a_crate_is_the_example() {
-    for file in ["src/lib.rs", "src/main.rs", "tests/failover.rs", "failover.ron"] {
-        let read = |folder: &str| fs::read_to_string(root().join(folder).join(file)).expect("text");
-        assert!(read("template") == read("examples/store"), "copy examples/store/{file} to template/{file}");
+    let store = ["src/lib.rs", "src/main.rs", "tests/failover.rs", "failover.ron"];
+    let notes = ["src/lib.rs", "src/main.rs", "src/service.rs", "tests/crashes.rs", "crashes.ron"];
+    let copies =
+        [("template", "examples/store", &store[..]), ("template/async", "examples/async/notes", &notes)];
+    for (template, example, files) in copies {
+        for file in files {
+            let read = |folder: &str| fs::read_to_string(root().join(folder).join(file)).expect("text");
+            assert!(read(template) == read(example), "copy {example}/{file} to {template}/{file}");
+        }
     }
 }
 

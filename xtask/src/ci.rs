@@ -45,6 +45,8 @@ enum Step {
     Examples,
     /// Public paths of the released commits, and programs written against them
     Programs,
+    /// Async services: openraft, axum and tonic
+    Async,
     /// Jobs on a real Slurm that loses a node
     Cluster,
     /// Exports in the parsers of other tools
@@ -101,7 +103,7 @@ impl Step {
             Step::Features => &[Step::Clippy],
             Step::Doc => &[Step::Features],
             Step::Test => &[Step::Engine, Step::Doc],
-            Step::Readme | Step::Packages => &[Step::Engine],
+            Step::Readme | Step::Packages | Step::Async => &[Step::Engine],
             Step::Examples => &[Step::Packages],
             Step::Programs => &[Step::Examples],
             // All others run the release build.
@@ -150,13 +152,14 @@ impl Step {
             Step::Commands => compat::check_commands(sh, &squall()?, true)?,
             Step::Packages => packages::install_from_sources(sh)?,
             Step::Examples => examples::run(sh, &[])?,
+            Step::Async => examples::run_async(sh, &[])?,
             Step::Programs => compat::check_crates(sh, None)?,
         }
         Ok(())
     }
 }
 
-/// Lints the library without features, and with each one alone.
+/// Lints the library without features and with each one alone, and squall-tokio with all of its own.
 fn check_features(sh: &Shell) -> Result<()> {
     let features =
         "cli reports consensus stores epidemic messaging coordination services programs".split(' ');
@@ -164,7 +167,7 @@ fn check_features(sh: &Shell) -> Result<()> {
         cmd!(sh, "cargo clippy --lib --locked --no-default-features --features={feature} -- -D warnings")
             .run()?;
     }
-    Ok(())
+    Ok(cmd!(sh, "cargo clippy --package squall-tokio --all-features --locked -- -D warnings").run()?)
 }
 
 fn check_benchmarks(sh: &Shell) -> Result<()> {
@@ -172,6 +175,11 @@ fn check_benchmarks(sh: &Shell) -> Result<()> {
     cmd!(sh, "cargo fmt --check").run()?;
     cmd!(sh, "cargo clippy --all-targets --locked -- -D warnings").run()?;
     cmd!(sh, "cargo test --locked").run()?;
+    cmd!(sh, "cargo fmt --check --manifest-path async/Cargo.toml").run()?;
+    {
+        let _folder = sh.push_dir("async");
+        cmd!(sh, "cargo clippy --all-features --locked --target-dir ../target -- -D warnings").run()?;
+    }
     sh.remove_path("target/debug")?;
     project::lint_python(sh, &["peers/jobs"], &["simpy"])
 }

@@ -71,7 +71,7 @@ pub fn run(sh: &Shell, options: &Options) -> Result<()> {
 pub fn check_crates(sh: &Shell, only: Option<Part>) -> Result<()> {
     let workspace = tempfile::tempdir()?;
     let target = examples::target_dir(sh);
-    let _environment = [sh.push_env("CARGO_TARGET_DIR", &target), sh.push_env("CARGO_INCREMENTAL", "0")];
+    let _environment = examples::environment(sh);
     let _folder = sh.push_dir(workspace.path());
     write_workspace(sh)?;
     if only != Some(Part::Programs) {
@@ -118,7 +118,8 @@ fn write_workspace(sh: &Shell) -> Result<()> {
          [[bin]]\nname = \"generic\"\npath = \"generic.rs\"\nrequired-features = [\"generic\"]\n\n",
     );
     manifest += examples::DEPENDENCIES;
-    for library in project::libraries(sh, root)? {
+    // No release has squall-tokio, which needs a compiler flag.
+    for library in project::libraries(sh, root)?.iter().filter(|library| library.package != "squall-tokio") {
         let (name, package, folder) = (library.package.replace('-', "_"), &library.package, &library.folder);
         manifest += &format!("{name} = {{ package = {package:?}, path = {folder:?} }}\n");
     }

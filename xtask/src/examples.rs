@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, ensure};
-use xshell::{Shell, cmd};
+use xshell::{PushEnv, Shell, cmd};
 
 use crate::project::{self, root};
 
@@ -44,7 +44,7 @@ pub const DEPENDENCIES: &str =
 
 pub fn run(sh: &Shell, cargo_args: &[String]) -> Result<()> {
     let (examples, target) = (root().join("examples"), target_dir(sh));
-    let _environment = [sh.push_env("CARGO_TARGET_DIR", &target), sh.push_env("CARGO_INCREMENTAL", "0")];
+    let _environment = environment(sh);
     let _folder = sh.push_dir(&examples);
     cmd!(sh, "cargo fmt --all --check").run()?;
     cmd!(sh, "cargo test --quiet --locked {cargo_args...}").run()?;
@@ -66,6 +66,32 @@ pub fn run(sh: &Shell, cargo_args: &[String]) -> Result<()> {
     sh.write_file("Cargo.toml", manifest.replace("[dependencies]\n", DEPENDENCIES))?;
     cmd!(sh, "cargo test --quiet {cargo_args...}").run()?;
     PlantedBug { example: "my-protocol", ..BUGS[0] }.find(sh, &new_crate)
+}
+
+/// Tests `examples/async` and the crate that `squall new --crate --async` writes. Their compiler flag and their features
+/// of shared crates differ from those of the other examples, so they have a target folder of their own.
+pub fn run_async(sh: &Shell, cargo_args: &[String]) -> Result<()> {
+    let (examples, target) = (root().join("examples/async"), project::target_dir(sh, "target/async"));
+    let _environment = [sh.push_env("CARGO_TARGET_DIR", &target), sh.push_env("CARGO_INCREMENTAL", "0")];
+    let _folder = sh.push_dir(&examples);
+    cmd!(sh, "cargo fmt --all --check").run()?;
+    cmd!(sh, "cargo clippy --quiet --locked --all-targets {cargo_args...} -- -D warnings").run()?;
+    cmd!(sh, "cargo test --quiet --locked {cargo_args...}").run()?;
+
+    // The new crate's code is that of `notes`, so it remains to check its manifest and its flag.
+    let work = tempfile::tempdir()?;
+    let new_crate = work.path().join("my-service");
+    cmd!(sh, "{target}/debug/notes new --crate {new_crate} --async").run()?;
+    sh.copy_file("Cargo.lock", &new_crate)?;
+    let _folder = sh.push_dir(&new_crate);
+    Ok(cmd!(sh, "cargo check --quiet --all-targets {cargo_args...}").run()?)
+}
+
+/// Makes Cargo reuse the build in [`target_dir`]. Without `RUSTFLAGS`, crates inside and outside the repository would
+/// get different flags.
+pub fn environment(sh: &Shell) -> [PushEnv<'_>; 3] {
+    let target = sh.push_env("CARGO_TARGET_DIR", target_dir(sh));
+    [target, sh.push_env("CARGO_INCREMENTAL", "0"), sh.push_env("RUSTFLAGS", "")]
 }
 
 /// The target folder of all crates that use Squall from outside its workspace.

@@ -4,8 +4,6 @@
 
 mod animation;
 mod book;
-mod book_players;
-mod book_site;
 mod browser;
 mod bugs;
 mod ci;
@@ -177,7 +175,7 @@ fn main() -> Result<()> {
         Task::Book { scenarios } => book::run(sh, &scenarios),
         Task::Site(options) => site::run(sh, &options),
         Task::Animation => animation::run(sh),
-        Task::BookSite(binary) => book_site::run(sh, &binary.path(sh)?),
+        Task::BookSite(binary) => book::site::run(sh, &binary.path(sh)?),
         Task::Browser { binary, file } => browser::run(sh, &binary.path(sh)?, file.as_deref()),
         Task::Readers(binary) => readers::run(sh, &binary.path(sh)?),
         Task::Editor(binary) => editor::run(sh, &binary.path(sh)?),
@@ -186,7 +184,9 @@ fn main() -> Result<()> {
         Task::Nodes { binary, options } => nodes::run(sh, &binary.path(sh)?, &options),
         Task::Servers { binary, options } => servers::run(sh, &binary.path(sh)?, &options),
         Task::Packages => packages::install_from_sources(sh).and_then(|()| wheel::check(sh)),
-        Task::Examples { cargo_args } => examples::run(sh, &cargo_args),
+        Task::Examples { cargo_args } => {
+            examples::run(sh, &cargo_args).and_then(|()| examples::run_async(sh, &cargo_args))
+        }
         Task::Compat(options) => compat::run(sh, &options),
         Task::OldPaths { commit } => old_paths::run(sh, &commit),
         Task::Semver { baseline } => semver::run(sh, &baseline),

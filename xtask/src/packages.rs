@@ -16,11 +16,9 @@ pub fn install_from_sources(sh: &Shell) -> Result<()> {
     let work = temporary.path();
     // Each installation compiles Squall again and runs it only briefly, so optimising would cost more time than it
     // saves. In the target folder of the examples, Cargo compiles the crates from registries once for all.
-    let _environment = [
-        sh.push_env("CARGO_PROFILE_DEV_DEBUG", "0"),
-        sh.push_env("CARGO_PROFILE_DEV_OPT_LEVEL", "0"),
-        sh.push_env("CARGO_INCREMENTAL", "0"),
-    ];
+    let _profile =
+        [sh.push_env("CARGO_PROFILE_DEV_DEBUG", "0"), sh.push_env("CARGO_PROFILE_DEV_OPT_LEVEL", "0")];
+    let _environment = examples::environment(sh);
     let target = examples::target_dir(sh);
     install_from_packages(sh, work, &target)?;
     let address = install_from_git(sh, work, &target)?;

@@ -6,7 +6,7 @@ use anyhow::{Result, ensure};
 use clap::Args;
 use xshell::{Shell, cmd};
 
-use crate::{book, book_players, engine, project};
+use crate::{book, engine, project};
 
 #[derive(Args)]
 pub struct Options {
@@ -31,7 +31,7 @@ pub fn run(sh: &Shell, options: &Options) -> Result<()> {
         book::build_lessons(sh, &squall)?;
     } else {
         book::build(sh, &squall, &[])?;
-        let has_engine = sh.path_exists(format!("book/book/{}", book_players::ENGINE));
+        let has_engine = sh.path_exists(format!("book/book/{}", book::players::ENGINE));
         ensure!(has_engine, "{} has no engine; run the task without SQUALL", squall.display());
     }
     let mut site = project::root().join("book/book");

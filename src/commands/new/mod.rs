@@ -1,6 +1,7 @@
 //! `squall new`: copies a library scenario to a new file, or starts a crate.
 
 mod new_crate;
+mod starters;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -34,12 +35,15 @@ pub struct NewArgs {
     /// that this squall was built from, if that still exists
     #[arg(long = "crate", conflicts_with = "from")]
     pub is_crate: bool,
+    /// With --crate: start from an async service on tokio, instead of a state machine
+    #[arg(long = "async", requires = "is_crate")]
+    is_async: bool,
 }
 
 /// Runs `squall new`: copies a library scenario, or creates a crate. Never overwrites a user's file.
 pub fn new(args: &NewArgs) -> Result<ExitCode, CliError> {
     if args.is_crate {
-        return new_crate(&args.name);
+        return new_crate(&args.name, if args.is_async { &starters::SERVICE } else { &starters::PROTOCOL });
     }
     let ending = args.name.extension().and_then(|ending| ending.to_str());
     let notation = ending.and_then(|ending| Format::from_str(ending, true).ok()).map(Notation::from);

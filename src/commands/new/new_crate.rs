@@ -1,31 +1,26 @@
-//! `squall new --crate`: creates a starter crate with a sample protocol, a scenario and a test.
+//! `squall new --crate`: creates a starter crate with a sample protocol or service, a scenario and a test.
 //!
 //! The files are copied from `template/`, with the new crate's name substituted.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use scenarios::format::escape::quoted;
 
+use super::starters::Starter;
 use crate::cli::error::{CliError, cli_error};
 use crate::out_dir::atomic_write;
 use crate::terminal;
 
-/// Template files, as (path in the new crate, contents).
-const FILES: &[(&str, &str)] = &[
-    ("src/lib.rs", include_str!("../../../template/src/lib.rs")),
-    ("src/main.rs", include_str!("../../../template/src/main.rs")),
-    ("tests/failover.rs", include_str!("../../../template/tests/failover.rs")),
-    ("failover.ron", include_str!("../../../template/failover.ron")),
-    (".gitignore", "target/\n"),
-];
-
 /// Creates the crate in `folder`, which must be empty or not exist yet.
-pub fn new_crate(folder: &Path) -> Result<ExitCode, CliError> {
+pub fn new_crate(folder: &Path, starter: &Starter) -> Result<ExitCode, CliError> {
     let name = folder.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
     let fits = name.starts_with(|c: char| c.is_ascii_lowercase())
         && name.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || matches!(c, '-' | '_'));
-    if !fits || ["squall", "serde", "test", "std", "core"].contains(&name.as_str()) {
+    let (library, manifest) = (name.replace('-', "_"), manifest(&name, starter));
+    let taken = ["squall", "serde", "test", "std", "core"];
+    let taken_by_async = ["axum", "hyper_util", "squall_tokio", "tokio", "tracing"];
+    if !fits || taken.contains(&&*library) || starter.is_async && taken_by_async.contains(&&*library) {
         return Err(cli_error(format!(
             "\"{name}\" cannot be the name of this crate; use lower-case letters, digits and hyphens, as in my-protocol"
         )));
@@ -33,28 +28,31 @@ pub fn new_crate(folder: &Path) -> Result<ExitCode, CliError> {
     if std::fs::read_dir(folder).is_ok_and(|mut files| files.next().is_some()) || folder.is_file() {
         return Err(cli_error(format!("{}: this folder has files; choose another name", folder.display())));
     }
-    let library = name.replace('-', "_");
     let write = |path: &str, text: &str| {
         let path = folder.join(path);
         path.parent().map_or(Ok(()), atomic_write::make_dir)?;
         atomic_write::write_atomic(&path, text.as_bytes())
     };
-    for (path, text) in FILES {
-        write(path, &text.replace("store::Store", &format!("{library}::Store")))?;
+    let (example, model) = starter.model;
+    for (path, text) in starter.files {
+        write(path, &text.replace(&format!("{example}::{model}"), &format!("{library}::{model}")))?;
     }
-    write("Cargo.toml", &manifest(&name))?;
-    write("README.md", &readme(&name))?;
+    write(".gitignore", "target/\n")?;
+    write("Cargo.toml", &manifest)?;
+    write("README.md", &format!("# {name}\n\n{}", starter.readme))?;
     terminal::print(&format!(
-        "{name} is a primary-backup store; change it into your protocol. Start with\n  cd {}\n  cargo test\n",
+        "{name} is {}. Start with\n  cd {}\n  cargo test\n",
+        starter.summary,
         quoted(&folder.display().to_string())
     ))?;
     Ok(ExitCode::SUCCESS)
 }
 
-/// Returns the source of the dependency on squall: the path of this build's sources if they still exist, otherwise the
-/// published version.
-fn dependency() -> String {
-    let sources = Path::new(env!("CARGO_MANIFEST_DIR"));
+/// Returns the source of a dependency on the package in `folder`: the path of this build's sources if they still exist,
+/// otherwise the published version.
+fn source(folder: Option<&str>) -> String {
+    let mut sources = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
+    sources.extend(folder);
     if sources.join("Cargo.toml").is_file() {
         format!("path = {:?}", sources.display().to_string())
     } else {
@@ -62,20 +60,18 @@ fn dependency() -> String {
     }
 }
 
-fn manifest(name: &str) -> String {
-    format!(include_str!("../../../template/manifest.toml"), name = name, source = dependency())
-}
-
-fn readme(name: &str) -> String {
-    format!(
-        "# {name}\n\nA primary-backup store, simulated by Squall.\n\n\
-         | command | result |\n|---|---|\n\
-         | `cargo test` | runs `failover.ron` with hundreds of seeds; a failure prints how to repeat it |\n\
-         | `cargo run -- run failover.ron --out out` | one run, with pictures in `out/report.html` |\n\
-         | `cargo run -- explore failover.ron --set model.Store.late_lease=true --seeds 100` | the seeds in which a \
-         deliberate bug shows |\n\
-         | `cargo run -- explain Store` | the settings of the model |\n\n\
-         `src/lib.rs` has the protocol and its settings, `failover.ron` the cluster, the clients, the faults and the \
-         checks. To make it your protocol, change these two and the test in `tests/`.\n"
-    )
+fn manifest(name: &str, starter: &Starter) -> String {
+    let (mut dependencies, mut optimised) = (starter.dependencies.to_owned(), "");
+    if starter.is_async {
+        let source = source(Some("squall-tokio"));
+        dependencies += &format!("squall-tokio = {{ {source}, features = [\"axum\", \"hyper\"] }}\n");
+        optimised = "squall-tokio.opt-level = 1\nsquall-transport.opt-level = 1\ntokio.opt-level = 1\n";
+    }
+    let template = format!(
+        include_str!("../../../template/manifest.toml"),
+        name = name,
+        source = source(None),
+        dependencies = dependencies
+    );
+    template + optimised
 }

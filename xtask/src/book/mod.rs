@@ -1,11 +1,13 @@
 //! Builds the book: runs the library's scenarios, generates their pages, and calls mdbook.
 
+pub mod players;
+pub mod site;
+
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, ensure};
 use xshell::{Shell, cmd};
 
-use crate::book_players;
 use crate::project::{self, files_below, root};
 
 pub fn run(sh: &Shell, scenarios: &[String]) -> Result<()> {
@@ -51,7 +53,7 @@ fn copy_sources(sh: &Shell) -> Result<PathBuf> {
 
 /// Adds the players to the pages, and calls mdbook.
 fn render(sh: &Shell, squall: &Path, pages: &Path) -> Result<()> {
-    book_players::write(sh, squall, pages)?;
+    players::write(sh, squall, pages)?;
     for page in files_below(pages, "md")? {
         sh.write_file(&page, with_known_languages(&sh.read_file(&page)?))?;
     }
