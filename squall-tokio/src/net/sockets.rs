@@ -48,8 +48,8 @@ impl Sockets {
         self.wake()
     }
 
-    pub(crate) fn deadline(&mut self) -> u64 {
-        self.stack.deadline().map_or(u64::MAX, |time| time.as_nanos() as u64)
+    pub(crate) fn deadline(&self) -> u64 {
+        u64::try_from(self.stack.quiet_until().as_nanos()).unwrap_or(u64::MAX)
     }
 
     /// Attempts a call, and has the task woken when it is worth another attempt.

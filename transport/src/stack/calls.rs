@@ -165,6 +165,7 @@ impl Stack {
 
     /// Returns the options, to read or change them.
     pub fn options(&mut self, id: SocketId) -> Result<&mut Options, Error> {
+        self.quiet_until = self.now;
         Ok(&mut self.get(id)?.options)
     }
 

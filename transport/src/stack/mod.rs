@@ -22,6 +22,8 @@ pub struct Stack {
     /// The addresses of all hosts. No other address has a route.
     hosts: Vec<Ipv4Addr>,
     now: Duration,
+    /// No timeout is due before this time.
+    quiet_until: Duration,
     sockets: BTreeMap<SocketId, Socket>,
     /// The connections by their number and both their addresses.
     connections: BTreeMap<(u64, SocketAddrV4, SocketAddrV4), SocketId>,
@@ -41,6 +43,7 @@ impl Stack {
             address,
             hosts,
             now: Duration::ZERO,
+            quiet_until: Duration::MAX,
             sockets: BTreeMap::new(),
             connections: BTreeMap::new(),
             last_id: u64::from(boots) << 32,
@@ -59,6 +62,9 @@ impl Stack {
     /// Sets the time, and handles the timeouts that are due.
     pub fn advance(&mut self, now: Duration) {
         self.now = now;
+        if now < self.quiet_until {
+            return;
+        }
         for (id, Socket { state, options, .. }) in &mut self.sockets {
             if let State::Connected(connection) = state
                 && connection.deadline(options).is_some_and(|deadline| deadline <= now)
@@ -68,6 +74,13 @@ impl Stack {
                 self.changed.extend((connection.phase == Phase::Failed).then_some(*id));
             }
         }
+        self.quiet_until = self.deadline().unwrap_or(Duration::MAX);
+    }
+
+    /// Like [`Stack::deadline`], but takes constant time and may be too early.
+    #[must_use]
+    pub fn quiet_until(&self) -> Duration {
+        self.quiet_until
     }
 
     /// Returns the time of the next timeout. Call it after [`Stack::send_packets`].
@@ -159,6 +172,7 @@ impl Stack {
                 body: Body::Tcp(connection.number, segment),
             });
         }
+        self.quiet_until = self.quiet_until.min(connection.deadline(options).unwrap_or(Duration::MAX));
         if connection.is_over() {
             self.connections.remove(&(connection.number, *local, connection.peer));
             self.sockets.remove(&id);
