@@ -53,7 +53,7 @@ impl Service for Echo {
 fn main() {
     scenarios::register::<Tokio<Echo>>();
     let text = format!(
-        r#"(model: Echo(), cluster: (nodes: {}), network: (link: (latency: Constant("{LATENCY:?}"))),
+        r#"(model: Echo(), cluster: (nodes: {}), network: (link: (latency: Fixed("{LATENCY:?}"))),
             run: (duration: "{:?}", drain: "0s"))"#,
         WORKLOAD.clients + 1,
         WORKLOAD.duration,

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::{Config, EmptyNode, ReadPolicy, ServerState, SnapshotPolicy};
 use serde::{Deserialize, Serialize};
-use squall::prelude::{Call, Cluster, Describe, Knob, Operation, Peer, Reply, Value};
+use squall::prelude::{Call, Cluster, Describe, Knob, Operation, Peer, Reply, SimDuration, Value};
 use squall::sim_core::{self, types::describe::Shape};
 use squall_tokio::{Node, Service};
 
@@ -28,8 +28,8 @@ type Raft = openraft::Raft<Types, Machine>;
 #[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct OpenraftKv {
-    /// Milliseconds between a leader's heartbeats. The election timeout is three to six times as long.
-    pub heartbeat_interval: u64,
+    /// The time between a leader's heartbeats. The election timeout is three to six times as long.
+    pub heartbeat_interval: SimDuration,
     /// Deliberate bug in the code around openraft. Default: none.
     #[serde(default)]
     pub bug: Option<Bug>,
@@ -54,16 +54,19 @@ impl Service for OpenraftKv {
     type Response = Response;
 
     async fn run(self, node: Node<Self>) -> squall_tokio::Result {
+        let heartbeat_ms = self.heartbeat_interval.as_ms_f64() as u64;
         let config = Config {
-            heartbeat_interval: self.heartbeat_interval,
-            election_timeout_min: 3 * self.heartbeat_interval,
-            election_timeout_max: 6 * self.heartbeat_interval,
+            heartbeat_interval: heartbeat_ms,
+            election_timeout_min: 3 * heartbeat_ms,
+            election_timeout_max: 6 * heartbeat_ms,
+            // The store is in memory, so a leader that restarts and stays in office would serve stale reads.
+            enable_leader_restore: Some(false),
             snapshot_policy: SnapshotPolicy::Never,
             ..Config::default()
         };
         let (log, machine) = (Log::open(self.bug == Some(Bug::FlushesEarly)).await?, Machine::default());
         let id = node.me().index() as u64;
-        let raft = Raft::new(id, Arc::new(config), Network(node.clone()), log, machine.clone()).await?;
+        let raft = Raft::new(id, Arc::new(config.validate()?), Network(node.clone()), log, machine.clone()).await?;
         network::serve(&node, &raft);
         if id == 0 && !raft.is_initialized().await? {
             // This fails if a leader's message comes first.
@@ -88,7 +91,7 @@ impl Service for OpenraftKv {
     }
 
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
-        vec![Knob::new("heartbeat_interval", [20, 100]), Knob::nodes([3, 5])]
+        vec![Knob::new("heartbeat_interval", ["20ms", "100ms"]), Knob::nodes([3, 5])]
     }
 }
 
