@@ -114,6 +114,7 @@ impl<S: Service> sim_core::Node for Host<S> {
             store: Store::mount(ctx),
             rng: sim_core::Rng::from_key(ctx.rng().bits()),
             reports: Vec::new(),
+            status: None,
             shown: Default::default(),
         });
         let (node, inputs) = Node::new(me, ctx.life(), kernel.clone());

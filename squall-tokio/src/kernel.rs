@@ -29,6 +29,8 @@ pub(crate) struct Kernel {
     pub(crate) rng: Rng,
     /// Replies to clients, roles, marks and measurements.
     pub(crate) reports: Vec<Effect<(), ()>>,
+    /// The last role and epoch.
+    pub(crate) status: Option<(&'static str, u64)>,
     pub(crate) shown: BTreeMap<&'static str, String>,
 }
 

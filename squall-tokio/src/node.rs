@@ -188,9 +188,11 @@ impl<S: Service> Node<S> {
         async move { drop(is_stopping.wait_for(|is_stopping| *is_stopping).await) }
     }
 
-    /// Sets the node's role and epoch, such as `leader` and its term. Faults can target a role.
+    /// Sets the node's role and epoch, such as `leader` and its term. Faults can target a role. Only a change is recorded.
     pub fn status(&self, role: &'static str, epoch: u64) {
-        self.report(Effect::Status(Status { role, epoch }));
+        if self.0.kernel.lock().status.replace((role, epoch)) != Some((role, epoch)) {
+            self.report(Effect::Status(Status { role, epoch }));
+        }
     }
 
     /// Records a named event. Marks are counted, and can trigger faults.

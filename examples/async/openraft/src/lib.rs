@@ -66,7 +66,8 @@ impl Service for OpenraftKv {
         };
         let (log, machine) = (Log::open(self.bug == Some(Bug::FlushesEarly)).await?, Machine::default());
         let id = node.me().index() as u64;
-        let raft = Raft::new(id, Arc::new(config.validate()?), Network(node.clone()), log, machine.clone()).await?;
+        let raft =
+            Raft::new(id, Arc::new(config.validate()?), Network(node.clone()), log, machine.clone()).await?;
         network::serve(&node, &raft);
         if id == 0 && !raft.is_initialized().await? {
             // This fails if a leader's message comes first.
@@ -77,12 +78,12 @@ impl Service for OpenraftKv {
             execute(request.operation, raft.clone(), machine.clone(), self.bug)
         });
         loop {
+            metrics.changed().await.map_err(|_| "openraft has stopped")?;
             let (state, term) = {
                 let metrics = metrics.borrow_and_update();
                 (metrics.state, metrics.vote.leader_id.term)
             };
             node.status(role(state), term);
-            metrics.changed().await.map_err(|_| "openraft has stopped")?;
         }
     }
 

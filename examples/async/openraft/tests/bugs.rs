@@ -23,7 +23,7 @@ fn a_local_read_is_found_and_explained() {
 
 #[test]
 fn a_panic_is_found_and_explained() {
-    follow("Unwraps", "this node is the leader");
+    follow("Unwraps", "panics: this node is the leader");
 }
 
 #[test]
@@ -38,7 +38,7 @@ fn seeds_are_equal_twice_with_one_job_and_with_two() {
 }
 
 #[test]
-#[ignore = "takes a minute: cargo test --release -- --ignored"]
+#[ignore = "takes minutes: cargo test -- --ignored"]
 fn a_thousand_seeds_are_equal_twice_with_one_job_and_with_two() {
     assert_equal_runs(1000);
 }
@@ -85,7 +85,9 @@ fn follow(bug: &str, cause: &str) {
     let count = |key| shrunk["after"][key].as_u64().expect("a count");
     assert!(count("faults") + count("lost_messages") + count("operations") <= 15, "{shrunk:#}");
 
-    let diagnosis = squall(&["diagnose", &small])["causes"].to_string();
+    let diagnosis = squall(&["diagnose", &small]);
+    assert_ne!(diagnosis["causes"], json!([]));
+    let diagnosis = format!("{} {}", diagnosis["causes"], diagnosis["story"]);
     assert!(diagnosis.contains(cause), "\"{cause}\" is not in {diagnosis}");
     let fixed = squall(&["run", &small, "--set", "model.OpenraftKv.bug=None"]);
     assert_ne!(fixed["verdict"], "fail", "{fixed:#}");
