@@ -32,6 +32,8 @@ pub(crate) fn watching(step: impl FnOnce()) {
     step();
     IS_WATCHING.set(false);
     if let Some(message) = MESSAGE.take() {
-        panic::resume_unwind(Box::new(message));
+        let is_real_socket = message.contains("IO is disabled");
+        let advice = "tokio's own sockets do not work under simulation; use `squall_tokio::net`";
+        panic::resume_unwind(Box::new(if is_real_socket { advice.into() } else { message }));
     }
 }

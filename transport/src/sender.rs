@@ -150,6 +150,9 @@ impl Sender {
     fn piece(&self, sequence: u64, limit: u64) -> Piece {
         let end = (sequence + self.segment_bytes).min(limit).min(self.end()).max(sequence);
         let range = (sequence - self.acked) as usize..(end - self.acked) as usize;
-        (sequence, self.buffer.range(range).copied().collect(), self.is_shut && end == self.end())
+        // Only a piece that reaches past the end of the ring is copied byte by byte.
+        let contiguous = self.buffer.as_slices().0.get(range.clone());
+        let data = contiguous.map_or_else(|| self.buffer.range(range).copied().collect(), Arc::from);
+        (sequence, data, self.is_shut && end == self.end())
     }
 }

@@ -44,9 +44,9 @@ fn speed(name: &str, index: usize, workload: &Workload) -> Result<f64, Box<dyn E
     let [seeds, round_trips, seconds] = numbers[..] else {
         return Err(format!("{name}: {}", String::from_utf8_lossy(&output.stderr)).into());
     };
-    // The start, the handshake and a simulator's ticks take some of the simulated time.
+    // The start, the handshake and ticks take simulated time. madsim sleeps 1 ms in each call of an endpoint.
     let share = round_trips / seeds / workload.round_trips();
-    if !(0.75..1.1).contains(&share) {
+    if !(0.65..1.1).contains(&share) {
         return Err(format!("{name} makes {share:.2} of the round trips of \"{}\"", workload.name).into());
     }
     Ok(round_trips / seconds)

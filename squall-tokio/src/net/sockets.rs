@@ -75,7 +75,7 @@ impl Sockets {
 
     fn wake(&mut self) -> bool {
         let mut has_woken = false;
-        for id in self.stack.take_changed() {
+        while let Some(id) = self.stack.pop_changed() {
             for waker in self.wakers.get_mut(&id).into_iter().flatten().filter_map(Option::take) {
                 waker.wake();
                 has_woken = true;

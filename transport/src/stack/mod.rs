@@ -30,7 +30,7 @@ pub struct Stack {
     last_id: u64,
     /// The sockets that may have a segment to send.
     unsent: BTreeSet<SocketId>,
-    /// The sockets that have had an event since the last call of [`Stack::take_changed`].
+    /// The sockets that have had an event that [`Stack::pop_changed`] has not reported.
     changed: BTreeSet<SocketId>,
     outgoing: VecDeque<Packet>,
 }
@@ -111,9 +111,10 @@ impl Stack {
         }
     }
 
-    /// Returns the sockets that have become ready or have more to read since the last call.
-    pub fn take_changed(&mut self) -> BTreeSet<SocketId> {
-        std::mem::take(&mut self.changed)
+    /// Removes and returns one of the sockets that have become ready or have more to read.
+    #[inline]
+    pub fn pop_changed(&mut self) -> Option<SocketId> {
+        if self.changed.is_empty() { None } else { self.changed.pop_first() }
     }
 
     /// Returns the packets that close all connections to other hosts when the programs are killed.

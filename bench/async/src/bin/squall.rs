@@ -4,6 +4,7 @@ use std::io;
 use std::sync::LazyLock;
 
 use async_bench::{HEAD_START, LATENCY, PORT, Payload, Workload, echo, exchange, measure};
+use scenarios::format::schema::registry;
 use scenarios::{RunOptions, ValidScenario};
 use serde::{Deserialize, Serialize};
 use squall_tokio::net::{TcpListener, TcpStream};
@@ -51,7 +52,7 @@ impl Service for Echo {
 }
 
 fn main() {
-    scenarios::register::<Tokio<Echo>>();
+    registry::add::<Tokio<Echo>>();
     let text = format!(
         r#"(model: Echo(), cluster: (nodes: {}), network: (link: (latency: Fixed("{LATENCY:?}"))),
             run: (duration: "{:?}", drain: "0s"))"#,

@@ -102,7 +102,7 @@ impl Network {
 
     pub(super) fn pump(&mut self, woken: &mut BTreeSet<u32>) {
         self.stack.send_packets(&mut self.outbox);
-        for id in self.stack.take_changed() {
+        while let Some(id) = self.stack.pop_changed() {
             let Some(endpoint) = self.endpoints.get_mut(&id) else {
                 self.has_news = true;
                 continue;
