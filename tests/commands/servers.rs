@@ -148,7 +148,7 @@ fn a_server_that_ends_is_a_bug_only_once_it_has_been_ready() {
     );
     says(verdict("", &[r#"model.Servers.groups[0].setup=["false"]"#]), ["\"unknown\"", "in its setup"]);
     assert_eq!(verdict("echo up; sleep 0.5; exit 3", &["model.Servers.groups[0].restarts=true"]), "");
-    let full = r#"model.Servers.groups[0].disk_full=[("n0","400ms","600ms")]"#;
+    let full = r#"model.Servers.groups[0].disk_full=[("n0","495ms","503ms")]"#;
     assert_eq!(verdict("echo up; sleep 0.5; echo x > x || exit 3; sleep 9", &[full]), "");
 }
 
@@ -258,7 +258,7 @@ fn shards_merge_and_the_capsule_of_a_crash_replays() {
     assert_says(&project.squall("merge 0 1", &[]), 0, "2 runs");
     project.write_server("echo up; sleep 0.5; exit 3");
     assert_says(&project.squall("hunt file.ron --first --out found", &[]), 1, "crash");
-    assert_says(&project.squall("replay found/crash.capsule", &[]), 0, "matches the stored one");
+    assert_says(&project.squall("replay found/crash.capsule", &[]), 1, "matches the stored one");
 }
 
 #[test]

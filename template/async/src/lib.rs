@@ -30,7 +30,8 @@ impl Service for Notes {
     async fn run(self, node: Node<Notes>) -> squall_tokio::Result {
         let client = Client::builder(TokioExecutor::new()).build(Connector);
         node.serve_clients(move |request| {
-            let reply = tokio::time::timeout(Duration::from_secs(1), execute(client.clone(), request.operation));
+            let reply =
+                tokio::time::timeout(Duration::from_secs(1), execute(client.clone(), request.operation));
             // After a timeout or a broken connection, the operation may or may not have taken effect.
             async move { reply.await.ok().flatten().unwrap_or(Reply::Reset) }
         });
