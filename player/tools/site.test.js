@@ -157,10 +157,10 @@ test('a command in a chapter runs there', async () => {
   await end();
 });
 
-test('the playground has the whole library', async () => {
+test('the playground has the whole library, except real servers', async () => {
   const { page, end } = await openDebugger(`${site}playground.html`, {});
   await page.click('#p-edit');
-  const count = squall('list', 'scenarios', '--json').match(/"name"/g)?.length ?? 0;
+  const count = squall('list', 'scenarios', '--json').match(/"name": "(?!server\/)/g)?.length ?? 0;
   const options = page.locator('#p-library option');
   await options.nth(1).waitFor({ state: 'attached', ...SLOW });
   assert.equal(await options.count(), count);

@@ -66,13 +66,14 @@ fn render(sh: &Shell, squall: &Path, pages: &Path) -> Result<()> {
     Ok(())
 }
 
-/// The names of the library's scenarios, sorted.
+/// The names of the library's scenarios, sorted, except those that start real servers.
 fn library() -> Result<Vec<String>> {
     let folder = root().join("scenarios/library");
     let mut names = Vec::new();
     for file in files_below(&folder, "ron")? {
         names.push(file.strip_prefix(&folder)?.with_extension("").display().to_string());
     }
+    names.retain(|name| !name.starts_with("server/"));
     names.sort();
     Ok(names)
 }
