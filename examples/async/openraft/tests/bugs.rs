@@ -18,7 +18,7 @@ fn a_flush_callback_before_the_sync_is_found_and_explained() {
 
 #[test]
 fn a_local_read_is_found_and_explained() {
-    follow("ReadsLocally", "without waiting for a message from any other node");
+    follow("ReadsLocally", "although it acknowledged that write itself");
 }
 
 #[test]
