@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use clap::{Args, ValueEnum};
 use serde_json::Value;
 use xshell::{Shell, cmd};
@@ -90,8 +90,22 @@ pub fn check_commands(sh: &Shell, squall: &Path, quick: bool) -> Result<()> {
     cmd!(sh, "cp -r {root}/tests/compat/commands/. .").run()?;
     cmd!(sh, "tar -xJf today.tar.xz --no-same-owner").run()?;
     cmd!(sh, "python3 compat.py {squall} --corrected {root}/tests/corrected.tsv {quick...}").run()?;
-    Ok(cmd!(sh, "python3 release.py check {squall} --corrected {root}/tests/corrected.tsv {quick...}")
-        .run()?)
+    cmd!(sh, "python3 release.py check {squall} --corrected {root}/tests/corrected.tsv {quick...}").run()?;
+    sh.read_dir("stored")?.iter().try_for_each(|release| check_stored(sh, squall, release))
+}
+
+/// Runs the lines of `commands.txt` in a release's folder. Each has an exit code and the arguments that gave it.
+fn check_stored(sh: &Shell, squall: &Path, release: &Path) -> Result<()> {
+    let _folder = sh.push_dir(release);
+    for line in sh.read_file("commands.txt")?.lines() {
+        let words = shlex::split(line).unwrap_or_default();
+        let (code, arguments) = words.split_first().with_context(|| format!("cannot read `{line}`"))?;
+        let output = cmd!(sh, "{squall} {arguments...}").quiet().ignore_status().output()?;
+        let said = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+        ensure!(output.status.code() == Some(code.parse()?), "{line}\n{}, not {code}\n{said}", output.status);
+    }
+    println!("the stored links and files of {} open", release.file_name().unwrap_or_default().display());
+    Ok(())
 }
 
 /// Writes one workspace with all old crates into the current folder. It has the profile and the locked versions of
@@ -106,6 +120,8 @@ fn write_workspace(sh: &Shell) -> Result<()> {
             sh.read_file(&manifest)?.replace("path = \"../..", &format!("path = \"{}", root.display()));
         sh.write_file(manifest, text)?;
     }
+    // The crates of 517531b6 are still today's examples and templates, which `examples` tests.
+    sh.remove_path("released/517531b6")?;
     let members = "[workspace]\nmembers = [\"paths\", \"released/*/*\"]\nresolver = \"3\"\n";
     sh.write_file(
         "Cargo.toml",
@@ -118,16 +134,16 @@ fn write_workspace(sh: &Shell) -> Result<()> {
          [[bin]]\nname = \"generic\"\npath = \"generic.rs\"\nrequired-features = [\"generic\"]\n\n",
     );
     manifest += examples::DEPENDENCIES;
-    // No release has squall-tokio, which needs a compiler flag.
-    for library in project::libraries(sh, root)?.iter().filter(|library| library.package != "squall-tokio") {
+    for library in project::libraries(sh, root)? {
+        let features: &[&str] = if library.package == "squall-tokio" { &["axum", "tonic"] } else { &[] };
         let (name, package, folder) = (library.package.replace('-', "_"), &library.package, &library.folder);
-        manifest += &format!("{name} = {{ package = {package:?}, path = {folder:?} }}\n");
+        manifest +=
+            &format!("{name} = {{ package = {package:?}, path = {folder:?}, features = {features:?} }}\n");
     }
-    let mut list = String::new();
+    let mut probes = Probes::default();
     for file in sh.read_dir(root.join("tests/compat/paths"))? {
-        list += &sh.read_file(file)?;
+        probes.add_list(&sh.read_file(file)?)?;
     }
-    let probes = Probes::from_list(&list)?;
     sh.write_file("paths/Cargo.toml", manifest)?;
     sh.write_file("paths/src/lib.rs", format!("#![allow(warnings)]\n{}", probes.concrete))?;
     Ok(sh

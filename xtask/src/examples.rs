@@ -91,7 +91,7 @@ pub fn run_async(sh: &Shell, cargo_args: &[String]) -> Result<()> {
 /// get different flags.
 pub fn environment(sh: &Shell) -> [PushEnv<'_>; 3] {
     let target = sh.push_env("CARGO_TARGET_DIR", target_dir(sh));
-    [target, sh.push_env("CARGO_INCREMENTAL", "0"), sh.push_env("RUSTFLAGS", "")]
+    [target, sh.push_env("CARGO_INCREMENTAL", "0"), sh.push_env("RUSTFLAGS", "--cfg tokio_unstable")]
 }
 
 /// The target folder of all crates that use Squall from outside its workspace.

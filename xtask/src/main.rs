@@ -126,7 +126,7 @@ enum Task {
     },
     /// Check that programs, commands and stored data of the released commits still work
     Compat(compat::Options),
-    /// List the public paths of a commit in tests/compat/paths, for `compat`
+    /// List the documented paths of a commit in tests/compat/paths, for `compat`
     OldPaths {
         /// A released commit
         commit: String,
@@ -134,7 +134,7 @@ enum Task {
     /// Run cargo-semver-checks on each published crate
     Semver {
         /// The commit to compare with
-        #[arg(long, default_value = "5ae98df2")]
+        #[arg(long, default_value = "517531b6")]
         baseline: String,
     },
     /// Mutate Raft and the quorums, and report the mutants that no test catches

@@ -1,5 +1,6 @@
 //! Builds the Python wheel, and tests it as its users get it: installed in an empty environment outside the checkout.
 
+use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
@@ -26,7 +27,8 @@ pub fn run(sh: &Shell) -> Result<()> {
     Ok(())
 }
 
-/// Packs the release build into a wheel, installs it, and runs the Python tests, which execute the notebook.
+/// Packs the release build into a wheel, installs it, and runs the Python tests of today and of each release. They
+/// execute the notebook.
 pub fn check(sh: &Shell) -> Result<()> {
     let temporary = tempfile::tempdir()?;
     let work = temporary.path();
@@ -37,14 +39,41 @@ pub fn check(sh: &Shell) -> Result<()> {
     install().arg("--no-index").arg(&wheel).run()?;
     packages::run_first_scenario(sh, &programs.join("squall"), work, "wheel")?;
 
-    let (python, tests) = (root().join("python"), sh.create_dir(work.join("python"))?);
-    cmd!(sh, "cp -r {python}/tests {python}/examples {tests}").run()?;
-    let _folder = sh.push_dir(tests);
+    let _folder = sh.push_dir(work);
     // So far, the environment has no other package to import.
     cmd!(sh, "{programs}/python -I -m squall --version").env_remove("SQUALL").run()?;
     install().args(TEST_PACKAGES).run()?;
-    let pytest = cmd!(sh, "{programs}/pytest --quiet --durations=3 tests").env("SQUALL_WHEEL", &wheel);
-    Ok(pytest.env_remove("SQUALL").env_remove("PYTHONPATH").run()?)
+    let pytest = |python: &Path, tests: &[PathBuf]| -> Result<()> {
+        let copy = tempfile::tempdir()?;
+        let _folder = sh.push_dir(copy.path());
+        cmd!(sh, "cp -r {python}/tests {python}/examples .").run()?;
+        let pytest =
+            cmd!(sh, "{programs}/pytest --quiet --durations=3 {tests...}").env("SQUALL_WHEEL", &wheel);
+        Ok(pytest.env_remove("SQUALL").env_remove("PYTHONPATH").run()?)
+    };
+    let today = root().join("python");
+    pytest(&today, &["tests".into()])?;
+    for release in sh.read_dir(root().join("tests/compat/python"))? {
+        let tests = changed_tests(&release, &today)?;
+        if !tests.is_empty() {
+            pytest(&release, &tests)?;
+        }
+    }
+    Ok(())
+}
+
+/// The test files of a release that today's do not repeat byte for byte. If a file that they share has changed, such
+/// as the notebook, these are all of them.
+fn changed_tests(release: &Path, today: &Path) -> Result<Vec<PathBuf>> {
+    let mut changed = Vec::new();
+    for file in [project::files_below(release, "py")?, project::files_below(release, "ipynb")?].concat() {
+        let name = file.strip_prefix(release)?;
+        if fs::read(today.join(name)).ok() != Some(fs::read(&file)?) {
+            changed.push(name.to_path_buf());
+        }
+    }
+    let are_tests = changed.iter().all(|name| name.to_string_lossy().starts_with("tests/test_"));
+    Ok(if are_tests { changed } else { vec!["tests".into()] })
 }
 
 /// Builds a wheel in `work`, and returns its path. Fails if its pages lack the engine.
@@ -55,4 +84,29 @@ fn build(sh: &Shell, programs: &Path, work: &Path, options: &[&str]) -> Result<P
     let wheel = project::files_below(&work.join("wheels"), "whl")?.pop().context("maturin wrote no wheel")?;
     cmd!(sh, "{programs}/python python/backend/engine_check.py {wheel}").run()?;
     Ok(wheel)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::PathBuf;
+
+    use xshell::Shell;
+
+    use super::changed_tests;
+
+    #[test]
+    fn released_tests_run_unless_today_repeats_them() -> anyhow::Result<()> {
+        let (sh, work) = (Shell::new()?, tempfile::tempdir()?);
+        let (release, today) = (work.path().join("release"), work.path().join("today"));
+        for file in ["tests/test_a.py", "tests/test_b.py", "examples/a.ipynb"] {
+            sh.write_file(release.join(file), "old")?;
+            sh.write_file(today.join(file), "old")?;
+        }
+        assert!(changed_tests(&release, &today)?.is_empty());
+        sh.remove_path(today.join("tests/test_a.py"))?;
+        assert_eq!(changed_tests(&release, &today)?, [PathBuf::from("tests/test_a.py")]);
+        sh.write_file(today.join("examples/a.ipynb"), "new")?;
+        assert_eq!(changed_tests(&release, &today)?, [PathBuf::from("tests")]);
+        Ok(())
+    }
 }

@@ -1,4 +1,4 @@
-//! Lists the public API of a commit in `tests/compat/paths/COMMIT.txt`, which `compat` compiles against today's crates.
+//! Lists the documented API of a commit in `tests/compat/paths/COMMIT.txt`, which `compat` compiles against today's crates.
 
 mod modules;
 pub mod probes;
@@ -23,7 +23,9 @@ const LEGEND: &str = "\
 pub fn run(sh: &Shell, commit: &str) -> Result<()> {
     let temporary = tempfile::tempdir()?;
     project::export_commit(sh, commit, temporary.path())?;
-    let lines = list(&Modules::parse(&project::libraries(sh, temporary.path())?)?);
+    let mut libraries = project::libraries(sh, temporary.path())?;
+    libraries.retain(|library| library.is_published);
+    let lines = list(&Modules::parse(&libraries)?);
     let file = format!("tests/compat/paths/{commit}.txt");
     let header = format!("# Written by `cargo xtask old-paths {commit}`. Do not edit.\n{LEGEND}");
     sh.write_file(&file, header + &lines.join("\n") + "\n")?;

@@ -1,9 +1,12 @@
 //! Parses the module trees of a workspace, and resolves the names in them.
 //!
+//! An item is public here only if rustdoc shows it, so `#[doc(hidden)]` counts as private. An item of a hidden module is
+//! public at each documented path that re-exports it.
+//!
 //! Every feature counts as enabled. Of the code that a macro generates, the parser sees only public types and inherent
 //! functions whose names are spelled out.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
@@ -43,6 +46,8 @@ pub struct Modules {
     scopes: BTreeMap<String, BTreeMap<String, Vec<(bool, Binding)>>>,
     /// For each crate, the crates that it imports, by the name that it uses. A crate's root has its package's name.
     dependencies: BTreeMap<String, BTreeMap<String, String>>,
+    /// The roots of the crates that are not hidden as a whole.
+    roots: BTreeSet<String>,
     details: Vec<Detail>,
 }
 
@@ -57,18 +62,22 @@ impl Modules {
             });
             modules.dependencies.insert(root.clone(), dependencies.collect());
             let folder = library.source.parent().context("a source file has no folder")?;
-            modules.add_items(&root, &parse_file(&library.source)?, folder)?;
+            let file = parse_file(&library.source)?;
+            modules.add_items(&root, &file.items, folder)?;
+            if !is_hidden(&file.attrs) {
+                modules.roots.insert(root);
+            }
         }
         Ok(modules)
     }
 
     pub fn roots(&self) -> impl Iterator<Item = &String> {
-        self.dependencies.keys()
+        self.roots.iter()
     }
 
     /// Whether other crates can name a module by the path at which it is written.
     pub fn is_public(&self, module: &str) -> bool {
-        module.rsplit_once("::").is_none_or(|(parent, name)| {
+        module.rsplit_once("::").map_or(self.roots.contains(module), |(parent, name)| {
             let declares = |(is_public, binding): &(bool, Binding)| {
                 *is_public && matches!(binding, Binding::Definition(Target::Module(_)))
             };
@@ -182,33 +191,35 @@ impl Modules {
         for item in items {
             match item {
                 Item::Mod(item) if !is_test(&item.attrs) => self.add_module(module, item, folder)?,
-                Item::Use(item) if !is_test(&item.attrs) => {
-                    self.add_import(module, &item.tree, &[], is_pub(&item.vis))?
+                Item::Use(item) if !is_test(&item.attrs) && !is_hidden_glob(item) => {
+                    self.add_import(module, &item.tree, &[], is_pub(&item.vis, &item.attrs))?
                 }
                 Item::Struct(item) if !is_test(&item.attrs) => self.add_struct(module, item),
                 Item::Enum(item) if !is_test(&item.attrs) => self.add_enum(module, item),
                 Item::Trait(item) if !is_test(&item.attrs) => self.add_trait(module, item),
-                Item::Impl(item) if !is_test(&item.attrs) && item.trait_.is_none() => {
+                Item::Impl(item)
+                    if !is_test(&item.attrs) && !is_hidden(&item.attrs) && item.trait_.is_none() =>
+                {
                     self.add_impl(module, item)
                 }
                 Item::Const(item) if !is_test(&item.attrs) => {
-                    self.define(module, &item.ident, is_pub(&item.vis))
+                    self.define(module, &item.ident, is_pub(&item.vis, &item.attrs))
                 }
                 Item::Static(item) if !is_test(&item.attrs) => {
-                    self.define(module, &item.ident, is_pub(&item.vis))
+                    self.define(module, &item.ident, is_pub(&item.vis, &item.attrs))
                 }
                 Item::Type(item) if !is_test(&item.attrs) => {
-                    self.define(module, &item.ident, is_pub(&item.vis))
+                    self.define(module, &item.ident, is_pub(&item.vis, &item.attrs))
                 }
                 Item::Fn(item) if !is_test(&item.attrs) => {
                     let derive = arguments(&item.attrs, "proc_macro_derive").flatten().next();
                     let name =
                         if let Some(TokenTree::Ident(name)) = &derive { name } else { &item.sig.ident };
-                    self.define(module, name, is_pub(&item.vis));
+                    self.define(module, name, is_pub(&item.vis, &item.attrs));
                 }
                 Item::Macro(item) => match &item.ident {
                     Some(name) if has(&item.attrs, "macro_export") => {
-                        self.define(root_of(module), name, true);
+                        self.define(root_of(module), name, !is_hidden(&item.attrs));
                     }
                     _ => self.add_generated(module, item.mac.tokens.clone(), None),
                 },
@@ -221,12 +232,17 @@ impl Modules {
     fn add_module(&mut self, parent: &str, item: &syn::ItemMod, folder: &Path) -> Result<()> {
         let name = item.ident.to_string();
         let (module, folder) = (format!("{parent}::{name}"), folder.join(&name));
-        self.bind(parent, &name, is_pub(&item.vis), Binding::Definition(Target::Module(module.clone())));
+        self.bind(
+            parent,
+            &name,
+            is_pub(&item.vis, &item.attrs),
+            Binding::Definition(Target::Module(module.clone())),
+        );
         if let Some((_, items)) = &item.content {
             return self.add_items(&module, items, &folder);
         }
         let file = Some(folder.with_extension("rs")).filter(|file| file.is_file());
-        self.add_items(&module, &parse_file(&file.unwrap_or_else(|| folder.join("mod.rs")))?, &folder)
+        self.add_items(&module, &parse_file(&file.unwrap_or_else(|| folder.join("mod.rs")))?.items, &folder)
     }
 
     fn add_import(&mut self, module: &str, tree: &UseTree, prefix: &[String], is_public: bool) -> Result<()> {
@@ -253,8 +269,8 @@ impl Modules {
     }
 
     fn add_struct(&mut self, module: &str, item: &syn::ItemStruct) {
-        self.define(module, &item.ident, is_pub(&item.vis));
-        let public = item.fields.iter().enumerate().filter(|(_, field)| is_pub(&field.vis));
+        self.define(module, &item.ident, is_pub(&item.vis, &item.attrs));
+        let public = item.fields.iter().enumerate().filter(|(_, field)| is_pub(&field.vis, &field.attrs));
         let mut names: Vec<String> = public
             .map(|(index, field)| field.ident.as_ref().map_or(index.to_string(), Ident::to_string))
             .collect();
@@ -267,20 +283,21 @@ impl Modules {
     }
 
     fn add_enum(&mut self, module: &str, item: &syn::ItemEnum) {
-        self.define(module, &item.ident, is_pub(&item.vis));
-        let mut names: Vec<String> = item.variants.iter().map(|variant| variant.ident.to_string()).collect();
-        if has(&item.attrs, "non_exhaustive") {
+        self.define(module, &item.ident, is_pub(&item.vis, &item.attrs));
+        let shown = item.variants.iter().filter(|variant| !is_hidden(&variant.attrs));
+        let mut names: Vec<String> = shown.map(|variant| variant.ident.to_string()).collect();
+        if names.len() < item.variants.len() || has(&item.attrs, "non_exhaustive") {
             names.push("..".into());
         }
         self.add_detail(module, &item.ident, "enum", has_parameters(&item.generics), names);
     }
 
     fn add_trait(&mut self, module: &str, item: &syn::ItemTrait) {
-        self.define(module, &item.ident, is_pub(&item.vis));
+        self.define(module, &item.ident, is_pub(&item.vis, &item.attrs));
         for member in &item.items {
             let name = match member {
-                TraitItem::Fn(member) => &member.sig.ident,
-                TraitItem::Const(member) => &member.ident,
+                TraitItem::Fn(member) if !is_hidden(&member.attrs) => &member.sig.ident,
+                TraitItem::Const(member) if !is_hidden(&member.attrs) => &member.ident,
                 _ => continue,
             };
             self.add_detail(module, &item.ident, "members", true, vec![name.to_string()]);
@@ -293,10 +310,10 @@ impl Modules {
             owner.path.segments.iter().map(|segment| segment.ident.to_string()).collect();
         for member in &item.items {
             let (name, is_generic) = match member {
-                ImplItem::Fn(member) if is_pub(&member.vis) && !is_test(&member.attrs) => {
+                ImplItem::Fn(member) if is_pub(&member.vis, &member.attrs) && !is_test(&member.attrs) => {
                     (&member.sig.ident, is_generic_function(&member.sig))
                 }
-                ImplItem::Const(member) if is_pub(&member.vis) && !is_test(&member.attrs) => {
+                ImplItem::Const(member) if is_pub(&member.vis, &member.attrs) && !is_test(&member.attrs) => {
                     (&member.ident, false)
                 }
                 _ => continue,
@@ -342,13 +359,22 @@ fn root_of(path: &str) -> &str {
     path.split_once("::").map_or(path, |(root, _)| root)
 }
 
-fn parse_file(file: &Path) -> Result<Vec<Item>> {
+fn parse_file(file: &Path) -> Result<syn::File> {
     let context = || format!("cannot parse {}", file.display());
-    Ok(syn::parse_file(&fs::read_to_string(file).with_context(context)?).with_context(context)?.items)
+    syn::parse_file(&fs::read_to_string(file).with_context(context)?).with_context(context)
 }
 
-fn is_pub(visibility: &Visibility) -> bool {
-    matches!(visibility, Visibility::Public(_))
+fn is_pub(visibility: &Visibility, attributes: &[Attribute]) -> bool {
+    matches!(visibility, Visibility::Public(_)) && !is_hidden(attributes)
+}
+
+fn is_hidden(attributes: &[Attribute]) -> bool {
+    arguments(attributes, "doc").any(|argument| argument.to_string() == "hidden")
+}
+
+/// Whether this is a hidden `pub use path::*`, which keeps the paths of an earlier release.
+fn is_hidden_glob(item: &syn::ItemUse) -> bool {
+    is_hidden(&item.attrs) && item.tree.to_token_stream().to_string().ends_with('*')
 }
 
 fn has(attributes: &[Attribute], name: &str) -> bool {

@@ -14,24 +14,24 @@ pub struct Probes {
 }
 
 impl Probes {
-    pub fn from_list(list: &str) -> Result<Probes> {
+    /// Adds the probes of one release. An alias covers only the paths of its own list.
+    pub fn add_list(&mut self, list: &str) -> Result<()> {
         let lines: Vec<Vec<&str>> = list
             .lines()
             .filter(|line| !line.starts_with('#'))
             .map(|line| line.split(' ').collect())
             .collect();
-        let mut probes = Probes::default();
         for line in &lines {
             match line[..] {
-                ["items", path, ref names @ ..] => probes.concrete += &import(path, names),
-                ["alias", path, module] => probes.concrete += &import_alias(&lines, path, module),
-                ["generic", kind, path, ref names @ ..] => probes.generic += &probe(kind, path, names)?,
-                [kind, path, ref names @ ..] => probes.concrete += &probe(kind, path, names)?,
+                ["items", path, ref names @ ..] => self.concrete += &import(path, names),
+                ["alias", path, module] => self.concrete += &import_alias(&lines, path, module),
+                ["generic", kind, path, ref names @ ..] => self.generic += &probe(kind, path, names)?,
+                [kind, path, ref names @ ..] => self.concrete += &probe(kind, path, names)?,
                 _ => bail!("cannot read the line `{}`", line.join(" ")),
             }
         }
-        probes.generic += &function(&format!("let _ = {CANARY};"));
-        Ok(probes)
+        self.generic += &function(&format!("let _ = {CANARY};"));
+        Ok(())
     }
 }
 
@@ -86,7 +86,9 @@ mod tests {
     #[test]
     fn an_alias_repeats_every_path_below_its_module() {
         let list = "items a X\nitems a::b Y\nalias a::c a::b\nitems ab Z\nalias d::e a";
-        let code = Probes::from_list(list).expect("a valid list").concrete;
+        let mut probes = Probes::default();
+        probes.add_list("items a Earlier").and_then(|()| probes.add_list(list)).expect("valid lists");
+        let code = probes.concrete;
         let through_alias: Vec<&str> = code.lines().filter(|line| line.contains("d::e")).collect();
         let expected = [
             "use ::d::e::{self as _, X as _};",
