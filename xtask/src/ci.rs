@@ -8,9 +8,7 @@ use xshell::{Shell, cmd};
 
 use crate::lanes::{self, Job};
 use crate::project::{self, RUN_COMMAND, root};
-use crate::{
-    browser, cluster, compat, editor, engine, examples, nodes, packages, readers, scripts, servers, wheel,
-};
+use crate::{browser, cluster, compat, editor, engine, nodes, outside, readers, scripts, servers, wheel};
 
 #[derive(Args)]
 pub struct Options {
@@ -39,14 +37,8 @@ enum Step {
     Doc,
     /// The README's test command, which includes the golden fingerprints
     Test,
-    /// Installation from packages and from a git address
-    Packages,
-    /// Protocols in crates of their own
-    Examples,
-    /// Public paths of the released commits, and programs written against them
-    Programs,
-    /// Async services: openraft, axum and tonic
-    Async,
+    /// Packages, examples, new crates, released programs and paths, and a dependency by git
+    Outside,
     /// Jobs on a real Slurm that loses a node
     Cluster,
     /// Exports in the parsers of other tools
@@ -103,9 +95,7 @@ impl Step {
             Step::Features => &[Step::Clippy],
             Step::Doc => &[Step::Features],
             Step::Test => &[Step::Engine, Step::Doc],
-            Step::Readme | Step::Packages | Step::Async => &[Step::Engine],
-            Step::Examples => &[Step::Packages],
-            Step::Programs => &[Step::Examples],
+            Step::Readme | Step::Outside => &[Step::Engine],
             // All others run the release build.
             _ => &[Step::Readme],
         }
@@ -150,10 +140,7 @@ impl Step {
             Step::Servers => servers::run(sh, &squall()?, &servers::Options::quick())?,
             Step::Wheel => check_python(sh)?,
             Step::Commands => compat::check_commands(sh, &squall()?, true)?,
-            Step::Packages => packages::install_from_sources(sh)?,
-            Step::Examples => examples::run(sh, &[])?,
-            Step::Async => examples::run_async(sh, &[])?,
-            Step::Programs => compat::check_crates(sh, None)?,
+            Step::Outside => outside::run(sh)?,
         }
         Ok(())
     }

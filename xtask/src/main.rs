@@ -11,12 +11,11 @@ mod cluster;
 mod compat;
 mod editor;
 mod engine;
-mod examples;
 mod lanes;
 mod mutants;
 mod nodes;
 mod old_paths;
-mod packages;
+mod outside;
 mod project;
 mod readers;
 mod scripts;
@@ -114,19 +113,19 @@ enum Task {
         #[command(flatten)]
         options: servers::Options,
     },
-    /// Install Squall from packages, a git address and a wheel, and run each installation
+    /// Test the packages, the examples, new crates, the released programs and paths, and a dependency by git
     ///
-    /// Run it in a clean checkout, after `cargo xtask engine` and `cargo build --release`.
-    Packages,
-    /// Test the example crates and a new crate, and find their planted bugs
-    Examples {
-        /// Arguments for Cargo, such as --offline
-        #[arg(allow_hyphen_values = true)]
-        cargo_args: Vec<String>,
+    /// All share one build of Squall in target/outside. The git copy has only the files that git tracks.
+    Outside,
+    /// Check that the commands and stored data of the released commits still work
+    Compat {
+        #[command(flatten)]
+        binary: Binary,
+        /// Skip the slow scenarios
+        #[arg(long)]
+        quick: bool,
     },
-    /// Check that programs, commands and stored data of the released commits still work
-    Compat(compat::Options),
-    /// List the documented paths of a commit in tests/compat/paths, for `compat`
+    /// List the documented paths of a commit in tests/compat/paths, for `outside`
     OldPaths {
         /// A released commit
         commit: String,
@@ -183,11 +182,8 @@ fn main() -> Result<()> {
         Task::Cluster { binary, inside: Some(folder) } => cluster::run_inside(sh, &binary.path(sh)?, &folder),
         Task::Nodes { binary, options } => nodes::run(sh, &binary.path(sh)?, &options),
         Task::Servers { binary, options } => servers::run(sh, &binary.path(sh)?, &options),
-        Task::Packages => packages::install_from_sources(sh).and_then(|()| wheel::check(sh)),
-        Task::Examples { cargo_args } => {
-            examples::run(sh, &cargo_args).and_then(|()| examples::run_async(sh, &cargo_args))
-        }
-        Task::Compat(options) => compat::run(sh, &options),
+        Task::Outside => outside::run(sh),
+        Task::Compat { binary, quick } => compat::check_commands(sh, &binary.path(sh)?, quick),
         Task::OldPaths { commit } => old_paths::run(sh, &commit),
         Task::Semver { baseline } => semver::run(sh, &baseline),
         Task::Mutants(options) => mutants::run(sh, &options),

@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 use xshell::{Shell, cmd};
 
+use crate::engine;
+use crate::outside::packages;
 use crate::project::{self, root};
-use crate::{engine, packages};
 
 const MATURIN: &str = "maturin==1.17.1";
 

@@ -1,4 +1,4 @@
-//! Lists the documented API of a commit in `tests/compat/paths/COMMIT.txt`, which `compat` compiles against today's crates.
+//! Lists the documented API of a commit in `tests/compat/paths/COMMIT.txt`, which `outside` compiles against today's crates.
 
 mod modules;
 pub mod probes;
