@@ -9,5 +9,6 @@ mod library_seeds;
 mod markdown;
 mod output;
 mod renamed_roles;
+mod skips;
 mod tidy;
 mod wasm;

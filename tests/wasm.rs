@@ -4,6 +4,8 @@
 use std::path::PathBuf;
 use std::process::Command;
 
+use crate::common::skip;
+
 /// Scenarios whose golden run has more events than this are skipped, because they are too slow on WebAssembly.
 const EVENTS_MAX: u64 = 100_000;
 
@@ -25,13 +27,15 @@ fn root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
 }
 
-fn missing() -> Option<&'static str> {
+/// Returns the tool that is missing, and the reason to print.
+fn missing() -> Option<(&'static str, &'static str)> {
     let engine = std::fs::read_to_string(root().join("player/built/engine.txt")).unwrap_or_default();
-    if engine.lines().next() != Some(scenarios::build()) {
-        return Some("run cargo xtask engine first");
+    // The ID gains a suffix if another test of this process registers a model or admits a program.
+    if !engine.lines().next().is_some_and(|build| scenarios::build().starts_with(build)) {
+        return Some(("engine", "the player's engine is missing or stale; run: cargo xtask engine"));
     }
     let node = Command::new("node").arg("--version").output();
-    node.map_or(true, |output| !output.status.success()).then_some("node is not installed")
+    node.map_or(true, |output| !output.status.success()).then_some(("node", "node is not installed"))
 }
 
 /// Returns one line per scenario with its golden fingerprint for seed 1.
@@ -51,9 +55,8 @@ fn golden() -> Vec<String> {
 
 #[test]
 fn fingerprints_are_equal_on_wasm32() {
-    if let Some(reason) = missing() {
-        println!("skipped: {reason}");
-        return;
+    if let Some((tool, reason)) = missing() {
+        return skip::without(tool, reason);
     }
     let golden = golden();
     assert!(!golden.is_empty(), "there is something to compare");

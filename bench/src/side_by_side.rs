@@ -83,6 +83,13 @@ fn engines(
     engines.extend(plan::inside(&std::env::current_exe().map_err(|error| error.to_string())?));
     engines.retain(|engine| is_needed(engine.name, engine.workloads));
     let (built, mut left_out) = outside::build(home, is_needed);
+    // The gate must not pass without a peer that it provides.
+    let provided = std::env::var("SQUALL_TEST_TOOLS").unwrap_or_default();
+    if let Some(peer) =
+        left_out.iter().find(|peer| provided.split_whitespace().any(|tool| tool == peer.engine))
+    {
+        return Err(format!("SQUALL_TEST_TOOLS names {}, so it must run: {}", peer.engine, peer.why));
+    }
     engines.extend(built);
     if !cfg!(feature = "peers") {
         engines.retain(|engine| {

@@ -99,9 +99,11 @@ def test_the_path_does_not_choose_the_binary(monkeypatch: pytest.MonkeyPatch) ->
         squall.find_binary()
 
 
-@pytest.mark.skipif("SQUALL_WHEEL" not in os.environ, reason="SQUALL_WHEEL names the wheel to install")
 @pytest.mark.parametrize("option", ["--target", "--prefix"])
 def test_each_installation_finds_its_own_binary(option: str) -> None:
+    if "SQUALL_WHEEL" not in os.environ:
+        assert "wheel" not in os.environ.get("SQUALL_TEST_TOOLS", "").split(), "this test must not skip"
+        pytest.skip("SQUALL_WHEEL must name the wheel to install")
     install = ["pip", "install", "--quiet", "--no-index", "--ignore-installed", option, "site"]
     subprocess.run([sys.executable, "-m", *install, os.environ["SQUALL_WHEEL"]], check=True)
     (marker,) = Path("site").resolve().glob("**/squall/py.typed")

@@ -6,5 +6,7 @@ mod harness;
 mod hosts;
 mod limits;
 mod machines;
+#[path = "../../tests/common/skip.rs"]
+mod skip;
 mod spawning;
 mod waits;

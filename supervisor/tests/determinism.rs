@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::harness::{MS, Node, at, has_virtual_time};
+use crate::skip;
 
 #[test]
 fn the_seed_determines_every_source_of_randomness() {
@@ -18,9 +19,10 @@ fn the_seed_determines_every_source_of_randomness() {
 #[test]
 fn rdrand_is_hidden_where_the_cpu_allows_it() {
     let Some(node) = Node::c("hardware_random") else { return };
-    if std::fs::read_to_string("/proc/cpuinfo").unwrap().contains("cpuid_fault") {
-        assert_eq!(node.run().success(), "0 1\n");
+    if !std::fs::read_to_string("/proc/cpuinfo").unwrap().contains("cpuid_fault") {
+        return skip::without("cpuid_fault", "this CPU cannot trap CPUID");
     }
+    assert_eq!(node.run().success(), "0 1\n");
 }
 
 #[test]

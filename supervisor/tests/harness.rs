@@ -9,6 +9,8 @@ use std::sync::OnceLock;
 use supervisor::{Clocks, Command, End, Process, forking, virtual_time};
 use tempfile::TempDir;
 
+use crate::skip;
+
 pub const MS: u64 = 1_000_000;
 
 /// A command and the folder that it runs in.
@@ -110,7 +112,7 @@ pub fn has_virtual_time() -> bool {
         ["not permitted", "requires Linux", "is set"].iter().any(|cause| reason.contains(cause)),
         "{reason}"
     );
-    eprintln!("skipped: {reason}");
+    skip::without("virtual-time", &reason);
     false
 }
 
@@ -131,12 +133,12 @@ pub fn cases() -> Option<&'static Path> {
             let draft = program.with_extension(std::process::id().to_string());
             let mut compiler = std::process::Command::new("cc");
             let status = forking(|| compiler.args(["-pthread", &source, "-o"]).arg(&draft).status());
-            assert!(status.inspect_err(|_| eprintln!("skipped: cc is missing")).ok()?.success());
+            assert!(status.ok()?.success());
             fs::rename(draft, &program).expect("a writable folder");
         }
         Some(program)
     };
-    PROGRAM.get_or_init(compile).as_deref()
+    or_skip("cc", PROGRAM.get_or_init(compile).as_deref())
 }
 
 /// Returns the interpreter itself, which starts much sooner than a version manager's shim.
@@ -144,9 +146,15 @@ fn python() -> Option<&'static str> {
     static PYTHON: OnceLock<Option<String>> = OnceLock::new();
     let find = || {
         let mut python = std::process::Command::new("python3");
-        let output = forking(|| python.args(["-c", "import sys; print(sys.executable)"]).output());
-        let output = output.inspect_err(|_| eprintln!("skipped: python3 is missing")).ok()?;
+        let output = forking(|| python.args(["-c", "import sys; print(sys.executable)"]).output()).ok()?;
         Some(String::from_utf8_lossy(&output.stdout).trim().to_string())
     };
-    PYTHON.get_or_init(find).as_deref()
+    or_skip("python3", PYTHON.get_or_init(find).as_deref())
+}
+
+fn or_skip<T>(tool: &str, found: Option<T>) -> Option<T> {
+    if found.is_none() {
+        skip::without(tool, &format!("{tool} is not installed"));
+    }
+    found
 }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use crate::common::{code, err, folder, json, out, squall};
+use crate::common::{code, err, folder, json, out, skip, squall};
 
 fn text(path: &Path) -> &str {
     path.to_str().unwrap()
@@ -218,7 +218,7 @@ fn the_import_overwrites_neither_an_input_nor_an_edited_scenario() {
 fn corpus() -> Option<PathBuf> {
     let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("../shared/corpora/import");
     if !corpus.is_dir() {
-        println!("skipped: no ../shared/corpora beside the project");
+        skip::without("corpora", "no ../shared/corpora beside the project");
     }
     corpus.is_dir().then_some(corpus)
 }

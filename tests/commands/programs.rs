@@ -9,7 +9,7 @@ use std::process::{Command, Output};
 use serde_json::{Value, json};
 
 use crate::common::served::Served;
-use crate::common::{code, err, folder, json, out, squall};
+use crate::common::{code, err, folder, json, out, skip, squall};
 
 /// Defines `reply FIELDS`, which answers the message in `$line`.
 const LIBRARY: &str = r#"
@@ -53,11 +53,11 @@ impl Project {
 }
 
 /// Returns whether the supervisor works here, and says so if a test is skipped.
-pub fn has_virtual_time(test: &str) -> bool {
+pub fn has_virtual_time() -> bool {
     let program =
         scenarios::programs::Program::new(String::new(), scenarios::programs::MaelstromWorkload::Echo);
     let reason = models::interface::external::External::unrepeatable(&program);
-    reason.inspect(|reason| eprintln!("skipped {test}: {reason}")).is_none()
+    reason.inspect(|reason| skip::without("virtual-time", reason)).is_none()
 }
 
 fn check<'a>(document: &'a Value, name: &str) -> &'a Value {
@@ -78,7 +78,7 @@ fn the_command_has_help_and_needs_a_program() {
 
 #[test]
 fn a_seed_repeats_and_a_kill_loses_the_memory() {
-    if !has_virtual_time("seeds") {
+    if !has_virtual_time() {
         return;
     }
     let project = Project::new("seeds", COUNTER);
@@ -98,7 +98,7 @@ fn a_seed_repeats_and_a_kill_loses_the_memory() {
 
 #[test]
 fn a_failure_shrinks_and_replays_with_its_log() {
-    if !has_virtual_time("shrinking") {
+    if !has_virtual_time() {
         return;
     }
     let project = Project::new("shrink", r#"echo "<b>again" >&2; reply '"type":"generate_ok","id":7'"#);
@@ -117,7 +117,7 @@ fn a_failure_shrinks_and_replays_with_its_log() {
 
 #[test]
 fn a_hunt_kills_a_program_only_if_its_scenario_does() {
-    if !has_virtual_time("hunts") {
+    if !has_virtual_time() {
         return;
     }
     let project = Project::new("hunt", COUNTER);
@@ -128,7 +128,7 @@ fn a_hunt_kills_a_program_only_if_its_scenario_does() {
 
 #[test]
 fn an_unanswered_request_is_named() {
-    if !has_virtual_time("unanswered requests") {
+    if !has_virtual_time() {
         return;
     }
     let document = json(&Project::new("unanswered", ":").test("--json"));
@@ -138,7 +138,7 @@ fn an_unanswered_request_is_named() {
 
 #[test]
 fn a_broken_program_gets_a_diagnosis() {
-    if !has_virtual_time("diagnoses") {
+    if !has_virtual_time() {
         return;
     }
     let send = |dest: &str| format!(r#"echo '{{"src":"n0","dest":"{dest}","body":{{"type":"ping"}}}}'"#);
@@ -177,7 +177,7 @@ fn a_broken_program_gets_a_diagnosis() {
 
 #[test]
 fn a_program_that_keeps_state_outside_the_run_is_not_deterministic() {
-    if !has_virtual_time("nondeterminism") {
+    if !has_virtual_time() {
         return;
     }
     let handler =
@@ -222,7 +222,7 @@ fn only_the_command_line_lets_a_program_start() {
 
 #[test]
 fn a_page_reruns_its_program_and_no_other() {
-    if !has_virtual_time("the page") {
+    if !has_virtual_time() {
         return;
     }
     let project = Project::new("page", COUNTER);
@@ -243,7 +243,7 @@ fn a_page_reruns_its_program_and_no_other() {
 
 #[test]
 fn a_suite_gives_the_points_of_the_tests_that_pass() {
-    if !has_virtual_time("the suite") {
+    if !has_virtual_time() {
         return;
     }
     let project = Project::new("suite", COUNTER);

@@ -9,7 +9,7 @@ use std::process::{Command, Output};
 use scenarios::format::library;
 
 use super::programs::has_virtual_time;
-use crate::common::{code, err, folder, json, out, squall};
+use crate::common::{code, err, folder, json, out, skip, squall};
 
 const COMMAND: &str = "model.Servers.groups[0].command";
 
@@ -50,7 +50,7 @@ impl Project {
         project.write_server(
             "trap 'echo stopping; exit' TERM; echo $(hostname) $1 up; while :; do sleep 1 & wait; done",
         );
-        has_virtual_time(name).then_some(project)
+        has_virtual_time().then_some(project)
     }
 
     fn write_server(&self, script: &str) {
@@ -83,10 +83,11 @@ fn the_library_s_servers_can_be_read_but_not_started_without_consent() {
         library::listed().into_iter().filter(|name| !library::names().contains(name)).collect();
     assert_eq!(names.len(), 8);
     let listing = out(&squall(&["list", "scenarios"]));
+    let can_run = has_virtual_time();
     for name in names {
         assert!(listing.contains(name), "{name}");
         assert_says(&squall(&["show", name, "--format", "yaml"]), 0, "Servers");
-        if has_virtual_time(name) {
+        if can_run {
             assert_says(&squall(&["run", name]), 2, "add --allow-programs");
         }
     }
@@ -187,8 +188,11 @@ fn mistakes_in_the_settings_name_their_remedy() {
 
 #[test]
 fn the_example_survives_one_power_loss_and_with_syncs_all() {
-    if !has_virtual_time("the example") || Command::new("python3").arg("-V").output().is_err() {
-        return eprintln!("skipped the example server: it needs python3");
+    if !has_virtual_time() {
+        return;
+    }
+    if Command::new("python3").arg("-V").output().is_err() {
+        return skip::without("python3", "python3 is not installed");
     }
     let run = |sets: &[&str]| {
         in_folder(&Path::new(env!("CARGO_MANIFEST_DIR")).join("servers/example"), "run store.ron", sets)
@@ -203,7 +207,9 @@ fn the_example_survives_one_power_loss_and_with_syncs_all() {
 fn the_built_in_clients_run_every_workload() {
     let Some(project) = Project::new("workloads") else { return };
     let always = r#"model.Servers.groups[0].files={"redis.conf":"appendfsync always"}"#;
-    for (scenario, own) in [("server/redis-everysec", always), ("server/postgres", "faults=[]")] {
+    for (server, scenario, own) in
+        [("redis-server", "server/redis-everysec", always), ("postgres", "server/postgres", "faults=[]")]
+    {
         for (workload, operations, check) in [
             ("Register", "[(Read,1),(Write,1),(Cas,1)], keys: 2", "Linearizable"),
             ("ListAppend", "[(TxnAppend(steps: 3),1)], keys: 3", "Isolation()"),
@@ -225,7 +231,7 @@ fn the_built_in_clients_run_every_workload() {
             ];
             let output = project.squall(&format!("run {scenario}"), &sets);
             if err(&output).contains("is not installed") {
-                eprintln!("skipped the workloads of {scenario}: its server is not installed");
+                skip::without(server, &format!("{server} is not installed"));
                 break;
             }
             assert_says(&output, 0, "verdict PASS");

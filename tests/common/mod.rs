@@ -1,6 +1,7 @@
 //! Shared helpers for running the `squall` binary in tests.
 
 pub mod served;
+pub mod skip;
 
 use std::path::PathBuf;
 use std::process::{Command, Output};

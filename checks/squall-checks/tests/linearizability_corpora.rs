@@ -7,6 +7,8 @@ use checks::consistency::linearizability::{Model, check};
 use checks::verdict::Verdict;
 use checks::{Options, ReadOptions, read_file};
 
+use crate::skip;
+
 fn corpora() -> Option<PathBuf> {
     let beside = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/corpora");
     beside.join("linearizability.tsv").is_file().then_some(beside)
@@ -15,8 +17,7 @@ fn corpora() -> Option<PathBuf> {
 #[test]
 fn every_known_verdict() {
     let Some(corpora) = corpora() else {
-        println!("skipped: no ../shared/corpora beside the project");
-        return;
+        return skip::without("corpora", "no ../shared/corpora beside the project");
     };
     let table = std::fs::read_to_string(corpora.join("linearizability.tsv")).expect("the table is text");
     let mut wrong = Vec::new();

@@ -8,6 +8,8 @@ use checks::histories::{KeyNames, read_bytes, write_json_lines};
 use checks::{ReadOptions, write_jepsen_edn};
 use sim_core::{Answer, Call, Entry, History, Operation, Outcome, Reason, Time, Value};
 
+use crate::skip;
+
 /// Builds a history with a write, a write with an unknown outcome, and a read of the second value.
 fn history() -> History {
     let entry = |process: u32, call: Call, outcome: Outcome| {
@@ -86,12 +88,17 @@ fn another_reader_of_edn_agrees() {
         \x20   if not line.startswith(';'):\n\
         \x20       event = {str(k): v for k, v in edn_format.loads(line).items()}\n\
         \x20       print(event[':index'], event[':time'], event[':process'], event[':type'], event[':f'], event[':value'])\n";
-    let has = Command::new("python3").args(["-c", "import edn_format"]).stderr(Stdio::null()).status();
+    let python = || {
+        let mut python = Command::new("python3");
+        // `.ci/run` installs the parser here.
+        python.env("PYTHONPATH", concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/edn_format"));
+        python
+    };
+    let has = python().args(["-c", "import edn_format"]).stderr(Stdio::null()).status();
     if !has.is_ok_and(|status| status.success()) {
-        println!("skipped: python3 has no module edn_format");
-        return;
+        return skip::without("edn_format", "python3 has no module edn_format");
     }
-    let mut reader = Command::new("python3");
+    let mut reader = python();
     reader.args(["-c", SCRIPT]).env("PYTHONIOENCODING", "utf-8").stdin(Stdio::piped()).stdout(Stdio::piped());
     let mut child = reader.spawn().expect("python3");
     child.stdin.take().expect("a pipe").write_all(written()[0].as_bytes()).expect("a reader");

@@ -9,6 +9,8 @@ use checks::consistency::transactions::{Analysis, Anomaly, Model, Options, Valid
 use checks::{ReadOptions, read_file};
 use sim_core::History;
 
+use crate::skip;
+
 fn corpora() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/corpora")
 }
@@ -83,8 +85,7 @@ fn compare(row: &[&str], analysis: &Analysis) -> Vec<String> {
 #[test]
 fn every_row_of_the_table_is_answered_as_elle_does() {
     let Ok(table) = std::fs::read_to_string(corpora().join("elle.tsv")) else {
-        println!("skipped: no corpora at {}", corpora().display());
-        return;
+        return skip::without("corpora", "no ../shared/corpora beside the project");
     };
     let mut wrong = Vec::new();
     let mut rows = 0;

@@ -1,6 +1,9 @@
 //! Mutates the sample histories at random and compares the checker with the plain search. The checker must always reach
 //! the correct verdict.
 
+#[path = "../../../../../../tests/common/skip.rs"]
+mod skip;
+
 use std::path::Path;
 
 use sim_core::{Answer, Call, Entry, History, MicroOp, Outcome, Reason, Time, Value};
@@ -160,8 +163,7 @@ fn compare(
 fn changed_histories_are_judged_as_by_the_plain_search() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/corpora");
     let Ok(table) = std::fs::read_to_string(folder.join("linearizability.tsv")) else {
-        println!("skipped: no ../shared/corpora beside the project");
-        return;
+        return skip::without("corpora", "no ../shared/corpora beside the project");
     };
     let rounds = 6;
     let (mut wrong, mut counts) = (Vec::new(), [0; 3]);
