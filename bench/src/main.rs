@@ -2,8 +2,8 @@
 //!
 //! `cargo run --release` builds the peers and runs every workload on every engine for several rounds, with one process
 //! per measurement. It prints medians, ranges, ratios and peak memory; `--json FILE` also saves them.
-//! `--against COMMIT` compares Squall with an earlier commit instead, and `count` is the gate's guard of instructions
-//! and memory.
+//! `--against COMMIT` compares Squall with an earlier commit instead, and `count` is the gate's guard of code size,
+//! instructions and memory.
 
 mod against;
 mod bare;

@@ -22,7 +22,7 @@ pub struct Options {
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Measures instructions per event and peak memory, and compares them with the committed baseline
+    /// Measures code size, instructions per event and peak memory, and compares them with the committed baseline
     Count {
         /// Regenerates the baseline instead of comparing
         #[arg(long)]

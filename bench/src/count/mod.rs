@@ -1,6 +1,7 @@
-//! The guard: measures instructions per event and peak memory, and compares them with the baselines in
-//! `instructions.json` and `memory.json`. The load of the machine affects neither.
+//! The guard: measures the size of the machine code, instructions per event and peak memory, and compares them with the
+//! baselines in `code_size.json`, `instructions.json` and `memory.json`. The load of the machine affects none of them.
 
+mod code_size;
 pub mod instructions;
 mod verdict;
 
@@ -16,16 +17,32 @@ struct Guarded {
     /// The share of growth at which a figure fails.
     limit: f64,
     measure: fn(&Binary) -> Result<Figures, String>,
+    /// The way to find the cause of growth.
+    advice: &'static str,
 }
 
-const GUARDED: [Guarded; 2] = [
+const GUARDED: [Guarded; 3] = [
+    Guarded {
+        title: "machine code, KiB",
+        baseline: "code_size.json",
+        limit: 0.03,
+        measure: code_size::measure,
+        advice: "compare `nm --demangle --print-size --size-sort` of the binaries before and after the change",
+    },
     Guarded {
         title: "instructions an event",
         baseline: "instructions.json",
         limit: 0.03,
         measure: instructions::measure,
+        advice: "profile the run with `valgrind --tool=callgrind`",
     },
-    Guarded { title: "peak memory, MiB", baseline: "memory.json", limit: 0.10, measure: peak_memory },
+    Guarded {
+        title: "peak memory, MiB",
+        baseline: "memory.json",
+        limit: 0.10,
+        measure: peak_memory,
+        advice: "profile the run with `valgrind --tool=massif`",
+    },
 ];
 
 /// The large runs, one with many nodes and one with many operations: name, library scenario and settings.
@@ -49,6 +66,9 @@ pub fn compare(home: &Path, squall: &Binary) -> Result<(), String> {
         let verdict = judge(&baseline, &(guarded.measure)(squall)?, guarded.limit);
         println!("{:<34} {:>9} {:>9}\n{}", guarded.title, "baseline", "now", verdict.table);
         failures.extend(verdict.failures.iter().map(|failure| format!("{}: {failure}", guarded.title)));
+        if !verdict.failures.is_empty() {
+            failures.push(format!("  to find the cause, {}", guarded.advice));
+        }
         improved.extend(verdict.improved);
     }
     if !improved.is_empty() {
@@ -59,8 +79,8 @@ pub fn compare(home: &Path, squall: &Binary) -> Result<(), String> {
     }
     Err(format!(
         "the guard failed\n  {}\n\
-         Find the cause with a profile, as \"The guard\" in bench/README.md describes. If the cost is intended, or the\n\
-         toolchain or a scenario has changed, write a new baseline and give the reason in the commit:\n  {WRITE}",
+         \"The guard\" in bench/README.md has the commands. If the cost is intended, or the toolchain or a scenario\n\
+         has changed, write a new baseline and give the reason in the commit:\n  {WRITE}",
         failures.join("\n  ")
     ))
 }
