@@ -121,6 +121,26 @@ pub enum Command {
 }
 
 impl Command {
+    /// Returns whether the command makes many runs.
+    pub(crate) fn is_campaign(&self) -> bool {
+        match self {
+            Command::Explore(_)
+            | Command::Compare(_)
+            | Command::Advise(_)
+            | Command::Sweep(_)
+            | Command::Metastable(_)
+            | Command::Cluster(_)
+            | Command::Hunt(_)
+            | Command::Shrink(_)
+            | Command::Diagnose(_) => true,
+            #[cfg(feature = "programs")]
+            Command::Test(_) => true,
+            #[cfg(feature = "services")]
+            Command::Validate(_) => true,
+            _ => false,
+        }
+    }
+
     /// Converts `--max-events` and `--max-memory` into setting overrides.
     pub fn apply_limits(&mut self) {
         let (limits, set) = match self {

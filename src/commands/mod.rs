@@ -40,6 +40,7 @@ use crate::cli::error::{self, CliError};
 use crate::cli::error_document::{self, ErrorDetails};
 use crate::cli::{Cli, Command, usage_errors};
 use crate::out_dir::deferred_errors;
+use crate::terminal::dev_build;
 
 /// Parses this process's arguments and runs the command. Add custom models with [`add!`](crate::add) first.
 #[must_use]
@@ -55,7 +56,9 @@ pub fn command_line() -> ExitCode {
     }
     let mut command = cli.command;
     command.apply_limits();
-    let result = std::panic::catch_unwind(|| dispatch(command));
+    let result = std::panic::catch_unwind(|| {
+        if command.is_campaign() { dev_build::with_hint(|| dispatch(command)) } else { dispatch(command) }
+    });
     let lacks_files = deferred_errors::report();
     let code = match result {
         Ok(Ok(_)) if lacks_files => ExitCode::from(2),

@@ -22,7 +22,7 @@ use crate::cli::signals::on_ctrl_c;
 use crate::out_dir;
 use crate::out_dir::overwrite_guard::RECORD;
 use crate::terminal::progress::ProgressMeter;
-use crate::terminal::{self, stdout_error};
+use crate::terminal::{self, dev_build, stdout_error};
 
 /// Options of `replay`.
 #[derive(Debug, Args)]
@@ -205,7 +205,8 @@ fn verify_folder(args: &ReplayArgs, dir: &Path) -> Result<u8, CliError> {
     }
     let (meter, stopping) = (ProgressMeter::new("runs"), on_ctrl_c()?);
     let mut campaign = Campaign::new(0, &meter, stopping);
-    let found = meter.follow(|| repeat_across_builds(&Folder::to_read(dir), &mut campaign));
+    let found =
+        meter.follow(|| dev_build::with_hint(|| repeat_across_builds(&Folder::to_read(dir), &mut campaign)));
     let (found, remeasured) = found?;
     if let Some(first) = remeasured.first() {
         let (count, build) = (remeasured.len(), first.build.as_deref().unwrap_or_default());

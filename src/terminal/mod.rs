@@ -3,6 +3,7 @@
 //! Submodules format run summaries, tables, sequence diagrams and progress lines.
 
 pub mod colour;
+pub(crate) mod dev_build;
 mod error_budgets;
 mod estimate;
 pub(crate) mod phrases;

@@ -18,8 +18,13 @@ pub fn code(output: &Output) -> i32 {
     output.status.code().expect("it ended by itself")
 }
 
+/// The start of the line that a dev build prints during a long campaign.
+pub const DEV_BUILD_HINT: &str = "squall: this dev build is slow";
+
+/// Returns standard error without the hint of a dev build, which depends on the load of the machine.
 pub fn err(output: &Output) -> String {
-    String::from_utf8_lossy(&output.stderr).into_owned()
+    let text = String::from_utf8_lossy(&output.stderr);
+    text.split_inclusive('\n').filter(|line| !line.starts_with(DEV_BUILD_HINT)).collect()
 }
 
 pub fn out(output: &Output) -> String {

@@ -1,10 +1,12 @@
 //! With `SQUALL_PROGRESS=json`, long work reports its progress as JSON lines on standard error.
 
-use std::process::Command;
+use std::io::{BufRead, BufReader};
+use std::process::{Command, Stdio};
 
+use models::interface::IS_RELEASE_BUILD;
 use serde_json::Value;
 
-use crate::common::{err, squall};
+use crate::common::{DEV_BUILD_HINT, err, squall};
 
 /// Returns the updates of a command, and its standard output.
 fn updates(command: &str) -> (Vec<Value>, Vec<u8>) {
@@ -40,4 +42,18 @@ fn other_work_has_its_own_unit_or_no_total() {
     assert!(updates("hunt quorum/r1w1-stale --set run.duration=1s --for 0s").0[0]["total"].is_null());
     let (run, _) = updates("run raft/healthy --set run.duration=100h --max-time 3s");
     assert!(run[0]["unit"] == "simulated ms" && run[0]["total"].as_u64() >= Some(360_000_000), "{}", run[0]);
+}
+
+/// The test ends the hunt as soon as it has read the hint. `--for` only ends a hunt that prints none.
+#[test]
+fn only_a_dev_build_prints_its_hint_between_the_updates() {
+    let mut squall = Command::new(env!("CARGO_BIN_EXE_squall"));
+    squall.args("hunt raft/healthy --set run.duration=1s --runs 100000000 --jobs 1 --for".split(' '));
+    squall.arg(if IS_RELEASE_BUILD { "6s" } else { "120s" }).env("SQUALL_PROGRESS", "json");
+    let mut child = squall.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("it starts");
+    let mut lines = BufReader::new(child.stderr.take().expect("a pipe")).lines().map_while(Result::ok);
+    let hint = lines.find(|line| line.starts_with(DEV_BUILD_HINT));
+    child.kill().and_then(|()| child.wait()).expect("it ends");
+    assert_eq!(hint.is_none(), IS_RELEASE_BUILD);
+    assert!(hint.is_none_or(|hint| hint.ends_with("then use `squall`")));
 }
