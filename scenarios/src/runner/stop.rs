@@ -59,6 +59,11 @@ impl<N: EngineNode> Observer<N> for StopAt<'_> {
         observer::stop(at)
     }
 
+    #[inline(always)]
+    fn is_listening(&self) -> bool {
+        self.remaining == 0
+    }
+
     fn has_stopped(&self) -> bool {
         self.has_stopped
     }

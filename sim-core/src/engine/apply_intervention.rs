@@ -3,15 +3,15 @@
 
 use std::ops::ControlFlow;
 
-use crate::engine::observer::{Observer, SimEvent};
-use crate::engine::timers::next_arming;
-use crate::engine::{ConfigError, Event, Flow, Kind, World};
+use crate::engine::erased::Injector;
+use crate::engine::event_encoding::FaultEvent;
+use crate::engine::observer::SimEvent;
+use crate::engine::{ConfigError, Core, Flow, Kind, World};
 use crate::env::network::{MessageKey, MessageOverride, OverrideAction};
 use crate::env::random::{Purpose, Streams};
 use crate::faults::FaultSpec;
 use crate::faults::intervention::{Change, Entity};
 use crate::nodes::dispatch::EngineNode;
-use crate::records::debug_format::humanize;
 use crate::records::fingerprint::content_hash;
 use crate::records::{Injection, Record};
 use crate::types::peer::Peer;
@@ -39,7 +39,7 @@ pub(super) struct EarlyTimeout {
 
 impl<N: EngineNode> World<N> {
     pub(crate) fn fault_specs_mut(&mut self) -> impl Iterator<Item = &mut FaultSpec> {
-        self.plan.lines.iter_mut().map(|line| &mut line.spec)
+        self.core.plan.lines.iter_mut().map(|line| &mut line.spec)
     }
 
     /// Registers interventions, such as dropping one message or reseeding one node. Call before the run starts. The
@@ -48,6 +48,127 @@ impl<N: EngineNode> World<N> {
     /// # Errors
     /// Returns the path of the first invalid field and the reason.
     pub fn change(&mut self, changes: &[Change]) -> Result<(), ConfigError> {
+        self.core.change(changes)
+    }
+
+    /// Enables recording of the messages that links lose or duplicate. Call before the run starts.
+    pub fn note_messages(&mut self) {
+        self.core.network.message_tracker().anomalies = Some(Vec::new());
+    }
+
+    /// Returns the losses and duplications so far, as interventions that reproduce them on perfect links. Requires
+    /// [`World::note_messages`].
+    #[must_use]
+    pub fn noted_messages(&self) -> Vec<Change> {
+        self.core.noted_messages()
+    }
+}
+
+impl Injector<'_> {
+    /// Applies the reseeds that start at time 0, and schedules the other timed interventions.
+    pub(super) fn start_changes(&mut self) -> Flow {
+        for (line, at) in self.core.plan.ends.clone() {
+            self.core.schedule_engine(at, FaultEvent::EndLine { line: line as u32 });
+        }
+        for index in 0..self.core.plan.timeouts.len() {
+            self.core.schedule_engine(
+                self.core.plan.timeouts[index].at,
+                FaultEvent::Timeout { index: index as u32 },
+            );
+        }
+        for index in 0..self.core.plan.reseeds.len() {
+            match self.core.plan.reseeds[index].from {
+                Time::ZERO => self.reseed(0, index as u32)?,
+                from => self.core.schedule_engine(from, FaultEvent::Reseed { index: index as u32 }),
+            }
+        }
+        ControlFlow::Continue(())
+    }
+
+    /// Makes a node's next timer fire immediately. Does nothing if the node is down or has no timer.
+    pub(super) fn fire_timer_early(&mut self, tie: u64, index: u32) -> Flow {
+        let EarlyTimeout { node, line, .. } = self.core.plan.timeouts[index as usize];
+        let now = self.core.now;
+        let due = self.slots.hardware(node).map_or(now, |hardware| hardware.clock.monotonic(now));
+        let Some((arming, timer)) = self.slots.advance_timer(node, due) else {
+            return ControlFlow::Continue(());
+        };
+        self.core.hash_event(tie, Kind::Fault, node, content_hash(&("timeout", index)));
+        self.core.record.faults.push(Injection {
+            at: self.core.now,
+            until: Some(self.core.now),
+            fault: "Timeout".into(),
+            targets: vec![node],
+            detail: format!("timer \"{timer}\" of {}", self.core.plan.names.name(node)),
+            line,
+        });
+        let flow = self.core.notify_before(
+            &mut self.observer,
+            &SimEvent::Injected(&self.core.record.faults[self.core.record.faults.len() - 1]),
+        );
+        let seq = self.slots.seq(node);
+        let before = self.core.seq_checkpoint(*seq);
+        self.core.schedule_timer(now, (node, seq.advance()), arming);
+        self.core.link_since((node, *seq), before, &mut self.observer);
+        flow
+    }
+
+    /// Switches a node, link, client or fault to another random seed for the rest of the run.
+    pub(super) fn reseed(&mut self, tie: u64, index: u32) -> Flow {
+        let Reseed { entity, seed, line, .. } = self.core.plan.reseeds[index as usize].clone();
+        self.core.hash_event(tie, Kind::Fault, Peer::ENGINE, content_hash(&("reseed", index, seed)));
+        let other = Streams::new(seed);
+        let find = |name: &str| self.core.plan.names.peer(name).into_iter();
+        let targets: Vec<Peer> = match &entity {
+            Entity::Node(name) | Entity::Client(name) => find(name).collect(),
+            Entity::Link(from, to) => find(from).chain(find(to)).collect(),
+            Entity::Fault(_) | Entity::All => Vec::new(),
+        };
+        match (&entity, targets.as_slice()) {
+            (Entity::Node(_), [node]) => {
+                self.reseed_node(*node, &other);
+                self.core.streams.replace(&[Purpose::Disk], u64::from(node.raw()), &other);
+            }
+            (Entity::Link(..), [from, to]) => {
+                let link = u64::from(from.raw()) << 32 | u64::from(to.raw());
+                self.core.streams.replace(&[Purpose::Link, Purpose::Fault], link, &other);
+            }
+            (Entity::Client(_), [client]) => self.core.clients.reseed(Some(*client), &other),
+            (Entity::Fault(id), _) => {
+                self.core.streams.replace(&[Purpose::Fault], u64::from(*id), &other);
+            }
+            (Entity::All, _) => {
+                self.core.nodes().for_each(|node| self.reseed_node(node, &other));
+                self.core.clients.reseed(None, &other);
+                self.core.streams.replace_all(&other);
+            }
+            _ => {}
+        }
+        self.core.record.faults.push(Injection {
+            at: self.core.now,
+            until: Some(self.core.now),
+            fault: "Reseed".into(),
+            targets,
+            detail: format!("{} draws from seed {seed}", entity.label()),
+            line,
+        });
+        self.core.notify_before(
+            &mut self.observer,
+            &SimEvent::Injected(&self.core.record.faults[self.core.record.faults.len() - 1]),
+        )
+    }
+
+    /// Reseeds the two random generators that the node's slot holds: the protocol's and the CPU model's.
+    fn reseed_node(&mut self, node: Peer, other: &Streams) {
+        self.slots.set_rng(node, other.of(Purpose::Node, node));
+        if let Some(hardware) = self.slots.hardware_mut(node) {
+            hardware.processor.rng = other.of(Purpose::Processor, node);
+        }
+    }
+}
+
+impl Core {
+    fn change(&mut self, changes: &[Change]) -> Result<(), ConfigError> {
         let names = &self.plan.names;
         let ids: Vec<u32> = self.plan.lines.iter().map(|line| line.id()).collect();
         let (mut overrides, mut reseeds, mut ends, mut timeouts) =
@@ -76,15 +197,7 @@ impl<N: EngineNode> World<N> {
         Ok(())
     }
 
-    /// Enables recording of the messages that links lose or duplicate. Call before the run starts.
-    pub fn note_messages(&mut self) {
-        self.network.message_tracker().anomalies = Some(Vec::new());
-    }
-
-    /// Returns the losses and duplications so far, as interventions that reproduce them on perfect links. Requires
-    /// [`World::note_messages`].
-    #[must_use]
-    pub fn noted_messages(&self) -> Vec<Change> {
+    fn noted_messages(&self) -> Vec<Change> {
         let noted = self.network.tracked.iter().flat_map(|singles| singles.anomalies.iter().flatten());
         let change = |(message, act): &(MessageKey, OverrideAction)| {
             let MessageKey { from, to, kind, number } = message.clone();
@@ -97,111 +210,6 @@ impl<N: EngineNode> World<N> {
             }
         };
         noted.map(change).collect()
-    }
-
-    /// Applies the reseeds that start at time 0, and schedules the other timed interventions.
-    pub(super) fn start_changes<O: Observer<N>>(&mut self, observer: &mut O) -> Flow {
-        for (line, at) in self.plan.ends.clone() {
-            self.schedule_engine(at, Event::EndLine { line: line as u32 });
-        }
-        for index in 0..self.plan.timeouts.len() {
-            self.schedule_engine(self.plan.timeouts[index].at, Event::Timeout { place: index as u32 });
-        }
-        for index in 0..self.plan.reseeds.len() {
-            match self.plan.reseeds[index].from {
-                Time::ZERO => self.reseed(0, index as u32, observer)?,
-                from => self.schedule_engine(from, Event::Reseed { place: index as u32 }),
-            }
-        }
-        ControlFlow::Continue(())
-    }
-
-    /// Makes a node's next timer fire immediately. Does nothing if the node is down or has no timer.
-    #[cold]
-    #[inline(never)]
-    pub(super) fn fire_timer_early<O: Observer<N>>(
-        &mut self,
-        tie: u64,
-        index: u32,
-        observer: &mut O,
-    ) -> Flow {
-        let EarlyTimeout { node, line, .. } = self.plan.timeouts[index as usize];
-        let slot = &mut self.slots[node.index()];
-        let Some(mut armed) = slot.timers.next().filter(|_| slot.state.is_some()) else {
-            return ControlFlow::Continue(());
-        };
-        slot.armings = next_arming(slot.armings);
-        armed.arming = slot.armings;
-        armed.due = slot.hardware.as_ref().map_or(self.now, |body| body.clock.monotonic(self.now));
-        slot.timers.arm(armed.clone());
-        self.hash_event(tie, Kind::Fault, node, content_hash(&("timeout", index)));
-        self.record.faults.push(Injection {
-            at: self.now,
-            until: Some(self.now),
-            fault: "Timeout".into(),
-            targets: vec![node],
-            detail: format!("timer \"{}\" of {}", humanize(&armed.timer), self.plan.names.name(node)),
-            line,
-        });
-        let flow = self
-            .notify_before(observer, &SimEvent::Injected(&self.record.faults[self.record.faults.len() - 1]));
-        let before = self.seq_checkpoint(node);
-        self.schedule_timer(self.now, node, armed.arming);
-        self.link_since(node, before, observer);
-        flow
-    }
-
-    /// Switches a node, link, client or fault to another random seed for the rest of the run.
-    #[cold]
-    #[inline(never)]
-    pub(super) fn reseed<O: Observer<N>>(&mut self, tie: u64, index: u32, observer: &mut O) -> Flow {
-        let Reseed { entity, seed, line, .. } = self.plan.reseeds[index as usize].clone();
-        self.hash_event(tie, Kind::Fault, Peer::ENGINE, content_hash(&("reseed", index, seed)));
-        let other = Streams::new(seed);
-        let find = |name: &str| self.plan.names.peer(name).into_iter();
-        let targets: Vec<Peer> = match &entity {
-            Entity::Node(name) | Entity::Client(name) => find(name).collect(),
-            Entity::Link(from, to) => find(from).chain(find(to)).collect(),
-            Entity::Fault(_) | Entity::All => Vec::new(),
-        };
-        match (&entity, targets.as_slice()) {
-            (Entity::Node(_), [node]) => {
-                self.reseed_node(*node, &other);
-                self.streams.replace(&[Purpose::Disk], u64::from(node.raw()), &other);
-            }
-            (Entity::Link(..), [from, to]) => {
-                let link = u64::from(from.raw()) << 32 | u64::from(to.raw());
-                self.streams.replace(&[Purpose::Link, Purpose::Fault], link, &other);
-            }
-            (Entity::Client(_), [client]) => self.clients.reseed(Some(*client), &other),
-            (Entity::Fault(id), _) => {
-                self.streams.replace(&[Purpose::Fault], u64::from(*id), &other);
-            }
-            (Entity::All, _) => {
-                (0..self.slots.len()).for_each(|node| self.reseed_node(Peer::node(node as u32), &other));
-                self.clients.reseed(None, &other);
-                self.streams.replace_all(&other);
-            }
-            _ => {}
-        }
-        self.record.faults.push(Injection {
-            at: self.now,
-            until: Some(self.now),
-            fault: "Reseed".into(),
-            targets,
-            detail: format!("{} draws from seed {seed}", entity.label()),
-            line,
-        });
-        self.notify_before(observer, &SimEvent::Injected(&self.record.faults[self.record.faults.len() - 1]))
-    }
-
-    /// Reseeds the two random generators that the node's slot holds: the protocol's and the CPU model's.
-    fn reseed_node(&mut self, node: Peer, other: &Streams) {
-        let slot = &mut self.slots[node.index()];
-        slot.rng = other.of(Purpose::Node, node);
-        if let Some(body) = &mut slot.hardware {
-            body.processor.rng = other.of(Purpose::Processor, node);
-        }
     }
 
     /// Adds the applied message overrides to the record's faults, keeping the list in time order.

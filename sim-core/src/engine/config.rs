@@ -8,7 +8,6 @@ pub use crate::engine::shared_config::{ClockConfig, ConfigError, Schedule};
 use crate::env::cpu::ProcessorConfig;
 use crate::env::disk::DiskConfig;
 use crate::env::network::link::LinkConfig;
-use crate::env::network::topology::Placement;
 use crate::env::network::{LinkRngScope, NetworkConfig};
 use crate::env::random::distribution::Distribution;
 use crate::faults::target::Names;
@@ -118,6 +117,23 @@ impl<C> WorldConfig<C> {
         self.clients.iter().map(|clients| clients.count).sum()
     }
 
+    /// Returns this configuration with other node groups.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_groups<D>(self, groups: Vec<NodeGroup<D>>) -> WorldConfig<D> {
+        let WorldConfig { seed, groups: _, network, clients, faults, schedule, tie_break } = self;
+        WorldConfig { seed, groups, network, clients, faults, schedule, tie_break }
+    }
+
+    /// Separates the nodes' own configuration, by group, from the rest.
+    pub(super) fn split(mut self) -> (WorldConfig<()>, Vec<C>) {
+        let split = |NodeGroup { name, count, config, processor, disk, clock, places }| {
+            (NodeGroup { name, count, config: (), processor, disk, clock, places }, config)
+        };
+        let (groups, configs) = std::mem::take(&mut self.groups).into_iter().map(split).unzip();
+        (self.with_groups(groups), configs)
+    }
+
     /// Returns a view of the configuration that does not depend on the node type.
     pub(super) fn layout(&self) -> Layout<'_> {
         let groups = self.groups.iter().map(|group| GroupLayout {
@@ -140,14 +156,6 @@ impl<C> WorldConfig<C> {
     #[must_use]
     pub fn names(&self) -> Names {
         self.layout().names()
-    }
-
-    /// Assigns nodes and clients to zones.
-    ///
-    /// # Errors
-    /// Fails on an unknown zone, or if [`Topology::validate`](crate::env::network::topology::Topology::validate) fails.
-    pub(crate) fn placement(&self) -> Result<Placement, ConfigError> {
-        self.layout().placement()
     }
 
     /// Validates the whole configuration.

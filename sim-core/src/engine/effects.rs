@@ -3,12 +3,14 @@
 use std::hint::cold_path;
 use std::ops::ControlFlow;
 
+use crate::engine::erased::{Adapter, AnyObserver};
 use crate::engine::injection::plan::TriggerEvent;
 use crate::engine::observer::Observer;
 use crate::engine::sending::DroppedMessage;
+use crate::engine::slots::Seq;
 use crate::engine::timers::{Armed, next_arming};
-use crate::engine::{Flow, World};
-use crate::env::disk::SyncResult;
+use crate::engine::{Core, Flow, World};
+use crate::env::disk::{SyncId, SyncResult};
 use crate::env::random::Purpose;
 use crate::env::usage::Activity;
 use crate::faults::Crash;
@@ -35,25 +37,25 @@ impl<N: EngineNode> World<N> {
         observer: &mut O,
         apply: impl FnOnce(&mut World<N>, usize, Peer) -> Option<Interruption>,
     ) -> Flow {
-        if O::WANTS_DETAILS && self.reports_links {
-            return self.apply_effects_linked(node, observer);
+        if O::WANTS_DETAILS && self.core.reports_links {
+            return self.apply_effects_linked(node, &mut Adapter::new(observer).erased());
         }
         if self.effects.len() > 1 {
             reverse(&mut self.effects);
         }
         match apply(self, 0, node) {
             None => ControlFlow::Continue(()),
-            interruption => self.apply_rest(interruption, node, observer),
+            interruption => self.apply_rest(interruption, node, &mut Adapter::new(observer).erased()),
         }
     }
 
     /// Handles an interruption, and executes the effects after it.
     #[inline(never)]
-    fn apply_rest<O: Observer<N>>(
+    fn apply_rest(
         &mut self,
         mut next: Option<Interruption>,
         node: Peer,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> Flow {
         let mut halted = None;
         while let Some(interruption) = next {
@@ -65,17 +67,17 @@ impl<N: EngineNode> World<N> {
 
     /// Reports a drop, or notes a halt in `halted`: a node halts only after all other effects of its handler. If the
     /// observer stops the run, the remaining effects are executed without it.
-    pub(super) fn on_interruption<O: Observer<N>>(
+    pub(super) fn on_interruption(
         &mut self,
         interruption: Interruption,
         halted: &mut Option<&'static str>,
         node: Peer,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> Flow {
         match interruption {
             Interruption::Halt(reason) => *halted = Some(reason),
             Interruption::Dropped(dropped) => {
-                if let ControlFlow::Break(violation) = self.report_drop(&dropped, observer) {
+                if let ControlFlow::Break(violation) = self.core.report_drop(&dropped, observer) {
                     self.effects.reverse();
                     return self.apply_unobserved(node, violation);
                 }
@@ -89,7 +91,9 @@ impl<N: EngineNode> World<N> {
     #[cold]
     #[inline(never)]
     pub(super) fn apply_unobserved(&mut self, node: Peer, violation: Violation) -> Flow {
-        let _ = self.apply_effects(node, &mut (), World::apply_down_to);
+        self.effects.reverse();
+        let interruption = self.apply_down_to(0, node);
+        let _ = self.apply_rest(interruption, node, &mut AnyObserver::none());
         ControlFlow::Break(violation)
     }
 
@@ -121,16 +125,16 @@ impl<N: EngineNode> World<N> {
                 }
                 &Effect::Sync(sync) => {
                     self.discard_last();
-                    self.sync(node, sync);
+                    self.core.sync((node, &mut self.slots[node.index()].seq), sync);
                 }
                 Effect::Reply { .. } => self.reply_last(node),
                 &Effect::Mark(name) => {
                     self.discard_last();
-                    self.mark(node, name);
+                    self.core.mark(node, name);
                 }
                 &Effect::Measure(name, value) => {
                     self.discard_last();
-                    self.counts.measure(name, Measure { at: self.now, node, value });
+                    self.core.counts.measure(name, Measure { at: self.core.now, node, value });
                 }
                 &Effect::Halt(reason) => {
                     self.discard_last();
@@ -155,11 +159,11 @@ impl<N: EngineNode> World<N> {
     fn reply_last(&mut self, node: Peer) {
         match self.effects.pop() {
             Some(Effect::Reply { id, reply }) => {
-                if self.plan.watches_messages && matches!(reply, Reply::Done(_) | Reply::Told(..)) {
-                    self.check_triggers(TriggerEvent::Answers, node);
+                if self.core.plan.watches_messages && matches!(reply, Reply::Done(_) | Reply::Told(..)) {
+                    self.core.check_triggers(TriggerEvent::Answers, node);
                 }
                 let kind = self.stated_kind(&reply);
-                self.send_reply_as(node, id, reply, kind);
+                self.core.send_reply_as((node, &mut self.slots[node.index()].seq), id, reply, kind);
             }
             // Unreachable. Without drop code, the reply moves straight to its destination.
             other => std::mem::forget(other),
@@ -170,12 +174,47 @@ impl<N: EngineNode> World<N> {
     #[inline(never)]
     fn record_last(&mut self, node: Peer) {
         match self.effects.pop() {
-            Some(Effect::Status(status)) => self.status(node, status.role, status.epoch),
-            Some(Effect::Span(span)) if !span.is_log_line() => self.record.spans.push(*span),
+            Some(Effect::Status(status)) => self.core.status(node, status.role, status.epoch),
+            Some(Effect::Span(span)) if !span.is_log_line() => self.core.record.spans.push(*span),
             _ => {}
         }
     }
 
+    #[cold]
+    #[inline(never)]
+    pub(super) fn halt(&mut self, reason: &'static str, node: Peer, observer: &mut AnyObserver<'_>) -> Flow {
+        if reason == EXIT {
+            self.reset_connections(node, observer)?;
+            return self.injector(observer).exit(node);
+        }
+        self.core.counts.mark(reason);
+        if self.core.node_traits.connections {
+            self.reset_connections(node, observer)?;
+        }
+        self.injector(observer).crash(node, Crash::LoseUnsynced, ProcessEvent::Halted)
+    }
+
+    #[inline(always)]
+    pub(super) fn arm(&mut self, node: Peer, timer: N::Timer, after: SimDuration) {
+        let now = self.core.now;
+        let slot = &mut self.slots[node.index()];
+        slot.armings = next_arming(slot.armings);
+        let arming = slot.armings;
+        let (due, at) = match slot.hardware() {
+            None => (now + after, now + after),
+            Some(hardware) => {
+                cold_path();
+                hardware.processor.count(Activity::Timer);
+                let due = hardware.clock.monotonic(now) + after;
+                (due, hardware.clock.when(now, due))
+            }
+        };
+        slot.timers.arm(Armed { timer, due, arming });
+        self.core.schedule_timer(at, (node, slot.seq.advance()), arming);
+    }
+}
+
+impl Core {
     #[inline(never)]
     fn mark(&mut self, node: Peer, name: &'static str) {
         self.counts.mark(name);
@@ -184,58 +223,8 @@ impl<N: EngineNode> World<N> {
         }
     }
 
-    #[cold]
-    #[inline(never)]
-    pub(super) fn halt<O: Observer<N>>(
-        &mut self,
-        reason: &'static str,
-        node: Peer,
-        observer: &mut O,
-    ) -> Flow {
-        if reason == EXIT {
-            return self.exit(node, observer);
-        }
-        self.counts.mark(reason);
-        if self.node_traits.connections {
-            self.reset_connections(node, observer)?;
-        }
-        self.crash(node, Crash::LoseUnsynced, ProcessEvent::Halted, observer)
-    }
-
     #[inline(always)]
-    pub(super) fn arm(&mut self, node: Peer, timer: N::Timer, after: SimDuration) {
-        let now = self.now;
-        let slot = &mut self.slots[node.index()];
-        slot.armings = next_arming(slot.armings);
-        let arming = slot.armings;
-        let (due, at) = match &slot.hardware {
-            None => (now + after, now + after),
-            Some(body) => {
-                cold_path();
-                body.processor.count(Activity::Timer);
-                let due = body.clock.monotonic(now) + after;
-                (due, body.clock.when(now, due))
-            }
-        };
-        slot.timers.arm(Armed { timer, due, arming });
-        self.schedule_timer(at, node, arming);
-    }
-
-    /// Reschedules all timers of a node after its clock rate has changed.
-    pub(super) fn rearm_all(&mut self, node: Peer) {
-        for timer_index in 0..self.slots[node.index()].timers.len() {
-            let slot = &mut self.slots[node.index()];
-            slot.armings = next_arming(slot.armings);
-            let arming = slot.armings;
-            let due = slot.timers.rearm(timer_index, arming);
-            let at = slot.hardware.as_ref().map_or(due, |body| body.clock.when(self.now, due));
-            slot.hardware.iter().for_each(|body| body.processor.count(Activity::Timer));
-            self.schedule_timer(at, node, arming);
-        }
-    }
-
-    #[inline(always)]
-    fn sync(&mut self, node: Peer, sync: crate::env::disk::SyncId) {
+    fn sync(&mut self, (node, seq): (Peer, &mut Seq), sync: SyncId) {
         let rest = &mut self.cold_slots[node.index()];
         let config = &self.groups[usize::from(rest.group)].disk;
         // The random draws for a sync depend only on the node and on how many syncs it has made, counted across
@@ -250,11 +239,11 @@ impl<N: EngineNode> World<N> {
         let begun = disk.busy_until.max(self.now);
         if disk.is_slowed() {
             cold_path();
-            return self.sync_slowly(node, (boot, sync, result), begun, whole);
+            return self.sync_slowly((node, seq.advance()), (boot, sync, result), begun, whole);
         }
         disk.busy_until = begun + whole;
         let done = disk.busy_until;
-        self.schedule_sync(done, node, boot, sync, result);
+        self.schedule_sync(done, (node, seq.advance()), boot, sync, result);
     }
 
     fn status(&mut self, node: Peer, role: &'static str, epoch: u64) {

@@ -17,7 +17,7 @@ use std::hint::cold_path;
 
 use crate::collections::slab;
 use crate::engine::queue::Entry;
-use crate::engine::{World, clients};
+use crate::engine::{Core, World, clients};
 use crate::env::disk::{SyncId, SyncResult};
 use crate::env::random::{mix, unmix};
 use crate::nodes::Effect;
@@ -100,13 +100,15 @@ pub(super) fn expand_sync_id(low: u32, latest: SyncId) -> SyncId {
 /// is copied in whole words.
 #[repr(u32)]
 pub(super) enum Event {
-    Done {
-        node: Peer,
-        boot: u32,
-        slot: u32,
-    },
+    Done { node: Peer, boot: u32, slot: u32 },
     Client(clients::ClientAction),
-    Strike {
+    Fault(FaultEvent),
+}
+
+/// A pending event of the fault plan or of an intervention.
+#[derive(Clone, Copy)]
+pub(super) enum FaultEvent {
+    Inject {
         line: u32,
         cause: Option<Peer>,
     },
@@ -128,15 +130,15 @@ pub(super) enum Event {
     },
     Heal,
     Reseed {
-        place: u32,
+        index: u32,
     },
     /// A node's next timer fires early.
     Timeout {
-        place: u32,
+        index: u32,
     },
 }
 
-impl<N: EngineNode> World<N> {
+impl Core {
     /// Schedules an event on behalf of `source`. `seq` numbers it among the events that `source` has scheduled.
     #[inline(always)]
     pub(super) fn schedule(&mut self, at: Time, source: Peer, seq: u32, event: impl FnOnce() -> Event) {
@@ -161,11 +163,6 @@ impl<N: EngineNode> World<N> {
         let Some(seed) = self.tie_break else { return plain };
         cold_path();
         mix(plain ^ seed)
-    }
-
-    /// Returns the tie-break key of the last event that a node scheduled.
-    pub(super) fn latest_tie_key(&self, node: Peer) -> u64 {
-        self.tie_key(node, self.slots[node.index()].seq)
     }
 
     /// Returns a node's pending completions in time order: those of disk syncs if `of_syncs` is true, and otherwise
@@ -196,44 +193,9 @@ impl<N: EngineNode> World<N> {
         Peer::from_raw((plain >> 32) as u32)
     }
 
-    /// Allocates the sequence number for the next event that a node schedules.
-    #[inline]
-    fn node_seq(&mut self, node: Peer) -> u32 {
-        let seq = &mut self.slots[node.index()].seq;
-        *seq = seq.wrapping_add(1);
-        *seq
-    }
-
-    /// Schedules an event on behalf of a node.
-    #[inline(always)]
-    pub(super) fn schedule_node(&mut self, at: Time, node: Peer, event: impl FnOnce() -> Event) {
-        let seq = self.node_seq(node);
-        self.schedule(at, node, seq, event);
-    }
-
-    /// Stores a message, which `message` may take from the buffered effects, and returns the queue entry of its
-    /// arrival. Returns `None` if it never arrives.
-    #[inline(always)]
-    pub(super) fn store_message(
-        &mut self,
-        at: Time,
-        from: Peer,
-        to: Peer,
-        message: impl FnOnce(&mut Vec<Effect<N::Message, N::Timer>>) -> N::Message,
-    ) -> Option<Entry> {
-        let seq = self.node_seq(from);
-        if at == Time::NEVER {
-            drop(message(&mut self.effects));
-            return None;
-        }
-        let slot = self.messages.insert(|| message(&mut self.effects));
-        Some(Entry { at, tie: self.tie_key(from, seq), slot: MESSAGE | slot, target: to.raw() })
-    }
-
     /// Schedules a timer to fire.
     #[inline(always)]
-    pub(super) fn schedule_timer(&mut self, at: Time, node: Peer, arming: u32) {
-        let seq = self.node_seq(node);
+    pub(super) fn schedule_timer(&mut self, at: Time, (node, seq): (Peer, u32), arming: u32) {
         if at != Time::NEVER {
             self.queue.push(Entry {
                 at,
@@ -249,12 +211,11 @@ impl<N: EngineNode> World<N> {
     pub(super) fn schedule_sync(
         &mut self,
         at: Time,
-        node: Peer,
+        (node, seq): (Peer, u32),
         boot: u32,
         sync: SyncId,
         result: SyncResult,
     ) {
-        let seq = self.node_seq(node);
         if at != Time::NEVER {
             self.schedule_entry(at, node, seq, DecodedEntry::Sync { low: sync.0, result }, boot);
         }
@@ -270,17 +231,37 @@ impl<N: EngineNode> World<N> {
 
     /// Schedules the arrival of a node's reply.
     #[inline(always)]
-    pub(super) fn schedule_reply(&mut self, at: Time, node: Peer, slot: u32) {
-        let seq = self.node_seq(node);
+    pub(super) fn schedule_reply(&mut self, at: Time, (node, seq): (Peer, u32), slot: u32) {
         if at != Time::NEVER {
             self.schedule_entry(at, node, seq, DecodedEntry::Reply(slot), NO_TARGET);
         }
     }
 
     /// Schedules an event on behalf of the engine itself.
-    pub(super) fn schedule_engine(&mut self, at: Time, event: Event) {
+    pub(super) fn schedule_engine(&mut self, at: Time, event: FaultEvent) {
         self.engine_seq = self.engine_seq.wrapping_add(1);
-        self.schedule(at, Peer::ENGINE, self.engine_seq, || event);
+        self.schedule(at, Peer::ENGINE, self.engine_seq, || Event::Fault(event));
+    }
+}
+
+impl<N: EngineNode> World<N> {
+    /// Stores a message, which `message` may take from the buffered effects, and returns the queue entry of its
+    /// arrival. Returns `None` if it never arrives.
+    #[inline(always)]
+    pub(super) fn store_message(
+        &mut self,
+        at: Time,
+        from: Peer,
+        to: Peer,
+        message: impl FnOnce(&mut Vec<Effect<N::Message, N::Timer>>) -> N::Message,
+    ) -> Option<Entry> {
+        let seq = self.slots[from.index()].seq.advance();
+        if at == Time::NEVER {
+            drop(message(&mut self.effects));
+            return None;
+        }
+        let slot = self.messages.insert(|| message(&mut self.effects));
+        Some(Entry { at, tie: self.core.tie_key(from, seq), slot: MESSAGE | slot, target: to.raw() })
     }
 }
 

@@ -1,6 +1,7 @@
 //! The end of a run: closes pending operations and returns the record.
 
-use crate::engine::World;
+use crate::engine::erased::AnyObserver;
+use crate::engine::{Core, World};
 use crate::nodes::dispatch::EngineNode;
 use crate::records::Record;
 use crate::records::history::{Outcome, Reason};
@@ -10,14 +11,14 @@ impl<N: EngineNode> World<N> {
     /// Returns the time at which the run is scheduled to end.
     #[must_use]
     pub fn end(&self) -> Time {
-        self.end
+        self.core.end
     }
 
     /// Runs to the scheduled end without an observer and returns the record. To use an observer, call [`World::run`].
     #[must_use]
     pub fn run_to_end(mut self) -> Record {
         // Without an observer, only a resource limit can stop the run early, and the record reports that.
-        let _ = self.run(self.end, &mut ());
+        let _ = self.run(self.core.end, &mut ());
         self.finish()
     }
 
@@ -25,6 +26,13 @@ impl<N: EngineNode> World<N> {
     /// and fails otherwise.
     #[must_use]
     pub fn finish(mut self) -> Record {
+        self.injector(&mut AnyObserver::none()).mark_unnoticed_faults();
+        self.core.finish()
+    }
+}
+
+impl Core {
+    fn finish(&mut self) -> Record {
         for op in self.clients.pending() {
             let maybe_applied = op.may_have_applied();
             let reason = Reason::EndOfRun;
@@ -36,7 +44,6 @@ impl<N: EngineNode> World<N> {
                 (entry.completed, entry.completed_index) = (self.now, index);
             }
         }
-        self.mark_unnoticed_faults();
         let mut record = std::mem::take(&mut self.record);
         record.measures.extend(std::mem::take(&mut self.counts.measures).into_owned());
         self.record_overrides(&mut record);
@@ -46,7 +53,7 @@ impl<N: EngineNode> World<N> {
         record.events = self.counts.events;
         record.fingerprint = self.counts.fingerprint;
         record.network = self.network.counts;
-        record.marks = self.counts.marks.into_owned().collect();
+        record.marks = std::mem::take(&mut self.counts.marks).into_owned().collect();
         record
     }
 }

@@ -6,7 +6,8 @@ use std::ops::ControlFlow;
 use crate::collections::slab::Slab;
 use crate::engine::effects::Interruption;
 use crate::engine::observer::{Observer, SimEvent, Step};
-use crate::engine::{Flow, Group, Hardware, World};
+use crate::engine::slots::Hardware;
+use crate::engine::{Flow, World};
 use crate::nodes::context::Conditions;
 use crate::nodes::dispatch::EngineNode;
 use crate::nodes::{Context, NodeInput, Request};
@@ -18,7 +19,7 @@ type ContextOf<'a, N> = Context<'a, <N as EngineNode>::Message, <N as EngineNode
 
 /// The places from which a handler's input comes.
 struct Stores<'a, N: EngineNode> {
-    groups: &'a [Group<N>],
+    configs: &'a [N::Config],
     messages: &'a mut Slab<N::Message>,
     requests: &'a mut Slab<Request>,
 }
@@ -45,9 +46,9 @@ impl<N: EngineNode> World<N> {
         self.notify_before(observer, &SimEvent::Work { node, work: &work })?;
         match work {
             NodeInput::Boot => {
-                let group = usize::from(self.cold_slots[node.index()].group);
+                let group = usize::from(self.core.cold_slots[node.index()].group);
                 self.call_handler(node, |state, stores, ctx| {
-                    *state = Some(N::start(&stores.groups[group].config, ctx))
+                    *state = Some(N::start(&stores.configs[group], ctx))
                 });
             }
             NodeInput::Request(request) => {
@@ -59,6 +60,12 @@ impl<N: EngineNode> World<N> {
             }
             work => self.call_if_up(node, work, N::work),
         }
+        self.finish_rare_handler(node, observer)
+    }
+
+    /// Calls [`World::finish_handler`] outside the event loop.
+    #[inline(always)]
+    pub(super) fn finish_rare_handler<O: Observer<N>>(&mut self, node: Peer, observer: &mut O) -> Flow {
         self.finish_handler(node, observer, World::apply_down_to)
     }
 
@@ -76,7 +83,7 @@ impl<N: EngineNode> World<N> {
         if O::WANTS_DETAILS {
             return finished(self.deliver(node, to_work(input), observer));
         }
-        observer.before_any(self.now)?;
+        observer.before_any(self.core.now)?;
         self.call_if_up(node, input, handler);
         ControlFlow::Continue(Some(node))
     }
@@ -94,7 +101,7 @@ impl<N: EngineNode> World<N> {
             let message = self.messages.take(stored);
             return finished(self.deliver(to, NodeInput::Message { from, message }, observer));
         }
-        observer.before_any(self.now)?;
+        observer.before_any(self.core.now)?;
         self.call_handler(to, |state, stores, ctx| {
             let state = state.as_mut().expect("a message arrives only at a node that is up");
             state.handle_message(from, stores.messages.take(stored), ctx);
@@ -111,11 +118,11 @@ impl<N: EngineNode> World<N> {
         observer: &mut O,
     ) -> Handled {
         if O::WANTS_DETAILS {
-            let request = self.requests.take(stored);
+            let request = self.core.requests.take(stored);
             return finished(self.deliver(to, NodeInput::Request(request), observer));
         }
-        observer.before_any(self.now)?;
-        let prepare = self.request_preparation(&self.requests[stored]);
+        observer.before_any(self.core.now)?;
+        let prepare = self.request_preparation(&self.core.requests[stored]);
         self.call_handler(to, |state, stores, ctx| {
             let state = state.as_mut().expect("a request arrives only at a node that is up");
             prepare(&mut stores.requests[stored], ctx);
@@ -131,7 +138,7 @@ impl<N: EngineNode> World<N> {
         &self,
         request: &Request,
     ) -> impl FnOnce(&mut Request, &mut ContextOf<'_, N>) + use<N> {
-        let (true_time, may_repeat) = (self.now, self.clients.may_be_duplicate(&request.id));
+        let (true_time, may_repeat) = (self.core.now, self.core.clients.may_be_duplicate(&request.id));
         move |request, ctx| {
             if let Some(deadline) = &mut request.deadline {
                 *deadline = ctx.now + deadline.since(true_time);
@@ -149,7 +156,7 @@ impl<N: EngineNode> World<N> {
         apply: impl FnOnce(&mut World<N>, usize, Peer) -> Option<Interruption>,
     ) -> Flow {
         if O::ACTIVE {
-            let step = Step { at: self.now, node, effects: &self.effects, states: self.states() };
+            let step = Step { at: self.core.now, node, effects: &self.effects, states: self.states() };
             if let ControlFlow::Break(violation) = observer.after(&step) {
                 return self.apply_unobserved(node, violation);
             }
@@ -185,14 +192,14 @@ impl<N: EngineNode> World<N> {
         node: Peer,
         handler: impl FnOnce(&mut Option<N>, Stores<'_, N>, &mut ContextOf<'_, N>),
     ) {
-        let (slot, rest) = (&mut self.slots[node.index()], &mut self.cold_slots[node.index()]);
+        let (slot, rest) = (&mut self.slots[node.index()], &mut self.core.cold_slots[node.index()]);
         let conditions;
-        let (now, conditions) = match &slot.hardware {
-            None => (self.now, None),
-            Some(hardware) => {
+        let (now, conditions) = match &slot.machine {
+            None => (self.core.now, None),
+            Some(machine) => {
                 cold_path();
-                conditions = hardware.conditions(self.now);
-                (hardware.clock.monotonic(self.now), Some(&conditions))
+                conditions = machine.hardware.conditions(self.core.now);
+                (machine.hardware.clock.monotonic(self.core.now), Some(&conditions))
             }
         };
         let mut context = Context {
@@ -205,13 +212,16 @@ impl<N: EngineNode> World<N> {
             disk: &mut rest.disk,
             effects: &mut self.effects,
         };
-        let stores =
-            Stores { groups: &self.groups, messages: &mut self.messages, requests: &mut self.requests };
+        let stores = Stores {
+            configs: &self.configs,
+            messages: &mut self.messages,
+            requests: &mut self.core.requests,
+        };
         handler(&mut slot.state, stores, &mut context);
     }
 }
 
-impl<N: EngineNode> Hardware<N> {
+impl Hardware {
     #[inline(never)]
     fn conditions(&self, now: Time) -> Conditions<'_> {
         Conditions {

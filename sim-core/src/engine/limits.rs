@@ -10,7 +10,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use crate::engine::{ColdSlot, Event, Flow, Slot, World, queue};
+use crate::engine::{ColdSlot, Core, Event, Flow, Slot, World, queue};
 use crate::env::cpu::Task;
 use crate::nodes::dispatch::EngineNode;
 use crate::nodes::{Reply, Request};
@@ -132,29 +132,29 @@ impl ProgressHandle {
 
 impl LimitChecker {
     /// Updates the measurements, publishes progress, and returns the limit that the run has reached, if any.
-    fn check<N: EngineNode>(&mut self, world: &World<N>) -> Option<Limit> {
+    fn check(&mut self, core: &Core, messages: usize, tasks: usize) -> Option<Limit> {
         self.turns += self.step;
-        if world.now == self.instant {
+        if core.now == self.instant {
             self.at_once += self.step;
         } else {
-            (self.instant, self.at_once) = (world.now, 0);
-            self.backlog = (world.queue.len() + world.tasks.len()) as u64;
+            (self.instant, self.at_once) = (core.now, 0);
+            self.backlog = (core.queue.len() + tasks) as u64;
         }
         if self.turns >= self.next_disk_check {
-            self.disks = world
+            self.disks = core
                 .cold_slots
                 .iter()
                 .filter_map(|rest| rest.disk.as_ref())
                 .map(|disk| disk.memory_bytes())
                 .sum();
-            self.next_disk_check = self.turns + DISK_CHECK_INTERVAL.max(4 * world.cold_slots.len() as u64);
+            self.next_disk_check = self.turns + DISK_CHECK_INTERVAL.max(4 * core.cold_slots.len() as u64);
         }
-        let bytes = world.estimate_memory() + self.disks;
+        let bytes = core.estimate_memory(messages, tasks) + self.disks;
         let memory = bytes.saturating_sub(*self.base.get_or_insert(bytes));
-        let events = world.counts.events.max(self.turns);
+        let events = core.counts.events.max(self.turns);
         let (stopped, short) = self.progress.as_ref().map_or((false, false), |pulse| {
             pulse.events.store(events, Ordering::Relaxed);
-            pulse.now.store(world.now.0, Ordering::Relaxed);
+            pulse.now.store(core.now.0, Ordering::Relaxed);
             pulse.memory.store(bytes, Ordering::Relaxed);
             (pulse.stop.load(Ordering::Relaxed), pulse.is_low_on_memory())
         });
@@ -178,7 +178,7 @@ impl<N: EngineNode> World<N> {
     /// a violation that [`Limit::of`] recognizes. Other threads can follow or stop the run through `pulse`.
     pub fn limit(&mut self, limits: Limits, pulse: Option<Arc<ProgressHandle>>) {
         let step = CHECK_INTERVAL.min(limits.events).max(1);
-        self.limit_checker = Some(Box::new(LimitChecker {
+        self.core.limit_checker = Some(Box::new(LimitChecker {
             limits,
             progress: pulse,
             turns: 0,
@@ -190,16 +190,19 @@ impl<N: EngineNode> World<N> {
             disks: 0,
             next_disk_check: 0,
         }));
-        self.until_limit_check = step;
+        self.core.until_limit_check = step;
     }
+}
 
-    /// Checks the limits, and breaks with a violation if the run has reached one.
+impl Core {
+    /// Checks the limits, and breaks with a violation if the run has reached one. `messages` and `tasks` count
+    /// those in flight.
     #[cold]
     #[inline(never)]
-    pub(super) fn check_limits(&mut self) -> Flow {
+    pub(super) fn check_limits(&mut self, messages: usize, tasks: usize) -> Flow {
         self.until_limit_check = u64::MAX;
         let Some(mut watch) = self.limit_checker.take() else { return ControlFlow::Continue(()) };
-        let reached = watch.check(self);
+        let reached = watch.check(self, messages, tasks);
         self.until_limit_check = watch.step;
         self.limit_checker = Some(watch);
         let Some(limit) = reached else { return ControlFlow::Continue(()) };
@@ -210,16 +213,16 @@ impl<N: EngineNode> World<N> {
 
     /// Estimates the bytes used by the record, the pending events and the node slots. Excludes disks and the nodes'
     /// heap allocations.
-    fn estimate_memory(&self) -> u64 {
+    fn estimate_memory(&self, messages: usize, tasks: usize) -> u64 {
         let (record, sizes) = (&self.record, &self.node_traits.sizes);
         let measures: usize = self.counts.measures.values().map(Vec::len).sum();
         let lists = [
-            (self.slots.len(), sizes.slot + size_of::<ColdSlot>()),
+            (self.cold_slots.len(), sizes.slot + size_of::<ColdSlot>()),
             (self.queue.len(), size_of::<queue::Entry>()),
-            (self.messages.len(), sizes.message),
+            (messages, sizes.message),
             (self.requests.len(), size_of::<Request>()),
             (self.replies.len(), size_of::<Reply>()),
-            (self.tasks.len(), sizes.task),
+            (tasks, sizes.task),
             (self.events.len(), size_of::<Event>()),
             (record.history.entries.len(), size_of::<Entry>()),
             (record.statuses.len(), size_of::<StatusChange>() + SHORT_TEXT_BYTES),

@@ -4,13 +4,18 @@
 //! its effects. The engine knows no protocol. Submodules cover the event queue, observers, configuration (`config`),
 //! startup, event encoding, prefetching, node events, handlers and their effects, sending, clients (with replies, timeouts and policies),
 //! fault injection, manual interventions, resource [`limits`], and the final record.
+//!
+//! A release build compiles the methods of `World` for each model, so they hold only the steps that need the model's
+//! types. All other code belongs to `Core`, or uses the views in `erased`.
 
 mod apply_intervention;
 mod build;
 mod causality;
 mod clients;
 mod config;
+mod core;
 mod effects;
+mod erased;
 mod event_encoding;
 mod finish;
 mod handlers;
@@ -23,141 +28,42 @@ mod prefetch;
 pub(crate) mod queue;
 mod sending;
 pub(crate) mod shared_config;
+mod slots;
 mod timers;
 
 use std::ops::ControlFlow;
 
-use crate::clients::session::Clients;
-use crate::collections::name_map::NameMap;
+use self::core::{Core, Kind};
 use crate::collections::slab::Slab;
 use crate::env::clock::Clock;
-use crate::env::cpu::{Processor, ProcessorConfig, QueuedTask};
-use crate::env::disk::{Disk, DiskConfig};
-use crate::env::network::Network;
-use crate::env::random::{Rng, Streams};
-use crate::nodes::context::ChanceFaults;
-use crate::nodes::dispatch::{EngineNode, NodeTraits};
+use crate::env::cpu::QueuedTask;
+use crate::env::disk::Disk;
+use crate::nodes::Effect;
+use crate::nodes::dispatch::EngineNode;
 use crate::nodes::erased::AnyNode;
-use crate::nodes::{Effect, Reply, Request, RequestId};
-use crate::policy::failures::FailureKind;
 use crate::records::fingerprint::Fingerprint;
-use crate::records::{Measure, NodeInfo, Record, Violation};
+use crate::records::{NodeInfo, Violation};
 use crate::types::peer::Peer;
 use crate::types::time::Time;
+use erased::Adapter;
 use event_encoding::{DecodedEntry, Event, MESSAGE, TIMER, expand_sync_id};
 use handlers::{Handled, finished};
 use observer::{CausalLink, Observer, SimEvent};
-use queue::Queue;
-use timers::Timers;
+use slots::{ColdSlot, Slot};
 
 pub use config::{ClockConfig, ConfigError, NodeGroup, Schedule, WorldConfig};
 
 /// The state of a running simulation whose nodes have one type. It is `Send` if the nodes, their messages and their
 /// settings are.
 pub struct World<N: EngineNode> {
-    pub(crate) now: Time,
-    /// End of the configured schedule.
-    end: Time,
-    /// Event loop iterations until the next limit check.
-    until_limit_check: u64,
-    queue: Queue,
-    events: Slab<Event>,
-    messages: Slab<N::Message>,
-    requests: Slab<Request>,
-    replies: Slab<(RequestId, Reply, Peer, Option<FailureKind>)>,
-    tasks: Slab<QueuedTask<N>>,
+    core: Core,
     slots: Vec<Slot<N>>,
-    /// Per-node state that few events access, stored apart from `slots` for cache efficiency.
-    cold_slots: Vec<ColdSlot>,
-    groups: Vec<Group<N>>,
-    streams: Streams,
-    network: Network,
-    clients: Clients,
-    plan: injection::plan::Plan,
+    /// The nodes' configuration, by group.
+    configs: Vec<N::Config>,
+    messages: Slab<N::Message>,
+    tasks: Slab<QueuedTask<N>>,
     effects: Vec<Effect<N::Message, N::Timer>>,
-    tie_break: Option<u64>,
-    prefetch_enabled: bool,
-    /// Whether to report causal links to observers.
-    reports_links: bool,
-    /// True once an observer has ended the run without a violation.
-    is_stopped: bool,
-    engine_seq: u32,
-    record: Record,
-    counts: Counts,
-    limit_checker: Option<Box<limits::LimitChecker>>,
-    node_traits: NodeTraits,
     byzantine_nodes: Vec<injection::byzantine::ByzantineNode<N::Message>>,
-}
-
-/// Counters that change on every event. They are separate from the record to keep the hot path small.
-#[derive(Default)]
-struct Counts {
-    events: u64,
-    fingerprint: Fingerprint,
-    marks: NameMap<u64>,
-    measures: NameMap<Vec<Measure>>,
-    /// Number of operation invocations and completions so far.
-    history_events: u64,
-}
-
-impl Counts {
-    #[inline]
-    fn mark(&mut self, name: &'static str) {
-        *self.marks.entry(name) += 1;
-    }
-
-    #[inline(never)]
-    fn measure(&mut self, name: &'static str, measure: Measure) {
-        self.measures.entry(name).push(measure);
-    }
-
-    /// Allocates the history position for the next invocation or completion.
-    fn next_history_position(&mut self) -> u64 {
-        self.history_events += 1;
-        self.history_events - 1
-    }
-}
-
-/// Configuration shared by all nodes of a group.
-struct Group<N: EngineNode> {
-    config: N::Config,
-    processor: ProcessorConfig,
-    free: bool,
-    disk: DiskConfig,
-}
-
-/// Per-node state that every event accesses, aligned to cache lines. Keep it small: a cluster may have ten million
-/// nodes.
-#[repr(align(64))]
-struct Slot<N: EngineNode> {
-    /// The node's protocol state; `None` while its process is down.
-    state: Option<N>,
-    rng: Rng,
-    timers: Timers<N::Timer>,
-    /// Present only for nodes with an imperfect clock or a simulated CPU cost.
-    hardware: Option<Box<Hardware<N>>>,
-    seq: u32,
-    armings: u32,
-}
-
-/// Per-node state that few events access. See `Slot` for the frequently used state.
-#[derive(Default)]
-struct ColdSlot {
-    disk: Option<Box<Disk>>,
-    role: &'static str,
-    epoch: u64,
-    boot: u32,
-    syncs_ever: u32,
-    group: u16,
-    /// Number of active faults that keep the node down.
-    down: u16,
-}
-
-/// A node's simulated clock and CPU. Nodes with a perfect clock and no CPU cost do not need one.
-struct Hardware<N: EngineNode> {
-    clock: Clock,
-    processor: Processor<N>,
-    chances: ChanceFaults,
 }
 
 /// A read-only view of all nodes at one instant.
@@ -217,7 +123,7 @@ impl<'a, N: EngineNode> States<'a, N> {
     #[must_use]
     pub fn clock(&self, node: Peer) -> Clock {
         fn clock<N: EngineNode>(slots: &[Slot<N>], node: Peer) -> Option<Clock> {
-            Some(slots.get(node.index())?.hardware.as_ref()?.clock.clone())
+            Some(slots.get(node.index())?.hardware()?.clock.clone())
         }
         let clock = match self.0 {
             Nodes::Typed(slots) => clock(slots, node),
@@ -248,60 +154,44 @@ impl<'a> States<'a, AnyNode> {
     }
 }
 
-/// Event kinds as hashed into the run's fingerprint. Never renumber a variant.
-#[derive(Clone, Copy)]
-#[repr(u8)]
-enum Kind {
-    Boot = 0,
-    Message = 1,
-    Timer = 2,
-    Request = 3,
-    Synced = 4,
-    Reply = 5,
-    Client = 6,
-    Fault = 7,
-    Dropped = 8,
-    Crash = 9,
-}
-
 type Flow = ControlFlow<Violation>;
 
 impl<N: EngineNode> World<N> {
     /// Returns the current simulated time, free of any node's clock error.
     #[must_use]
     pub fn now(&self) -> Time {
-        self.now
+        self.core.now
     }
 
     /// Returns the bytes that nodes and clients have sent across regions.
     #[must_use]
     pub fn bytes_between_regions(&self) -> u64 {
-        self.network.bytes_between_regions
+        self.core.network.bytes_between_regions
     }
 
     /// Returns a view of the current state of all nodes.
     #[must_use]
     pub fn states(&self) -> States<'_, N> {
-        States(Nodes::Typed(&self.slots), &self.cold_slots)
+        States(Nodes::Typed(&self.slots), &self.core.cold_slots)
     }
 
     /// Returns the hash of all events so far.
     #[must_use]
     pub fn fingerprint(&self) -> Fingerprint {
-        self.counts.fingerprint
+        self.core.counts.fingerprint
     }
 
     /// Returns the number of events so far.
     #[must_use]
     pub fn events(&self) -> u64 {
-        self.counts.events
+        self.core.counts.events
     }
 
     /// Returns the node descriptions of the record. Empty for very large clusters, whose nodes are not listed
     /// individually.
     #[must_use]
     pub fn nodes(&self) -> &[NodeInfo] {
-        &self.record.nodes
+        &self.core.record.nodes
     }
 
     /// Processes all events due at or before `until`. Call it again with a later time to continue.
@@ -311,36 +201,38 @@ impl<N: EngineNode> World<N> {
     /// includes the violation. Also returns `Break` after a normal `observer::stop`, but then the record has no
     /// violation.
     pub fn run<O: Observer<N>>(&mut self, until: Time, observer: &mut O) -> Flow {
-        if let Some(violation) = &self.record.violation {
+        if let Some(violation) = &self.core.record.violation {
             return ControlFlow::Break(violation.clone());
         }
-        if self.is_stopped {
-            return observer::stop(self.now);
+        if self.core.is_stopped {
+            return observer::stop(self.core.now);
         }
         let flow = self.run_inner(until, observer);
         match &flow {
-            ControlFlow::Break(_) if observer.has_stopped() => self.is_stopped = true,
-            ControlFlow::Break(violation) => self.record.violation = Some(violation.clone()),
-            ControlFlow::Continue(()) => self.now = self.now.max(until),
+            ControlFlow::Break(_) if observer.has_stopped() => self.core.is_stopped = true,
+            ControlFlow::Break(violation) => self.core.record.violation = Some(violation.clone()),
+            ControlFlow::Continue(()) => self.core.now = self.core.now.max(until),
         }
         flow
     }
 
     fn run_inner<O: Observer<N>>(&mut self, until: Time, observer: &mut O) -> Flow {
-        self.start(observer)?;
+        if !self.core.has_started() {
+            self.erased(observer, |world| world.start())?;
+        }
         loop {
-            let Some(entry) = self.queue.pop_soon(until) else {
-                if !self.queue.advance(until) {
+            let Some(entry) = self.core.queue.pop_soon(until) else {
+                if !self.core.queue.advance(until) {
                     return ControlFlow::Continue(());
                 }
                 self.prefetch_first();
                 continue;
             };
             self.prefetch_next();
-            self.now = entry.at;
-            self.until_limit_check = self.until_limit_check.wrapping_sub(1);
-            if self.until_limit_check == 0 {
-                self.check_limits()?;
+            self.core.now = entry.at;
+            self.core.until_limit_check = self.core.until_limit_check.wrapping_sub(1);
+            if self.core.until_limit_check == 0 {
+                self.core.check_limits(self.messages.len(), self.tasks.len())?;
             }
             let (tie, slot) = (entry.tie, entry.slot);
             self.link(observer, CausalLink::Arrives(tie));
@@ -372,48 +264,29 @@ impl<N: EngineNode> World<N> {
         match DecodedEntry::decode(slot) {
             DecodedEntry::Sync { low, result } => self.synced(tie, target, low, result, observer),
             DecodedEntry::Request(slot) => self.request_arrives(tie, Peer::from_raw(target), slot, observer),
-            DecodedEntry::Reply(slot) => finished(self.deliver_reply(tie, slot, observer)),
+            DecodedEntry::Reply(slot) => {
+                finished(self.core.deliver_reply(tie, slot, &mut Adapter::new(observer).erased()))
+            }
             DecodedEntry::Event(slot) => finished(self.dispatch_event(tie, slot, observer)),
         }
     }
 
     #[inline]
     fn dispatch_event<O: Observer<N>>(&mut self, tie: u64, slot: u32, observer: &mut O) -> Flow {
-        match self.events.take(slot) {
-            Event::Done { node, boot, slot } => self.finish_task(tie, node, boot, slot, observer),
-            Event::Client(due) => self.run_client_action(tie, due, observer),
-            Event::Strike { line, cause } => self.trigger_fault(tie, line, cause, observer),
-            Event::EndFault { id } => self.end_fault(tie, id, observer),
-            Event::EndLine { line } => self.end_entry_faults(tie, line, observer),
-            Event::GraceEnds { id, node } => self.end_grace(id, node, observer),
-            Event::Disconnect { node, boot } => self.disconnect(tie, (node, boot), observer),
-            Event::Heal => self.heal(tie, observer),
-            Event::Timeout { place: index } => self.fire_timer_early(tie, index, observer),
-            Event::Reseed { place: index } => self.reseed(tie, index, observer),
+        match self.core.events.take(slot) {
+            Event::Done { node, boot, slot } => self.finish_task(node, boot, slot, observer),
+            Event::Client(due) => self.core.run_client_action(tie, due, &mut Adapter::new(observer).erased()),
+            Event::Fault(event) => self.erased(observer, |world| world.dispatch_fault(tie, event)),
         }
-    }
-
-    /// Counts an event and adds it to the fingerprint.
-    #[inline]
-    fn hash_event(&mut self, tie: u64, kind: Kind, target: Peer, content: u64) {
-        self.counts.events = self.counts.events.wrapping_add(1);
-        let what = (u64::from(kind as u8) << 32) | u64::from(target.raw());
-        self.counts.fingerprint.absorb([self.now.0, tie, what, content]);
-    }
-
-    /// Calls [`World::hash_event`] in one copy of its code, for the events that every operation of a client has.
-    #[inline(never)]
-    fn hash_client_event(&mut self, tie: u64, kind: Kind, target: Peer, content: u64) {
-        self.hash_event(tie, kind, target, content);
     }
 
     /// Notifies the observer of an event before the engine processes it.
     #[inline(always)]
     fn notify_before<O: Observer<N>>(&self, observer: &mut O, happening: &SimEvent<'_, N>) -> Flow {
         if O::WANTS_DETAILS {
-            observer.before(self.now, self.counts.fingerprint, happening)
+            observer.before(self.core.now, self.core.counts.fingerprint, happening)
         } else {
-            observer.before_any(self.now)
+            observer.before_any(self.core.now)
         }
     }
 }

@@ -63,6 +63,26 @@ pub enum SimEvent<'a, N: EngineNode> {
     },
 }
 
+impl<'a, N: EngineNode> SimEvent<'a, N> {
+    /// Returns this event for nodes of type `M`. `convert` supplies the input of [`SimEvent::Work`].
+    #[inline]
+    pub(crate) fn with_node_type<M: EngineNode>(
+        &self,
+        convert: impl FnOnce(&'a NodeInput<N>) -> &'a NodeInput<M>,
+    ) -> SimEvent<'a, M> {
+        match *self {
+            SimEvent::Work { node, work } => SimEvent::Work { node, work: convert(work) },
+            SimEvent::Dropped { from, to, kind, why } => SimEvent::Dropped { from, to, kind, why },
+            SimEvent::Invoked(entry) => SimEvent::Invoked(entry),
+            SimEvent::Attempt { id, to } => SimEvent::Attempt { id, to },
+            SimEvent::Completed(entry) => SimEvent::Completed(entry),
+            SimEvent::Injected(fault) => SimEvent::Injected(fault),
+            SimEvent::Ended(fault) => SimEvent::Ended(fault),
+            SimEvent::Life { node, life } => SimEvent::Life { node, life },
+        }
+    }
+}
+
 /// The result of one handler call, as reported to observers.
 #[derive(Debug)]
 pub struct Step<'a, N: EngineNode> {
@@ -109,6 +129,13 @@ pub trait Observer<N: EngineNode> {
     fn before_any(&mut self, at: Time) -> ControlFlow<Violation> {
         let _ = at;
         ControlFlow::Continue(())
+    }
+
+    /// False if `before_any` does nothing until the next call of [`Observer::after`], and no details are wanted.
+    #[doc(hidden)]
+    #[inline(always)]
+    fn is_listening(&self) -> bool {
+        Self::WANTS_DETAILS
     }
 
     /// Called before an event takes effect. `fingerprint` already includes the event.
@@ -255,6 +282,10 @@ impl<N: EngineNode, A: Observer<N>, B: Observer<N>> Observer<N> for (A, B) {
     const ACTIVE: bool = A::ACTIVE || B::ACTIVE;
     const WANTS_DETAILS: bool = A::WANTS_DETAILS || B::WANTS_DETAILS;
     #[inline(always)]
+    fn is_listening(&self) -> bool {
+        self.0.is_listening() || self.1.is_listening()
+    }
+    #[inline(always)]
     fn before_any(&mut self, at: Time) -> ControlFlow<Violation> {
         self.0.before_any(at)?;
         self.1.before_any(at)
@@ -290,6 +321,10 @@ impl<N: EngineNode, A: Observer<N>, B: Observer<N>> Observer<N> for (A, B) {
 impl<N: EngineNode, A: Observer<N>> Observer<N> for Option<A> {
     const ACTIVE: bool = A::ACTIVE;
     const WANTS_DETAILS: bool = A::WANTS_DETAILS;
+    #[inline(always)]
+    fn is_listening(&self) -> bool {
+        self.as_ref().is_some_and(A::is_listening)
+    }
     #[inline(always)]
     fn before_any(&mut self, at: Time) -> ControlFlow<Violation> {
         self.as_mut().map_or(ControlFlow::Continue(()), |observer| observer.before_any(at))
@@ -327,6 +362,10 @@ impl<N: EngineNode, A: Observer<N>> Observer<N> for Option<A> {
 impl<N: EngineNode, A: Observer<N>> Observer<N> for &mut A {
     const ACTIVE: bool = A::ACTIVE;
     const WANTS_DETAILS: bool = A::WANTS_DETAILS;
+    #[inline(always)]
+    fn is_listening(&self) -> bool {
+        (**self).is_listening()
+    }
     #[inline(always)]
     fn before_any(&mut self, at: Time) -> ControlFlow<Violation> {
         (**self).before_any(at)

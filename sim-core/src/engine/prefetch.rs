@@ -19,16 +19,16 @@ impl<N: EngineNode> World<N> {
     /// Prefetches the data of the next `AHEAD` events. Call after the queue has refilled its sorted list of earliest
     /// entries.
     pub(super) fn prefetch_first(&self) {
-        if self.prefetch_enabled {
-            self.queue.upcoming().iter().take(AHEAD).for_each(|entry| self.prefetch(entry));
+        if self.core.prefetch_enabled {
+            self.core.queue.upcoming().iter().take(AHEAD).for_each(|entry| self.prefetch(entry));
         }
     }
 
     /// Prefetches the event `AHEAD` positions from now. Call after each pop.
     #[inline(always)]
     pub(super) fn prefetch_next(&self) {
-        if self.prefetch_enabled
-            && let Some(entry) = self.queue.upcoming().get(AHEAD - 1)
+        if self.core.prefetch_enabled
+            && let Some(entry) = self.core.queue.upcoming().get(AHEAD - 1)
         {
             self.prefetch(entry);
         }
@@ -41,7 +41,7 @@ impl<N: EngineNode> World<N> {
         if kind == MESSAGE >> 30 {
             self.messages.prefetch(entry.slot & !MESSAGE);
             // A node that receives a message usually sends one too.
-            self.network.prefetch(Peer::from_raw(entry.target));
+            self.core.network.prefetch(Peer::from_raw(entry.target));
         }
         if kind == MESSAGE >> 30 || kind == TIMER >> 30 {
             prefetch_index::prefetch_index(&self.slots, entry.target as usize);

@@ -2,9 +2,11 @@
 
 use std::hint::cold_path;
 
+use crate::engine::erased::AnyObserver;
 use crate::engine::injection::plan::TriggerEvent;
-use crate::engine::observer::{Observer, SimEvent};
-use crate::engine::{Flow, World};
+use crate::engine::observer::SimEvent;
+use crate::engine::slots::Seq;
+use crate::engine::{Core, Flow, World};
 use crate::env::in_progress::LATEST_TIME;
 use crate::env::network::{DropReason, MessageDelivery};
 use crate::nodes::dispatch::EngineNode;
@@ -31,16 +33,16 @@ impl<N: EngineNode> World<N> {
         let is_plain = from != to
             && (to.raw() as usize) < self.slots.len()
             && self.byzantine_nodes.is_empty()
-            && !self.plan.watches_messages;
+            && !self.core.plan.watches_messages;
         let Some(Effect::Send { message, .. }) = self.effects.last().filter(|_| is_plain) else {
             return self.send_last_in_general(from, to);
         };
         self.check_kind(message);
         let (bytes, kind) = (N::bytes(message), || N::kind(message));
-        match self.network.decide_if_simple(&self.streams, (from, to), bytes, kind) {
+        match self.core.network.decide_if_simple(&self.core.streams, (from, to), bytes, kind) {
             Some(MessageDelivery::Deliver(after)) => {
-                if let Some(entry) = self.store_message(self.now + after, from, to, pop_message) {
-                    self.queue.push(entry);
+                if let Some(entry) = self.store_message(self.core.now + after, from, to, pop_message) {
+                    self.core.queue.push(entry);
                 }
                 None
             }
@@ -52,14 +54,19 @@ impl<N: EngineNode> World<N> {
     /// Continues [`World::send_last`] for a link that is not simple.
     #[inline(never)]
     fn send_last_if_reliable(&mut self, (from, to): (Peer, Peer), bytes: u32) -> Option<DroppedMessage> {
-        let Some(Effect::Send { message, .. }) = self.effects.last().filter(|_| self.network.is_reliable())
+        let Some(Effect::Send { message, .. }) =
+            self.effects.last().filter(|_| self.core.network.is_reliable())
         else {
             return self.send_last_in_general(from, to);
         };
-        let after =
-            self.network.draw_reliable(&self.streams, (from, to), (bytes, N::kind(message)), self.now);
-        if let Some(entry) = self.store_message(self.now + after, from, to, pop_message) {
-            self.queue.push_shared(entry);
+        let after = self.core.network.draw_reliable(
+            &self.core.streams,
+            (from, to),
+            (bytes, N::kind(message)),
+            self.core.now,
+        );
+        if let Some(entry) = self.store_message(self.core.now + after, from, to, pop_message) {
+            self.core.queue.push_shared(entry);
         }
         None
     }
@@ -79,22 +86,17 @@ impl<N: EngineNode> World<N> {
 
     /// Sends a message that no handler emitted, such as a connection reset.
     #[inline(never)]
-    pub(super) fn send<O: Observer<N>>(
+    pub(super) fn send(
         &mut self,
         from: Peer,
         to: Peer,
         message: N::Message,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> Flow {
         match self.send_as((from, from), to, message) {
-            Some(dropped) => self.report_drop(&dropped, observer),
+            Some(dropped) => self.core.report_drop(&dropped, observer),
             None => Flow::Continue(()),
         }
-    }
-
-    pub(super) fn report_drop<O: Observer<N>>(&self, dropped: &DroppedMessage, observer: &mut O) -> Flow {
-        let DroppedMessage { from, to, kind, reason } = *dropped;
-        self.notify_before(observer, &SimEvent::Dropped { from, to, kind, why: Some(reason) })
     }
 
     /// Sends a message over the links of node `from`. The receiver sees `name` as the sender, which differs if the
@@ -115,17 +117,24 @@ impl<N: EngineNode> World<N> {
         let fate = if from == to {
             MessageDelivery::Deliver(SimDuration::ZERO)
         } else {
-            self.network.decide_delivery(&self.streams, from, to, N::bytes(&message), kind, self.now)
+            self.core.network.decide_delivery(
+                &self.core.streams,
+                from,
+                to,
+                N::bytes(&message),
+                kind,
+                self.core.now,
+            )
         };
-        if self.plan.watches_messages {
-            self.check_triggers(TriggerEvent::Sends(kind), name);
+        if self.core.plan.watches_messages {
+            self.core.check_triggers(TriggerEvent::Sends(kind), name);
         }
         self.schedule_delivery(fate, (name, to), message)
     }
 
     #[inline(always)]
     fn check_kind(&self, message: &N::Message) {
-        let known = self.node_traits.message_kinds;
+        let known = self.core.node_traits.message_kinds;
         debug_assert!(
             known.contains(&N::kind(message)) || known == [crate::nodes::ANY_KIND],
             "`message_kind` returned \"{}\", which `MESSAGE_KINDS` does not list: {known:?}",
@@ -142,17 +151,19 @@ impl<N: EngineNode> World<N> {
         message: N::Message,
     ) -> Option<DroppedMessage> {
         // A connection discards duplicates.
-        let duplicates = !self.node_traits.connected;
+        let duplicates = !self.core.node_traits.connected;
         match fate {
             MessageDelivery::Twice(after, again) if duplicates => {
-                self.schedule_message(self.now + after, from, to, message.clone());
-                self.schedule_message(self.now + again, from, to, message);
+                self.schedule_message(self.core.now + after, from, to, message.clone());
+                self.schedule_message(self.core.now + again, from, to, message);
             }
             MessageDelivery::Deliver(after) | MessageDelivery::Twice(after, _) => {
-                self.schedule_message(self.now + after, from, to, message);
+                self.schedule_message(self.core.now + after, from, to, message);
             }
             MessageDelivery::Late(after, again) => {
-                self.send_delayed((from, to), after, again.filter(|_| duplicates), &message);
+                for after in [Some(after), again.filter(|_| duplicates)].into_iter().flatten() {
+                    self.send_delayed((from, to), after, message.clone());
+                }
             }
             MessageDelivery::Drop(reason) => {
                 return Some(DroppedMessage { from, to, kind: N::kind(&message), reason });
@@ -165,21 +176,40 @@ impl<N: EngineNode> World<N> {
     #[inline]
     pub(super) fn schedule_message(&mut self, at: Time, from: Peer, to: Peer, message: N::Message) {
         if let Some(entry) = self.store_message(at, from, to, |_| message) {
-            self.queue.push_shared(entry);
+            self.core.queue.push_shared(entry);
         }
     }
 
+    /// Schedules the delivery of a message that a fault delays.
+    #[cold]
+    fn send_delayed(&mut self, (from, to): (Peer, Peer), after: SimDuration, message: N::Message) {
+        let at = (self.core.now + after).min(LATEST_TIME);
+        self.schedule_message(at, from, to, message);
+        self.core.network.enqueued(self.core.tie_key(from, self.slots[from.index()].seq.0), at);
+    }
+}
+
+impl Core {
+    pub(super) fn report_drop(&self, dropped: &DroppedMessage, observer: &mut AnyObserver<'_>) -> Flow {
+        let DroppedMessage { from, to, kind, reason } = *dropped;
+        self.notify_before(observer, &SimEvent::Dropped { from, to, kind, why: Some(reason) })
+    }
+
     /// Sends a reply over the network to the client.
-    #[inline]
-    pub(super) fn send_reply(&mut self, node: Peer, id: RequestId, reply: Reply) {
-        self.send_reply_as(node, id, reply, None);
+    pub(super) fn send_reply(&mut self, from: (Peer, &mut Seq), id: RequestId, reply: Reply) {
+        self.send_reply_as(from, id, reply, None);
+    }
+
+    /// Fails a request that no handler has seen, so it had no effect.
+    pub(super) fn send_failure(&mut self, from: (Peer, &mut Seq), id: RequestId, kind: FailureKind) {
+        self.send_reply_as(from, id, Reply::Rejected, Some(kind));
     }
 
     /// Sends a reply, with its kind of failure if the reply does not imply that.
     #[inline]
     pub(super) fn send_reply_as(
         &mut self,
-        node: Peer,
+        (node, seq): (Peer, &mut Seq),
         id: RequestId,
         reply: Reply,
         kind: Option<FailureKind>,
@@ -194,13 +224,13 @@ impl<N: EngineNode> World<N> {
             return;
         };
         let slot = self.replies.insert(|| (id, reply, node, kind));
-        let at = self.now + after;
+        let (at, seq) = (self.now + after, seq.advance());
         if let MessageDelivery::Late(..) = fate {
             cold_path();
-            self.schedule_reply(at.min(LATEST_TIME), node, slot);
-            self.network.enqueued(self.latest_tie_key(node), at.min(LATEST_TIME));
+            self.schedule_reply(at.min(LATEST_TIME), (node, seq), slot);
+            self.network.enqueued(self.tie_key(node, seq), at.min(LATEST_TIME));
         } else {
-            self.schedule_reply(at, node, slot);
+            self.schedule_reply(at, (node, seq), slot);
         }
     }
 }

@@ -134,7 +134,7 @@ pub(crate) fn apply_slowdowns<'a>(
 
 /// The runtime state of a node's CPU.
 #[derive(Debug)]
-pub(crate) struct Processor<N: EngineNode> {
+pub(crate) struct Processor {
     pub(crate) busy: u32,
     /// Number of active pause faults.
     pub(crate) paused: u32,
@@ -145,11 +145,6 @@ pub(crate) struct Processor<N: EngineNode> {
     /// Running tasks that a fault has slowed or paused: (progress, tie-break key of the completion event, duration
     /// without the fault).
     pub(crate) slowed: Vec<(InProgress, u64, SimDuration)>,
-    pub(crate) inbox: VecDeque<QueuedTask<N>>,
-    /// Tasks that finished their service time during a pause. Their handlers run when the node resumes.
-    pub(crate) served: VecDeque<QueuedTask<N>>,
-    /// Number of waiting messages and requests.
-    pub(crate) waiting: u32,
     pub(crate) rng: Rng,
     /// Counters of activities that faults can affect. Allocated when the first fault needs them.
     pub(crate) usage: Option<Box<ActivityCounters>>,
@@ -157,17 +152,23 @@ pub(crate) struct Processor<N: EngineNode> {
     pub(crate) is_for_faults: bool,
 }
 
-impl<N: EngineNode> Processor<N> {
-    pub(crate) fn new(rng: Rng) -> Processor<N> {
+/// The tasks that wait for a node's CPU.
+pub(crate) struct Inbox<N: EngineNode> {
+    pub(crate) queued: VecDeque<QueuedTask<N>>,
+    /// Tasks that finished their service time during a pause. Their handlers run when the node resumes.
+    pub(crate) served: VecDeque<QueuedTask<N>>,
+    /// Number of messages and requests in `queued`.
+    pub(crate) droppable: u32,
+}
+
+impl Processor {
+    pub(crate) fn new(rng: Rng) -> Processor {
         Processor {
             busy: 0,
             paused: 0,
             paused_at: Time::ZERO,
             slow: Vec::new(),
             slowed: Vec::new(),
-            inbox: VecDeque::new(),
-            served: VecDeque::new(),
-            waiting: 0,
             rng,
             usage: None,
             is_for_faults: false,
@@ -180,24 +181,13 @@ impl<N: EngineNode> Processor<N> {
         usage::count(self.usage.as_deref(), kind);
     }
 
-    /// Returns true if this CPU model was created only to apply a fault, and is now idle. The engine then bypasses it:
-    /// work runs at once and without deadline checks, as before the fault.
-    #[inline]
-    pub(crate) fn is_bypassed(&self) -> bool {
-        self.is_for_faults
-            && self.paused == 0
-            && self.busy == 0
-            && self.slow.is_empty()
-            && self.inbox.is_empty()
-    }
-
     /// Returns the ids of the active slowdowns that lengthen work of duration `cost`.
     pub(crate) fn slowing_faults(&self, cost: SimDuration) -> impl Iterator<Item = u32> {
         self.slow.iter().filter(move |slow| apply_slowdowns([*slow], cost) > cost).map(|(id, ..)| *id)
     }
 
     /// Draws a task's service time without faults. The number of random draws does not depend on the result.
-    pub(crate) fn cost(&mut self, config: &ProcessorConfig, task: &Task<N>) -> SimDuration {
+    pub(crate) fn cost<N: EngineNode>(&mut self, config: &ProcessorConfig, task: &Task<N>) -> SimDuration {
         let distribution = match task {
             Task::Input(NodeInput::Message { .. }) => &config.message,
             Task::Input(NodeInput::Request(_)) => &config.request,
@@ -210,24 +200,35 @@ impl<N: EngineNode> Processor<N> {
         distribution.sample(&mut self.rng)
     }
 
+    /// Discards the running tasks after a crash.
+    pub(crate) fn clear(&mut self) {
+        self.busy = 0;
+        self.slowed.clear();
+    }
+}
+
+impl<N: EngineNode> Default for Inbox<N> {
+    fn default() -> Inbox<N> {
+        Inbox { queued: VecDeque::new(), served: VecDeque::new(), droppable: 0 }
+    }
+}
+
+impl<N: EngineNode> Inbox<N> {
+    #[inline(always)]
+    pub(crate) fn push(&mut self, task: QueuedTask<N>) {
+        self.droppable += u32::from(task.1.is_droppable());
+        self.queued.push_back(task);
+    }
+
     /// Returns a "connection refused" reply (see `Node::refusal`) and its recipient for each queued message that has
     /// one. Used when the process crashes but its machine stays up.
     pub(crate) fn refusals(&self) -> impl Iterator<Item = (Peer, N::Message)> {
-        self.served.iter().chain(&self.inbox).filter_map(|(_, task)| match task {
+        self.served.iter().chain(&self.queued).filter_map(|(_, task)| match task {
             Task::Input(NodeInput::Message { from, message }) => {
                 N::refuse(message).map(|refusal| (*from, refusal))
             }
             _ => None,
         })
-    }
-
-    /// Discards all tasks after a crash.
-    pub(crate) fn clear(&mut self) {
-        self.busy = 0;
-        self.slowed.clear();
-        self.inbox.clear();
-        self.served.clear();
-        self.waiting = 0;
     }
 }
 

@@ -418,23 +418,8 @@ impl<N: Node + 'static, O: Observer<N>> Observer<AnyNode> for TypedObserver<N, O
         if O::NODES_ONLY {
             return ControlFlow::Continue(());
         }
-        let work;
-        let happening = match *happening {
-            SimEvent::Work { node, work: any } => {
-                work = downcast_input::<N>(any);
-                SimEvent::Work { node, work: &work }
-            }
-            SimEvent::Dropped { from, to, kind, why: reason } => {
-                SimEvent::Dropped { from, to, kind, why: reason }
-            }
-            SimEvent::Invoked(entry) => SimEvent::Invoked(entry),
-            SimEvent::Attempt { id, to } => SimEvent::Attempt { id, to },
-            SimEvent::Completed(entry) => SimEvent::Completed(entry),
-            SimEvent::Injected(fault) => SimEvent::Injected(fault),
-            SimEvent::Ended(fault) => SimEvent::Ended(fault),
-            SimEvent::Life { node, life } => SimEvent::Life { node, life },
-        };
-        self.0.before(at, fingerprint, &happening)
+        let mut work = None;
+        self.0.before(at, fingerprint, &happening.with_node_type(|any| work.insert(downcast_input::<N>(any))))
     }
 
     fn after(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {

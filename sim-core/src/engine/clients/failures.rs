@@ -3,12 +3,11 @@
 //! A [`Reply`] does not tell all kinds apart: a refused connection, an overload and an error are all `Rejected`. So the
 //! kind travels beside the reply. It is not part of the fingerprint.
 
-use crate::engine::World;
+use crate::engine::{Core, World};
 use crate::nodes::dispatch::EngineNode;
 use crate::nodes::{Context, Effect, Reply, RequestId};
 use crate::policy::failures::{FailureKind, FailureRules};
 use crate::records::history::Reason;
-use crate::types::peer::Peer;
 
 /// The mark that follows the reply of [`Context::reply_reset`].
 const RESET_MARK: &str = "reset";
@@ -54,12 +53,7 @@ impl<N: EngineNode> World<N> {
     /// Sets the rules for the kinds of failure of the client group with index `group`. Call it before the run.
     /// [`FailureRules::validate_for_clients`] finds rules that have no effect.
     pub fn set_failure_rules(&mut self, group: usize, rules: &FailureRules) {
-        self.clients.set_rules(group, rules);
-    }
-
-    /// Fails a request that no handler has seen, so it had no effect.
-    pub(in crate::engine) fn send_failure(&mut self, node: Peer, id: RequestId, kind: FailureKind) {
-        self.send_reply_as(node, id, Reply::Rejected, Some(kind));
+        self.core.clients.set_rules(group, rules);
     }
 
     /// Returns the kind that a handler stated for `reply`, which was just popped from the effects.
@@ -69,7 +63,9 @@ impl<N: EngineNode> World<N> {
             && matches!(self.effects.last(), Some(Effect::Mark(RESET_MARK)));
         is_reset.then_some(FailureKind::Reset)
     }
+}
 
+impl Core {
     /// Counts a failed attempt, if the client has rules.
     #[inline]
     pub(in crate::engine) fn count_failure(&mut self, client: usize, kind: FailureKind) {

@@ -11,10 +11,9 @@ use crate::clients::middleware::{coalescing_key, tag, untag};
 use crate::clients::route::RouteDraws;
 use crate::engine::clients::failures::Failure;
 use crate::engine::clients::{ClientAction, SplitU64};
-use crate::engine::observer::Observer;
-use crate::engine::{Flow, World};
+use crate::engine::erased::AnyObserver;
+use crate::engine::{Core, Flow};
 use crate::env::random::Rng;
-use crate::nodes::dispatch::EngineNode;
 use crate::nodes::{Reply, RequestId};
 use crate::policy::failures::FailureKind;
 use crate::policy::{self, Call, CancelReason, PolicyAction, Stack, Token};
@@ -37,14 +36,14 @@ enum Received {
 /// into the policy stack use the numbers from this one up.
 const FIRST_STACK_BLOCK: u32 = 512;
 
-impl<N: EngineNode> World<N> {
+impl Core {
     /// Submits a new operation to its client's policy stack.
-    pub(in crate::engine) fn enter_layers<O: Observer<N>>(
+    pub(in crate::engine) fn enter_layers(
         &mut self,
         client: usize,
         process: u32,
         serial: u32,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> Flow {
         let (now, tag) = (self.now, tag(process, serial));
         let mut rng = self.stack_rng(client, process, serial);
@@ -67,12 +66,12 @@ impl<N: EngineNode> World<N> {
 
     /// Delivers a wake-up that the policy stack requested.
     #[inline(never)]
-    pub(in crate::engine) fn wake_layers<O: Observer<N>>(
+    pub(in crate::engine) fn wake_layers(
         &mut self,
         tie: u64,
         client: usize,
         token: u64,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> Flow {
         let (now, token) = (self.now, Token::from_raw(token));
         let Some(layers) = &self.clients.client(client).layers else { return ControlFlow::Continue(()) };
@@ -105,11 +104,11 @@ impl<N: EngineNode> World<N> {
     }
 
     /// Executes the policy stack's actions until none are left.
-    fn run_policy_actions<O: Observer<N>>(
+    fn run_policy_actions(
         &mut self,
         client: usize,
         received: &Received,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> Flow {
         while let Some(act) = self.clients.next_action(client) {
             match act {
@@ -139,13 +138,13 @@ impl<N: EngineNode> World<N> {
 
     /// Routes and sends an attempt that the policy stack requested. A hedged copy goes to another node if the routing
     /// allows it.
-    fn send_layered<O: Observer<N>>(
+    fn send_layered(
         &mut self,
         client: usize,
         tag: u64,
         attempt: Token,
         deadline: Time,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> Flow {
         let (process, serial) = untag(tag);
         let is_hedge = self.clients.awaits(client, process, serial);
@@ -161,14 +160,14 @@ impl<N: EngineNode> World<N> {
         self.send_layered_to(client, (process, serial), attempt, deadline, to, observer)
     }
 
-    fn send_layered_to<O: Observer<N>>(
+    fn send_layered_to(
         &mut self,
         client: usize,
         (process, serial): (u32, u32),
         attempt: Token,
         deadline: Time,
         to: Peer,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> Flow {
         if let Some(op) = self.clients.op(client, process, serial) {
             op.deadline = deadline;
@@ -181,13 +180,13 @@ impl<N: EngineNode> World<N> {
 
     /// Handles a reply to a pending operation of a client that has a policy stack. `stated` is the kind of failure that
     /// travelled beside the reply.
-    pub(in crate::engine) fn handle_layered_reply<O: Observer<N>>(
+    pub(in crate::engine) fn handle_layered_reply(
         &mut self,
         id: RequestId,
         reply: Reply,
         stated: Option<FailureKind>,
         from: Peer,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> Flow {
         let ((client, process), serial) = (self.clients.owner(id.process), id.serial);
         let attempt = self.clients.awaited_token(client, process, serial, id.attempt);
@@ -244,13 +243,13 @@ impl<N: EngineNode> World<N> {
 
     /// Reports an attempt's outcome to the policy stack. If the stack has abandoned the attempt, completes the
     /// operation directly and removes it from the stack.
-    fn report_to_layers<O: Observer<N>>(
+    fn report_to_layers(
         &mut self,
         id: RequestId,
         attempt: Option<Token>,
         (outcome, kind): (policy::Outcome, Option<FailureKind>),
         received: &Received,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> Flow {
         let ((client, process), serial) = (self.clients.owner(id.process), id.serial);
         let now = self.now;
@@ -269,13 +268,13 @@ impl<N: EngineNode> World<N> {
     }
 
     /// Ends an operation with the final outcome from its policy stack.
-    fn leave_layers<O: Observer<N>>(
+    fn leave_layers(
         &mut self,
         client: usize,
         tag: u64,
         outcome: policy::Outcome,
         received: &Received,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> Flow {
         let (process, serial) = untag(tag);
         let Some(op) = self.clients.op(client, process, serial) else { return ControlFlow::Continue(()) };

@@ -13,9 +13,10 @@ use crate::clients::operation::Op;
 use crate::clients::route::RouteDraws;
 use crate::clients::timeouts::Attempt;
 use crate::collections::vec_growth;
+use crate::engine::erased::AnyObserver;
 use crate::engine::injection::plan::TriggerEvent;
-use crate::engine::observer::{CausalLink, Observer, SimEvent};
-use crate::engine::{Event, Flow, Kind, World};
+use crate::engine::observer::{CausalLink, SimEvent};
+use crate::engine::{Core, Event, Flow, Kind, World};
 use crate::env::in_progress::LATEST_TIME;
 use crate::env::network::MessageDelivery;
 use crate::env::random::Rng;
@@ -69,9 +70,11 @@ impl<N: EngineNode> World<N> {
     /// Passes every operation of the clients through `refiner`. Call it before the run.
     #[doc(hidden)]
     pub fn set_refiner(&mut self, refiner: Box<dyn crate::clients::Refiner>) {
-        self.clients.refiner = Some(refiner);
+        self.core.clients.refiner = Some(refiner);
     }
+}
 
+impl Core {
     pub(super) fn start_clients(&mut self) {
         for client in 0..self.clients.len() {
             if let Some(at) = self.clients.first_arrival(client) {
@@ -97,11 +100,11 @@ impl<N: EngineNode> World<N> {
         state.seq
     }
 
-    pub(super) fn run_client_action<O: Observer<N>>(
+    pub(super) fn run_client_action(
         &mut self,
         tie: u64,
         action: ClientAction,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> Flow {
         match action {
             ClientAction::Invoke { client } => self.invoke_operation(tie, client as usize, observer),
@@ -135,12 +138,12 @@ impl<N: EngineNode> World<N> {
 
     /// Sends a hedged copy of the latest attempt, to another node if the routing allows it.
     #[inline(never)]
-    fn send_hedge<O: Observer<N>>(
+    fn send_hedge(
         &mut self,
         client: usize,
         process: u32,
         serial: u32,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> Flow {
         let Some(op) = self.clients.op(client, process, serial) else { return ControlFlow::Continue(()) };
         let (number, attempt) = (op.number, op.attempt + 1);
@@ -158,7 +161,7 @@ impl<N: EngineNode> World<N> {
     }
 
     /// Invokes a client's next operation.
-    fn invoke_operation<O: Observer<N>>(&mut self, tie: u64, client: usize, observer: &mut O) -> Flow {
+    fn invoke_operation(&mut self, tie: u64, client: usize, observer: &mut AnyObserver<'_>) -> Flow {
         let (number, operation, level) = self.clients.next_operation(client, &self.record.history.entries);
         self.hash_client_event(tie, Kind::Client, Peer::client(client as u32), content_hash(&operation));
         if self.clients.is_open_loop(client) {
@@ -190,12 +193,12 @@ impl<N: EngineNode> World<N> {
 
     /// Sends an operation's next attempt to the node that the routing picks, unless one of the client's guards
     /// (per-attempt policies) rejects it.
-    fn send_attempt<O: Observer<N>>(
+    fn send_attempt(
         &mut self,
         client: usize,
         process: u32,
         serial: u32,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> Flow {
         let Some(op) = self.clients.op(client, process, serial) else { return ControlFlow::Continue(()) };
         op.tries += 1;
@@ -241,14 +244,14 @@ impl<N: EngineNode> World<N> {
 
     /// Sends an attempt to `to`, and schedules its timeout and the next hedged copy. `copy` is true if this attempt is
     /// itself a hedged copy of an earlier one.
-    pub(super) fn dispatch<O: Observer<N>>(
+    pub(super) fn dispatch(
         &mut self,
         client: usize,
         process: u32,
         serial: u32,
         to: Peer,
         copy: bool,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> Flow {
         let (name, now) = (self.clients.process_id(client, process), self.now);
         let Some(op) = self.clients.op(client, process, serial) else { return ControlFlow::Continue(()) };
@@ -275,14 +278,14 @@ impl<N: EngineNode> World<N> {
 
     /// Sends a new attempt over the network and returns its number. The request carries `deadline`, if there is one.
     #[inline(always)]
-    pub(super) fn transmit<O: Observer<N>>(
+    pub(super) fn transmit(
         &mut self,
         client: usize,
         process: u32,
         serial: u32,
         to: Peer,
         deadline: Option<Time>,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> ControlFlow<Violation, u32> {
         let (name, now) = (self.clients.process_id(client, process), self.now);
         let Some(op) = self.clients.op(client, process, serial) else { return ControlFlow::Continue(0) };
@@ -334,13 +337,13 @@ impl<N: EngineNode> World<N> {
     /// Handles a failed attempt: schedules a retry after the backoff, or ends the operation if attempts or time have
     /// run out or the rules forbid a retry.
     #[inline(never)]
-    pub(super) fn retry_or_fail<O: Observer<N>>(
+    pub(super) fn retry_or_fail(
         &mut self,
         client: usize,
         process: u32,
         serial: u32,
         Failure { kind, reason }: Failure,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> Flow {
         self.report_to_guards(client, process, serial, false, Some(kind));
         let (attempts, backoff) = {

@@ -4,22 +4,22 @@ use std::hint::cold_path;
 use std::ops::ControlFlow;
 
 use crate::engine::clients::failures::Failure;
-use crate::engine::observer::{Observer, SimEvent};
-use crate::engine::{Flow, Kind, World};
-use crate::nodes::dispatch::EngineNode;
+use crate::engine::erased::AnyObserver;
+use crate::engine::observer::SimEvent;
+use crate::engine::{Core, Flow, Kind};
 use crate::nodes::{Reply, RequestId};
 use crate::policy::failures::FailureKind;
 use crate::records::fingerprint::content_hash;
 use crate::records::history::{Answer, Outcome};
 use crate::types::peer::Peer;
 
-impl<N: EngineNode> World<N> {
+impl Core {
     /// Delivers a reply to its client.
-    pub(in crate::engine) fn deliver_reply<O: Observer<N>>(
+    pub(in crate::engine) fn deliver_reply(
         &mut self,
         tie: u64,
         slot: u32,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> Flow {
         let &(id, ref reply, from, stated) = &self.replies[slot];
         let content = content_hash(&(id, reply));
@@ -71,13 +71,13 @@ impl<N: EngineNode> World<N> {
 
     /// Handles an unsuccessful reply: a failure, redirect, rejection or connection reset.
     #[inline(never)]
-    fn handle_failed_reply<O: Observer<N>>(
+    fn handle_failed_reply(
         &mut self,
         id: RequestId,
         reply: Reply,
         stated: Option<FailureKind>,
         from: Peer,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> Flow {
         let (client, process) = self.clients.owner(id.process);
         let failure = Failure::of(&reply, stated);
@@ -134,14 +134,14 @@ impl<N: EngineNode> World<N> {
 
     /// Completes an operation successfully.
     #[inline(always)]
-    fn complete_operation<O: Observer<N>>(
+    fn complete_operation(
         &mut self,
         client: usize,
         process: u32,
         serial: u32,
         answer: Answer,
         from: Peer,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> Flow {
         let now = self.now;
         let Some(op) = self.clients.op(client, process, serial) else {
@@ -161,6 +161,7 @@ impl<N: EngineNode> World<N> {
 
     /// Reports the outcome and latency of the latest attempt to the client's guards, the policies that admit or reject
     /// each attempt.
+    #[inline(always)]
     pub(in crate::engine) fn report_to_guards(
         &mut self,
         client: usize,
@@ -169,6 +170,10 @@ impl<N: EngineNode> World<N> {
         answered: bool,
         kind: Option<FailureKind>,
     ) {
+        if self.clients.client(client).guards.is_empty() {
+            return;
+        }
+        cold_path();
         let now = self.now;
         let Some(op) = self.clients.op(client, process, serial) else { return };
         let took = now.since(op.sent_at);
@@ -177,14 +182,14 @@ impl<N: EngineNode> World<N> {
     }
 
     /// Records an operation's outcome in the history. The process is reused unless the outcome is unknown.
-    pub(in crate::engine) fn end_operation<O: Observer<N>>(
+    pub(in crate::engine) fn end_operation(
         &mut self,
         client: usize,
         process: u32,
         serial: u32,
         outcome: Outcome,
         answered_by: Option<Peer>,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> Flow {
         let Some(op) = self.clients.op(client, process, serial) else { return ControlFlow::Continue(()) };
         let entry_index = op.entry;

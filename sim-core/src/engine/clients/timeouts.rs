@@ -6,14 +6,13 @@ use std::ops::ControlFlow;
 use crate::clients::timeouts::{Attempt, PendingTimeout, TimeoutSlot};
 use crate::engine::clients::ClientAction;
 use crate::engine::clients::failures::Failure;
-use crate::engine::observer::Observer;
-use crate::engine::{Event, Flow, Kind, World};
-use crate::nodes::dispatch::EngineNode;
+use crate::engine::erased::AnyObserver;
+use crate::engine::{Core, Event, Flow, Kind};
 use crate::records::fingerprint::content_hash;
 use crate::types::peer::Peer;
 use crate::types::time::Time;
 
-impl<N: EngineNode> World<N> {
+impl Core {
     /// Schedules the timeout of a client's attempt for time `at`. The timeout does nothing if the attempt has completed
     /// by then.
     #[inline(always)]
@@ -40,11 +39,11 @@ impl<N: EngineNode> World<N> {
     }
 
     /// Handles the earliest timeout of a client group, and schedules the group's next timeout.
-    pub(in crate::engine) fn first_timed_out<O: Observer<N>>(
+    pub(in crate::engine) fn first_timed_out(
         &mut self,
         tie: u64,
         group: u32,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> Flow {
         let (first, next) = self.clients.pop_timeout(group as usize);
         if let Some(PendingTimeout { at, client, seq, .. }) = next {
@@ -56,11 +55,11 @@ impl<N: EngineNode> World<N> {
     }
 
     /// Times out an attempt, unless it has already completed.
-    pub(in crate::engine) fn timed_out<O: Observer<N>>(
+    pub(in crate::engine) fn timed_out(
         &mut self,
         tie: u64,
         attempt: Attempt,
-        observer: &mut O,
+        observer: &mut AnyObserver<'_>,
     ) -> Flow {
         if !self.clients.is_waited_for(attempt) {
             return ControlFlow::Continue(());

@@ -13,26 +13,25 @@ use crate::types::peer::Peer;
 /// Maximum number of sent messages that a Byzantine node stores for replay.
 const MAX_REPLAY_MESSAGES: usize = 64;
 
-/// State of one active Byzantine fault on one node.
-pub(in crate::engine) struct ByzantineNode<M> {
+/// One active Byzantine fault on one node.
+pub(in crate::engine) struct Liar {
     /// ID of the fault injection.
     pub(in crate::engine) id: u32,
-    pub(in crate::engine) node: Peer,
-    how: ByzantineMode,
-    share: f64,
-    rng: Rng,
+    pub(super) node: Peer,
+    pub(super) how: ByzantineMode,
+    pub(super) share: f64,
+    pub(super) rng: Rng,
+}
+
+/// A liar, and the messages that it has sent.
+pub(in crate::engine) struct ByzantineNode<M> {
+    pub(in crate::engine) liar: Liar,
     past: VecDeque<M>,
 }
 
 impl<M> ByzantineNode<M> {
-    pub(in crate::engine) fn new(
-        id: u32,
-        node: Peer,
-        how: ByzantineMode,
-        share: f64,
-        rng: Rng,
-    ) -> ByzantineNode<M> {
-        ByzantineNode { id, node, how, share, rng, past: VecDeque::new() }
+    pub(in crate::engine) fn new(liar: Liar) -> ByzantineNode<M> {
+        ByzantineNode { liar, past: VecDeque::new() }
     }
 }
 
@@ -41,7 +40,8 @@ impl<N: EngineNode> World<N> {
     #[cold]
     pub(in crate::engine) fn falsify(&mut self, node: Peer, to: Peer, message: &mut N::Message) -> Peer {
         let (nodes, mut name) = (self.slots.len() as u64, node);
-        for liar in self.byzantine_nodes.iter_mut().filter(|liar| liar.node == node && to != node) {
+        let senders = self.byzantine_nodes.iter_mut().filter(|sender| sender.liar.node == node && to != node);
+        for ByzantineNode { liar, past } in senders {
             // Draw two values for every message, even if they go unused, so that later messages always get the same
             // draws.
             let (hit, which) = (liar.rng.unit(), liar.rng.bits());
@@ -49,25 +49,25 @@ impl<N: EngineNode> World<N> {
             let lies = hit < liar.share;
             match liar.how {
                 ByzantineMode::Forge if lies => name = Peer::node((which % nodes) as u32),
-                ByzantineMode::Replay if lies && !liar.past.is_empty() => {
-                    *message = liar.past[which as usize % liar.past.len()].clone();
+                ByzantineMode::Replay if lies && !past.is_empty() => {
+                    *message = past[which as usize % past.len()].clone();
                 }
                 // Odd-numbered nodes receive the previous message of the same kind.
                 ByzantineMode::Equivocate if lies && to.index() % 2 == 1 => {
                     let kind = N::kind(message);
-                    if let Some(before) = liar.past.iter().rev().find(|past| N::kind(past) == kind) {
+                    if let Some(before) = past.iter().rev().find(|sent| N::kind(sent) == kind) {
                         *message = before.clone();
                     }
                 }
                 _ => {}
             }
             if lies && (name != node || N::content(message) != N::content(&original)) {
-                self.plan.unnoticed.notice([liar.id]);
+                self.core.plan.unnoticed.notice([liar.id]);
             }
-            if liar.past.len() == MAX_REPLAY_MESSAGES {
-                liar.past.pop_front();
+            if past.len() == MAX_REPLAY_MESSAGES {
+                past.pop_front();
             }
-            liar.past.push_back(original);
+            past.push_back(original);
         }
         name
     }

@@ -1,8 +1,7 @@
 //! Tracking of intact replicas, so that disk faults can respect `keep_up`. A replica is intact if no fault has
 //! destroyed its data, or if it has caught up since.
 
-use crate::engine::World;
-use crate::nodes::dispatch::EngineNode;
+use crate::engine::erased::Injector;
 use crate::types::peer::Peer;
 
 /// A record that a fault destroyed data on a node's disk.
@@ -15,30 +14,26 @@ pub(in crate::engine) struct DataLoss {
     progress: u64,
 }
 
-impl<N: EngineNode> World<N> {
-    fn progress(&self, node: Peer) -> u64 {
-        self.slots[node.index()].state.as_ref().map_or(0, EngineNode::progress)
-    }
-
+impl Injector<'_> {
     /// Records that a fault destroyed data on the disks of `targets`.
     pub(in crate::engine) fn record_data_loss(&mut self, targets: &[Peer]) {
-        let nodes = (0..self.slots.len() as u32).map(Peer::node);
-        let progress = nodes.map(|node| self.progress(node)).max().unwrap_or_default();
-        let losses = &mut self.plan.harms;
+        let nodes = self.core.nodes();
+        let progress = nodes.map(|node| self.slots.progress(node)).max().unwrap_or_default();
+        let losses = &mut self.core.plan.harms;
         losses.retain(|loss| !targets.contains(&loss.node));
-        let boots = |node: &Peer| self.cold_slots[node.index()].boot;
+        let boots = |node: &Peer| self.core.cold_slots[node.index()].boot;
         losses.extend(targets.iter().map(|node| DataLoss { node: *node, boots: boots(node), progress }));
     }
 
     fn is_intact(&self, node: Peer) -> bool {
-        self.plan.harms.iter().filter(|loss| loss.node == node).all(|loss| {
-            self.cold_slots[node.index()].boot > loss.boots && self.progress(node) >= loss.progress
+        self.core.plan.harms.iter().filter(|loss| loss.node == node).all(|loss| {
+            self.core.cold_slots[node.index()].boot > loss.boots && self.slots.progress(node) >= loss.progress
         })
     }
 
     /// Removes nodes from `targets` as needed to leave `keep` intact replicas.
     pub(in crate::engine) fn spare_intact_replicas(&self, targets: &mut Vec<Peer>, keep: u32) {
-        let nodes = (0..self.slots.len() as u32).map(Peer::node);
+        let nodes = self.core.nodes();
         let mut expendable = nodes.filter(|node| self.is_intact(*node)).count().saturating_sub(keep as usize);
         targets.retain(|node| {
             let is_intact = self.is_intact(*node);

@@ -7,11 +7,10 @@
 
 use std::collections::BTreeMap;
 
-use crate::engine::World;
+use crate::engine::erased::Injector;
 use crate::env::disk::DiskConfig;
 use crate::env::usage::Activity;
 use crate::faults::Fault;
-use crate::nodes::dispatch::EngineNode;
 use crate::types::peer::Peer;
 use crate::types::time::SimDuration;
 
@@ -37,7 +36,7 @@ impl Unnoticed {
     }
 }
 
-impl<N: EngineNode> World<N> {
+impl Injector<'_> {
     /// Starts tracking whether an injection has an effect. Call this before applying the fault to nodes. An injection
     /// that cannot have an effect is marked as such immediately.
     pub(in crate::engine) fn watch_fault(
@@ -48,16 +47,16 @@ impl<N: EngineNode> World<N> {
         duration: Option<SimDuration>,
     ) {
         if let Some(reason) = self.cannot_have_effect(id, injection, fault, duration) {
-            return self.record.faults[injection].mark_no_effect(reason);
+            return self.core.record.faults[injection].mark_no_effect(reason);
         }
         if !uses_during(fault).is_empty() {
-            for node in self.record.faults[injection].targets.clone() {
+            for node in self.core.record.faults[injection].targets.clone() {
                 self.hardware(node).processor.usage.get_or_insert_default();
             }
         }
         let during = self.total_usage(injection, uses_during(fault));
         let afterwards = self.total_usage(injection, uses_afterwards(fault));
-        self.plan.unnoticed.0.insert(id, UsageBaseline { injection, during, afterwards });
+        self.core.plan.unnoticed.0.insert(id, UsageBaseline { injection, during, afterwards });
     }
 
     fn cannot_have_effect(
@@ -68,18 +67,18 @@ impl<N: EngineNode> World<N> {
         duration: Option<SimDuration>,
     ) -> Option<&'static str> {
         let mut rests =
-            self.record.faults[injection].targets.iter().map(|node| &self.cold_slots[node.index()]);
+            self.core.record.faults[injection].targets.iter().map(|node| &self.core.cold_slots[node.index()]);
         match fault {
             Fault::Crash(_) => None,
             _ if duration == Some(SimDuration::ZERO) && !fault.is_momentary() => Some("it lasts no time"),
             Fault::Partition { .. }
                 if fault.no_op_reason().is_none()
-                    && !self.network.cuts.blocks_any_link(id, self.plan.names.clients) =>
+                    && !self.core.network.cuts.blocks_any_link(id, self.core.plan.names.clients) =>
             {
                 Some("nobody is on the other side")
             }
             Fault::SlowDisk { .. } if fault.no_op_reason().is_none() => rests
-                .all(|rest| self.groups[usize::from(rest.group)].disk == DiskConfig::INSTANT)
+                .all(|rest| self.core.groups[usize::from(rest.group)].disk == DiskConfig::INSTANT)
                 .then_some("these disks sync in no time"),
             Fault::BitFlips(_) | Fault::Truncate(_) | Fault::Misdirect(_) => rests
                 .all(|rest| rest.disk.as_ref().is_none_or(|disk| disk.is_blank()))
@@ -91,36 +90,38 @@ impl<N: EngineNode> World<N> {
     /// Checks whether an ending injection had an effect. Call this while the network and the clients still hold the
     /// fault's state.
     pub(in crate::engine) fn check_fault_effect(&mut self, id: u32, fault: &Fault) {
-        let Some(watch) = self.plan.unnoticed.0.get(&id) else { return };
+        let Some(watch) = self.core.plan.unnoticed.0.get(&id) else { return };
         if self.total_usage(watch.injection, uses_during(fault)) != watch.during
-            || self.network.was_affected_by(id)
-            || self.clients.were_skewed_by(id)
+            || self.core.network.was_affected_by(id)
+            || self.core.clients.were_skewed_by(id)
             || self.has_failed_requests(id, watch.injection)
         {
-            self.plan.unnoticed.notice([id]);
+            self.core.plan.unnoticed.notice([id]);
         }
     }
 
     fn has_failed_requests(&self, id: u32, injection: usize) -> bool {
-        let nodes = self.record.faults[injection].targets.iter().filter(|peer| !peer.is_client());
-        let bodies = nodes.filter_map(|node| self.slots[node.index()].hardware.as_ref());
-        bodies.flat_map(|body| &body.chances.errors).any(|fault| fault.id == id && fault.has_failed())
+        let nodes = self.core.record.faults[injection].targets.iter().filter(|peer| !peer.is_client());
+        let hardware = nodes.filter_map(|node| self.slots.hardware(*node));
+        hardware
+            .flat_map(|hardware| &hardware.chances.errors)
+            .any(|fault| fault.id == id && fault.has_failed())
     }
 
     /// Marks every injection that is still unnoticed at the end of the run as having had no effect.
     pub(in crate::engine) fn mark_unnoticed_faults(&mut self) {
-        for index in 0..self.plan.active.len() {
-            let active = &self.plan.active[index];
-            let (id, fault) = (active.id, self.plan.lines[active.line].spec.fault.clone());
+        for index in 0..self.core.plan.active.len() {
+            let active = &self.core.plan.active[index];
+            let (id, fault) = (active.id, self.core.plan.lines[active.line].spec.fault.clone());
             self.check_fault_effect(id, &fault);
         }
-        for watch in std::mem::take(&mut self.plan.unnoticed.0).into_values() {
-            let injection = &self.record.faults[watch.injection];
-            let fault = &self.plan.lines[injection.line].spec.fault;
+        for watch in std::mem::take(&mut self.core.plan.unnoticed.0).into_values() {
+            let injection = &self.core.record.faults[watch.injection];
+            let fault = &self.core.plan.lines[injection.line].spec.fault;
             if self.total_usage(watch.injection, uses_afterwards(fault)) == watch.afterwards
                 && let Some(reason) = self.no_effect_reason(fault, &injection.targets)
             {
-                self.record.faults[watch.injection].mark_no_effect(reason);
+                self.core.record.faults[watch.injection].mark_no_effect(reason);
             }
         }
     }
@@ -129,17 +130,16 @@ impl<N: EngineNode> World<N> {
         if kinds.is_empty() {
             return 0;
         }
-        let bodies =
-            self.record.faults[injection].targets.iter().map(|node| &self.slots[node.index()].hardware);
-        bodies
-            .filter_map(|body| body.as_ref()?.processor.usage.as_ref())
+        let nodes = self.core.record.faults[injection].targets.iter();
+        nodes
+            .filter_map(|node| self.slots.hardware(*node)?.processor.usage.as_ref())
             .map(|usage| usage.total(kinds))
             .sum()
     }
 
     /// Returns the explanation for why a fault had no effect, or `None` for faults that always have an effect.
     fn no_effect_reason(&self, fault: &Fault, targets: &[Peer]) -> Option<&'static str> {
-        let never_sync = || targets.iter().all(|node| self.cold_slots[node.index()].syncs_ever == 0);
+        let never_sync = || targets.iter().all(|node| self.core.cold_slots[node.index()].syncs_ever == 0);
         Some(match fault {
             Fault::Crash(_) | Fault::Restart => return None,
             _ if fault.error_share().is_some() => "it failed no request",

@@ -2,35 +2,34 @@
 //!
 //! A model that watches machines learns of them when a fault begins or ends, so it sends no heartbeats in between.
 
-use crate::engine::World;
+use crate::engine::Core;
+use crate::engine::erased::AnyWorld;
 use crate::faults::{Crash, Fault, PartitionShape};
-use crate::nodes::dispatch::EngineNode;
 use crate::types::peer::Peer;
 
 use super::plan::ActiveFault;
 
-impl<N: EngineNode> World<N> {
+impl dyn AnyWorld + '_ {
     /// Calls [`Node::on_silence`](crate::nodes::Node::on_silence) on every running node, if the model watches machines.
     pub(super) fn report_silence(&mut self) {
-        if !self.node_traits.watches_machines {
+        let injector = self.injector();
+        let core = &*injector.core;
+        if !core.node_traits.watches_machines {
             return;
         }
         let mut silent: Vec<Peer> =
-            self.plan.active.iter().flat_map(|active| self.silenced(active)).collect();
+            core.plan.active.iter().flat_map(|active| core.silenced(active)).collect();
         silent.sort();
         silent.dedup();
         let (running, stopped): (Vec<Peer>, Vec<Peer>) =
-            (0..self.slots.len() as u32).map(Peer::node).partition(|node| self.is_running(*node));
+            core.nodes().partition(|node| injector.is_running(*node));
         for node in running {
-            let slot = &mut self.slots[node.index()];
-            let now = slot.hardware.as_ref().map_or(self.now, |body| body.clock.monotonic(self.now));
-            let timer = slot.state.as_mut().and_then(|state| state.silence(node, now, &silent, &stopped));
-            if let Some((timer, after)) = timer {
-                self.arm(node, timer, after);
-            }
+            self.call_on_silence(node, &silent, &stopped);
         }
     }
+}
 
+impl Core {
     /// Returns the nodes that a fault stops with their machines, or cuts off completely.
     fn silenced(&self, active: &ActiveFault) -> Vec<Peer> {
         let shape = match &self.plan.lines[active.line].spec.fault {

@@ -6,15 +6,15 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
-use crate::engine::event_encoding::MESSAGE;
-use crate::engine::observer::{Observer, SimEvent};
-use crate::engine::{Event, Flow, Kind, World};
-use crate::env::cpu::Task;
+use crate::engine::causality::SeqCheckpoint;
+use crate::engine::erased::{AnyObserver, AnyWorld, Injector};
+use crate::engine::event_encoding::{FaultEvent, MESSAGE};
+use crate::engine::{Core, Event, Flow, Kind, World};
 use crate::env::in_progress::LATEST_TIME;
 use crate::env::network::MessageDelivery;
 use crate::faults::Crash;
+use crate::nodes::Reply;
 use crate::nodes::dispatch::EngineNode;
-use crate::nodes::{Reply, Signal};
 use crate::records::ProcessEvent;
 use crate::records::fingerprint::content_hash;
 use crate::types::peer::Peer;
@@ -32,39 +32,136 @@ pub(in crate::engine) struct PlannedStop {
     has_exited: bool,
 }
 
-impl<N: EngineNode> World<N> {
+impl dyn AnyWorld + '_ {
     /// Applies a `Restart` to one node.
-    pub(super) fn restart<O: Observer<N>>(
-        &mut self,
-        id: u32,
-        node: Peer,
-        downtime: SimDuration,
-        observer: &mut O,
-    ) -> Flow {
+    pub(super) fn restart(&mut self, id: u32, node: Peer, downtime: SimDuration) -> Flow {
         let grace = self.call_on_stop(node);
-        if grace.is_some() || (self.node_traits.connections && downtime > SimDuration::ZERO) {
-            self.plan.stops.push(PlannedStop { id, node, downtime, has_exited: false });
+        let core = self.core();
+        if grace.is_some() || (core.node_traits.connections && downtime > SimDuration::ZERO) {
+            core.plan.stops.push(PlannedStop { id, node, downtime, has_exited: false });
         }
         if let Some(grace) = grace {
-            self.schedule_engine(self.now + grace, Event::GraceEnds { id, node });
+            core.schedule_engine(core.now + grace, FaultEvent::GraceEnds { id, node });
         }
-        if grace.is_some() || !self.effects.is_empty() {
-            let flow = self.notify_before(observer, &SimEvent::Work { node, work: &Signal::Stop.into() });
-            if let ControlFlow::Break(violation) = flow {
-                return self.apply_unobserved(node, violation);
-            }
-            self.finish_handler(node, observer, World::apply_down_to)?;
-        }
+        self.finish_stop(node, grace.is_some())?;
         if grace.is_none() {
-            self.reset_connections(node, observer)?;
-            self.crash(node, Crash::LoseUnsynced, ProcessEvent::Crashed, observer)?;
-            if self.cold_slots[node.index()].down == 0 {
-                self.boot(node, observer)?;
+            self.reset_connections(node)?;
+            self.injector().crash(node, Crash::LoseUnsynced, ProcessEvent::Crashed)?;
+            if self.core().cold_slots[node.index()].down == 0 {
+                self.boot(node)?;
             }
         }
         ControlFlow::Continue(())
     }
 
+    /// Kills a node that the injection is still waiting for.
+    pub(super) fn end_grace(&mut self, id: u32, node: Peer) -> Flow {
+        if self.core().plan.stops.iter().any(|stop| (stop.id, stop.node) == (id, node) && !stop.has_exited) {
+            self.reset_connections(node)?;
+            return self.injector().exit(node);
+        }
+        ControlFlow::Continue(())
+    }
+
+    /// Handles the arrival of a reset. A node that has restarted since its boot number `boot` had no connection.
+    pub(super) fn disconnect(&mut self, tie: u64, node: Peer, boot: u32) -> Flow {
+        let Injector { core, slots, .. } = self.injector();
+        let from = core.source(tie);
+        if core.network.blocks_arrival(from, node) {
+            core.network.counts.blocked += 1;
+        } else if !slots.is_up(node) || core.cold_slots[node.index()].boot != boot {
+            core.network.counts.to_dead += 1;
+        } else {
+            core.network.counts.delivered += 1;
+            core.hash_event(tie, Kind::Message, node, content_hash("reset"));
+            return self.submit_disconnect(tie, node, from);
+        }
+        ControlFlow::Continue(())
+    }
+}
+
+impl<N: EngineNode> World<N> {
+    /// Resets the connections of a node whose process is about to die while its machine stays up.
+    #[inline(never)]
+    pub(in crate::engine) fn reset_connections(
+        &mut self,
+        node: Peer,
+        observer: &mut AnyObserver<'_>,
+    ) -> Flow {
+        let slot = &self.slots[node.index()];
+        let Some(state) = &slot.state else { return ControlFlow::Continue(()) };
+        let mut resets: Vec<(Peer, N::Message)> = Vec::new();
+        state.reset(&mut |to, message| resets.push((to, message)));
+        if let Some(machine) = &slot.machine {
+            resets.extend(machine.inbox.refusals());
+        }
+        let before = self.core.seq_checkpoint(slot.seq);
+        for (to, message) in resets {
+            self.send(node, to, message, observer)?;
+        }
+        self.injector(observer).reset_other_connections(node, before);
+        ControlFlow::Continue(())
+    }
+}
+
+impl Injector<'_> {
+    /// Ends a process with its writes flushed. The caller has reset its connections.
+    pub(in crate::engine) fn exit(&mut self, node: Peer) -> Flow {
+        let life = if self.core.is_stopping(node) { ProcessEvent::Crashed } else { ProcessEvent::Halted };
+        self.crash(node, Crash::KeepAll, life)
+    }
+
+    /// Sends the resets that are no messages of the model, and links all resets since `before`.
+    fn reset_other_connections(&mut self, node: Peer, before: SeqCheckpoint) {
+        for attempt in self.core.clients.waiting_for(node) {
+            self.core.send_reply((node, self.slots.seq(node)), attempt, Reply::Reset);
+        }
+        if self.core.node_traits.connections {
+            self.send_disconnects(node);
+        }
+        self.core.link_since((node, *self.slots.seq(node)), before, &mut self.observer);
+    }
+
+    /// Sends a reset to every other node that is up. As on a TCP connection, it arrives after the messages in flight.
+    fn send_disconnects(&mut self, from: Peer) {
+        let mut last_arrivals: BTreeMap<u32, Time> = BTreeMap::new();
+        for entry in self.core.queue.iter() {
+            if entry.slot >> 30 == MESSAGE >> 30 && self.core.source(entry.tie) == from {
+                let last = last_arrivals.entry(entry.target).or_insert(entry.at);
+                *last = entry.at.max(*last);
+            }
+        }
+        for to in self.core.nodes() {
+            if to == from || !self.slots.is_up(to) {
+                continue;
+            }
+            let fate = self.core.network.decide_delivery(
+                &self.core.streams,
+                from,
+                to,
+                RESET_BYTES,
+                "reset",
+                self.core.now,
+            );
+            let (MessageDelivery::Deliver(after)
+            | MessageDelivery::Twice(after, _)
+            | MessageDelivery::Late(after, _)) = fate
+            else {
+                continue;
+            };
+            let last = last_arrivals.get(&to.raw()).copied().unwrap_or(Time::ZERO);
+            let at = (self.core.now + after).max(last).min(LATEST_TIME);
+            let boot = self.core.cold_slots[to.index()].boot;
+            let seq = self.slots.seq(from).advance();
+            self.core.schedule(at, from, seq, || Event::Fault(FaultEvent::Disconnect { node: to, boot }));
+            if let MessageDelivery::Late(..) = fate {
+                self.core.network.enqueued(self.core.tie_key(from, seq), at);
+            }
+        }
+    }
+}
+
+impl Core {
     /// Returns true if a planned stop of the node has begun, and the node has not exited.
     pub(super) fn is_stopping(&self, node: Peer) -> bool {
         self.plan.stops.iter().any(|stop| stop.node == node && !stop.has_exited)
@@ -73,13 +170,6 @@ impl<N: EngineNode> World<N> {
     /// Returns true if the injection is stopping a node or keeps one down.
     pub(super) fn has_stops(&self, id: u32) -> bool {
         self.plan.stops.iter().any(|stop| stop.id == id)
-    }
-
-    /// Ends a process with its writes flushed and its connections reset.
-    pub(in crate::engine) fn exit<O: Observer<N>>(&mut self, node: Peer, observer: &mut O) -> Flow {
-        let life = if self.is_stopping(node) { ProcessEvent::Crashed } else { ProcessEvent::Halted };
-        self.reset_connections(node, observer)?;
-        self.crash(node, Crash::KeepAll, life, observer)
     }
 
     /// Notes that a node's process has ended, for whatever reason. A planned stop then keeps the node down.
@@ -99,106 +189,13 @@ impl<N: EngineNode> World<N> {
             && stops.clone().all(|stop| stop.has_exited)
             && let Some(downtime) = stops.next().map(|stop| stop.downtime)
         {
-            self.schedule_engine(self.now + downtime, Event::EndFault { id });
+            self.schedule_engine(self.now + downtime, FaultEvent::EndFault { id });
         }
-    }
-
-    /// Kills a node that the injection is still waiting for.
-    #[cold]
-    #[inline(never)]
-    pub(in crate::engine) fn end_grace<O: Observer<N>>(
-        &mut self,
-        id: u32,
-        node: Peer,
-        observer: &mut O,
-    ) -> Flow {
-        if self.plan.stops.iter().any(|stop| (stop.id, stop.node) == (id, node) && !stop.has_exited) {
-            return self.exit(node, observer);
-        }
-        ControlFlow::Continue(())
     }
 
     /// Ends a `Restart` at one node. Returns true if the fault kept the node down.
     pub(super) fn end_stop(&mut self, id: u32, node: Peer) -> bool {
         let position = self.plan.stops.iter().position(|stop| (stop.id, stop.node) == (id, node));
         position.is_some_and(|position| self.plan.stops.remove(position).has_exited)
-    }
-
-    /// Resets the connections of a node whose process is about to die while its machine stays up.
-    pub(in crate::engine) fn reset_connections<O: Observer<N>>(
-        &mut self,
-        node: Peer,
-        observer: &mut O,
-    ) -> Flow {
-        let slot = &self.slots[node.index()];
-        let Some(state) = &slot.state else { return ControlFlow::Continue(()) };
-        let mut resets: Vec<(Peer, N::Message)> = Vec::new();
-        state.reset(&mut |to, message| resets.push((to, message)));
-        let body = slot.hardware.as_ref();
-        resets.extend(body.into_iter().flat_map(|body| body.processor.refusals()));
-        let before = self.seq_checkpoint(node);
-        for (to, message) in resets {
-            self.send(node, to, message, observer)?;
-        }
-        for attempt in self.clients.waiting_for(node) {
-            self.send_reply(node, attempt, Reply::Reset);
-        }
-        if self.node_traits.connections {
-            self.send_disconnects(node);
-        }
-        self.link_since(node, before, observer);
-        ControlFlow::Continue(())
-    }
-
-    /// Sends a reset to every other node that is up. As on a TCP connection, it arrives after the messages in flight.
-    fn send_disconnects(&mut self, from: Peer) {
-        let mut last_arrivals: BTreeMap<u32, Time> = BTreeMap::new();
-        for entry in self.queue.iter() {
-            if entry.slot >> 30 == MESSAGE >> 30 && self.source(entry.tie) == from {
-                let last = last_arrivals.entry(entry.target).or_insert(entry.at);
-                *last = entry.at.max(*last);
-            }
-        }
-        for to in (0..self.slots.len() as u32).map(Peer::node) {
-            if to == from || self.slots[to.index()].state.is_none() {
-                continue;
-            }
-            let fate = self.network.decide_delivery(&self.streams, from, to, RESET_BYTES, "reset", self.now);
-            let (MessageDelivery::Deliver(after)
-            | MessageDelivery::Twice(after, _)
-            | MessageDelivery::Late(after, _)) = fate
-            else {
-                continue;
-            };
-            let last = last_arrivals.get(&to.raw()).copied().unwrap_or(Time::ZERO);
-            let at = (self.now + after).max(last).min(LATEST_TIME);
-            let boot = self.cold_slots[to.index()].boot;
-            self.schedule_node(at, from, || Event::Disconnect { node: to, boot });
-            if let MessageDelivery::Late(..) = fate {
-                self.network.enqueued(self.latest_tie_key(from), at);
-            }
-        }
-    }
-
-    /// Handles the arrival of a reset. A node that has restarted since its boot number `boot` had no connection.
-    #[cold]
-    #[inline(never)]
-    pub(in crate::engine) fn disconnect<O: Observer<N>>(
-        &mut self,
-        tie: u64,
-        (node, boot): (Peer, u32),
-        observer: &mut O,
-    ) -> Flow {
-        let from = self.source(tie);
-        if self.network.blocks_arrival(from, node) {
-            self.network.counts.blocked += 1;
-        } else if self.slots[node.index()].state.is_none() || self.cold_slots[node.index()].boot != boot {
-            self.network.counts.to_dead += 1;
-        } else {
-            self.network.counts.delivered += 1;
-            self.hash_event(tie, Kind::Message, node, content_hash("reset"));
-            return self.submit_task(node, (tie, Task::Input(Signal::Disconnect(from).into())), observer);
-        }
-        ControlFlow::Continue(())
     }
 }

@@ -1,0 +1,128 @@
+//! The part of a [`World`](super::World) that does not depend on the node type. Its methods are compiled once, in this
+//! crate, while every model compiles its own copy of a method of `World`.
+
+use crate::clients::session::Clients;
+use crate::collections::name_map::NameMap;
+use crate::collections::slab::Slab;
+use crate::engine::event_encoding::Event;
+use crate::engine::injection::plan::Plan;
+use crate::engine::limits::LimitChecker;
+use crate::engine::queue::Queue;
+use crate::engine::shared_config::ClockConfig;
+use crate::engine::slots::ColdSlot;
+use crate::env::cpu::ProcessorConfig;
+use crate::env::disk::DiskConfig;
+use crate::env::network::Network;
+use crate::env::random::Streams;
+use crate::nodes::dispatch::NodeTraits;
+use crate::nodes::{Reply, Request, RequestId};
+use crate::policy::failures::FailureKind;
+use crate::records::fingerprint::Fingerprint;
+use crate::records::{Measure, Record};
+use crate::types::peer::Peer;
+use crate::types::time::Time;
+
+/// Time, the event queue, the network, disks, clients, the fault plan and the record.
+pub(super) struct Core {
+    pub(super) now: Time,
+    /// End of the configured schedule.
+    pub(super) end: Time,
+    /// Event loop iterations until the next limit check.
+    pub(super) until_limit_check: u64,
+    pub(super) queue: Queue,
+    pub(super) events: Slab<Event>,
+    pub(super) requests: Slab<Request>,
+    pub(super) replies: Slab<(RequestId, Reply, Peer, Option<FailureKind>)>,
+    /// Per-node state that few events access, stored apart from the slots for cache efficiency.
+    pub(super) cold_slots: Vec<ColdSlot>,
+    pub(super) groups: Vec<Group>,
+    pub(super) streams: Streams,
+    pub(super) network: Network,
+    pub(super) clients: Clients,
+    pub(super) plan: Plan,
+    pub(super) tie_break: Option<u64>,
+    pub(super) prefetch_enabled: bool,
+    /// Whether to report causal links to observers.
+    pub(super) reports_links: bool,
+    /// True once an observer has ended the run without a violation.
+    pub(super) is_stopped: bool,
+    pub(super) engine_seq: u32,
+    pub(super) record: Record,
+    pub(super) counts: Counts,
+    pub(super) limit_checker: Option<Box<LimitChecker>>,
+    pub(super) node_traits: NodeTraits,
+}
+
+/// The hardware that all nodes of a group have.
+pub(super) struct Group {
+    pub(super) processor: ProcessorConfig,
+    pub(super) free: bool,
+    pub(super) disk: DiskConfig,
+    pub(super) clock: ClockConfig,
+}
+
+/// Counters that change on every event. They are separate from the record to keep the hot path small.
+#[derive(Default)]
+pub(super) struct Counts {
+    pub(super) events: u64,
+    pub(super) fingerprint: Fingerprint,
+    pub(super) marks: NameMap<u64>,
+    pub(super) measures: NameMap<Vec<Measure>>,
+    /// Number of operation invocations and completions so far.
+    pub(super) history_events: u64,
+}
+
+/// Event kinds as hashed into the run's fingerprint. Never renumber a variant.
+#[derive(Clone, Copy)]
+#[repr(u8)]
+pub(super) enum Kind {
+    Boot = 0,
+    Message = 1,
+    Timer = 2,
+    Request = 3,
+    Synced = 4,
+    Reply = 5,
+    Client = 6,
+    Fault = 7,
+    Dropped = 8,
+    Crash = 9,
+}
+
+impl Core {
+    /// Iterates over all nodes, up or down.
+    pub(super) fn nodes(&self) -> impl Iterator<Item = Peer> + Clone + use<> {
+        (0..self.cold_slots.len() as u32).map(Peer::node)
+    }
+
+    /// Counts an event and adds it to the fingerprint.
+    #[inline]
+    pub(super) fn hash_event(&mut self, tie: u64, kind: Kind, target: Peer, content: u64) {
+        self.counts.events = self.counts.events.wrapping_add(1);
+        let what = (u64::from(kind as u8) << 32) | u64::from(target.raw());
+        self.counts.fingerprint.absorb([self.now.0, tie, what, content]);
+    }
+
+    /// Calls [`Core::hash_event`] in one copy of its code, for the events that every operation of a client has.
+    #[inline(never)]
+    pub(super) fn hash_client_event(&mut self, tie: u64, kind: Kind, target: Peer, content: u64) {
+        self.hash_event(tie, kind, target, content);
+    }
+}
+
+impl Counts {
+    #[inline]
+    pub(super) fn mark(&mut self, name: &'static str) {
+        *self.marks.entry(name) += 1;
+    }
+
+    #[inline(never)]
+    pub(super) fn measure(&mut self, name: &'static str, measure: Measure) {
+        self.measures.entry(name).push(measure);
+    }
+
+    /// Allocates the history position for the next invocation or completion.
+    pub(super) fn next_history_position(&mut self) -> u64 {
+        self.history_events += 1;
+        self.history_events - 1
+    }
+}

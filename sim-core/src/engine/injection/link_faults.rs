@@ -1,0 +1,55 @@
+//! Faults of the network.
+
+use crate::engine::Core;
+use crate::env::network::partition::{PartitionRule, PeerSet};
+use crate::env::network::{LinkChange, LinkFault};
+use crate::env::random::Rng;
+use crate::faults::Fault;
+use crate::types::peer::Peer;
+
+impl Core {
+    /// Applies a network fault to its links. Returns a description for the record and, for a partition, the node
+    /// groups.
+    pub(super) fn apply_link_fault(
+        &mut self,
+        (id, rng_key): (u32, u64),
+        fault: &Fault,
+        targets: &[Peer],
+        rng: &mut Rng,
+    ) -> (String, Vec<Vec<Peer>>) {
+        let change = match fault {
+            Fault::Partition { shape, clients, share, only } => {
+                let nodes: Vec<Peer> = (0..self.exposed_nodes()).map(Peer::node).collect();
+                let plan = shape.resolve(targets, &nodes, &self.plan.names, *clients, rng);
+                for (from, to) in plan.cuts {
+                    let kind = only.clone();
+                    self.network.cuts.add(PartitionRule {
+                        id,
+                        from,
+                        to,
+                        kind,
+                        share: share.get(),
+                        has_blocked: false,
+                    });
+                }
+                return (plan.detail, plan.groups);
+            }
+            Fault::Loss(share) => LinkChange::Loss(share.get()),
+            Fault::Delay(distribution) => LinkChange::Delay(distribution.clone()),
+            Fault::Duplicate(share) => LinkChange::Duplicate(share.get()),
+            Fault::Reorder { share, by } => LinkChange::Reorder { chance: share.get(), by: *by },
+            Fault::Bandwidth(limit) => LinkChange::Bandwidth(*limit),
+            Fault::BurstLoss(model) => LinkChange::BurstLoss(*model),
+            Fault::Corrupt(share) => LinkChange::Corrupt(share.get()),
+            Fault::Mtu(max_bytes) => LinkChange::Mtu(*max_bytes),
+            _ => return (self.plan.names.list(targets), Vec::new()),
+        };
+        let set = if targets.len() == self.cold_slots.len() {
+            PeerSet::Everyone
+        } else {
+            PeerSet::of(targets.to_vec())
+        };
+        self.network.link_faults.push(LinkFault { id, rng_key, set, change, has_affected: false });
+        (self.plan.names.list(targets), Vec::new())
+    }
+}

@@ -1,0 +1,5 @@
+//! Event handling at a node.
+
+mod arrivals;
+mod process;
+mod tasks;
