@@ -228,6 +228,18 @@ fn modules_depend_one_way(source: &str) {
     none(arrows.iter().map(|(module, needs)| format!("{module} is in a cycle through {needs:?}")).collect());
 }
 
+/// Without the macro, a model's event loop compiles in `scenarios`, which is optimised for size.
+#[test]
+fn built_in_models_compile_their_own_event_loops() {
+    let sources = files(&["models/src"], ".rs").into_iter().filter(|path| !shown(path).contains("compat"));
+    let elsewhere = sources.filter_map(|path| {
+        let text = fs::read_to_string(&path).expect("text");
+        let is_missing = text.matches("\nimpl Model for ").count() > text.matches("compile_here!();").count();
+        is_missing.then(|| format!("{}: add `compile_here!();` to its `impl Model`", shown(&path)))
+    });
+    none(elsewhere.collect());
+}
+
 #[test]
 fn there_is_one_clippy_file_and_no_glob_import() {
     let stray: Vec<PathBuf> = files(CODE, "clippy.toml");

@@ -3,6 +3,8 @@
 
 #[path = "registry/knobs.rs"]
 mod knobs;
+#[path = "registry/own_loop.rs"]
+mod own_loop;
 #[path = "registry/workloads.rs"]
 mod workloads;
 

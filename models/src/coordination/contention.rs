@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::clients::retry::Backoff;
 use sim_core::{Call, Context, Describe, Node, NodeGroup, Peer, SimDuration};
 
-use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary, compile_here};
 
 /// Contention for one row under optimistic concurrency.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
@@ -127,4 +127,6 @@ impl Model for Contention {
     }
 
     crate::compat::views::deprecated_views!();
+
+    compile_here!();
 }

@@ -9,6 +9,7 @@ pub mod facts;
 mod knob;
 mod node_count;
 pub mod prices;
+pub mod runnable;
 pub mod spans;
 mod state_view;
 pub mod surviving_writes;
@@ -31,6 +32,8 @@ use deadlock::Deadlocks;
 use external::External;
 pub use knob::Knob;
 pub use node_count::NodeCount;
+use runnable::Runnable;
+pub(crate) use runnable::compile_here;
 use spans::SpanKind;
 pub use state_view::{NodeState, StateView};
 use surviving_writes::SurvivingWrites;
@@ -369,8 +372,7 @@ pub trait Model:
         Vec::new()
     }
 
-    /// Returns the totals that the running nodes have counted, as marks for the record. Requires
-    /// [`Model::TYPED_LOOP`] to be false.
+    /// Returns the totals that the running nodes have counted, as marks for the record.
     #[doc(hidden)]
     #[must_use]
     fn final_marks<'n>(nodes: impl Iterator<Item = (Peer, &'n Self::Node)>) -> Vec<(&'static str, u64)>
@@ -417,6 +419,12 @@ pub trait Model:
     /// False if the engine takes so little of a run's time that the model needs no event loop of its own.
     #[doc(hidden)]
     const TYPED_LOOP: bool = true;
+
+    /// Returns the model's hot code. The default compiles in the crate that registers the model.
+    #[doc(hidden)]
+    fn runnable(&self) -> &dyn Runnable {
+        self
+    }
 
     // Deprecated
 

@@ -38,7 +38,7 @@ use sim_core::{ClientConfig, NodeGroup, Peer, RoleClass, SimDuration, Terminolog
 use crate::interface::deadlock::Deadlocks;
 use crate::interface::spans::{SpanKind, TraceDetails};
 use crate::interface::surviving_writes::SurvivingWrites;
-use crate::interface::{Cluster, Delays, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, Delays, Model, NodeState, StateView, Vocabulary, compile_here};
 pub use config::Service;
 use config::ServiceSpec;
 use database::Database;
@@ -230,4 +230,6 @@ impl Model for Service {
     }
 
     crate::compat::views::deprecated_views!();
+
+    compile_here!();
 }

@@ -12,7 +12,7 @@ use sim_core::{
 };
 
 use crate::interface::facts::ReplicaValue;
-use crate::interface::{Cluster, Contents, Delays, Model, NodeState, StateView};
+use crate::interface::{Cluster, Contents, Delays, Model, NodeState, StateView, compile_here};
 use crate::kit::wal::Journal;
 use crate::kit::wal::codec::{Reader, Writer};
 
@@ -186,4 +186,6 @@ impl Model for Solo {
     }
 
     crate::compat::views::deprecated_views!();
+
+    compile_here!();
 }

@@ -62,8 +62,8 @@ pub fn inspect(loaded: &ValidScenario, seed: u64, at: Time) -> Inspection {
         let mut fields = StateSnapshot::default();
         let mut view = StateView::full(&mut fields, state.map(|_| &moment));
         match (state, states.disk(node)) {
-            (Some(state), _) => model.inspect_node(state, &mut view),
-            (None, Some(disk)) => model.inspect_disk(disk, &mut view),
+            (Some(state), _) => model.runnable().inspect_node(state, &mut view),
+            (None, Some(disk)) => model.runnable().inspect_disk(disk, &mut view),
             (None, None) => {}
         }
         let (view, json) = view.finish();

@@ -8,7 +8,11 @@ use crate::format::schema::{AnyModel, InvalidSetting, Scenario};
 /// Returns the scenario's node groups with `cluster.versions` applied.
 pub(crate) fn groups(scenario: &Scenario, model: &dyn AnyModel) -> Vec<NodeGroup<AnyConfig>> {
     let machines = scenario.cluster.machines();
-    let base = if scenario.is_audited() { model.audited_groups(&machines) } else { model.groups(&machines) };
+    let base = if scenario.is_audited() {
+        model.runnable().erased_audited_groups(&machines)
+    } else {
+        model.runnable().erased_groups(&machines)
+    };
     let versions = &scenario.cluster.versions;
     if versions.is_empty() || scenario.model.name() != model.constants().name {
         return base;
@@ -19,7 +23,8 @@ pub(crate) fn groups(scenario: &Scenario, model: &dyn AnyModel) -> Vec<NodeGroup
     let mut versions: Vec<_> = versions.iter().collect();
     versions.sort_by_key(|version| version.from);
     for version in versions {
-        let per_node = one_group_per_node(version.model.get().groups(&machines), &names.places);
+        let per_node =
+            one_group_per_node(version.model.get().runnable().erased_groups(&machines), &names.places);
         for (index, other) in per_node.into_iter().enumerate() {
             if names.nodes.get(index).is_some_and(|name| version.nodes.contains(name)) {
                 let before = nodes[index].config.clone();
@@ -47,7 +52,7 @@ pub(crate) fn validate(scenario: &Scenario) -> Result<(), InvalidSetting> {
         return Ok(());
     }
     let (machines, model) = (scenario.cluster.machines(), scenario.model.get());
-    let known = scenario.world_config(model.groups(&machines), 0).names().nodes;
+    let known = scenario.world_config(model.runnable().erased_groups(&machines), 0).names().nodes;
     for (i, version) in scenario.cluster.versions.iter().enumerate() {
         let wrong = |field: String, message: String, names: &[String]| {
             let path = format!("cluster.versions[{i}].{field}");

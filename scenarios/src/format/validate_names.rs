@@ -32,7 +32,7 @@ fn check_groups_of_roles(scenario: &Scenario, words: &Vocabulary) -> Result<(), 
     for (i, fault) in scenario.fault_specs().iter().enumerate() {
         let (Target::Role(target) | Target::NotRole(target)) = &fault.target else { continue };
         let Some((group, _)) = words.split_role(target) else { continue };
-        let groups = scenario.model.get().groups(&scenario.cluster.machines());
+        let groups = scenario.model.get().runnable().erased_groups(&scenario.cluster.machines());
         let names: Vec<String> = groups.into_iter().map(|group| group.name).collect();
         if !names.iter().any(|name| name == group) {
             let message = format!("there is no group \"{group}\"; there are {}", names.join(", "));

@@ -80,7 +80,7 @@ fn validate_model(scenario: &Scenario, model: &dyn AnyModel) -> Result<(), Inval
     validate_memory(scenario, model.memory(&machines))
         .map_err(|error| InvalidSetting { error, names: Vec::new() })?;
     model.validate_network(&scenario.network.config()).map_err(of_model)?;
-    let world = scenario.world_config(model.groups(&machines), 0);
+    let world = scenario.world_config(model.runnable().erased_groups(&machines), 0);
     world.validate_with_faults(&scenario.fault_specs()).map_err(|error| {
         let path = file_path(&error.path);
         let names = world.names();

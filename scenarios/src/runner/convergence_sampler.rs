@@ -7,18 +7,12 @@
 //! a few times.
 
 use std::ops::ControlFlow;
-use std::sync::Arc;
 
 use checks::metric::messaging::backlog;
-use models::interface::Contents;
-use models::{Model, Replicas};
-use sim_core::collections::{FxIndexMap, FxIndexSet};
-use sim_core::engine::limits::ProgressHandle;
-use sim_core::nodes::dispatch::EngineNode;
-use sim_core::records::ConvergedInterval;
-use sim_core::{Key, Measure, Peer, Record, SimDuration, States, Time, Violation, World};
+use models::interface::runnable::{ClusterSample, Convergence, SampleKind, Simulation};
+use sim_core::{Peer, Record, SimDuration, Time};
 
-use crate::format::schema::{CheckSpec, ClusterSample, SampleKind, Scenario};
+use crate::format::schema::{CheckSpec, Scenario};
 use crate::runner::deadlocks::DeadlockWatch;
 
 /// Interval between replica comparisons.
@@ -39,19 +33,9 @@ pub(crate) struct ReplicaSampler {
     is_periodic: bool,
     /// Remaining times at which to sample for lost writes, latest first.
     loss_times: Vec<Time>,
-    /// Handle that reports the run's progress to other threads.
-    pub(crate) pulse: Option<Arc<ProgressHandle>>,
-    /// True if the run should list the messages that the network drops or duplicates.
-    pub(crate) logs_messages: bool,
-    behind: Vec<Measure>,
-    versions: Vec<Measure>,
-    unsettled: Vec<Measure>,
-    /// Samples that captured every object in the system, with their times.
-    complete: Vec<(Time, Contents)>,
+    convergence: Convergence,
     backlog: Option<Vec<(Peer, i64)>>,
     deadlocks: DeadlockWatch,
-    open: FxIndexMap<Option<Key>, ConvergedInterval>,
-    closed: Vec<ConvergedInterval>,
 }
 
 impl ReplicaSampler {
@@ -68,52 +52,34 @@ impl ReplicaSampler {
         }
     }
 
-    /// Enables listing the messages that the network drops or duplicates.
-    pub(crate) fn with_message_log(mut self) -> ReplicaSampler {
-        self.logs_messages = true;
-        self
-    }
-
-    /// Attaches a handle that reports progress to other threads.
-    pub(crate) fn with_pulse(mut self, pulse: Option<Arc<ProgressHandle>>) -> ReplicaSampler {
-        self.pulse = pulse;
-        self
-    }
-
     /// Runs `world` until `end`, pausing to take each scheduled sample.
-    pub(crate) fn drive<N: EngineNode>(
-        &mut self,
-        world: &mut World<N>,
-        end: Time,
-        run_until: &mut dyn FnMut(&mut World<N>, Time) -> ControlFlow<Violation>,
-        sample: &dyn Fn(&World<N>, SampleKind) -> ClusterSample,
-    ) {
+    pub(crate) fn drive(&mut self, world: &mut dyn Simulation, end: Time) {
         let every = SAMPLE_INTERVAL.max(SimDuration(end.0 / SAMPLES_MAX));
         let mut comparison = if self.is_periodic { Time::ZERO + every } else { Time::NEVER };
         let mut objects = 0;
         loop {
             let next = comparison.min(self.loss_times.last().copied().unwrap_or(Time::NEVER)).min(end);
             let next = next.min(self.deadlocks.next());
-            if run_until(world, next) != ControlFlow::Continue(()) {
+            if world.run(next) != ControlFlow::Continue(()) {
                 return;
             }
-            self.deadlocks.observe(next, next == end, || sample(world, SampleKind::Deadlocks).deadlocks);
+            self.deadlocks.observe(next, next == end, || world.sample(SampleKind::Deadlocks).deadlocks);
             if next == end {
-                return self.finish(world.now(), all_nodes_up(world), sample(world, SampleKind::Final));
+                return self.finish(world.now(), world.all_nodes_up(), world.sample(SampleKind::Final));
             }
             if next == comparison {
                 comparison += every;
-                if let Some(found) = sample(world, SampleKind::Replicas).replicas {
-                    self.compare(next, all_nodes_up(world), found);
+                if let Some(found) = world.sample(SampleKind::Replicas).replicas {
+                    self.convergence.compare(next, world.all_nodes_up(), found);
                 }
             }
             if self.loss_times.pop_if(|at| *at == next).is_some()
                 && objects <= world.events() / EVENTS_PER_OBJECT
-                && all_nodes_up(world)
-                && let Some(held) = sample(world, SampleKind::Held).held
+                && world.all_nodes_up()
+                && let Some(held) = world.sample(SampleKind::Held).held
             {
                 objects += held.len() as u64;
-                self.complete.push((next, held));
+                self.convergence.add_contents(next, held);
             }
         }
     }
@@ -121,85 +87,25 @@ impl ReplicaSampler {
     /// Stores the final sample, taken at the end of the run.
     fn finish(&mut self, at: Time, all_up: bool, holdings: ClusterSample) {
         self.backlog = holdings.backlog;
-        self.complete.extend(holdings.held.map(|held| (at, held)));
+        if let Some(held) = holdings.held {
+            self.convergence.add_contents(at, held);
+        }
         if let Some(found) = holdings.replicas {
             // If all nodes are up and agree, the agreed objects are the complete state: no node stores any other.
             if all_up && found.unsettled == 0 {
-                self.complete.push((at, found.agreed.clone()));
+                self.convergence.add_contents(at, found.agreed.clone());
             }
-            self.compare(at, all_up, found);
-        }
-    }
-
-    fn compare(&mut self, at: Time, all_up: bool, found: Replicas) {
-        let number = |value: u64| i64::try_from(value).unwrap_or(i64::MAX);
-        self.unsettled.push(Measure { at, node: Peer::node(0), value: number(found.unsettled) });
-        for (node, state) in found.states {
-            self.behind.push(Measure { at, node, value: number(state.behind) });
-            self.versions.push(Measure { at, node, value: number(state.versions) });
-        }
-        let (open, mut agreed) = (&mut self.open, found.agreed);
-        if found.unsettled == 0 && all_up && agreed.len() < open.len() {
-            let there: FxIndexSet<Option<Key>> = agreed.iter().map(|(key, _)| *key).collect();
-            agreed.extend(open.keys().filter(|key| !there.contains(*key)).map(|key| (*key, Vec::new())));
-        }
-        for (key, values) in agreed {
-            match open.get_mut(&key) {
-                Some(same) if same.values == values => same.until = at,
-                _ => self
-                    .closed
-                    .extend(open.insert(key, ConvergedInterval { key, values, from: at, until: at })),
-            }
-        }
-        self.closed
-            .extend(open.extract_if(.., |_, interval| interval.until < at).map(|(_, interval)| interval));
-    }
-
-    /// Adds the samples that captured every object to the list of agreed values. A key that clients wrote but that no
-    /// replica stored is recorded as empty.
-    fn add_complete(&mut self, record: &Record) {
-        if self.complete.is_empty() {
-            return;
-        }
-        let mut written: FxIndexMap<Option<Key>, Time> = FxIndexMap::default();
-        for entry in record.history.entries.iter().filter(|e| e.is_ok() && !e.operation.call.is_read_only()) {
-            written.entry(entry.operation.key).or_insert(entry.completed);
-        }
-        for (at, held) in std::mem::take(&mut self.complete) {
-            let mut held: FxIndexMap<_, _> = held.into_iter().collect();
-            for (key, _) in written.iter().filter(|(_, since)| **since <= at) {
-                held.entry(*key).or_default();
-            }
-            held.retain(|key, _| self.open.get(key).is_none_or(|agreed| agreed.from > at));
-            self.closed.extend(held.into_iter().map(|(key, values)| ConvergedInterval {
-                key,
-                values,
-                from: at,
-                until: at,
-            }));
+            self.convergence.compare(at, all_up, found);
         }
     }
 
     /// Writes the sampled results into the record.
-    pub(crate) fn write_to(mut self, record: &mut Record) {
-        self.add_complete(record);
+    pub(crate) fn write_to(self, record: &mut Record) {
         self.deadlocks.write_to(record);
         if let Some(jobs) = self.backlog {
             backlog::store(record, jobs);
         }
-        if self.is_periodic {
-            let lists = [
-                ("replica_behind", self.behind),
-                ("replica_versions", self.versions),
-                ("replicas_unsettled", self.unsettled),
-            ];
-            for (name, list) in lists.into_iter().filter(|(_, list)| !list.is_empty()) {
-                record.measures.insert(name.to_string(), list);
-            }
-        }
-        self.closed.extend(self.open.into_values());
-        self.closed.sort_by_cached_key(|agreed| (agreed.from, agreed.key));
-        record.agreed = self.closed;
+        self.convergence.write_to(record, self.is_periodic);
     }
 }
 
@@ -221,29 +127,4 @@ fn loss_sample_times(scenario: &Scenario) -> Vec<Time> {
     looks.retain(|at| *at < schedule.stop_at);
     looks.sort_unstable();
     looks.into_iter().rev().map(|at| Time::ZERO + at).collect()
-}
-
-/// Collects the state that `look` requests from all nodes that are up.
-pub(crate) fn holdings<M: Model>(states: States<'_, M::Node>, at: Time, look: SampleKind) -> ClusterSample {
-    let mut nodes: Vec<(Peer, &M::Node)> = Vec::with_capacity(states.len());
-    nodes.extend(states.live());
-    if look == SampleKind::Deadlocks {
-        return ClusterSample { deadlocks: M::deadlocks(nodes.into_iter()), ..ClusterSample::default() };
-    }
-    let all_up = nodes.len() == states.len();
-    let replicas = if M::REPLICATED && look != SampleKind::Held { M::replicas(&nodes, at) } else { None };
-    // Skip the stored objects if a replica is down, because its contents are unknown. Also skip them if the replicas
-    // agree, because `replicas` then has the full state.
-    let is_unsettled = replicas.as_ref().is_none_or(|found| found.unsettled > 0);
-    let needs_held = look != SampleKind::Replicas && (!M::REPLICATED || all_up && is_unsettled);
-    ClusterSample {
-        replicas,
-        held: needs_held.then(|| M::held(nodes.iter().copied())).flatten(),
-        backlog: (look == SampleKind::Final && all_up).then(|| M::backlog(nodes.iter().copied())).flatten(),
-        ..ClusterSample::default()
-    }
-}
-
-fn all_nodes_up<N: EngineNode>(world: &World<N>) -> bool {
-    world.states().live().count() == world.states().len()
 }

@@ -1,24 +1,18 @@
 //! Implements the type-erased `AnyModel` trait for every `Model`, so that a scenario can hold any model.
 
 use std::any::TypeId;
-use std::sync::Arc;
 
 use models::interface::external::External;
+use models::interface::runnable::Runnable;
 use models::interface::spans::{SpanKind, TraceDetails};
-use models::{Cluster, Delays, Knob, Model, NodeState, StateView, SurvivingWrites};
-use sim_core::engine::limits::ProgressHandle;
-use sim_core::engine::observer::DynObserver;
-use sim_core::nodes::erased::{AnyConfig, AnyNode, TypedObserver};
-use sim_core::records::audit::{Contract, Fact};
+use models::{Cluster, Delays, Knob, Model};
+use sim_core::records::audit::Contract;
 use sim_core::records::terminology::MethodNames;
 use sim_core::{
-    Call, ClientConfig, ConsistencyLevel, Disk, NetworkConfig, Node, NodeGroup, Record, SimDuration, States,
-    Terminology, Time, TraceSpan,
+    Call, ClientConfig, ConsistencyLevel, NetworkConfig, Node, SimDuration, Terminology, TraceSpan,
 };
 
-use crate::format::schema::{AnyModel, ClusterSample, ModelConstants, SampleKind, Scenario};
-use crate::runner::convergence_sampler::holdings;
-use crate::runner::driver::{fast, is_typed};
+use crate::format::schema::{AnyModel, ModelConstants};
 
 impl<M: Model> AnyModel for M {
     fn constants(&self) -> ModelConstants {
@@ -81,15 +75,6 @@ impl<M: Model> AnyModel for M {
     fn memory(&self, cluster: &Cluster) -> u64 {
         Model::memory(self, cluster)
     }
-    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<AnyConfig>> {
-        AnyConfig::groups::<M::Node>(Model::groups(self, cluster))
-    }
-    fn invariants(&self, cluster: &Cluster) -> Box<dyn DynObserver<AnyNode>> {
-        Box::new(TypedObserver::<M::Node, _>::new(Model::invariants(self, cluster)))
-    }
-    fn holdings(&self, states: States<'_, AnyNode>, at: Time, look: SampleKind) -> ClusterSample {
-        holdings::<M>(states.typed(AnyNode::get), at, look)
-    }
     fn may_deadlock(&self) -> bool {
         Model::may_deadlock(self)
     }
@@ -102,23 +87,8 @@ impl<M: Model> AnyModel for M {
     fn trace_details(&self, cluster: &Cluster, spans: &[TraceSpan]) -> TraceDetails {
         Model::trace_details(self, cluster, spans)
     }
-    fn cost(&self, states: States<'_, AnyNode>, at: Time) -> Option<f64> {
-        M::cost(states.typed(AnyNode::get::<M::Node>).live(), at)
-    }
-    fn survivors(&self, states: States<'_, AnyNode>, at: Time) -> Option<SurvivingWrites> {
-        M::survivors(states.typed(AnyNode::get::<M::Node>).live(), at)
-    }
     fn contract(&self) -> Option<Contract> {
         Model::contract(self)
-    }
-    fn audited_groups(&self, cluster: &Cluster) -> Vec<NodeGroup<AnyConfig>> {
-        AnyConfig::groups::<M::Node>(Model::audited_groups(self, cluster))
-    }
-    fn final_facts(&self, states: States<'_, AnyNode>, at: Time) -> Vec<Fact> {
-        M::final_facts(states.typed(AnyNode::get::<M::Node>).live(), at)
-    }
-    fn final_marks(&self, states: States<'_, AnyNode>) -> Vec<(&'static str, u64)> {
-        M::final_marks(states.typed(AnyNode::get::<M::Node>).live())
     }
     fn external(&self) -> Option<&dyn External> {
         Model::external(self)
@@ -129,21 +99,7 @@ impl<M: Model> AnyModel for M {
     fn methods(&self) -> MethodNames {
         Model::external(self).map_or_else(|| MethodNames::new(Model::methods(self)), External::method_names)
     }
-    fn inspect_node(&self, node: &AnyNode, view: &mut StateView<'_>) {
-        if let Some(node) = node.get() {
-            M::inspect(NodeState::Up(node), view);
-        }
-    }
-    fn inspect_disk(&self, disk: &Disk, view: &mut StateView<'_>) {
-        M::inspect(NodeState::Down(self, disk), view);
-    }
-    fn run_fast(
-        &self,
-        scenario: &Scenario,
-        seed: u64,
-        pulse: Option<&Arc<ProgressHandle>>,
-    ) -> Option<Record> {
-        // The condition is constant, so `fast` is not instantiated for other models.
-        if const { is_typed::<M>() } { fast(scenario, self, seed, pulse) } else { None }
+    fn runnable(&self) -> &dyn Runnable {
+        Model::runnable(self)
     }
 }

@@ -13,8 +13,9 @@ use crate::format::syntax::nearest;
 use crate::format::validated::ValidScenario;
 use crate::format::world_config;
 use crate::runner::deadlines::count_from_last_fault;
+use crate::runner::driver::run_with_message_log;
 use crate::runner::panics::catch;
-use crate::runner::{Outcome, attempt, run_with_message_log};
+use crate::runner::{Outcome, attempt};
 
 /// The failure that a modified scenario must reproduce.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -230,7 +231,7 @@ impl<'a> FailureOracle<'a> {
     /// Runs `scenario` and returns its record, plus the messages that the network dropped or duplicated.
     pub(crate) fn run_with_changes(&self, scenario: &Scenario) -> (Record, Vec<Change>) {
         self.runs.fetch_add(1, Ordering::Relaxed);
-        run_with_message_log(&ValidScenario::bare(scenario.clone()), self.seed)
+        run_with_message_log(scenario, self.seed)
     }
 
     /// Returns the history indexes of the operations that demonstrate the failure (its witness).

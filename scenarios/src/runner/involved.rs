@@ -17,7 +17,7 @@ pub(crate) fn involved(loaded: &ValidScenario, outcome: &Outcome) -> Involved {
         return Involved::default();
     };
     let model = scenario.model.get();
-    let mut invariants = model.invariants(&scenario.cluster.machines());
+    let mut invariants = model.runnable().erased_invariants(&scenario.cluster.machines());
     drive_until_panic(scenario, model, record.seed, violation.at, Some(&mut *invariants));
     invariants.see_involved().unwrap_or_else(|| Involved::named_in(record))
 }

@@ -22,7 +22,6 @@ pub mod parallel;
 pub mod probe;
 pub mod recording;
 pub mod replay;
-mod stop;
 mod truncated_run;
 
 use std::sync::Arc;
@@ -41,7 +40,6 @@ use crate::format::limits::{self, ProgressHandle};
 use crate::format::schema::{CheckSpec, Expect, Scenario};
 use crate::format::validated::{ValidScenario, format_range};
 use crate::format::{program_check, run_checks};
-use convergence_sampler::ReplicaSampler;
 use panics::{Panic, catch};
 
 pub use sim_core::faults::WITHOUT_TARGET;
@@ -378,14 +376,4 @@ pub(crate) fn run_observed(
         let record = driver::drive(scenario, scenario.model.get(), seed, Time::NEVER, Some(observer));
         Outcome::of(loaded, with_scenario_id(loaded, record), &RunOptions::default())
     })
-}
-
-/// Runs a scenario without evaluating its checks. Returns the record and the messages that the network dropped or
-/// duplicated.
-pub(crate) fn run_with_message_log(loaded: &ValidScenario, seed: u64) -> (Record, Vec<Change>) {
-    let (scenario, mut looks) = (&loaded.scenario, ReplicaSampler::of(&loaded.scenario).with_message_log());
-    let (world, _) =
-        driver::drive_to_panic(scenario, scenario.model.get(), seed, Time::NEVER, (None, &mut looks));
-    let noted = world.noted_messages();
-    (world.finish(), noted)
 }

@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 use checks::metric::availability::outage;
 use checks::verdict::Verdict;
 use models::StateView;
-use sim_core::engine::observer::DynObserver;
 use sim_core::nodes::erased::AnyNode;
 use sim_core::records::recording::{NODES_MAX, Recorder, RecordingRange, StateSnapshot};
 use sim_core::{Key, Load, SimDuration, Time};
@@ -53,11 +52,10 @@ pub fn record_annotated(
     let is_short = record.events <= SHORT_RUN_MAX.0 && record.history.entries.len() <= SHORT_RUN_MAX.1;
     let snapshot = StateSnapshot::new(keys(outcome)).of_short_run(is_short);
     let model = loaded.scenario.model.get();
-    let look = |node: &AnyNode, snapshot: &mut StateSnapshot| {
-        model.inspect_node(node, &mut StateView::brief(snapshot))
-    };
+    let look: &dyn Fn(&AnyNode, &mut StateSnapshot) =
+        &|node, snapshot| model.runnable().inspect_node(node, &mut StateView::brief(snapshot));
     let mut recorder = Recorder::new(part, snapshot, look);
-    let watching = (Some(&mut recorder as &mut dyn DynObserver<AnyNode>), &mut ReplicaSampler::default());
+    let watching = (Some(recorder.erased()), &mut ReplicaSampler::default());
     let (world, _) = drive_to_panic(&loaded.scenario, model, record.seed, record.ended, watching);
     let (recording, mut annotations) =
         recorder.finish_annotated(world.now(), &model.terminology(), &involved(loaded, outcome));

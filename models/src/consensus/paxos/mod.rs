@@ -26,7 +26,7 @@ use std::sync::Arc;
 
 use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
 
-use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, compile_here};
 pub use config::{Bug, Paxos, Proposers, Reads};
 pub use invariants::Invariants;
 pub use message::{Message, Timer};
@@ -108,4 +108,6 @@ impl Model for Paxos {
     }
 
     crate::compat::views::deprecated_views!();
+
+    compile_here!();
 }

@@ -30,7 +30,9 @@ use std::sync::Arc;
 
 use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
 
-use crate::interface::{Cluster, Contents, Knob, Model, NodeCount, NodeState, StateView, Vocabulary};
+use crate::interface::{
+    Cluster, Contents, Knob, Model, NodeCount, NodeState, StateView, Vocabulary, compile_here,
+};
 pub use client::ClientLibrary;
 pub use config::{ByzantineBehavior, Liar, Pbft};
 pub use invariants::Invariants;
@@ -137,4 +139,6 @@ impl Model for Pbft {
     }
 
     crate::compat::views::deprecated_views!();
+
+    compile_here!();
 }

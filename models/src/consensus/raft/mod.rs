@@ -36,12 +36,9 @@ mod storage;
 pub(crate) mod types;
 mod view;
 
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use sim_core::{
-    Call, EpochName, Fault, Node, NodeGroup, Peer, RoleClass, Terminology, Time, Violation, World,
-};
+use sim_core::{Call, EpochName, Fault, Node, NodeGroup, Peer, RoleClass, Terminology};
 
 pub use config::{Bug, Persistence, Quorums, Raft, Reads, Snapshots};
 pub use etcd::Etcd;
@@ -49,7 +46,7 @@ pub use invariants::Invariants;
 pub use membership::admin::{Action, Admin, MembershipChange};
 pub use node::{RaftConfig, RaftNode, Role};
 
-use crate::interface::{Cluster, Contents, Knob, Loop, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, compile_here};
 
 /// Role, mark and message names that Raft servers emit.
 pub(crate) const WORDS: Vocabulary = Vocabulary {
@@ -87,17 +84,6 @@ pub(crate) const WORDS: Vocabulary = Vocabulary {
     messages: <RaftNode as Node>::MESSAGE_KINDS,
 };
 
-fn run_until(
-    world: &mut World<RaftNode>,
-    until: Time,
-    invariants: Option<&mut Invariants>,
-) -> ControlFlow<Violation> {
-    match invariants {
-        Some(observer) => world.run(until, observer),
-        None => world.run(until, &mut ()),
-    }
-}
-
 impl Model for Raft {
     type Node = RaftNode;
     type Invariants = Invariants;
@@ -105,7 +91,6 @@ impl Model for Raft {
     const NAME: &'static str = "Raft";
     const SUMMARY: &'static str =
         "Raft consensus under a replicated key-value store (Ongaro & Ousterhout 2014)";
-    const FAST: Option<Loop<Raft>> = Some(run_until);
 
     const WORDS: Option<Vocabulary> = Some(WORDS);
 
@@ -208,4 +193,6 @@ impl Model for Raft {
     fn held<'n>(nodes: impl Iterator<Item = (Peer, &'n RaftNode)>) -> Option<Contents> {
         committed_state::committed_state(&nodes.map(|(_, node)| node).collect::<Vec<_>>())
     }
+
+    compile_here!();
 }

@@ -27,7 +27,7 @@ use std::sync::Arc;
 
 use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
 
-use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, compile_here};
 pub use config::{Reads, Zab};
 pub use invariants::Invariants;
 pub use message::{Message, Timer};
@@ -117,4 +117,6 @@ impl Model for Zab {
     }
 
     crate::compat::views::deprecated_views!();
+
+    compile_here!();
 }

@@ -17,7 +17,7 @@ use sim_core::records::recording::StateSnapshot;
 use sim_core::{ClientConfig, Disk, Node, NodeGroup, Peer, RoleClass, Terminology};
 
 use crate::interface::{
-    Cluster, Contents, DiskView, Knob, Model, NodeCount, NodeState, StateView, Vocabulary,
+    Cluster, Contents, DiskView, Knob, Model, NodeCount, NodeState, StateView, Vocabulary, compile_here,
 };
 use crate::kit::lease::{GrantConfig, Lock, Rule, Service, Token, decode_lock};
 use crate::kit::wal::peek;
@@ -167,6 +167,8 @@ impl Model for LockService {
     }
 
     crate::compat::views::deprecated_views!();
+
+    compile_here!();
 }
 
 /// Describes a node's state in a few lines of text.

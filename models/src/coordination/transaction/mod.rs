@@ -30,7 +30,7 @@ use sim_core::nodes::node_enum;
 use sim_core::{Call, NodeGroup, Peer, RequestId};
 
 use crate::consensus::raft::{self, RaftConfig};
-use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, StateView, Vocabulary, compile_here};
 use config::SERVICES;
 pub use config::{IdempotencyKeys, KeyWritePoint, Protocol, Publish, ReplyPoint, Transactions};
 pub use coordinator::Coordinator;
@@ -155,4 +155,6 @@ impl Model for Transactions {
     }
 
     crate::compat::views::deprecated_views!();
+
+    compile_here!();
 }

@@ -35,7 +35,9 @@ pub(crate) mod types;
 use sim_core::{Call, Node, NodeGroup, Peer, Terminology, Time};
 
 use crate::epidemic::gossip::plumtree::Plumtree;
-use crate::interface::{Cluster, Contents, Knob, Model, NodeState, Replicas, StateView, Vocabulary};
+use crate::interface::{
+    Cluster, Contents, Knob, Model, NodeState, Replicas, StateView, Vocabulary, compile_here,
+};
 
 pub use config::{Crdt, DeltaMode, Dissemination, Kind};
 pub use message::Message;
@@ -119,4 +121,6 @@ impl Model for Crdt {
     }
 
     crate::compat::views::deprecated_views!();
+
+    compile_here!();
 }

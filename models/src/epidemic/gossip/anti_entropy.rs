@@ -18,7 +18,7 @@ use sim_core::{Bytes, Call, Context, Describe, Node, NodeGroup, Peer, Reply, Req
 use crate::epidemic::gossip::rumor::Exchange;
 use crate::epidemic::gossip::{merkle, random_peer};
 use crate::interface::facts::Digest;
-use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary, compile_here};
 use crate::kit::incarnation::{DuplicateFilter, initial_id};
 
 /// Anti-entropy: nodes reconcile their databases with random peers.
@@ -389,4 +389,6 @@ impl Model for AntiEntropy {
     }
 
     crate::compat::views::deprecated_views!();
+
+    compile_here!();
 }

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::{Call, Context, Describe, Node, NodeGroup, Peer, SimDuration};
 
 use crate::epidemic::gossip::random_peer;
-use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary, compile_here};
 
 /// Push-sum: the average of all nodes' values by gossip.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
@@ -171,4 +171,6 @@ impl Model for PushSum {
     }
 
     crate::compat::views::deprecated_views!();
+
+    compile_here!();
 }

@@ -12,7 +12,7 @@ use sim_core::{Call, Describe, NodeGroup, Peer, SimDuration, Terminology, Time};
 use crate::epidemic::swim::config::{Choice, Gossip, Lifeguard, Phases, Suspicion, Swim};
 use crate::epidemic::swim::formulas;
 use crate::epidemic::swim::node::{NodeConfig, SwimNode};
-use crate::interface::{Cluster, Model, NodeState, Replicas, StateView, Vocabulary};
+use crate::interface::{Cluster, Model, NodeState, Replicas, StateView, Vocabulary, compile_here};
 
 /// Number of updates that fit into one packet of 1,400 bytes.
 const PIGGYBACK: u32 = 20;
@@ -156,4 +156,6 @@ impl Model for Memberlist {
     }
 
     crate::compat::views::deprecated_views!();
+
+    compile_here!();
 }

@@ -20,7 +20,7 @@ use std::sync::Arc;
 
 use sim_core::{Call, NodeGroup, Peer, Terminology, Time};
 
-use crate::interface::{Cluster, Knob, Model, NodeState, Replicas, StateView, Vocabulary};
+use crate::interface::{Cluster, Knob, Model, NodeState, Replicas, StateView, Vocabulary, compile_here};
 pub use config::Swim;
 pub use memberlist::Memberlist;
 use node::{NodeConfig, SwimNode};
@@ -83,4 +83,6 @@ impl Model for Swim {
     }
 
     crate::compat::views::deprecated_views!();
+
+    compile_here!();
 }

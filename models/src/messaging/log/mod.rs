@@ -53,7 +53,9 @@ use sim_core::{
     Answer, Call, ClientConfig, EpochName, Node, NodeGroup, Peer, Reply, RoleClass, Terminology, Time, Value,
 };
 
-use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary};
+use crate::interface::{
+    Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary, compile_here,
+};
 pub use application::Application;
 pub use broker::Broker;
 pub use config::{Acks, PartitionedLog, Partitioner, Truncation};
@@ -298,4 +300,6 @@ impl Model for PartitionedLog {
     }
 
     crate::compat::views::deprecated_views!();
+
+    compile_here!();
 }

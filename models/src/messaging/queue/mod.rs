@@ -41,7 +41,7 @@ use sim_core::nodes::node_enum;
 use sim_core::{Call, EpochName, FileId, NodeGroup, Peer, Terminology, Value};
 
 use crate::consensus::raft::{self, RaftConfig};
-use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, StateView, Vocabulary, compile_here};
 pub use broker::Broker;
 pub use config::{Acknowledge, Promote, Queue, TaskQueue};
 pub use message::{Message, Timer};
@@ -204,4 +204,6 @@ impl Model for TaskQueue {
     }
 
     crate::compat::views::deprecated_views!();
+
+    compile_here!();
 }

@@ -23,7 +23,9 @@ use std::sync::Arc;
 use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
 
 use super::copies::show_copies;
-use crate::interface::{Cluster, Contents, Knob, Model, NodeCount, NodeState, StateView, Vocabulary};
+use crate::interface::{
+    Cluster, Contents, Knob, Model, NodeCount, NodeState, StateView, Vocabulary, compile_here,
+};
 pub use config::Chain;
 pub use master::Master;
 pub use message::{Message, Timer};
@@ -124,4 +126,6 @@ impl Model for Chain {
     }
 
     crate::compat::views::deprecated_views!();
+
+    compile_here!();
 }

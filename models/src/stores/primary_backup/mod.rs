@@ -33,7 +33,9 @@ use std::sync::Arc;
 use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology, Time};
 
 use crate::interface::surviving_writes::SurvivingWrites;
-use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary};
+use crate::interface::{
+    Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary, compile_here,
+};
 use crate::kit::lease::{GrantConfig, Rule, Service};
 pub use config::{Commit, Confirm, Fencing, Reads, Replication, WaitPoint};
 pub use database::{Database, NodeConfig};
@@ -180,4 +182,6 @@ impl Model for Replication {
     }
 
     crate::compat::views::deprecated_views!();
+
+    compile_here!();
 }

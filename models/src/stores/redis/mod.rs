@@ -26,7 +26,9 @@ use sim_core::{
 
 use super::copies::{compare_copies, show_copies};
 use crate::interface::surviving_writes::SurvivingWrites;
-use crate::interface::{Cluster, Delays, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary};
+use crate::interface::{
+    Cluster, Delays, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary, compile_here,
+};
 use crate::kit::KvStore;
 use crate::kit::replicated_log::Position;
 use config::NodeConfig;
@@ -260,4 +262,6 @@ impl Model for Sentinel {
     }
 
     crate::compat::views::deprecated_views!();
+
+    compile_here!();
 }

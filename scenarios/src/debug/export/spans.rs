@@ -18,7 +18,7 @@ impl<'a> Traces<'a> {
     #[must_use]
     pub fn of(loaded: &ValidScenario, record: &'a Record) -> Traces<'a> {
         let (model, cluster) = (loaded.scenario.model.get(), loaded.scenario.cluster.machines());
-        let groups = model.groups(&cluster).into_iter();
+        let groups = model.runnable().erased_groups(&cluster).into_iter();
         Traces {
             record,
             services: groups

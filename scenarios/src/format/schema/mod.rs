@@ -28,7 +28,7 @@ use sim_core::{
 pub use check::CustomCheck;
 pub(crate) use constructors::DEFAULT_NETWORK;
 pub use model::ModelSpec;
-pub(crate) use model::{AnyModel, ClusterSample, InvalidSetting, ModelConstants, SampleKind};
+pub(crate) use model::{AnyModel, InvalidSetting, ModelConstants};
 pub use teaching::FILE_SHAPE;
 
 /// A scenario: system, load, faults and checks.

@@ -7,21 +7,16 @@ use std::fmt;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::{Arc, OnceLock};
 
-use models::interface::Contents;
 use models::interface::external::External;
+use models::interface::runnable::Runnable;
 use models::interface::spans::{SpanKind, TraceDetails};
-use models::{Cluster, Delays, Knob, Model, Replicas, StateView, SurvivingWrites};
-use sim_core::engine::limits::ProgressHandle;
-use sim_core::engine::observer::DynObserver;
-use sim_core::nodes::erased::{AnyConfig, AnyNode};
-use sim_core::records::audit::{Contract, Fact};
+use models::{Cluster, Delays, Knob, Model};
+use sim_core::records::audit::Contract;
 use sim_core::records::terminology::MethodNames;
 use sim_core::{
-    Call, ClientConfig, ConfigError, ConsistencyLevel, Disk, FailureRules, NetworkConfig, NodeGroup, Peer,
-    Record, SimDuration, States, Terminology, Time, TraceSpan, Vocabulary,
+    Call, ClientConfig, ConfigError, ConsistencyLevel, FailureRules, NetworkConfig, SimDuration, Terminology,
+    TraceSpan, Vocabulary,
 };
-
-use super::Scenario;
 
 /// A model of any type, with its settings.
 #[derive(Clone)]
@@ -77,12 +72,6 @@ pub(crate) trait AnyModel: Any + fmt::Debug + Send + Sync + erased_serde::Serial
     fn time_passes(&self, delays: &Delays) -> bool;
     /// See [`Model::memory`].
     fn memory(&self, cluster: &Cluster) -> u64;
-    /// See [`Model::groups`].
-    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<AnyConfig>>;
-    /// See [`Model::invariants`].
-    fn invariants(&self, cluster: &Cluster) -> Box<dyn DynObserver<AnyNode>>;
-    /// See [`Model::replicas`] and [`Model::held`].
-    fn holdings(&self, states: States<'_, AnyNode>, at: Time, look: SampleKind) -> ClusterSample;
     /// See [`Model::planned`].
     fn planned(&self) -> Vec<(String, SimDuration, SimDuration)>;
     /// See [`Model::span_kinds`].
@@ -92,32 +81,16 @@ pub(crate) trait AnyModel: Any + fmt::Debug + Send + Sync + erased_serde::Serial
     fn trace_details(&self, _cluster: &Cluster, _spans: &[TraceSpan]) -> TraceDetails {
         TraceDetails::default()
     }
-    /// See [`Model::cost`].
-    fn cost(&self, states: States<'_, AnyNode>, at: Time) -> Option<f64>;
-    /// See [`Model::survivors`].
-    fn survivors(&self, states: States<'_, AnyNode>, at: Time) -> Option<SurvivingWrites>;
     /// See [`Model::contract`].
     fn contract(&self) -> Option<Contract>;
-    /// See [`Model::audited_groups`].
-    fn audited_groups(&self, cluster: &Cluster) -> Vec<NodeGroup<AnyConfig>>;
-    /// See [`Model::final_facts`].
-    fn final_facts(&self, states: States<'_, AnyNode>, at: Time) -> Vec<Fact>;
-    /// See [`Model::final_marks`].
-    fn final_marks(&self, states: States<'_, AnyNode>) -> Vec<(&'static str, u64)>;
     /// See [`Model::external`].
     fn external(&self) -> Option<&dyn External>;
     /// See [`Model::terminology`].
     fn terminology(&self) -> Terminology;
     /// See [`Model::methods`].
     fn methods(&self) -> MethodNames;
-    /// [`Model::inspect`] for a node that is up.
-    fn inspect_node(&self, node: &AnyNode, view: &mut StateView<'_>);
-    /// [`Model::inspect`] for a node that is down.
-    fn inspect_disk(&self, disk: &Disk, view: &mut StateView<'_>);
-    /// Runs the scenario in a `World` monomorphized for the model's nodes. Returns `None` if the model does not opt in
-    /// to that fast path.
-    fn run_fast(&self, scenario: &Scenario, seed: u64, pulse: Option<&Arc<ProgressHandle>>)
-    -> Option<Record>;
+    /// See [`Model::runnable`].
+    fn runnable(&self) -> &dyn Runnable;
 }
 
 /// The associated constants of a [`Model`].
@@ -132,29 +105,6 @@ pub(crate) struct ModelConstants {
     /// The role, mark and message names declared by `[the model, its node type]`. The engine validates faults against
     /// the node type's.
     pub(crate) words: [Option<Vocabulary>; 2],
-}
-
-/// A sample of the data stored across all nodes that are up.
-#[derive(Default)]
-pub(crate) struct ClusterSample {
-    /// See [`Model::replicas`].
-    pub(crate) replicas: Option<Replicas>,
-    /// See [`Model::held`].
-    pub(crate) held: Option<Contents>,
-    /// See [`Model::backlog`].
-    pub(crate) backlog: Option<Vec<(Peer, i64)>>,
-    /// See [`Model::deadlocks`].
-    pub(crate) deadlocks: models::interface::deadlock::Deadlocks,
-}
-
-/// Selects which part of [`ClusterSample`] to sample.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum SampleKind {
-    Replicas,
-    Held,
-    Deadlocks,
-    /// All parts, sampled at the end of a run.
-    Final,
 }
 
 erased_serde::serialize_trait_object!(AnyModel);

@@ -10,9 +10,10 @@ use super::annotations::{Entries, Entry};
 use super::facts::FactRecorder;
 use super::series::Tracks;
 use super::{Annotations, Recording, RecordingRange, StateSnapshot, encode_peer};
-use crate::engine::observer::{self, CausalLink, Involved, Observer, SimEvent, Step};
+use crate::engine::observer::{self, CausalLink, DynObserver, Involved, Observer, SimEvent, Step};
 use crate::env::clock::Clock;
 use crate::nodes::dispatch::EngineNode;
+use crate::nodes::erased::AnyNode;
 use crate::nodes::{Effect, NodeInput, Reply, RequestId};
 use crate::records::debug_format::humanize_truncated;
 use crate::records::fingerprint::Fingerprint;
@@ -348,6 +349,15 @@ impl<L> Recorder<L> {
         self.nodes[node.index()].end_snapshot(event);
         self.snapshot.fields = shown;
         self.snapshot.fields.clear();
+    }
+}
+
+impl Recorder<&dyn Fn(&AnyNode, &mut StateSnapshot)> {
+    /// Returns the recorder as an observer whose code is compiled in this crate, not in the caller's.
+    #[doc(hidden)]
+    #[inline(never)]
+    pub fn erased(&mut self) -> &mut dyn DynObserver<AnyNode> {
+        self
     }
 }
 

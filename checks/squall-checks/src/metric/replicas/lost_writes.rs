@@ -1,6 +1,8 @@
 //! Stores and reads the lost writes that a model reports: acknowledged writes that are in no replica's log at the end
 //! of a run. Unlike samples of replica states, logs reveal a lost write even if its key was written again later.
 
+use std::collections::BTreeSet;
+
 use sim_core::{Entry, Measure, Peer, Record, SimDuration, Time};
 
 use crate::consistency::intern::Table;
@@ -25,7 +27,8 @@ pub fn acknowledged(entries: &[Entry]) -> Vec<Write> {
     entries.iter().filter_map(write).collect()
 }
 
-pub fn store(record: &mut Record, lost: impl Iterator<Item = Write>) {
+pub fn store(record: &mut Record, acknowledged: Vec<Write>, survivors: &BTreeSet<(u32, u32)>) {
+    let lost = acknowledged.into_iter().filter(|(write, ..)| !survivors.contains(write));
     let measure = |(_, invoked, at): Write| {
         let value = i64::try_from(at.since(invoked).0).unwrap_or(i64::MAX);
         Measure { at, node: Peer::ENGINE, value }
@@ -78,10 +81,10 @@ mod tests {
         assert_eq!(all.iter().map(|(id, ..)| *id).collect::<Vec<_>>(), [(3, 1), (3, 3), (4, 2)]);
         let mut record = Record::default();
         assert_eq!(stored(&record), None);
-        store(&mut record, all.into_iter().skip(1));
+        store(&mut record, all.clone(), &[(3, 1)].into());
         assert_eq!(stored(&record), Some(vec![(at(30), at(35)), (at(31), at(36))]));
         assert!(check_run(&record, SimDuration::secs(1)).is_fail(), "no look at replicas would show it");
-        store(&mut record, std::iter::empty());
+        store(&mut record, all, &[(3, 1), (3, 3), (4, 2)].into());
         assert!(!check_run(&record, SimDuration::secs(1)).is_fail());
     }
 }

@@ -29,7 +29,7 @@ use node::{Member, MemberConfig};
 
 use super::invariants::{Invariants, ServerStep};
 use super::{Raft, RaftConfig, RaftNode, WORDS};
-use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, compile_here};
 use crate::kit::KvStore;
 
 /// The marks that a member has beside Raft's.
@@ -110,6 +110,8 @@ impl Model for Etcd {
     fn held<'n>(nodes: impl Iterator<Item = (Peer, &'n Member)>) -> Option<Contents> {
         Raft::held(nodes.map(|(peer, member)| (peer, &member.raft)))
     }
+
+    compile_here!();
 }
 
 /// Concatenates two lists of names, which have `N` names together.

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use sim_core::{Call, Involved, Node, NodeGroup, Observer, Peer, Step, Terminology, Violation};
 
 use super::{NodeConfig, Zab};
-use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, compile_here};
 pub use config::ZooKeeper;
 use peer::{PeerConfig, QuorumPeer};
 
@@ -80,6 +80,8 @@ impl Model for ZooKeeper {
     }
 
     crate::compat::views::deprecated_views!();
+
+    compile_here!();
 }
 
 /// Zab's invariants, checked on the embedded servers.

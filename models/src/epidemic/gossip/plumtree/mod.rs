@@ -21,7 +21,7 @@ use std::sync::Arc;
 
 use sim_core::{Call, NodeGroup, Terminology};
 
-use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary, compile_here};
 pub use config::{Plumtree, Tree};
 use node::{NodeConfig, PlumtreeNode};
 
@@ -67,4 +67,6 @@ impl Model for Plumtree {
     }
 
     crate::compat::views::deprecated_views!();
+
+    compile_here!();
 }

@@ -18,7 +18,7 @@ use std::sync::Arc;
 
 use sim_core::{Call, NetworkConfig, NodeGroup, SimDuration, Terminology};
 
-use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary, compile_here};
 pub use config::{CallSchedule, Exchange, Feedback, Rumor, StopRule};
 use node::{NodeConfig, RumorNode};
 
@@ -66,4 +66,6 @@ impl Model for Rumor {
     }
 
     crate::compat::views::deprecated_views!();
+
+    compile_here!();
 }

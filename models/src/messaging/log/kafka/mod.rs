@@ -11,7 +11,9 @@ use sim_core::{Call, ClientConfig, NodeGroup, Peer, SimDuration, Terminology, Ti
 use super::groups::config::{Commit, ConsumerGroup};
 use super::options::{Backoff, Options};
 use super::{Member, PartitionedLog, view};
-use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary};
+use crate::interface::{
+    Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary, compile_here,
+};
 pub use config::{Kafka, KafkaGroup};
 use node::{KafkaNode, KafkaNodeConfig};
 
@@ -152,4 +154,6 @@ impl Model for Kafka {
     }
 
     crate::compat::views::deprecated_views!();
+
+    compile_here!();
 }

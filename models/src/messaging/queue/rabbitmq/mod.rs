@@ -34,7 +34,7 @@ use sim_core::{
 };
 
 use crate::consensus::raft::{self, Raft, RaftConfig};
-use crate::interface::{Cluster, Knob, Model, NodeState, StateView, Vocabulary};
+use crate::interface::{Cluster, Knob, Model, NodeState, StateView, Vocabulary, compile_here};
 use crate::messaging::queue::{self, TaskQueue};
 use broker::Broker;
 pub use config::{ClientLibrary, HaMode, HaSyncMode, QueueType, RabbitMq};
@@ -208,4 +208,6 @@ impl Model for RabbitMq {
             NodeState::Down(_, disk) => out.stored(queue::view::on_disk(disk)),
         }
     }
+
+    compile_here!();
 }

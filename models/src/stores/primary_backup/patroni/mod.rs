@@ -28,7 +28,9 @@ use super::config::{Commit, Fencing, Replication};
 use super::database::{Database, NodeConfig};
 use super::view;
 use crate::interface::surviving_writes::SurvivingWrites;
-use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary};
+use crate::interface::{
+    Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary, compile_here,
+};
 use agent::Agent;
 pub use config::Patroni;
 use dcs::{Dcs, Keys};
@@ -172,4 +174,6 @@ impl Model for Patroni {
             }),
         }
     }
+
+    compile_here!();
 }

@@ -177,7 +177,7 @@ impl Observer<AnyNode> for Tracker<'_> {
         }
         let mut snapshot =
             StateSnapshot::new(self.subject.keys.clone()).detailed(self.subject.entries.clone());
-        self.model.inspect_node(state, &mut StateView::brief(&mut snapshot));
+        self.model.runnable().inspect_node(state, &mut StateView::brief(&mut snapshot));
         self.compare(handler, step.node.index(), &snapshot);
         ControlFlow::Continue(())
     }

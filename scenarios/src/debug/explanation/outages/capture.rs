@@ -241,7 +241,7 @@ impl Capture<'_, '_> {
 
     fn snapshot(&self, node: &AnyNode) -> StateSnapshot {
         let mut snapshot = StateSnapshot::new(self.subject.keys.clone()).detailed(Vec::new());
-        self.model.inspect_node(node, &mut StateView::brief(&mut snapshot));
+        self.model.runnable().inspect_node(node, &mut StateView::brief(&mut snapshot));
         snapshot
     }
 

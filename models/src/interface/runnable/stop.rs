@@ -1,4 +1,4 @@
-//! Ends a run when the scenario's stop condition is met.
+//! Ends a run when its stop condition is met.
 
 use std::ops::ControlFlow;
 
@@ -7,36 +7,44 @@ use sim_core::nodes::Effect;
 use sim_core::nodes::dispatch::EngineNode;
 use sim_core::{Fingerprint, Observer, SimEvent, Step, Time, Violation};
 
-use crate::format::schema::{Scenario, Stop};
+/// An effect that a stop condition counts.
+#[derive(Clone, Copy)]
+pub enum StopTrigger<'a> {
+    /// A node records this mark.
+    Mark(&'a str),
+    /// A node reports this role.
+    Role(&'a str),
+}
 
 /// An observer that ends the run once the stop condition, if any, is met. It stops at the following event, so that the
 /// record includes the triggering event.
 #[derive(Clone, Copy)]
-pub(super) struct StopAt<'a> {
-    stop: Option<&'a Stop>,
+pub struct StopAt<'a> {
+    trigger: Option<StopTrigger<'a>>,
     /// Occurrences remaining before the run stops.
     remaining: u64,
     has_stopped: bool,
 }
 
-impl StopAt<'_> {
-    pub(super) fn of(scenario: &Scenario) -> StopAt<'_> {
-        let stop = scenario.run.stop.as_ref();
-        let remaining = match stop {
-            Some(Stop::Times(_, times)) => *times,
-            Some(Stop::All(_)) => u64::from(scenario.cluster.nodes),
-            Some(Stop::Mark(_) | Stop::Becomes(_)) | None => 1,
-        };
-        StopAt { stop, remaining, has_stopped: false }
+impl<'a> StopAt<'a> {
+    /// Never stops a run.
+    pub const NEVER: StopAt<'static> = StopAt { trigger: None, remaining: 1, has_stopped: false };
+
+    /// Stops a run once `trigger` has occurred `times` times.
+    #[must_use]
+    pub fn new(trigger: StopTrigger<'a>, times: u64) -> StopAt<'a> {
+        StopAt { trigger: Some(trigger), remaining: times, has_stopped: false }
+    }
+
+    pub(super) fn has_trigger(&self) -> bool {
+        self.trigger.is_some()
     }
 
     #[inline(never)]
-    fn count<M, T>(&mut self, stop: &Stop, effects: &[Effect<M, T>]) {
-        let is_trigger = |effect: &&Effect<M, T>| match (*effect, stop) {
-            (Effect::Mark(mark), Stop::Mark(wanted) | Stop::Times(wanted, _) | Stop::All(wanted)) => {
-                mark == wanted
-            }
-            (Effect::Status(status), Stop::Becomes(role)) => status.role == role,
+    fn count<M, T>(&mut self, effects: &[Effect<M, T>]) {
+        let is_trigger = |effect: &&Effect<M, T>| match (*effect, self.trigger) {
+            (Effect::Mark(mark), Some(StopTrigger::Mark(wanted))) => *mark == wanted,
+            (Effect::Status(status), Some(StopTrigger::Role(role))) => status.role == role,
             _ => false,
         };
         self.remaining = self.remaining.saturating_sub(effects.iter().filter(is_trigger).count() as u64);
@@ -70,8 +78,8 @@ impl<N: EngineNode> Observer<N> for StopAt<'_> {
 
     #[inline(always)]
     fn after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
-        if let Some(stop) = self.stop {
-            self.count(stop, step.effects);
+        if self.trigger.is_some() {
+            self.count(step.effects);
         }
         ControlFlow::Continue(())
     }

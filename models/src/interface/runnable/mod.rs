@@ -1,0 +1,122 @@
+//! The code of a model that runs for every event or every sample, behind an object-safe trait.
+//!
+//! Generic code is compiled in the crate that gives it its types. [`Model::runnable`] decides which crate that is: a
+//! built-in model overrides it with `compile_here!`, so its event loop compiles here, optimised for speed.
+
+mod convergence;
+mod sample;
+mod setup;
+mod stop;
+mod typed;
+
+use std::ops::ControlFlow;
+
+use sim_core::engine::observer::DynObserver;
+use sim_core::nodes::erased::{AnyConfig, AnyNode, TypedObserver};
+use sim_core::{Disk, NodeGroup, Record, States, Time, Violation};
+
+use super::{Cluster, IS_RELEASE_BUILD, Model, NodeState, StateView};
+pub use convergence::Convergence;
+pub use sample::{ClusterSample, FinalState, SampleKind};
+pub use setup::Setup;
+pub use stop::{StopAt, StopTrigger};
+pub use typed::TypedRun;
+
+/// Overrides [`Model::runnable`] with its default, which then compiles in this crate and not in the caller's.
+macro_rules! compile_here {
+    () => {
+        #[inline(never)]
+        fn runnable(&self) -> &dyn $crate::interface::runnable::Runnable {
+            self
+        }
+    };
+}
+pub(crate) use compile_here;
+
+/// The parts of a [`Model`] that depend on its node type.
+pub trait Runnable {
+    /// See [`Model::groups`].
+    fn erased_groups(&self, cluster: &Cluster) -> Vec<NodeGroup<AnyConfig>>;
+    /// See [`Model::audited_groups`].
+    fn erased_audited_groups(&self, cluster: &Cluster) -> Vec<NodeGroup<AnyConfig>>;
+    /// See [`Model::invariants`].
+    fn erased_invariants(&self, cluster: &Cluster) -> Box<dyn DynObserver<AnyNode>>;
+    /// Collects the state that `kind` requests from all nodes that are up.
+    fn sample(&self, states: States<'_, AnyNode>, at: Time, kind: SampleKind) -> ClusterSample;
+    /// Computes the values that the model derives from the end of a run.
+    fn final_state(&self, states: States<'_, AnyNode>, at: Time, is_audited: bool) -> FinalState;
+    /// [`Model::inspect`] for a node that is up.
+    fn inspect_node(&self, node: &AnyNode, view: &mut StateView<'_>);
+    /// [`Model::inspect`] for a node that is down.
+    fn inspect_disk(&self, disk: &Disk, view: &mut StateView<'_>);
+    /// Runs a `World` of the model's node type. Returns `None` if this build has no event loop for the run.
+    fn run_typed(&self, run: TypedRun<'_>) -> Option<Ending>;
+}
+
+/// A run in progress, of any node type.
+pub trait Simulation {
+    /// Processes all events due at or before `until`. See `World::run`.
+    fn run(&mut self, until: Time) -> ControlFlow<Violation>;
+    /// Returns the simulated time.
+    fn now(&self) -> Time;
+    /// Returns the number of events so far.
+    fn events(&self) -> u64;
+    /// Returns whether every node's process is up.
+    fn all_nodes_up(&self) -> bool;
+    /// Collects the state that `kind` requests from all nodes that are up.
+    fn sample(&self, kind: SampleKind) -> ClusterSample;
+}
+
+/// A finished run.
+pub struct Ending {
+    /// The engine's record.
+    pub record: Record,
+    /// The model's results.
+    pub state: FinalState,
+    /// The bytes that nodes and clients sent across regions.
+    pub bytes_between_regions: u64,
+}
+
+impl<M: Model> Runnable for M {
+    fn erased_groups(&self, cluster: &Cluster) -> Vec<NodeGroup<AnyConfig>> {
+        AnyConfig::groups::<M::Node>(self.groups(cluster))
+    }
+
+    fn erased_audited_groups(&self, cluster: &Cluster) -> Vec<NodeGroup<AnyConfig>> {
+        AnyConfig::groups::<M::Node>(self.audited_groups(cluster))
+    }
+
+    fn erased_invariants(&self, cluster: &Cluster) -> Box<dyn DynObserver<AnyNode>> {
+        Box::new(TypedObserver::<M::Node, _>::new(self.invariants(cluster)))
+    }
+
+    fn sample(&self, states: States<'_, AnyNode>, at: Time, kind: SampleKind) -> ClusterSample {
+        ClusterSample::of::<M>(states.typed(AnyNode::get), at, kind)
+    }
+
+    fn final_state(&self, states: States<'_, AnyNode>, at: Time, is_audited: bool) -> FinalState {
+        FinalState::of::<M>(states.typed(AnyNode::get), at, is_audited)
+    }
+
+    fn inspect_node(&self, node: &AnyNode, view: &mut StateView<'_>) {
+        if let Some(node) = node.get() {
+            M::inspect(NodeState::Up(node), view);
+        }
+    }
+
+    fn inspect_disk(&self, disk: &Disk, view: &mut StateView<'_>) {
+        M::inspect(NodeState::Down(self, disk), view);
+    }
+
+    fn run_typed(&self, run: TypedRun<'_>) -> Option<Ending> {
+        // The conditions are constant, so a build has only the loops that it can reach.
+        if const { M::FAST.is_some() }
+            && let Some(fast) = M::FAST.filter(|_| !run.stop.has_trigger())
+        {
+            return Some(
+                run.with_loop(self, &move |world, until, invariants, _| fast(world, until, invariants)),
+            );
+        }
+        if const { M::TYPED_LOOP && IS_RELEASE_BUILD } { Some(run.with_generic_loop(self)) } else { None }
+    }
+}

@@ -1,0 +1,83 @@
+//! Samples of the nodes' state, during a run and at its end.
+
+use sim_core::records::audit::Fact;
+use sim_core::{Peer, States, Time};
+
+use crate::interface::deadlock::Deadlocks;
+use crate::interface::surviving_writes::SurvivingWrites;
+use crate::interface::{Contents, Model, Replicas};
+
+/// A sample of the data stored across all nodes that are up.
+#[derive(Default)]
+pub struct ClusterSample {
+    /// See [`Model::replicas`].
+    pub replicas: Option<Replicas>,
+    /// See [`Model::held`].
+    pub held: Option<Contents>,
+    /// See [`Model::backlog`].
+    pub backlog: Option<Vec<(Peer, i64)>>,
+    /// See [`Model::deadlocks`].
+    pub deadlocks: Deadlocks,
+}
+
+/// Selects which part of [`ClusterSample`] to sample.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum SampleKind {
+    /// Only `replicas`.
+    Replicas,
+    /// Only `held`.
+    Held,
+    /// Only `deadlocks`.
+    Deadlocks,
+    /// The parts that the end of a run needs.
+    Final,
+}
+
+/// Values that the model computes from the final state of a run.
+pub struct FinalState {
+    /// See [`Model::cost`].
+    pub cost: Option<f64>,
+    /// See [`Model::survivors`].
+    pub survivors: Option<SurvivingWrites>,
+    /// See [`Model::final_facts`].
+    pub facts: Vec<Fact>,
+    /// See [`Model::final_marks`].
+    pub marks: Vec<(&'static str, u64)>,
+}
+
+impl ClusterSample {
+    #[inline(never)]
+    pub(super) fn of<M: Model>(states: States<'_, M::Node>, at: Time, kind: SampleKind) -> ClusterSample {
+        let mut nodes: Vec<(Peer, &M::Node)> = Vec::with_capacity(states.len());
+        nodes.extend(states.live());
+        if kind == SampleKind::Deadlocks {
+            return ClusterSample { deadlocks: M::deadlocks(nodes.into_iter()), ..ClusterSample::default() };
+        }
+        let all_up = nodes.len() == states.len();
+        let replicas = if M::REPLICATED && kind != SampleKind::Held { M::replicas(&nodes, at) } else { None };
+        // Skip the stored objects if a replica is down, because its contents are unknown. Also skip them if the replicas
+        // agree, because `replicas` then has the full state.
+        let is_unsettled = replicas.as_ref().is_none_or(|found| found.unsettled > 0);
+        let needs_held = kind != SampleKind::Replicas && (!M::REPLICATED || all_up && is_unsettled);
+        ClusterSample {
+            replicas,
+            held: needs_held.then(|| M::held(nodes.iter().copied())).flatten(),
+            backlog: (kind == SampleKind::Final && all_up)
+                .then(|| M::backlog(nodes.iter().copied()))
+                .flatten(),
+            ..ClusterSample::default()
+        }
+    }
+}
+
+impl FinalState {
+    #[inline(never)]
+    pub(super) fn of<M: Model>(states: States<'_, M::Node>, at: Time, is_audited: bool) -> FinalState {
+        FinalState {
+            cost: M::cost(states.live(), at),
+            survivors: M::survivors(states.live(), at),
+            facts: if is_audited { M::final_facts(states.live(), at) } else { Vec::new() },
+            marks: M::final_marks(states.live()),
+        }
+    }
+}

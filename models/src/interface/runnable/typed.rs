@@ -1,0 +1,90 @@
+//! A run in a `World` of the model's own node type. It has the events and the fingerprint of a type-erased run, and
+//! allocates nothing for messages and timers.
+
+use std::ops::ControlFlow;
+
+use sim_core::{Time, Violation, World};
+
+use super::{ClusterSample, Ending, FinalState, SampleKind, Setup, Simulation, StopAt};
+use crate::interface::{Cluster, Model};
+
+/// The arguments of [`Runnable::run_typed`](super::Runnable::run_typed).
+pub struct TypedRun<'a> {
+    /// The machines.
+    pub cluster: &'a Cluster,
+    /// Creates the other settings. Only a run that takes place calls it.
+    pub setup: &'a dyn Fn() -> Setup<'a>,
+    /// The condition that ends the run early.
+    pub stop: StopAt<'a>,
+    /// Whether the nodes record the facts of [`Model::contract`].
+    pub is_audited: bool,
+    /// Whether the run checks [`Model::invariants`].
+    pub checks_invariants: bool,
+    /// Advances the run to its end.
+    pub drive: &'a mut dyn FnMut(&mut dyn Simulation),
+}
+
+/// A world with its observers and its event loop.
+struct Typed<'a, M: Model> {
+    world: World<M::Node>,
+    invariants: Option<M::Invariants>,
+    stop: StopAt<'a>,
+    event_loop: &'a EventLoop<M>,
+}
+
+/// An event loop for model `M`. It runs until the given time, and checks the invariants if there are any.
+type EventLoop<M> = dyn Fn(
+    &mut World<<M as Model>::Node>,
+    Time,
+    Option<&mut <M as Model>::Invariants>,
+    &mut StopAt<'_>,
+) -> ControlFlow<Violation>;
+
+impl TypedRun<'_> {
+    /// Runs the engine's event loop, which this call compiles for `M`.
+    pub fn with_generic_loop<M: Model>(self, model: &M) -> Ending {
+        self.with_loop(model, &|world, until, invariants, stop| {
+            let mut both = (invariants, *stop);
+            let flow = world.run(until, &mut both);
+            *stop = both.1;
+            flow
+        })
+    }
+
+    pub(super) fn with_loop<M: Model>(self, model: &M, event_loop: &EventLoop<M>) -> Ending {
+        let TypedRun { cluster, setup, stop, is_audited, checks_invariants, drive } = self;
+        let groups = if is_audited { model.audited_groups(cluster) } else { model.groups(cluster) };
+        let world = setup().build(groups);
+        let invariants = checks_invariants.then(|| model.invariants(cluster));
+        let mut typed = Typed::<M> { world, invariants, stop, event_loop };
+        drive(&mut typed);
+        let world = typed.world;
+        Ending {
+            state: FinalState::of::<M>(world.states(), world.now(), is_audited),
+            bytes_between_regions: world.bytes_between_regions(),
+            record: world.finish(),
+        }
+    }
+}
+
+impl<M: Model> Simulation for Typed<'_, M> {
+    fn run(&mut self, until: Time) -> ControlFlow<Violation> {
+        (self.event_loop)(&mut self.world, until, self.invariants.as_mut(), &mut self.stop)
+    }
+
+    fn now(&self) -> Time {
+        self.world.now()
+    }
+
+    fn events(&self) -> u64 {
+        self.world.events()
+    }
+
+    fn all_nodes_up(&self) -> bool {
+        self.world.states().live().count() == self.world.states().len()
+    }
+
+    fn sample(&self, kind: SampleKind) -> ClusterSample {
+        ClusterSample::of::<M>(self.world.states(), self.world.now(), kind)
+    }
+}
