@@ -20,6 +20,10 @@ pub(crate) fn brief<T: DeserializeOwned + PartialEq>(value: &T, write: impl Fn(&
         // The same field has the same default in every list item, so test only the first.
         let Ok(read) = de::read::<T>(&without) else { continue };
         let default = match (read == *value, members.len()) {
+            (true, 1) => {
+                root = without;
+                continue;
+            }
             (true, _) => Some(text.clone()),
             (false, 1) => None,
             (false, _) => tree(&write(&read)).and_then(|tree| text_at(&tree, &field, first)),
