@@ -153,7 +153,7 @@ impl Caller {
     }
 
     /// Starts a call on an edge. Its completion is reported as [`PolicyAction::Done`].
-    #[inline]
+    #[inline(always)]
     pub(super) fn begin(
         &mut self,
         edge: u16,
@@ -222,7 +222,7 @@ impl Caller {
     }
 
     /// Picks an instance for an attempt and sends the attempt, connecting first if necessary.
-    #[inline]
+    #[inline(always)]
     pub(super) fn send(
         &mut self,
         plan: &Plan,
@@ -417,8 +417,13 @@ impl Caller {
         }
         let now = ctx.now();
         self.acts.stack = edge;
-        let stack = &mut self.edges[usize::from(edge)].stack;
-        stack.ended_as(attempt, ending.outcome, ending.kind(), now, ctx.rng(), &mut self.acts);
+        let EdgeState { stack, has_rules, .. } = &mut self.edges[usize::from(edge)];
+        if *has_rules {
+            cold_path();
+            stack.ended_as(attempt, ending.outcome, ending.kind(), now, ctx.rng(), &mut self.acts);
+        } else {
+            stack.ended(attempt, ending.outcome, now, ctx.rng(), &mut self.acts);
+        }
     }
 
     /// Fast path of `on_reply`. If the edge has no policy to consult, ends the call directly and returns the tag that

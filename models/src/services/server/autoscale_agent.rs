@@ -164,14 +164,15 @@ impl Server {
 
     /// Reacts to a change in the number of jobs. Stops a draining instance that has no jobs left, or restarts the idle
     /// timeout of an on-demand instance.
-    #[inline]
+    #[inline(always)]
     pub(super) fn on_jobs_changed(&mut self, env: &mut Env<'_, '_>) {
         if env.spec.memory.is_some() {
             self.enforce_memory_limit(env);
         }
         match env.fleet {
             Some(fleet) if !self.is_stopping => self.on_scaled_jobs_changed(fleet, env),
-            _ => self.exit_if_drained(env),
+            _ if self.stage == Stage::Draining => self.exit_if_drained(env),
+            _ => {}
         }
     }
 

@@ -314,7 +314,7 @@ impl Server {
     }
 
     /// Releases a waiting job's worker under `Threads::Released`. Otherwise, only a branch gives up its worker.
-    #[inline]
+    #[inline(always)]
     pub(super) fn yield_worker(&mut self, slot: u32, env: &mut Env<'_, '_>) {
         if env.spec.threads == Threads::Released {
             self.release(slot, env.ctx.now());

@@ -39,6 +39,8 @@ pub(crate) struct Clients {
     /// See [`crate::Node::ONE_TOKEN`].
     pub(crate) one_token: bool,
     pub(crate) refiner: Option<Box<dyn refine::Refiner>>,
+    /// False if no group has rules. Each failed attempt asks for them several times.
+    has_rules: bool,
 }
 
 struct Group {
@@ -142,7 +144,15 @@ impl Clients {
                 script,
             });
         }
-        Clients { groups, list, streams: streams.clone(), skews: Vec::new(), one_token: false, refiner: None }
+        Clients {
+            groups,
+            list,
+            streams: streams.clone(),
+            skews: Vec::new(),
+            one_token: false,
+            refiner: None,
+            has_rules: false,
+        }
     }
 
     pub(crate) fn len(&self) -> usize {

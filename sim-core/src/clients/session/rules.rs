@@ -9,6 +9,7 @@ impl Clients {
     pub(crate) fn set_rules(&mut self, group: usize, rules: &FailureRules) {
         let Some(group) = self.groups.get_mut(group) else { return };
         group.rules = (!rules.is_default()).then(|| rules.clone());
+        self.has_rules |= group.rules.is_some();
         let clients = &mut self.list[group.first..][..group.config.count as usize];
         for layers in clients.iter_mut().filter_map(|client| client.layers.as_mut()) {
             layers.stack = Stack::with_rules(&group.config.policies, rules);
@@ -18,7 +19,7 @@ impl Clients {
     /// Returns the rules of a client's group, if any is set.
     #[inline]
     pub(crate) fn rules(&self, client: usize) -> Option<&FailureRules> {
-        self.group(client).rules.as_ref()
+        if self.has_rules { self.group(client).rules.as_ref() } else { None }
     }
 
     pub(crate) fn discards_late_replies(&self, client: usize) -> bool {

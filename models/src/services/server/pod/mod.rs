@@ -218,7 +218,7 @@ impl Server {
     }
 
     /// Schedules the exit of a draining process if it has no jobs left.
-    #[inline]
+    #[cold]
     pub(super) fn exit_if_drained(&mut self, env: &mut Env<'_, '_>) {
         if self.stage != Stage::Draining || self.has_work() {
             return;
