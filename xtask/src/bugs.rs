@@ -117,30 +117,16 @@ fn median_hunt(sh: &Shell, squall: &Path, bug: &str, scenario: &str) -> Result<(
 /// The CPU seconds of a command, and its output unless it was killed at the limit.
 fn measure(command: Cmd<'_>, limit: Duration) -> Result<(f64, Option<String>)> {
     let output = tempfile::NamedTempFile::new()?;
-    let (start, before) = (Instant::now(), cpu_seconds_of_children()?);
+    let (start, before) = (Instant::now(), project::cpu_seconds_of_children()?);
     let mut child =
         Command::from(command).stdout(output.reopen()?).stderr(std::process::Stdio::null()).spawn()?;
     while child.try_wait()?.is_none() {
         if start.elapsed() > limit {
             child.kill()?;
             child.wait()?;
-            return Ok((cpu_seconds_of_children()? - before, None));
+            return Ok((project::cpu_seconds_of_children()? - before, None));
         }
         thread::sleep(Duration::from_millis(10));
     }
-    Ok((cpu_seconds_of_children()? - before, Some(std::fs::read_to_string(output.path())?)))
-}
-
-#[cfg(unix)]
-fn cpu_seconds_of_children() -> Result<f64> {
-    use nix::sys::resource::{UsageWho, getrusage};
-    use nix::sys::time::TimeValLike;
-
-    let usage = getrusage(UsageWho::RUSAGE_CHILDREN)?;
-    Ok((usage.user_time() + usage.system_time()).num_microseconds() as f64 / 1e6)
-}
-
-#[cfg(not(unix))]
-fn cpu_seconds_of_children() -> Result<f64> {
-    anyhow::bail!("measuring CPU time requires Unix")
+    Ok((project::cpu_seconds_of_children()? - before, Some(std::fs::read_to_string(output.path())?)))
 }

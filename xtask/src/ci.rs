@@ -7,6 +7,7 @@ use clap::{Args, ValueEnum};
 use xshell::{Shell, cmd};
 
 use crate::lanes::{self, Job};
+use crate::outside::packages;
 use crate::project::{self, RUN_COMMAND, root};
 use crate::{browser, cluster, compat, editor, engine, nodes, outside, readers, scripts, servers, wheel};
 
@@ -15,7 +16,13 @@ pub struct Options {
     /// Run only these steps, separated by commas
     #[arg(long, value_name = "STEP", value_delimiter = ',')]
     only: Vec<Step>,
+    /// Check an ordinary change: formatting, lints and the tests, in the same build as your own `cargo test`
+    #[arg(long)]
+    quick: bool,
 }
+
+/// The steps of `--quick`. They need no tool but Rust.
+const QUICK: [Step; 3] = [Step::Fmt, Step::Clippy, Step::Test];
 
 /// The steps, in the order in which they start when several are ready. Long chains of steps come first, so that
 /// short steps fill both lanes at the end.
@@ -23,8 +30,8 @@ pub struct Options {
 enum Step {
     /// The player's engine
     Engine,
-    /// The README's first commands, which build the binary for later steps
-    Readme,
+    /// The README's installation, which builds the binary for later steps
+    Install,
     /// Formatting
     Fmt,
     /// Types, lints and the bundle of the player's scripts
@@ -35,6 +42,8 @@ enum Step {
     Features,
     /// API documentation
     Doc,
+    /// The README's first commands, in the dev build
+    Readme,
     /// The README's test command, which includes the golden fingerprints
     Test,
     /// Packages, examples, new crates, released programs and paths, and a dependency by git
@@ -53,7 +62,7 @@ enum Step {
     Servers,
     /// The player in a browser
     Browser,
-    /// Instructions and peak memory against their baseline, and the answers of the peers
+    /// Code size, instructions and peak memory against their baseline, and the answers of the peers
     Speed,
     /// Commands and stored data of the released commits, with a sample of their scenarios
     Commands,
@@ -69,22 +78,25 @@ enum Step {
 
 pub fn run(sh: &Shell, options: &Options) -> Result<()> {
     if let [step] = options.only[..] {
-        // CI builds everything once, and incremental state would take more disk than the rest.
-        sh.set_var("CARGO_INCREMENTAL", "0");
-        sh.set_var("CARGO_PROFILE_DEV_DEBUG", "0");
+        if !options.quick {
+            // The whole gate builds everything once, and incremental state would take more disk than the rest.
+            sh.set_var("CARGO_INCREMENTAL", "0");
+            sh.set_var("CARGO_PROFILE_DEV_DEBUG", "0");
+        }
         // With huge pages, the compiler's allocator causes fewer page faults.
         if cfg!(target_os = "linux") {
             sh.set_var("MALLOC_CONF", "thp:always,metadata_thp:always");
         }
         return step.run(sh);
     }
-    let is_selected = |step: &&Step| options.only.is_empty() || options.only.contains(step);
+    let only = if options.only.is_empty() && options.quick { &QUICK[..] } else { &options.only };
+    let is_selected = |step: &&Step| only.is_empty() || only.contains(step);
     let selected = || Step::value_variants().iter().filter(is_selected);
     let job = |step: &Step| {
         let after = selected().filter(|other| step.follows(**other)).filter_map(Step::to_possible_value);
         Some(Job { step: step.to_possible_value()?, after: after.collect() })
     };
-    lanes::run(&Vec::from_iter(selected().filter_map(job)))
+    lanes::run(&Vec::from_iter(selected().filter_map(job)), if options.quick { &["--quick"] } else { &[] })
 }
 
 impl Step {
@@ -94,17 +106,18 @@ impl Step {
             Step::Engine | Step::Fmt | Step::Scripts | Step::Clippy | Step::Bench => &[],
             Step::Features => &[Step::Clippy],
             Step::Doc => &[Step::Features],
-            Step::Test => &[Step::Engine, Step::Doc],
-            Step::Readme | Step::Outside => &[Step::Engine],
+            Step::Readme => &[Step::Engine, Step::Doc],
+            Step::Test => &[Step::Readme],
+            Step::Install | Step::Outside => &[Step::Engine],
             // All others run the release build.
-            _ => &[Step::Readme],
+            _ => &[Step::Install],
         }
     }
 
     /// Whether this step waits for `other`, directly or through a third.
     fn follows(self, other: Step) -> bool {
         // Maturin runs Cargo, which may replace the release binary.
-        let shares_binary = self == Step::Wheel && other != self && other.needs().contains(&Step::Readme);
+        let shares_binary = self == Step::Wheel && other != self && other.needs().contains(&Step::Install);
         shares_binary || self.needs().iter().any(|&need| need == other || need.follows(other))
     }
 
@@ -117,15 +130,14 @@ impl Step {
             }
             Step::Scripts => scripts::run(sh)?,
             Step::Features => check_features(sh)?,
-            Step::Test => project::bash(sh, &project::readme_command("cargo test")?)
-                .env("RUSTC_WRAPPER", project::script("test-rustc.sh"))
-                .run()?,
+            Step::Test => project::bash(sh, &project::readme_command("cargo test")?).run()?,
             Step::Figures => cmd!(sh, "cargo test --release --locked --test figures -- --ignored").run()?,
             Step::Bench => check_benchmarks(sh)?,
             Step::Doc => cmd!(sh, "cargo doc --workspace --no-deps --locked")
                 .env("RUSTDOCFLAGS", "-D warnings")
                 .run()?,
             Step::Engine => engine::run(sh)?,
+            Step::Install => install(sh)?,
             Step::Readme => run_first_commands(sh)?,
             Step::Speed => guard_speed(sh, &squall()?)?,
             Step::Browser => browser::run(sh, &squall()?, None)?,
@@ -193,9 +205,18 @@ fn guard_speed(sh: &Shell, squall: &Path) -> Result<()> {
         .run()?)
 }
 
+/// Installs into an empty folder. Cargo leaves its build in `target/release`.
+fn install(sh: &Shell) -> Result<()> {
+    let work = tempfile::tempdir()?;
+    project::bash(sh, &project::readme_command("cargo install")?)
+        .env("CARGO_INSTALL_ROOT", work.path())
+        .run()?;
+    packages::run_first_scenario(sh, &work.path().join("bin/squall"), work.path(), "installation")
+}
+
 fn run_first_commands(sh: &Shell) -> Result<()> {
     // Without a terminal, `play` writes its page and prints the path.
-    let play = project::bash(sh, &project::readme_command("cargo run --release -- play")?);
+    let play = project::bash(sh, &project::readme_command("cargo run -- play")?);
     project::ensure_written(Path::new(&play.env_remove("DISPLAY").env_remove("WAYLAND_DISPLAY").read()?))?;
     sh.remove_path("out")?;
     project::bash(sh, &project::readme_command(RUN_COMMAND)?).run()?;

@@ -8,7 +8,7 @@ use serde_json::Value;
 use xshell::{Cmd, Shell, cmd};
 
 /// The prefix of the README's command that writes a report.
-pub const RUN_COMMAND: &str = "cargo run --release -- run";
+pub const RUN_COMMAND: &str = "cargo run -- run";
 
 pub fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("xtask is in the repository")
@@ -66,6 +66,21 @@ pub fn ensure_written(path: &Path) -> Result<()> {
     Ok(())
 }
 
+/// The CPU time of all child processes that have ended, and of theirs.
+#[cfg(unix)]
+pub fn cpu_seconds_of_children() -> Result<f64> {
+    use nix::sys::resource::{UsageWho, getrusage};
+    use nix::sys::time::TimeValLike;
+
+    let usage = getrusage(UsageWho::RUSAGE_CHILDREN)?;
+    Ok((usage.user_time() + usage.system_time()).num_microseconds() as f64 / 1e6)
+}
+
+#[cfg(not(unix))]
+pub fn cpu_seconds_of_children() -> Result<f64> {
+    anyhow::bail!("measuring CPU time requires Unix")
+}
+
 /// All files below a folder that have this extension.
 pub fn files_below(folder: &Path, extension: &str) -> Result<Vec<PathBuf>> {
     let mut files = Vec::new();
@@ -121,7 +136,7 @@ pub struct Library {
     pub dependencies: Vec<(String, Option<String>)>,
 }
 
-/// The libraries of the workspace in `folder`.
+/// The libraries of the workspace in `folder`, without its tooling.
 pub fn libraries(sh: &Shell, folder: &Path) -> Result<Vec<Library>> {
     let metadata =
         cmd!(sh, "cargo metadata --format-version 1 --no-deps --manifest-path {folder}/Cargo.toml");
@@ -146,6 +161,7 @@ pub fn libraries(sh: &Shell, folder: &Path) -> Result<Vec<Library>> {
         .as_array()
         .context("Cargo lists no packages")?
         .iter()
+        .filter(|package| package["name"] != "workspace-hack")
         .filter_map(library)
         .collect())
 }
