@@ -303,7 +303,7 @@ fn record(scenario: &Scenario, ending: Ending, looks: ReplicaSampler) -> Record 
             || lost_writes::acknowledged(&record.history.entries),
             |acked| acked.into_iter().map(to_tuple).collect::<Vec<_>>(),
         );
-        lost_writes::store(&mut record, acknowledged, &writes);
+        lost_writes::store_missing(&mut record, acknowledged, &writes);
     }
     record
 }

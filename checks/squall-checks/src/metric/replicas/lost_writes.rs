@@ -27,13 +27,17 @@ pub fn acknowledged(entries: &[Entry]) -> Vec<Write> {
     entries.iter().filter_map(write).collect()
 }
 
-pub fn store(record: &mut Record, acknowledged: Vec<Write>, survivors: &BTreeSet<(u32, u32)>) {
-    let lost = acknowledged.into_iter().filter(|(write, ..)| !survivors.contains(write));
+pub fn store(record: &mut Record, lost: impl Iterator<Item = Write>) {
     let measure = |(_, invoked, at): Write| {
         let value = i64::try_from(at.since(invoked).0).unwrap_or(i64::MAX);
         Measure { at, node: Peer::ENGINE, value }
     };
     record.measures.insert(MEASURE.to_string(), lost.map(measure).collect::<Vec<_>>());
+}
+
+/// Stores the acknowledged writes that are not among the survivors.
+pub fn store_missing(record: &mut Record, acknowledged: Vec<Write>, survivors: &BTreeSet<(u32, u32)>) {
+    store(record, acknowledged.into_iter().filter(|(write, ..)| !survivors.contains(write)));
 }
 
 /// Returns the invocation and acknowledgement time of each lost write, or `None` if the model does not report lost
@@ -48,7 +52,7 @@ pub(crate) fn stored(record: &Record) -> Option<Vec<(Time, Time)>> {
 mod tests {
     use sim_core::{Answer, Call, Entry, Operation, Outcome, Reason, Record, SimDuration, Time, Value};
 
-    use super::{acknowledged, store, stored};
+    use super::{acknowledged, store, store_missing, stored};
     use crate::consistency::weak::durability::check_run;
 
     #[test]
@@ -81,10 +85,10 @@ mod tests {
         assert_eq!(all.iter().map(|(id, ..)| *id).collect::<Vec<_>>(), [(3, 1), (3, 3), (4, 2)]);
         let mut record = Record::default();
         assert_eq!(stored(&record), None);
-        store(&mut record, all.clone(), &[(3, 1)].into());
+        store_missing(&mut record, all, &[(3, 1)].into());
         assert_eq!(stored(&record), Some(vec![(at(30), at(35)), (at(31), at(36))]));
         assert!(check_run(&record, SimDuration::secs(1)).is_fail(), "no look at replicas would show it");
-        store(&mut record, all, &[(3, 1), (3, 3), (4, 2)].into());
+        store(&mut record, std::iter::empty());
         assert!(!check_run(&record, SimDuration::secs(1)).is_fail());
     }
 }
