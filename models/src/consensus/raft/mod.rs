@@ -194,5 +194,12 @@ impl Model for Raft {
         committed_state::committed_state(&nodes.map(|(_, node)| node).collect::<Vec<_>>())
     }
 
+    /// The page's engine has no loop for each model, but it judges many seeds of Raft.
+    #[cfg(target_family = "wasm")]
+    const FAST: Option<crate::interface::Loop<Raft>> = Some(|world, until, invariants| match invariants {
+        Some(observer) => world.run(until, observer),
+        None => world.run(until, &mut ()),
+    });
+
     compile_here!();
 }
