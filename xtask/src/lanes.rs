@@ -66,7 +66,8 @@ pub fn run(jobs: &[Job], flags: &[&str]) -> Result<()> {
     }
     let left = jobs.iter().filter(|job| !is_in(&passed, &job.step)).map(|job| job.step.get_name());
     let left = Vec::from_iter(left).join(",");
-    let resume = [&["cargo xtask ci"], flags, &["--only", &left]].concat().join(" ");
+    let gate = if env::var_os("SQUALL_TEST_TOOLS").is_some() { ".ci/run" } else { "cargo xtask ci" };
+    let resume = [&[gate], flags, &["--only", &left]].concat().join(" ");
     result.with_context(|| format!("the gate failed; resume with: {resume}"))?;
     ensure!(left.is_empty(), "these steps wait for each other: {left}");
     Ok(())
