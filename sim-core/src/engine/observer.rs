@@ -123,7 +123,7 @@ pub trait Observer<N: EngineNode> {
     #[doc(hidden)]
     const WANTS_DETAILS: bool = Self::ACTIVE && !Self::NODES_ONLY;
 
-    /// Called before an event takes effect, if no observer of the run wants details.
+    /// Called before an event takes effect, if no observer of the run wants details. Requires `is_listening`.
     #[doc(hidden)]
     #[inline(always)]
     fn before_any(&mut self, at: Time) -> ControlFlow<Violation> {

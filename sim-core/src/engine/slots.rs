@@ -73,6 +73,7 @@ pub(super) trait AnySlots {
     /// Gives a timer a new arming number. Returns that number and the timer's deadline.
     fn rearm(&mut self, node: Peer, index: usize) -> (u32, Time);
     /// Moves the deadline of the node's next timer to `due`. Returns the new arming number and the timer's name.
+    /// A node that is down has no timers.
     fn advance_timer(&mut self, node: Peer, due: Time) -> Option<(u32, String)>;
 }
 
