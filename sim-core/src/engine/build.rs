@@ -17,12 +17,25 @@ use crate::engine::{ColdSlot, Core, Flow, Slot, World, prefetch};
 use crate::env::clock::Clock;
 use crate::env::cpu::Processor;
 use crate::env::network::Network;
+use crate::env::network::topology::Placement;
 use crate::env::random::{Purpose, Streams};
 use crate::faults::FaultSpec;
+use crate::faults::target::Names;
 use crate::nodes::context::ChanceFaults;
 use crate::nodes::dispatch::{EngineNode, NodeTraits};
+use crate::records::Record;
 use crate::types::peer::Peer;
 use crate::types::time::Time;
+
+/// The results of validating a configuration.
+struct Validated {
+    faults: Vec<FaultSpec>,
+    traits: NodeTraits,
+    streams: Streams,
+    placement: Placement,
+    names: Names,
+    record: Record,
+}
 
 impl<N: EngineNode> World<N> {
     /// Creates a simulation that has not started. [`World::run`] starts it.
@@ -43,11 +56,20 @@ impl<N: EngineNode> World<N> {
         faults: &[FaultSpec],
     ) -> Result<World<N>, ConfigError> {
         let (config, configs) = config.split();
-        let core = Core::new(config, faults, &|| N::manner(&configs[0]))?;
-        let slot = |node| Slot::new(core.streams.of(Purpose::Node, node), core.initial_hardware(node));
+        let validated = Validated::new(&config, faults, &|| N::manner(&configs[0]))?;
+        let mut slots = Vec::with_capacity(config.node_count() as usize);
+        for group in &config.groups {
+            let is_plain = group.processor.is_free() && group.clock.is_perfect();
+            for _ in 0..group.count {
+                let (streams, node) = (&validated.streams, Peer::node(slots.len() as u32));
+                let hardware = (!is_plain).then(|| Hardware::new(streams, node, &group.clock));
+                slots.push(Slot::new(streams.of(Purpose::Node, node), hardware));
+            }
+        }
         Ok(World {
-            slots: core.nodes().map(slot).collect(),
-            core,
+            // `Core` takes kilobytes. A function that cannot fail builds it in place.
+            core: Core::new(config, validated),
+            slots,
             configs,
             messages: Slab::default(),
             tasks: Slab::default(),
@@ -57,36 +79,49 @@ impl<N: EngineNode> World<N> {
     }
 }
 
-impl Core {
+impl Validated {
     /// Calls `traits` only for a valid configuration.
     fn new(
-        config: WorldConfig<()>,
+        config: &WorldConfig<()>,
         faults: &[FaultSpec],
         traits: &dyn Fn() -> NodeTraits,
-    ) -> Result<Core, ConfigError> {
+    ) -> Result<Validated, ConfigError> {
         let (faults, layout) = (config.fault_plan(faults), config.layout());
-        layout.validate(&faults)?;
+        let (placement, names) = layout.validate(&faults)?;
         let traits = traits();
         if let Some(vocabulary) = traits.words {
             vocabulary.check_fault_specs(&faults).map_err(|unknown| unknown.error)?;
         }
         let streams = Streams::new(config.seed);
-        let (placement, names, count) = (layout.placement()?, layout.names(), config.node_count());
-        let record = layout.record(config.seed, &names);
+        Ok(Validated {
+            record: layout.record(config.seed, &names),
+            faults,
+            traits,
+            streams,
+            placement,
+            names,
+        })
+    }
+}
+
+impl Core {
+    fn new(config: WorldConfig<()>, validated: Validated) -> Core {
+        let Validated { faults, traits, streams, placement, names, record } = validated;
+        let count = config.node_count();
         let mut cold_slots = Vec::with_capacity(count as usize);
         let mut groups = Vec::with_capacity(config.groups.len());
         for (index, group) in config.groups.into_iter().enumerate() {
             cold_slots
                 .extend((0..group.count).map(|_| ColdSlot { group: index as u16, ..ColdSlot::default() }));
             let free = group.processor.is_free();
-            groups.push(Group { processor: group.processor, free, disk: group.disk, clock: group.clock });
+            groups.push(Group { processor: group.processor, free, disk: group.disk });
         }
         let mut network = Network::new(config.network, placement, count);
         network.is_connected = traits.connected;
         let contacts = traits.first_contact..count - traits.managed_nodes;
         let mut clients = Clients::new(config.clients, config.schedule.stop_at, &contacts, &streams);
         clients.one_token = traits.one_token;
-        Ok(Core {
+        Core {
             now: Time::ZERO,
             end: Time::ZERO + config.schedule.end_at,
             until_limit_check: u64::MAX,
@@ -109,14 +144,7 @@ impl Core {
             counts: Counts::default(),
             limit_checker: None,
             node_traits: traits,
-        })
-    }
-
-    /// Returns the hardware of a node that needs it from the start.
-    #[inline]
-    fn initial_hardware(&self, node: Peer) -> Option<Hardware> {
-        let group = &self.groups[usize::from(self.cold_slots[node.index()].group)];
-        (!group.free || !group.clock.is_perfect()).then(|| Hardware::new(&self.streams, node, &group.clock))
+        }
     }
 
     /// The first step of [`AnyWorld::start`] schedules an event of the engine.

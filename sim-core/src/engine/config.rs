@@ -171,7 +171,7 @@ impl<C> WorldConfig<C> {
     /// # Errors
     /// Returns the path of the first invalid field and the reason.
     pub fn validate_with_faults(&self, faults: &[FaultSpec]) -> Result<(), ConfigError> {
-        self.layout().validate(&self.fault_plan(faults))
+        self.layout().validate(&self.fault_plan(faults)).map(drop)
     }
 
     /// Returns this configuration's faults, followed by `more`.

@@ -8,7 +8,6 @@ use crate::engine::event_encoding::Event;
 use crate::engine::injection::plan::Plan;
 use crate::engine::limits::LimitChecker;
 use crate::engine::queue::Queue;
-use crate::engine::shared_config::ClockConfig;
 use crate::engine::slots::ColdSlot;
 use crate::env::cpu::ProcessorConfig;
 use crate::env::disk::DiskConfig;
@@ -58,7 +57,6 @@ pub(super) struct Group {
     pub(super) processor: ProcessorConfig,
     pub(super) free: bool,
     pub(super) disk: DiskConfig,
-    pub(super) clock: ClockConfig,
 }
 
 /// Counters that change on every event. They are separate from the record to keep the hot path small.
@@ -100,12 +98,6 @@ impl Core {
         self.counts.events = self.counts.events.wrapping_add(1);
         let what = (u64::from(kind as u8) << 32) | u64::from(target.raw());
         self.counts.fingerprint.absorb([self.now.0, tie, what, content]);
-    }
-
-    /// Calls [`Core::hash_event`] in one copy of its code, for the events that every operation of a client has.
-    #[inline(never)]
-    pub(super) fn hash_client_event(&mut self, tie: u64, kind: Kind, target: Peer, content: u64) {
-        self.hash_event(tie, kind, target, content);
     }
 }
 

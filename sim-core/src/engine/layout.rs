@@ -99,7 +99,7 @@ impl Layout<'_> {
     }
 
     /// Assigns nodes and clients to zones.
-    pub(super) fn placement(&self) -> Result<Placement, ConfigError> {
+    fn placement(&self) -> Result<Placement, ConfigError> {
         let Some(topology) = &self.network.topology else { return Ok(Placement::flat()) };
         let count = topology.zone_names().len() as u16;
         let mut nodes = Vec::new();
@@ -126,7 +126,8 @@ impl Layout<'_> {
     }
 
     /// Validates the whole configuration.
-    pub(super) fn validate(&self, faults: &[FaultSpec]) -> Result<(), ConfigError> {
+    /// Returns the placement and the names, which validation computes anyway.
+    pub(super) fn validate(&self, faults: &[FaultSpec]) -> Result<(Placement, Names), ConfigError> {
         let fail = |path: String| move |message: String| ConfigError { path, message };
         if self.node_count() == 0 {
             return Err(fail("groups".into())("a cluster has at least one node".into()));
@@ -145,7 +146,7 @@ impl Layout<'_> {
         if let Some(topology) = &self.network.topology {
             topology.validate().map_err(fail("network.topology".into()))?;
         }
-        self.placement()?;
+        let placement = self.placement()?;
         for (i, clients) in self.clients.iter().enumerate() {
             let at = |field: &str| format!("clients[{i}].{field}");
             clients.mix.validate().map_err(fail(at("workload")))?;
@@ -178,7 +179,7 @@ impl Layout<'_> {
                 "the run must not end before faults heal or before clients stop".into(),
             ));
         }
-        Ok(())
+        Ok((placement, names))
     }
 }
 

@@ -192,14 +192,18 @@ impl<N: EngineNode> World<N> {
         }));
         self.core.until_limit_check = step;
     }
+
+    #[cold]
+    #[inline(never)]
+    pub(super) fn check_limits(&mut self) -> Flow {
+        self.core.check_limits(self.messages.len(), self.tasks.len())
+    }
 }
 
 impl Core {
     /// Checks the limits, and breaks with a violation if the run has reached one. `messages` and `tasks` count
     /// those in flight.
-    #[cold]
-    #[inline(never)]
-    pub(super) fn check_limits(&mut self, messages: usize, tasks: usize) -> Flow {
+    fn check_limits(&mut self, messages: usize, tasks: usize) -> Flow {
         self.until_limit_check = u64::MAX;
         let Some(mut watch) = self.limit_checker.take() else { return ControlFlow::Continue(()) };
         let reached = watch.check(self, messages, tasks);

@@ -232,7 +232,7 @@ impl<N: EngineNode> World<N> {
             self.core.now = entry.at;
             self.core.until_limit_check = self.core.until_limit_check.wrapping_sub(1);
             if self.core.until_limit_check == 0 {
-                self.core.check_limits(self.messages.len(), self.tasks.len())?;
+                self.check_limits()?;
             }
             let (tie, slot) = (entry.tie, entry.slot);
             self.link(observer, CausalLink::Arrives(tie));
@@ -253,7 +253,7 @@ impl<N: EngineNode> World<N> {
     }
 
     /// Dispatches a queue entry that is neither a message nor a timer.
-    #[inline(never)]
+    #[inline(always)]
     fn dispatch_other<O: Observer<N>>(
         &mut self,
         tie: u64,
@@ -271,7 +271,7 @@ impl<N: EngineNode> World<N> {
         }
     }
 
-    #[inline]
+    #[inline(never)]
     fn dispatch_event<O: Observer<N>>(&mut self, tie: u64, slot: u32, observer: &mut O) -> Flow {
         match self.core.events.take(slot) {
             Event::Done { node, boot, slot } => self.finish_task(node, boot, slot, observer),

@@ -163,7 +163,7 @@ impl Core {
     /// Invokes a client's next operation.
     fn invoke_operation(&mut self, tie: u64, client: usize, observer: &mut AnyObserver<'_>) -> Flow {
         let (number, operation, level) = self.clients.next_operation(client, &self.record.history.entries);
-        self.hash_client_event(tie, Kind::Client, Peer::client(client as u32), content_hash(&operation));
+        self.hash_event(tie, Kind::Client, Peer::client(client as u32), content_hash(&operation));
         if self.clients.is_open_loop(client) {
             self.schedule_invocation(client);
         }

@@ -37,7 +37,7 @@ impl Core {
             );
         }
         self.network.counts.delivered += 1;
-        self.hash_client_event(tie, Kind::Reply, id.client, content);
+        self.hash_event(tie, Kind::Reply, id.client, content);
         let (client, process) = self.clients.owner(id.process);
         let Some(op) = self.clients.op(client, process, id.serial) else { return ControlFlow::Continue(()) };
         if op.tokens.is_some() {
