@@ -207,7 +207,13 @@ impl<N: EngineNode> World<N> {
         if self.core.is_stopped {
             return observer::stop(self.core.now);
         }
-        let flow = self.run_inner(until, observer);
+        let mut flow = ControlFlow::Continue(());
+        if !self.core.has_started() {
+            flow = self.erased(observer, |world| world.start());
+        }
+        if flow.is_continue() {
+            flow = self.run_inner(until, observer);
+        }
         match &flow {
             ControlFlow::Break(_) if observer.has_stopped() => self.core.is_stopped = true,
             ControlFlow::Break(violation) => self.core.record.violation = Some(violation.clone()),
@@ -216,10 +222,9 @@ impl<N: EngineNode> World<N> {
         flow
     }
 
+    /// The event loop. In a function of its own, it keeps more of its values in registers.
+    #[inline(never)]
     fn run_inner<O: Observer<N>>(&mut self, until: Time, observer: &mut O) -> Flow {
-        if !self.core.has_started() {
-            self.erased(observer, |world| world.start())?;
-        }
         loop {
             let Some(entry) = self.core.queue.pop_soon(until) else {
                 if !self.core.queue.advance(until) {
