@@ -222,8 +222,6 @@ impl<N: EngineNode> World<N> {
         flow
     }
 
-    /// The event loop. In a function of its own, it keeps more of its values in registers.
-    #[inline(never)]
     fn run_inner<O: Observer<N>>(&mut self, until: Time, observer: &mut O) -> Flow {
         loop {
             let Some(entry) = self.core.queue.pop_soon(until) else {
@@ -258,7 +256,7 @@ impl<N: EngineNode> World<N> {
     }
 
     /// Dispatches a queue entry that is neither a message nor a timer.
-    #[inline(always)]
+    #[inline(never)]
     fn dispatch_other<O: Observer<N>>(
         &mut self,
         tie: u64,
@@ -276,7 +274,7 @@ impl<N: EngineNode> World<N> {
         }
     }
 
-    #[inline(never)]
+    #[inline]
     fn dispatch_event<O: Observer<N>>(&mut self, tie: u64, slot: u32, observer: &mut O) -> Flow {
         match self.core.events.take(slot) {
             Event::Done { node, boot, slot } => self.finish_task(node, boot, slot, observer),

@@ -117,7 +117,6 @@ impl<N: EngineNode> World<N> {
         ControlFlow::Continue(())
     }
 
-    #[inline(never)]
     pub(in crate::engine) fn request_arrives<O: Observer<N>>(
         &mut self,
         tie: u64,
@@ -167,7 +166,6 @@ impl<N: EngineNode> World<N> {
         self.deliver_as(node, timer, observer, NodeInput::Timer, N::handle_timer)
     }
 
-    #[inline(never)]
     pub(in crate::engine) fn synced<O: Observer<N>>(
         &mut self,
         tie: u64,
