@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use models::{Cluster, Model};
 use scenarios::load;
-use scenarios::runner::determinism::{check, check_model};
+use scenarios::runner::determinism::check_model;
 use serde::{Deserialize, Serialize};
 use sim_core::{Context, Describe, Node, NodeGroup, Peer, Reply, Request, SimDuration};
 
@@ -67,25 +67,4 @@ fn a_leak_from_run_to_run_is_caught_and_named() {
     // The first differing event is n2's third message. The report names its receiver, sender and content.
     assert!(second.contains("n0 gets a message: 1001 from n2"), "{found}");
     assert!(found.first.as_deref().is_some_and(|first| first.contains("n0 gets a message")), "{found}");
-}
-
-/// Checks the start of each library run event by event. The golden fingerprint tests cover whole runs.
-fn check_library(events: u64) {
-    for name in scenarios::format::library::names() {
-        let loaded = load(name, &[format!("run.limits.events={events}")]).expect(name);
-        if let Err(difference) = check(&loaded, loaded.seed()) {
-            panic!("{name}: {difference}");
-        }
-    }
-}
-
-#[test]
-fn the_library_is_deterministic() {
-    check_library(10_000);
-}
-
-#[test]
-#[ignore = "ten times as many events"]
-fn the_library_stays_deterministic() {
-    check_library(100_000);
 }

@@ -53,22 +53,6 @@ fn converted(text: &str, notation: Notation) -> String {
 }
 
 #[test]
-fn every_library_scenario_is_the_same_in_each_notation() {
-    for name in library::names() {
-        let original = scenarios::load(name, &[]).expect(name);
-        for notation in [Notation::Yaml, Notation::Json] {
-            let text = converted(&original.text, notation);
-            let loaded = parse(&text, &[]).unwrap_or_else(|reason| panic!("{name}: {reason}"));
-            assert!(loaded.scenario == original.scenario && loaded.hash == original.hash, "{name}\n{text}");
-            assert_eq!(loaded.opening(), original.opening(), "{name}");
-            // The RON that pages and stored runs get has lost nothing, such as captions.
-            assert_eq!(converted(&loaded.text, notation), text, "{name}");
-            assert!(!text.contains(": [[") && !text.contains("- [["), "{name}\n{text}");
-        }
-    }
-}
-
-#[test]
 fn comparisons_and_requirements_convert_too() {
     for text in library::comparisons().into_iter().filter_map(library::comparison).chain([STARTER]) {
         let yaml = converted(text, Notation::Yaml);

@@ -3,6 +3,7 @@
 use crate::common::{code, err, folder, json, out, squall};
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
 fn a_starter_file_leads_to_an_answer_and_to_a_comparison() {
     let dir = folder("advise");
     let (file, designs) = (dir.join("store.ron"), dir.join("designs"));

@@ -262,6 +262,7 @@ fn messages_are_told_in_their_protocols_words() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
 fn everything_that_is_listed_can_be_explained() {
     for kind in ["models", "faults", "checks", "scenarios", "metrics", "fields"] {
         let listed = json(&squall(&["list", kind, "--json"]));

@@ -54,6 +54,7 @@ fn mean_ms(time: &Value) -> f64 {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
 fn ten_library_graphs_import_to_themselves() {
     let names = [
         ("split", None),
@@ -117,6 +118,7 @@ fn recording(rate: u32, pool: u32) -> PathBuf {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
 fn one_recording_of_a_real_application_predicts_the_others() {
     let dir = folder("import/application");
     let (_, scenario) = import(&[&recording(40, 4)], &dir);
@@ -224,6 +226,7 @@ fn corpus() -> Option<PathBuf> {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
 fn public_files_import_with_the_counts_of_their_index() {
     let (Some(corpus), dir) = (corpus(), folder("import/corpus")) else { return };
     for line in std::fs::read_to_string(corpus.join("index.tsv")).unwrap().lines().skip(1) {
@@ -247,6 +250,7 @@ fn public_files_import_with_the_counts_of_their_index() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
 fn the_public_hotel_traces_match_at_their_own_load() {
     let (Some(corpus), dir) = (corpus(), folder("import/hotel")) else { return };
     for traces in ["jaeger/hotel-load25.json.gz", "jaeger/hotel-load50.json.gz"].map(|file| corpus.join(file))

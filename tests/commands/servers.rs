@@ -204,6 +204,7 @@ fn the_example_survives_one_power_loss_and_with_syncs_all() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
 fn the_built_in_clients_run_every_workload() {
     let Some(project) = Project::new("workloads") else { return };
     let always = r#"model.Servers.groups[0].files={"redis.conf":"appendfsync always"}"#;

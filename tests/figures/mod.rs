@@ -1,4 +1,5 @@
-//! Reproductions of published figures, over many seeds: `cargo test --release --test figures -- --ignored`.
+//! Reproductions of published figures, over many seeds: `cargo test --release --test figures -- --include-ignored`.
 
+mod gossip;
 mod quorum;
 mod raft;

@@ -57,6 +57,7 @@ fn mistakes_in_overrides_are_named() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
 fn huge_files_get_short_errors() {
     let huge = |part: &str| part.repeat(1 << 20);
     let commands = ["run", "compare", "advise", "replay", "check"];
@@ -72,6 +73,7 @@ fn huge_files_get_short_errors() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
 fn arguments_get_short_errors_that_name_lookalikes() {
     for huge in ["x".repeat(20_000), "x\n".repeat(10_000)] {
         check(&["run", "raft/healthy", "--set", &format!("cluster.nodes={huge}")], "whole number");

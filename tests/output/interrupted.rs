@@ -33,7 +33,7 @@ fn is_kept(dir: &Path, option: &str) {
             "{message}"
         );
     }
-    let again = squall(&["replay", text(dir)]);
+    let again = squall(&["replay", text(dir), "--from", "100000s"]);
     let message = err(&again);
     assert!(code(&again) == 1 && message.contains("matches the stored one"), "{message}");
     assert!(message.contains("limit: stopped at"), "{message}");

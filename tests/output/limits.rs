@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use crate::common::{code, err, folder, squall};
+use crate::common::{code, err, folder, out, squall};
 
 fn json(arguments: &[&str]) -> (serde_json::Value, i32) {
     let output = squall(arguments);
@@ -70,8 +70,8 @@ fn studies_of_worlds_that_a_limit_ended_name_it() {
 #[test]
 fn a_fault_that_triggers_itself_at_one_instant_ends() {
     let faults = "faults=[(when:On(event:Boots,times:4000000000),target:Cause,fault:Restart)]";
-    let (run, _) = json(&["run", "raft/healthy", "--set", faults, "--json"]);
-    assert!(limit(&run).contains("simulated time does not advance"), "{}", limit(&run));
+    let text = out(&squall(&["run", "raft/healthy", "--set", faults]));
+    assert!(text.contains("simulated time does not advance"), "{text}");
 }
 
 /// Covers maximum values of numeric types, and clusters too large for any machine.

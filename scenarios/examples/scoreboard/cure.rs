@@ -1,5 +1,5 @@
 //! Searches for a known bug from the library, and decides whether its documented fix makes a failing run pass.
-//! `tests/studies/museum.rs` shares this file.
+//! The root's `tests/sweeps/museum.rs` shares this file.
 
 use std::cell::LazyCell;
 use std::fmt;

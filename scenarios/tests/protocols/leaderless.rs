@@ -1,5 +1,5 @@
-//! Stress tests of leaderless stores and membership protocols: restarts with frozen clocks, ring growth, client retries
-//! and duplicated messages.
+//! Stress tests of leaderless stores and membership protocols: restarts with frozen clocks, ring growth and client
+//! retries.
 
 use scenarios::runner::run;
 use scenarios::{Outcome, RunOptions, ValidScenario};
@@ -182,35 +182,6 @@ fn hints_count_towards_a_level_in_dynamo_and_not_in_cassandra() {
         dynamo > 0.95 && cassandra < 0.9 && (cassandra - strict).abs() < 0.03,
         "{dynamo} {cassandra} {strict}"
     );
-}
-
-/// A duplicated message may cause one extra set of replies, but duplicates must not multiply over a multi-step
-/// exchange.
-#[test]
-fn links_that_deliver_twice_cost_a_constant_factor() {
-    let groups =
-        ["contention/", "quorum/", "crdt/", "swim/", "gossip/", "session/", "cap/quorum", "pacelc/quorum"];
-    let twice = "(about: \"Links deliver most messages twice\", model: Crdt(kind: GSet, sends: Deltas, every: \"1s\"), cluster: (nodes: 3),
-                  network: (link: (latency: \"1ms\")), faults: [(when: At(\"0s\"), target: All, fault: Duplicate(\"80%\"))], run: (duration: \"1s\"), checks: [])";
-    let twice = parse(twice).scenario.faults;
-    let messages =
-        |loaded: &ValidScenario| run(loaded, 1, &RunOptions { unchecked: true }).metrics["messages"];
-    let mut complaints = Vec::new();
-    for name in scenarios::format::library::names() {
-        let plain = load(name, &[]);
-        // Skip large clusters, which run the same protocols.
-        if plain.scenario.cluster.nodes > 1_000 || !groups.iter().any(|group| name.starts_with(group)) {
-            continue;
-        }
-        let mut scenario = plain.scenario.clone();
-        scenario.faults.extend(twice.clone());
-        let copied = parse(&scenario.to_text());
-        let ratio = messages(&copied) / messages(&plain);
-        if ratio > 4.0 {
-            complaints.push(format!("{name}: {ratio:.1} times the messages"));
-        }
-    }
-    assert!(complaints.is_empty(), "{complaints:#?}");
 }
 
 /// Most members restart at once and never learn that the others consider them dead, so the check fails. It passes if

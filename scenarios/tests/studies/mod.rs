@@ -4,8 +4,6 @@ mod advise;
 mod causes;
 mod deadlines;
 mod hunting;
-mod knobs;
-mod museum;
 mod outage_stories;
 mod pairing;
 mod shrinking;

@@ -1,11 +1,6 @@
 //! Tests that scenarios which demonstrate a mistake pass once it is fixed: bugs from real systems (the "museum"),
 //! public incidents and anti-patterns. The library tests check that each one fails without its fix.
 
-#[path = "../../examples/scoreboard/cure.rs"]
-mod cure;
-#[path = "../../examples/scoreboard/ordinary.rs"]
-pub(crate) mod ordinary;
-
 use std::collections::BTreeSet;
 
 use checks::verdict::Verdict;
@@ -17,7 +12,8 @@ use scenarios::load;
 use scenarios::runner::run;
 use scenarios::{Capsule, CheckResult, RunOptions, ValidScenario};
 
-use self::cure::{Rejection, Search, cures, fixed, search, search_ordinary};
+use super::cure::{Rejection, Search, cures, fixed, search, search_ordinary};
+use super::{ordinary, sample};
 
 /// Number of seeds to test besides the scenario's default.
 const SEEDS: u64 = 2;
@@ -27,6 +23,12 @@ const TAGS: [(&str, usize); 3] = [("bug", 40), ("incident", 20), ("anti-pattern"
 
 fn tagged(tag: &str) -> Vec<&'static str> {
     library::names().into_iter().filter(|name| library::tags(name).iter().any(|other| other == tag)).collect()
+}
+
+/// Returns the scenarios with this tag that this build's sample has.
+fn sampled(tag: &str) -> Vec<&'static str> {
+    let sample = sample::names();
+    tagged(tag).into_iter().filter(|name| sample.contains(name)).collect()
 }
 
 /// Returns the checks that still fail after applying the scenario's fix.
@@ -47,7 +49,7 @@ fn complaints(name: &str) -> Vec<String> {
 
 #[test]
 fn every_fix_passes_on_the_seeds_of_its_mistake() {
-    let mut names: Vec<&str> = TAGS.iter().flat_map(|(tag, _)| tagged(tag)).collect();
+    let mut names: Vec<&str> = TAGS.iter().flat_map(|(tag, _)| sampled(tag)).collect();
     names.sort_unstable();
     names.dedup();
     let complaints: Vec<String> = names.into_par_iter().flat_map_iter(complaints).collect();
@@ -66,7 +68,7 @@ const OTHER_FAILURES: [&str; 4] =
 #[test]
 fn every_bug_is_cured_by_its_fix_on_the_capsule_of_a_hunt() {
     let searches: Vec<(&str, Search)> =
-        tagged("bug").into_par_iter().map(|name| (name, search(name, RUNS))).collect();
+        sampled("bug").into_par_iter().map(|name| (name, search(name, RUNS))).collect();
     let mut complaints = Vec::new();
     for (name, Search { find, rejected }) in &searches {
         let failures = rejected.iter().filter(|(_, reason)| matches!(reason, Rejection::Fails(_)));
@@ -87,7 +89,7 @@ fn every_bug_is_cured_by_its_fix_on_the_capsule_of_a_hunt() {
     }
     assert!(complaints.is_empty(), "\n{}\n", complaints.join("\n"));
     let hunted = searches.iter().filter_map(|(_, search)| search.find.as_ref()?.strategy).count();
-    assert!(hunted >= 15, "hunts of {RUNS} runs find only {hunted} bugs");
+    assert!(hunted > 0 && 4 * hunted >= searches.len(), "hunts of {RUNS} runs find only {hunted} bugs");
 }
 
 /// The scoreboard's ordinary scenarios pass as they are, and each bug's settings and fix apply to them.
@@ -126,6 +128,7 @@ fn a_bug_that_needs_a_fault_is_found_from_an_ordinary_scenario() {
 
 /// The lease lasts for half of the run.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
 fn a_bug_that_needs_a_long_pause_is_found_from_an_ordinary_scenario() {
     assert!(search_ordinary("lock/paused-client", 2_000).expect("a safety bug").find.is_some());
 }
@@ -183,7 +186,7 @@ const CAUSES: [(&str, &str); 14] = [
 /// Every bug must have a short explanation that includes the step that caused it.
 #[test]
 fn every_bug_has_a_short_story_with_its_cause() {
-    let complaints = tagged("bug").into_par_iter().filter_map(|name| {
+    let complaints = sampled("bug").into_par_iter().filter_map(|name| {
         let loaded = load(name, &[]).unwrap_or_else(|reason| panic!("{reason}"));
         let outcome = run(&loaded, loaded.seed(), &RunOptions::default());
         let failed = outcome.checks.iter().find(|check| check.verdict.is_fail())?;

@@ -2,12 +2,9 @@
 //!
 //! Each scenario gets a budget of events, so cheap scenarios run with many seeds and expensive ones with few. The
 //! golden files give each run's event count and already cover seeds 1 to 3. The full campaign takes about an hour of
-//! CPU time: `cargo test --release --test library_seeds -- --ignored`.
-//!
-//! A debug build has smaller budgets than a release build. The gate runs both.
+//! CPU time: `cargo test --release --test sweeps many_seeds -- --ignored`.
 
 use std::ops::RangeInclusive;
-use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
 use scenarios::campaigns::Campaign;
@@ -17,6 +14,8 @@ use scenarios::format::schema::{CheckSpec, Expect};
 use scenarios::runner::run;
 use scenarios::studies::explore::{SeedSummary, explore};
 use scenarios::{Exploration, RunOptions, ValidScenario, load};
+
+use super::sample;
 
 /// The first seed after those of the golden files.
 const FIRST_SEED: u64 = 4;
@@ -31,10 +30,7 @@ const DEFAULT_SEED_BUDGET: u64 = if cfg!(debug_assertions) { 50_000 } else { u64
 /// Returns the number of events in the scenario's run with seed 1, from its golden file. Adds one event per node,
 /// because for a huge cluster the golden file counts only the start of the run.
 fn cost(name: &str, loaded: &ValidScenario) -> u64 {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/golden/{name}.txt"));
-    let golden = std::fs::read_to_string(path).expect("a golden file");
-    let events: Option<u64> = golden.split_whitespace().nth(2).and_then(|events| events.parse().ok());
-    events.expect("a number of events") + u64::from(loaded.scenario.cluster.nodes)
+    sample::events(name) + u64::from(loaded.scenario.cluster.nodes)
 }
 
 /// Runs each scenario with as many seeds as fit into `budget` events, within `bounds`.

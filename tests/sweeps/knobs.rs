@@ -5,9 +5,10 @@ use std::sync::atomic::AtomicBool;
 use scenarios::load;
 use scenarios::studies::hunt::{ROUND, hunt};
 
-use super::museum::ordinary;
+use super::ordinary;
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
 fn sound_scenarios_stay_sound_while_a_hunt_varies_their_settings() {
     let of_models = ["LockService", "PartitionedLog", "Replication", "TaskQueue", "Transactions"];
     let of_library = ["product/etcd", "quorum/abd", "raft/lease-clock-drift-bounded"];

@@ -1,0 +1,26 @@
+//! Chooses the scenarios of a sweep by their cost.
+
+use std::path::Path;
+
+use scenarios::format::library;
+
+/// The number of events in the longest run of a debug build's sample.
+const EVENTS_MAX: u64 = if cfg!(debug_assertions) { 20_000 } else { u64::MAX };
+
+/// Returns the number of events in the scenario's run with seed 1, from its golden file.
+pub fn events(name: &str) -> u64 {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/golden/{name}.txt"));
+    let golden = std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    golden.split_whitespace().nth(2).and_then(|events| events.parse().ok()).expect("a number of events")
+}
+
+/// Returns all scenarios of the library in a release build, and those with short runs in a debug build.
+pub fn names() -> Vec<&'static str> {
+    library::names().into_iter().filter(|name| events(name) <= EVENTS_MAX).collect()
+}
+
+#[test]
+fn a_release_build_takes_every_scenario_and_a_debug_build_a_quarter_or_more() {
+    let (taken, all) = (names().len(), library::names().len());
+    assert!(if cfg!(debug_assertions) { 4 * taken >= all } else { taken == all }, "{taken} of {all}");
+}
