@@ -14,6 +14,7 @@ use models::{Cluster, Model as _, Raft};
 use sim_core::clients::retry::{Backoff, RetryConfig};
 use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
 use sim_core::faults::FaultLine;
+use sim_core::nodes::erased::{AnyConfig, AnyNode};
 use sim_core::{
     ClientConfig, ClockConfig, Crash, DiskConfig, Distribution, Fault, LinkConfig, Load, PartitionShape,
     ProcessorConfig, Rate, Ratio, Record, Routing, SimDuration, Target, Time, Trigger, WorkloadConfig, World,
@@ -135,7 +136,7 @@ pub fn chaos() -> Vec<FaultLine> {
 }
 
 /// Runs `config` to the end while checking Raft's invariants.
-pub fn run(config: Config) -> Record {
+pub fn run(mut config: Config) -> Record {
     let end = Time::ZERO + config.schedule.end_at;
     let raft = config.groups[0].config.raft.clone();
     let cluster = Cluster {
@@ -145,9 +146,10 @@ pub fn run(config: Config) -> Record {
         clock: ClockConfig::default(),
         places: Vec::new(),
     };
-    let mut invariants = raft.invariants(&cluster);
-    let mut world: World<RaftNode> = World::new(config).expect("a sound configuration");
-    let _ = world.run(end, &mut invariants);
+    // The loop of type-erased nodes is compiled in the engine, so it is optimised in every profile.
+    let groups = AnyConfig::groups::<RaftNode>(std::mem::take(&mut config.groups));
+    let mut world: World<AnyNode> = World::new(config.with_groups(groups)).expect("a sound configuration");
+    let _ = world.run_erased(end, Some(&mut *raft.runnable().erased_invariants(&cluster)));
     world.finish()
 }
 

@@ -136,6 +136,8 @@ fn wrong_reads_and_lost_sessions_are_found() {
     let forgetful = |seed| {
         let mut config = cluster(Raft { sessions: false, ..Raft::default() }, 3, seed, chaos());
         config.clients[0].mix.operations = vec![(OperationKind::Append, 1.0), (OperationKind::Read, 1.0)];
+        // The checker's states hold the appended lists, so long lists would take it most of the test's time.
+        config.clients[0].mix.keys = 50;
         config
     };
     assert!(found(20, forgetful) > 10);

@@ -1,6 +1,6 @@
 //! Benchmark that sends a million requests through a chain of ten services:
-//! `cargo run --release -p squall-models --example bench_service`. Add `-- N` for N thousand requests. It prints only
-//! counts; use the shell's `time` to time it.
+//! `cargo bench -p squall-models --bench service`. Add `-- N` for N thousand requests. It prints only counts; use
+//! the shell's `time` to time it.
 
 use models::services::config::{Edge, ServiceSpec, Step};
 use models::{Cluster, Model, Service};
@@ -62,7 +62,7 @@ fn main() {
         levels: Default::default(),
     }];
     let link = LinkConfig::with_latency(Distribution::Fixed(SimDuration::us(100)));
-    let tenths: u64 = std::env::args().nth(1).and_then(|n| n.parse().ok()).unwrap_or(1000);
+    let tenths: u64 = std::env::args().find_map(|n| n.parse().ok()).unwrap_or(1000);
     let stop_at = SimDuration::ms(100 * tenths);
     let end_at = stop_at + SimDuration::secs(1);
     let config = WorldConfig {
