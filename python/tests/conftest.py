@@ -7,11 +7,6 @@ from pathlib import Path
 import pytest
 
 
-def pytest_configure(config: pytest.Config) -> None:
-    """Lists the skipped tests in the summary, as `-rs` does."""
-    config.option.reportchars += "s"
-
-
 @pytest.fixture(autouse=True)
 def _leaves_no_temporary_files(
     tmp_path: Path, tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.MonkeyPatch

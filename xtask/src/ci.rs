@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use clap::{Args, ValueEnum};
 use xshell::{Shell, cmd};
 
@@ -24,8 +24,8 @@ pub struct Options {
 /// The steps of `--quick`. They need no tool but Rust.
 const QUICK: [Step; 3] = [Step::Fmt, Step::Clippy, Step::Test];
 
-/// The steps, in the order in which they start when several are ready. Long chains of steps come first, so that
-/// short steps fill both lanes at the end.
+/// The steps, in the order in which they start when several are ready. Long chains of steps come first. Steps that
+/// wait for other programs run beside the tests, and the last ones keep both cores busy.
 #[derive(Clone, Copy, PartialEq, ValueEnum)]
 enum Step {
     /// The player's engine
@@ -46,8 +46,8 @@ enum Step {
     Readme,
     /// The README's test command, which includes the golden fingerprints
     Test,
-    /// Packages, examples, new crates, released programs and paths, and a dependency by git
-    Outside,
+    /// Lints of the Python package, and its tests and example notebook from an installed wheel
+    Wheel,
     /// Jobs on a real Slurm that loses a node
     Cluster,
     /// Exports in the parsers of other tools
@@ -62,18 +62,18 @@ enum Step {
     Servers,
     /// The player in a browser
     Browser,
-    /// Code size, instructions and peak memory against their baseline, and the answers of the peers
-    Speed,
     /// Commands and stored data of the released commits, with a sample of their scenarios
     Commands,
-    /// Golden fingerprints and expected results of the library, in the release build
+    /// Packages, examples, new crates, released programs and paths, and a dependency by git
+    Outside,
+    /// Formatting, lints and tests of the benchmarks
+    Bench,
+    /// Code size, instructions and peak memory against their baseline, and the answers of the peers
+    Speed,
+    /// The root's tests in the release build, with all golden fingerprints, the whole library and the long tests
     Golden,
     /// Reproduction of published results, over many seeds
     Figures,
-    /// Lints of the Python package, and its tests and example notebook from an installed wheel
-    Wheel,
-    /// Formatting, lints and tests of the benchmarks
-    Bench,
 }
 
 pub fn run(sh: &Shell, options: &Options) -> Result<()> {
@@ -109,16 +109,15 @@ impl Step {
             Step::Readme => &[Step::Engine, Step::Doc],
             Step::Test => &[Step::Readme],
             Step::Install | Step::Outside => &[Step::Engine],
-            // All others run the release build.
-            _ => &[Step::Install],
+            Step::Wheel => &[Step::Install],
+            // All others run the release binary, which maturin moves while it packs the wheel.
+            _ => &[Step::Wheel],
         }
     }
 
     /// Whether this step waits for `other`, directly or through a third.
     fn follows(self, other: Step) -> bool {
-        // Maturin runs Cargo, which may replace the release binary.
-        let shares_binary = self == Step::Wheel && other != self && other.needs().contains(&Step::Install);
-        shares_binary || self.needs().iter().any(|&need| need == other || need.follows(other))
+        self.needs().iter().any(|&need| need == other || need.follows(other))
     }
 
     fn run(self, sh: &Shell) -> Result<()> {
@@ -131,7 +130,9 @@ impl Step {
             Step::Scripts => scripts::run(sh)?,
             Step::Features => check_features(sh)?,
             Step::Test => project::bash(sh, &project::readme_command("cargo test")?).run()?,
-            Step::Figures => cmd!(sh, "cargo test --release --locked --test figures -- --ignored").run()?,
+            Step::Figures => {
+                cmd!(sh, "cargo test --release --locked --test all figures:: -- --ignored").run()?
+            }
             Step::Bench => check_benchmarks(sh)?,
             Step::Doc => cmd!(sh, "cargo doc --workspace --no-deps --locked")
                 .env("RUSTDOCFLAGS", "-D warnings")
@@ -144,9 +145,7 @@ impl Step {
             Step::Readers => readers::run(sh, &squall()?)?,
             Step::Editor => editor::run(sh, &squall()?)?,
             Step::Cluster => cluster::run(sh, &squall()?)?,
-            Step::Golden => {
-                cmd!(sh, "cargo test --release --locked --test golden --test library_seeds").run()?
-            }
+            Step::Golden => cmd!(sh, "cargo test --release --locked --test all").run()?,
             Step::Products => check_products(sh, &squall()?)?,
             Step::Nodes => nodes::run(sh, &squall()?, &nodes::Options::quick())?,
             Step::Servers => servers::run(sh, &squall()?, &servers::Options::quick())?,
@@ -158,15 +157,23 @@ impl Step {
     }
 }
 
-/// Lints the library without features and with each one alone, and squall-tokio with all of its own.
+/// No set has two families, unless one requires the other. The empty set has all code for absent features.
+const FEATURE_SETS: [&str; 6] =
+    ["cli,consensus", "reports,stores", "programs,epidemic", "messaging", "coordination", "services"];
+
+/// Lints the library without features and squall-tokio with all of its own, and type-checks each family alone.
 fn check_features(sh: &Shell) -> Result<()> {
-    let features =
-        "cli reports consensus stores epidemic messaging coordination services programs".split(' ');
-    for feature in std::iter::once("").chain(features) {
-        cmd!(sh, "cargo clippy --lib --locked --no-default-features --features={feature} -- -D warnings")
-            .run()?;
+    cmd!(sh, "cargo clippy --lib --locked --no-default-features -- -D warnings").run()?;
+    for features in FEATURE_SETS {
+        let check =
+            cmd!(sh, "cargo check --quiet --lib --locked --no-default-features --features {features}");
+        println!("$ {check}");
+        let output = check.ignore_status().output()?;
+        let warnings = String::from_utf8_lossy(&output.stderr);
+        ensure!(output.status.success() && warnings.is_empty(), "features {features}:\n{warnings}");
     }
-    Ok(cmd!(sh, "cargo clippy --package squall-tokio --all-features --locked -- -D warnings").run()?)
+    Ok(cmd!(sh, "cargo clippy --package squall-tokio --all-features --no-deps --locked -- -D warnings")
+        .run()?)
 }
 
 fn check_benchmarks(sh: &Shell) -> Result<()> {

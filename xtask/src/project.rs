@@ -104,9 +104,18 @@ pub fn dev_profile(manifest: &Path) -> Result<String> {
 
 /// Creates a Python environment with these packages in `folder`, and returns the folder of its programs.
 pub fn python_environment(sh: &Shell, folder: &Path, packages: &[&str]) -> Result<PathBuf> {
-    cmd!(sh, "python3 -m venv {folder}/venv").run()?;
-    cmd!(sh, "{folder}/venv/bin/pip install --quiet --disable-pip-version-check {packages...}").run()?;
-    Ok(folder.join("venv/bin"))
+    cmd!(sh, "python3 -m venv --without-pip {folder}/venv").run()?;
+    let programs = folder.join("venv/bin");
+    pip_install(sh, &programs).args(packages).run()?;
+    Ok(programs)
+}
+
+/// Installs into the environment with these programs. The environment is used once, so it gets no pip and no bytecode.
+pub fn pip_install<'a>(sh: &'a Shell, programs: &Path) -> Cmd<'a> {
+    cmd!(
+        sh,
+        "python3 -m pip --python {programs}/python install --quiet --disable-pip-version-check --no-compile"
+    )
 }
 
 /// Checks the format, lints and types of the Python in these folders, which imports `packages`.

@@ -14,7 +14,7 @@ const MATURIN: &str = "maturin==1.17.1";
 
 /// The packages that the tests and the example notebook import.
 const TEST_PACKAGES: &[&str] =
-    &["pytest==9.2.0", "pandas==3.1.2", "matplotlib==3.11.2", "nbclient==0.11.0", "ipykernel==7.4.0"];
+    &["pip", "pytest==9.2.0", "pandas==3.1.2", "matplotlib==3.11.2", "nbclient==0.11.0", "ipykernel==7.4.0"];
 
 /// Builds the engine, and then the wheel with the profile of `pyproject.toml`.
 pub fn run(sh: &Shell) -> Result<()> {
@@ -36,7 +36,7 @@ pub fn check(sh: &Shell) -> Result<()> {
     let programs = project::python_environment(sh, work, &[MATURIN])?;
     // Stripping is a flag of the compiler, with which Cargo would build the binary again.
     let wheel = build(sh, &programs, work, &["--profile", "release", "--strip", "false"])?;
-    let install = || cmd!(sh, "{programs}/pip install --quiet --disable-pip-version-check --no-compile");
+    let install = || project::pip_install(sh, &programs);
     install().arg("--no-index").arg(&wheel).run()?;
     packages::run_first_scenario(sh, &programs.join("squall"), work, "wheel")?;
 
