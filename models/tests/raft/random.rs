@@ -116,7 +116,7 @@ fn leases_hold_while_clocks_keep_the_bound() {
 
 /// Returns how many of `seeds` runs are not linearizable.
 fn found(seeds: u64, config: impl Fn(u64) -> Config) -> usize {
-    (0..seeds).filter(|seed| not_linearizable(&run(config(*seed))).is_some()).count()
+    (1..=seeds).filter(|seed| not_linearizable(&run(config(*seed))).is_some()).count()
 }
 
 #[test]
@@ -136,7 +136,7 @@ fn wrong_reads_and_lost_sessions_are_found() {
     let forgetful = |seed| {
         let mut config = cluster(Raft { sessions: false, ..Raft::default() }, 3, seed, chaos());
         config.clients[0].mix.operations = vec![(OperationKind::Append, 1.0), (OperationKind::Read, 1.0)];
-        // The checker's states hold the appended lists, so long lists would take it most of the test's time.
+        // Many keys keep the lists short. Shrinking the witness of a long list takes seconds.
         config.clients[0].mix.keys = 50;
         config
     };
