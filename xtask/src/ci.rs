@@ -157,12 +157,15 @@ impl Step {
     }
 }
 
-/// No set has two families, unless one requires the other. The empty set has all code for absent features.
-const FEATURE_SETS: [&str; 6] =
-    ["cli,consensus", "reports,stores", "programs,epidemic", "messaging", "coordination", "services"];
+/// No set has two families, unless one requires the other.
+const FEATURE_SETS: [&str; 5] =
+    ["reports,stores", "programs,epidemic", "messaging", "coordination", "services"];
 
-/// Lints the library without features and squall-tokio with all of its own, and type-checks each family alone.
+/// Tests a binary with one family, and type-checks each other family alone. Lints the library without features, and
+/// squall-tokio with all of its own.
 fn check_features(sh: &Shell) -> Result<()> {
+    let one_family = ["--no-default-features", "--features", "cli,consensus"];
+    cmd!(sh, "cargo test --profile dev --locked {one_family...} --test few_features").run()?;
     cmd!(sh, "cargo clippy --lib --locked --no-default-features -- -D warnings").run()?;
     for features in FEATURE_SETS {
         let check =
