@@ -21,8 +21,8 @@ const BUGS: [[&str; 4]; 5] = [
 const FIRST_PROGRAMS: [[&str; 3]; 4] = [
     ["bugs-5f8d821", "right", "300"],
     ["bugs-5f8d821", "buggy", "3000"],
-    ["txn", "buggy", "1000"],
-    ["lease-lock", "buggy", "300"],
+    ["txn", "buggy", "200"],
+    ["lease-lock", "buggy", "50"],
 ];
 
 /// Fails unless every binary in `programs` finds its bug.
