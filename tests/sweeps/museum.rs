@@ -25,7 +25,7 @@ fn tagged(tag: &str) -> Vec<&'static str> {
     library::names().into_iter().filter(|name| library::tags(name).iter().any(|other| other == tag)).collect()
 }
 
-/// Returns the scenarios with this tag that this build's sample has.
+/// Returns the scenarios with this tag in this build's sample.
 fn sampled(tag: &str) -> Vec<&'static str> {
     let sample = sample::names();
     tagged(tag).into_iter().filter(|name| sample.contains(name)).collect()

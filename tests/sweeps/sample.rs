@@ -4,7 +4,7 @@ use std::path::Path;
 
 use scenarios::format::library;
 
-/// The number of events in the longest run of a debug build's sample.
+/// The number of events up to which a run is short. A run with five times as many is long.
 const EVENTS_MAX: u64 = if cfg!(debug_assertions) { 20_000 } else { u64::MAX };
 
 /// Returns the number of events in the scenario's run with seed 1, from its golden file.
@@ -14,9 +14,18 @@ pub fn events(name: &str) -> u64 {
     golden.split_whitespace().nth(2).and_then(|events| events.parse().ok()).expect("a number of events")
 }
 
-/// Returns all scenarios of the library in a release build, and those with short runs in a debug build.
+/// Returns all scenarios of the library in a release build. A debug build takes those with short runs, and the cheapest
+/// scenario of each folder unless that one is long too.
 pub fn names() -> Vec<&'static str> {
-    library::names().into_iter().filter(|name| events(name) <= EVENTS_MAX).collect()
+    let all = Vec::from_iter(library::names().into_iter().map(|name| (events(name), name)));
+    let is_cheapest = |scenario: &(u64, &str)| {
+        let folder = Path::new(scenario.1).parent();
+        all.iter().filter(|(_, other)| Path::new(other).parent() == folder).min() == Some(scenario)
+    };
+    let is_taken = |scenario: &&(u64, &str)| {
+        scenario.0 <= EVENTS_MAX || scenario.0 / 5 <= EVENTS_MAX && is_cheapest(scenario)
+    };
+    all.iter().filter(is_taken).map(|(_, name)| *name).collect()
 }
 
 #[test]
