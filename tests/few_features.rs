@@ -1,6 +1,5 @@
 //! Tests a binary with one family of models:
 //! `cargo test --profile dev --no-default-features --features cli,consensus --test few_features`.
-#![cfg(not(feature = "stores"))]
 
 use std::process::{Command, Output};
 

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use anyhow::{Result, ensure};
 use clap::{Args, ValueEnum};
-use xshell::{Shell, cmd};
+use xshell::{Cmd, Shell, cmd};
 
 use crate::lanes::{self, Job};
 use crate::outside::packages;
@@ -110,6 +110,8 @@ impl Step {
             Step::Test => &[Step::Readme],
             Step::Install | Step::Outside => &[Step::Engine],
             Step::Wheel => &[Step::Install],
+            // The tests of both builds write to the same folders in `target/tmp`.
+            Step::Golden => &[Step::Wheel, Step::Test],
             // All others run the release binary, which maturin moves while it packs the wheel.
             _ => &[Step::Wheel],
         }
@@ -157,26 +159,31 @@ impl Step {
     }
 }
 
-/// No set has two families, unless one requires the other.
-const FEATURE_SETS: [&str; 5] =
-    ["reports,stores", "programs,epidemic", "messaging", "coordination", "services"];
+/// No set has two families, unless one requires the other. The first set is that of a new crate.
+const FEATURE_SETS: [&str; 6] =
+    ["cli,reports", "stores", "programs,epidemic", "messaging", "coordination", "services"];
 
-/// Tests a binary with one family, and type-checks each other family alone. Lints the library without features, and
+/// Tests a binary with one family, and type-checks the library with few features. Lints it without features, and
 /// squall-tokio with all of its own.
 fn check_features(sh: &Shell) -> Result<()> {
-    let one_family = ["--no-default-features", "--features", "cli,consensus"];
-    cmd!(sh, "cargo test --profile dev --locked {one_family...} --test few_features").run()?;
+    let few = ["--quiet", "--locked", "--no-default-features", "--features"];
+    run_without_warnings(cmd!(sh, "cargo test {few...} cli,consensus --profile dev --test few_features"))?;
     cmd!(sh, "cargo clippy --lib --locked --no-default-features -- -D warnings").run()?;
     for features in FEATURE_SETS {
-        let check =
-            cmd!(sh, "cargo check --quiet --lib --locked --no-default-features --features {features}");
-        println!("$ {check}");
-        let output = check.ignore_status().output()?;
-        let warnings = String::from_utf8_lossy(&output.stderr);
-        ensure!(output.status.success() && warnings.is_empty(), "features {features}:\n{warnings}");
+        run_without_warnings(cmd!(sh, "cargo check {few...} {features} --lib"))?;
     }
     Ok(cmd!(sh, "cargo clippy --package squall-tokio --all-features --no-deps --locked -- -D warnings")
         .run()?)
+}
+
+/// Runs a quiet command of Cargo. A flag that denies warnings would make it compile all dependencies again.
+fn run_without_warnings(cargo: Cmd) -> Result<()> {
+    println!("$ {cargo}");
+    let output = cargo.ignore_status().output()?;
+    let warnings = String::from_utf8_lossy(&output.stderr);
+    print!("{}{warnings}", String::from_utf8_lossy(&output.stdout));
+    ensure!(output.status.success() && warnings.is_empty(), "the command failed or printed a warning");
+    Ok(())
 }
 
 fn check_benchmarks(sh: &Shell) -> Result<()> {

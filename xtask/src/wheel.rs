@@ -49,7 +49,7 @@ pub fn check(sh: &Shell) -> Result<()> {
         let _folder = sh.push_dir(copy.path());
         cmd!(sh, "cp -r {python}/tests {python}/examples .").run()?;
         let pytest =
-            cmd!(sh, "{programs}/pytest --quiet --durations=3 {tests...}").env("SQUALL_WHEEL", &wheel);
+            cmd!(sh, "{programs}/pytest --quiet -rs --durations=3 {tests...}").env("SQUALL_WHEEL", &wheel);
         Ok(pytest.env_remove("SQUALL").env_remove("PYTHONPATH").run()?)
     };
     let today = root().join("python");

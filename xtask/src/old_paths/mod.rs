@@ -5,7 +5,7 @@ pub mod probes;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use xshell::Shell;
 
 use self::modules::{Modules, Target};
@@ -21,12 +21,14 @@ const LEGEND: &str = "\
 ";
 
 pub fn run(sh: &Shell, commit: &str) -> Result<()> {
+    let file = format!("tests/compat/paths/{commit}.txt");
+    // An older list may promise hidden paths, which a new one would leave out.
+    ensure!(!sh.path_exists(&file), "{file} exists, and a released list does not change");
     let temporary = tempfile::tempdir()?;
     project::export_commit(sh, commit, temporary.path())?;
     let mut libraries = project::libraries(sh, temporary.path())?;
     libraries.retain(|library| library.is_published);
     let lines = list(&Modules::parse(&libraries)?);
-    let file = format!("tests/compat/paths/{commit}.txt");
     let header = format!("# Written by `cargo xtask old-paths {commit}`. Do not edit.\n{LEGEND}");
     sh.write_file(&file, header + &lines.join("\n") + "\n")?;
     println!("{file}: {} lines", lines.len());
