@@ -20,7 +20,8 @@ fn the_core_over_thousands_of_seeds() {
     println!("{sum:?}");
 }
 
-/// Times one simulated minute of five servers at 1,000 operations per second, with all invariants checked.
+/// Times one simulated minute of five servers at 1,000 operations per second, with all invariants checked, in
+/// the loop of type-erased nodes.
 #[test]
 #[ignore = "tells a speed, which only a release build has"]
 #[expect(clippy::disallowed_methods, reason = "a speed is told to a person, and nothing hangs on it")]
