@@ -89,7 +89,8 @@ fn every_bug_is_cured_by_its_fix_on_the_capsule_of_a_hunt() {
     }
     assert!(complaints.is_empty(), "\n{}\n", complaints.join("\n"));
     let hunted = searches.iter().filter_map(|(_, search)| search.find.as_ref()?.strategy).count();
-    assert!(hunted > 0 && 4 * hunted >= searches.len(), "hunts of {RUNS} runs find only {hunted} bugs");
+    let hunted_min = if cfg!(debug_assertions) { searches.len().div_ceil(4).max(1) } else { 15 };
+    assert!(hunted >= hunted_min, "hunts of {RUNS} runs find only {hunted} bugs");
 }
 
 /// The scoreboard's ordinary scenarios pass as they are, and each bug's settings and fix apply to them.
