@@ -23,10 +23,10 @@ fn sources() -> io::Result<u64> {
         "sim-core/src",
         "models/src",
         "checks/squall-checks/src",
-        "supervisor/src",
-        "transport/src",
+        "programs/supervisor/src",
+        "sim-core/transport/src",
         "programs/src",
-        "servers/src",
+        "programs/servers/src",
         "scenarios/src",
     ] {
         let folder = root.join(folder);

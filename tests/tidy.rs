@@ -51,7 +51,7 @@ const CODE: &[&str] = &[
     "transport",
     "squall-tokio",
     "programs/src",
-    "servers/src",
+    "programs/servers/src",
     "tests",
     "xtask",
 ];
@@ -202,7 +202,7 @@ fn modules_named(text: &str) -> BTreeSet<String> {
 
 #[test]
 fn top_level_modules_depend_one_way() {
-    for folder in ["scenarios/src", "models/src", "import/src"] {
+    for folder in ["scenarios/src", "models/src", "scenarios/import/src"] {
         modules_depend_one_way(folder);
     }
 }
@@ -364,13 +364,13 @@ fn every_test_file_runs() {
 }
 
 /// `squall new --crate` writes a copy of an example. A package cannot include another package's files, so the binary
-/// embeds the copy in `template/`, which must match the example.
+/// embeds the copy in `src/templates/`, which must match the example.
 #[test]
 fn the_template_of_a_crate_is_the_example() {
     let store = ["src/lib.rs", "src/main.rs", "tests/failover.rs", "failover.ron"];
     let notes = ["src/lib.rs", "src/main.rs", "src/service.rs", "tests/crashes.rs", "crashes.ron"];
     let copies =
-        [("template", "examples/store", &store[..]), ("template/async", "examples/async/notes", &notes)];
+        [("template", "examples/store", &store[..]), ("src/templates/async", "examples/async/notes", &notes)];
     for (template, example, files) in copies {
         for file in files {
             let read = |folder: &str| fs::read_to_string(root().join(folder).join(file)).expect("text");

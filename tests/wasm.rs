@@ -29,7 +29,7 @@ fn root() -> PathBuf {
 
 /// Returns the tool that is missing, and the reason to print.
 fn missing() -> Option<(&'static str, &'static str)> {
-    let engine = std::fs::read_to_string(root().join("player/built/engine.txt")).unwrap_or_default();
+    let engine = std::fs::read_to_string(root().join("reports/player/built/engine.txt")).unwrap_or_default();
     // The ID gains a suffix if another test of this process registers a model or admits a program.
     if !engine.lines().next().is_some_and(|build| scenarios::build().starts_with(build)) {
         return Some(("engine", "the player's engine is missing or stale; run: cargo xtask engine"));
@@ -62,7 +62,7 @@ fn fingerprints_are_equal_on_wasm32() {
     assert!(!golden.is_empty(), "there is something to compare");
     let run = Command::new("node")
         .args(["--input-type=module", "-e", SCRIPT])
-        .args([root().join("player/src"), root().join("player/built/engine.txt")])
+        .args([root().join("reports/player/src"), root().join("reports/player/built/engine.txt")])
         .args(golden.iter().filter_map(|line| line.split(' ').next()))
         .output()
         .expect("node starts");

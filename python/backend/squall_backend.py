@@ -55,7 +55,7 @@ def build_sdist(sdist_directory: str, config_settings: Mapping[str, Any] | None 
 
 def _build_engine() -> None:
     # A source distribution has no xtask, and holds the finished engine.
-    if os.path.isdir("xtask") and subprocess.call(["cargo", "xtask", "engine"]) != 0:
+    if os.path.isdir("tools/xtask") and subprocess.call(["cargo", "xtask", "engine"]) != 0:
         raise SystemExit(
             f"cannot build the player's engine, which requires node, xz and Rust's wasm32 target; {SKIP_HELP}"
         )

@@ -1,6 +1,6 @@
 //! `squall new --crate`: creates a starter crate with a sample protocol or service, a scenario and a test.
 //!
-//! The files are copied from `template/`, with the new crate's name substituted.
+//! The files are copied from `src/templates/`, with the new crate's name substituted.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -68,7 +68,7 @@ fn manifest(name: &str, starter: &Starter) -> String {
         optimised = "squall-tokio.opt-level = 1\nsquall-transport.opt-level = 1\ntokio.opt-level = 1\n";
     }
     let template = format!(
-        include_str!("../../../template/manifest.toml"),
+        include_str!("../../templates/manifest.toml"),
         name = name,
         source = source(None),
         dependencies = dependencies

@@ -1,4 +1,4 @@
-//! The two crates that `squall new --crate` can write. Their files are in `template/`.
+//! The two crates that `squall new --crate` can write. Their files are in `src/templates/`.
 
 pub struct Starter {
     /// Pairs of a path in the new crate and its contents.
@@ -15,7 +15,7 @@ pub struct Starter {
 
 macro_rules! template {
     ($folder:literal: $($path:literal),*; $($other:expr),*) => {
-        &[$(($path, include_str!(concat!("../../../template/", $folder, $path))),)* $($other),*]
+        &[$(($path, include_str!(concat!("../../templates/", $folder, $path))),)* $($other),*]
     };
 }
 
@@ -39,7 +39,7 @@ pub const PROTOCOL: Starter = Starter {
 pub const SERVICE: Starter = Starter {
     files: template!(
         "async/": "src/lib.rs", "src/main.rs", "src/service.rs", "tests/crashes.rs", "crashes.ron";
-        (".cargo/config.toml", include_str!("../../../template/async/cargo-config.toml"))
+        (".cargo/config.toml", include_str!("../../templates/async/cargo-config.toml"))
     ),
     model: ("notes", "Notes"),
     dependencies: r#"axum = { version = "0.8", default-features = false, features = ["http1", "tokio"] }

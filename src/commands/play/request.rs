@@ -1,4 +1,4 @@
-//! Parses and handles the JSON requests that the player sends to its engine. The WebAssembly engine in `player/engine`
+//! Parses and handles the JSON requests that the player sends to its engine. The WebAssembly engine in `reports/player/engine`
 //! includes this file, so it may use only that crate's dependencies.
 
 use reports::Finding;

@@ -1,5 +1,5 @@
 //! The player: an interactive page for stepping through a run. This module converts a run to the player's JSON and
-//! bundles it with the scripts and styles from `player/` into one file.
+//! bundles it with the scripts and styles from `reports/player/` into one file.
 
 mod document;
 mod pack;

@@ -1,0 +1,12 @@
+//! The supervisor's tests, as one binary. They run the programs in `programs/`.
+#![cfg(target_os = "linux")]
+
+mod determinism;
+mod harness;
+mod hosts;
+mod limits;
+mod machines;
+#[path = "../../../tests/common/skip.rs"]
+mod skip;
+mod spawning;
+mod waits;

@@ -1,0 +1,98 @@
+"""The book's page of results, and the faults that make the gate fail."""
+
+import itertools
+import math
+
+from harness.experiment import ROOT
+from harness.predict import Estimate
+from harness.result import TOLERANCE, Result
+
+PAGE = ROOT.parent.parent / "book/src/accuracy.md"
+README = ROOT.parent.parent / "README.md"
+
+METHOD = """\
+Each experiment puts a product from Debian 12 under load on one machine, and injects a fault. Squall runs the same
+experiment with [the product's preset](products.md). Both columns are means: of the trials, with a 95% confidence
+interval, and of Squall's runs. A miss is **bold**.
+
+Each prediction was stored before its measurement. Where the model or the scenario changed afterwards, a note gives
+the first prediction and the reason. `tools/validation/` has the experiments, their configurations and every sample, and
+`python3 tools/validation/validate.py page` writes this page.
+
+Debian has neither Kafka nor Envoy, so their presets were checked only against their sources. All nodes share one
+machine, so these numbers say nothing about real networks, disks or large data."""
+
+
+def headline(results: list[Result]) -> str:
+    products = {result.experiment.product for result in results}
+    close = sum(result.is_close(result.predicted) for result in results)
+    return f"{close} of {len(results)} experiments on {len(products)} real products are within {TOLERANCE:.0%}"
+
+
+def number(result: Result, value: float) -> str:
+    metric = result.experiment.metric
+    if metric.startswith(("error_rate", "availability")) or "_share" in metric:
+        return f"{value:.1%}"
+    digits = (result.real.mean < 100) + (result.real.mean < 10)
+    return f"{value:,.{digits}f}{' ms' * ('_ms' in metric)}"
+
+
+def error(result: Result, estimate: Estimate) -> str:
+    share = result.error(estimate)
+    text = f"{share:+.0%}".replace("-0%", "0%").replace("+0%", "0%") if math.isfinite(share) else "∞"
+    return text if result.is_close(estimate) else f"**{text}**"
+
+
+def row(result: Result) -> str:
+    real = f"{number(result, result.real.mean)} ± {number(result, result.real.ci95)}"
+    predicted = number(result, result.predicted.mean)
+    return f"| {result.experiment.title} | {result.trials} | {real} | {predicted} | {error(result, result.predicted)} |"
+
+
+def note(result: Result) -> str:
+    experiment, first = result.experiment, result.first
+    changed = (
+        experiment.changed and f"First predicted: {number(result, first.mean)} ({error(result, first)}). The change:"
+    )
+    return " ".join(filter(None, [experiment.remark, changed, experiment.changed]))
+
+
+def section(heading: str, results: list[Result]) -> str:
+    versions = results[0].experiment.read("recordings")["versions"]
+    lines = [f"## {heading}", "", "Packages: " + ", ".join(f"`{p}` {v}" for p, v in versions.items()) + ".", ""]
+    lines += ["| experiment | trials | real | predicted | error |", "|---|--:|--:|--:|--:|", *map(row, results), ""]
+    lines += [f"- *{result.experiment.title}.* {note(result)}" for result in results if note(result)]
+    return "\n".join(lines).strip()
+
+
+def page(results: list[Result]) -> str:
+    at_first = sum(result.is_close(result.first) for result in results)
+    vague = sum(result.real.ci95 > TOLERANCE * result.real.mean for result in results)
+    summary = f"**{headline(results)}.** Of the first predictions, {at_first} were."
+    if vague:
+        summary += f" Experiments whose real interval is wider than ±{TOLERANCE:.0%}: {vague}."
+    groups = itertools.groupby(results, lambda result: result.experiment.heading)
+    sections = [section(heading, list(own)) for heading, own in groups]
+    return "\n\n".join(["# How close is Squall to the real thing?", summary, METHOD, *sections]) + "\n"
+
+
+def faults_of(result: Result) -> list[str]:
+    experiment, recording = result.experiment, result.experiment.read("recordings")
+    faults = {
+        "was recorded with another setup": recording["setup"] != experiment.setup,
+        "lacks trials": result.trials < experiment.trials,
+        "was predicted after its measurement": experiment.read("predictions")["written"] > recording["written"],
+        "has another prediction than at first; say why in `changed`": result.has_moved() and not experiment.changed,
+        "predicts none where the product has some": result.predicted.mean == 0 < result.real.mean,
+    }
+    return [f"{experiment} {fault}" for fault, holds in faults.items() if holds]
+
+
+def faults(results: list[Result]) -> list[str]:
+    """Returns what is wrong with the results, and with the page and the README that report them."""
+    found = [fault for result in results for fault in faults_of(result)]
+    if PAGE.read_text() != page(results):
+        found.append(f"{PAGE.name} is outdated; run `validate.py page`, and read the difference")
+    if headline(results) not in " ".join(README.read_text().split()):
+        found.append(f"README.md lacks the headline: {headline(results)}")
+    return found

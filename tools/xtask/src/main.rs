@@ -1,0 +1,192 @@
+//! `cargo xtask`: the CI pipeline, and every task that needs more than one Cargo command. Each task has a file.
+
+#![expect(clippy::disallowed_methods, reason = "tasks measure wall time; they are no part of a run")]
+
+mod animation;
+mod book;
+mod browser;
+mod bugs;
+mod ci;
+mod cluster;
+mod compat;
+mod editor;
+mod engine;
+mod lanes;
+mod mutants;
+mod nodes;
+mod old_paths;
+mod outside;
+mod project;
+mod readers;
+mod scripts;
+mod semver;
+mod servers;
+mod site;
+mod testbed;
+mod wheel;
+
+use std::path::PathBuf;
+
+use anyhow::Result;
+use clap::{Args, Parser};
+use xshell::Shell;
+
+/// Builds and checks Squall.
+#[derive(Parser)]
+#[command(bin_name = "cargo xtask")]
+enum Task {
+    /// Run the gate, or some of its steps
+    Ci(ci::Options),
+    /// Compile Squall to WebAssembly for the player; the next `cargo build` embeds it
+    ///
+    /// Requires node, xz and a compiler for wasm32-unknown-unknown. Without rustup's, the task unpacks Debian's.
+    Engine,
+    /// Build the Python wheel into target/wheels, with the `dist` profile and the player's engine
+    ///
+    /// Requires python3 with pip, and what `engine` requires.
+    Wheel,
+    /// Build the book, with a page and charts for each scenario of the library
+    ///
+    /// SQUALL names a binary to use instead of building one. Without mdbook, the pages stay in book/pages.
+    Book {
+        /// Run only these scenarios, and keep the charts of the others
+        scenarios: Vec<String>,
+    },
+    /// Build the lessons, the book and the playground as static files for any web server
+    ///
+    /// Requires mdbook, and what `engine` requires. SQUALL names a binary to use, with its engine, instead of building
+    /// them.
+    Site(site::Options),
+    /// Record the README's animation of the player
+    ///
+    /// Requires node, Chromium and `npm install --prefix reports/player`. SQUALL names a binary to use instead of building one.
+    Animation,
+    /// Build the book and test it in headless Chromium
+    ///
+    /// Requires mdbook, node, Chromium and `npm install --prefix reports/player`.
+    BookSite(Binary),
+    /// Test the player in headless Chromium
+    ///
+    /// Requires node, Chromium and `npm install --prefix reports/player`.
+    Browser {
+        #[command(flatten)]
+        binary: Binary,
+        /// Run only this file of reports/player/tests, such as stage.test.js
+        #[arg(long)]
+        file: Option<String>,
+    },
+    /// Parse the exports of a run with the tools that they are for
+    ///
+    /// Requires python3 with pip, node, npm, Chromium and `npm install --prefix reports/player`.
+    Readers(Binary),
+    /// Test the schemas, with the whole library as YAML and JSON, in yaml-language-server
+    ///
+    /// Requires node and npm.
+    Editor(Binary),
+    /// Test `squall cluster` on a real Slurm, and its Kubernetes job against the schema
+    ///
+    /// Requires root, python3 with pip, and Slurm. The daemons run in private namespaces and end with the task.
+    Cluster {
+        #[command(flatten)]
+        binary: Binary,
+        /// The folder of the daemons. The task passes it to itself inside the namespaces
+        #[arg(long, hide = true)]
+        inside: Option<PathBuf>,
+    },
+    /// Test `squall test` with programs in five languages: determinism, planted bugs and speed
+    ///
+    /// Requires Linux on x86-64, python3 with pip, node, go, cc and `npm install --prefix reports/player`. Started as root, it
+    /// runs Squall as the user nobody.
+    Nodes {
+        #[command(flatten)]
+        binary: Binary,
+        #[command(flatten)]
+        options: nodes::Options,
+    },
+    /// Test the scenarios of real servers: determinism, false alarms, known losses and speed
+    ///
+    /// Requires Linux on x86-64, python3 with pip, and the Debian packages that the scenarios name. Started as root, it
+    /// runs Squall as the user nobody.
+    Servers {
+        #[command(flatten)]
+        binary: Binary,
+        #[command(flatten)]
+        options: servers::Options,
+    },
+    /// Test the packages, the examples, new crates, the released programs and paths, and a dependency by git
+    ///
+    /// All share one build of Squall in target/outside. The git copy has only the files that git tracks.
+    Outside,
+    /// Check that the commands and stored data of the released commits still work
+    Compat {
+        #[command(flatten)]
+        binary: Binary,
+        /// Skip the slow scenarios
+        #[arg(long)]
+        quick: bool,
+    },
+    /// List the documented paths of a commit in tests/compat/paths, for `outside`
+    OldPaths {
+        /// A released commit
+        commit: String,
+    },
+    /// Run cargo-semver-checks on each published crate
+    Semver {
+        /// The commit to compare with
+        #[arg(long, default_value = "517531b6")]
+        baseline: String,
+    },
+    /// Mutate Raft and the quorums, and report the mutants that no test catches
+    ///
+    /// Requires cargo-mutants and cargo-nextest. Fails if a survivor is not in tests/mutants.tsv. Each mutant takes a
+    /// minute or more.
+    Mutants(mutants::Options),
+    /// Compare the CPU time that Squall and stateright need to find planted bugs in Raft
+    ///
+    /// SQUALL names the binary; the default is the release build.
+    Bugs {
+        /// The time limit of one search by stateright, in seconds
+        #[arg(long, default_value_t = 600.0)]
+        limit: f64,
+    },
+}
+
+#[derive(Args)]
+struct Binary {
+    /// The binary to test [default: target/release/squall]
+    squall: Option<PathBuf>,
+}
+
+impl Binary {
+    fn path(&self, sh: &Shell) -> Result<PathBuf> {
+        project::binary(sh, self.squall.as_deref())
+    }
+}
+
+fn main() -> Result<()> {
+    let task = Task::parse();
+    let sh = &Shell::new()?;
+    sh.change_dir(project::root());
+    match task {
+        Task::Ci(options) => ci::run(sh, &options),
+        Task::Engine => engine::run(sh),
+        Task::Wheel => wheel::run(sh),
+        Task::Book { scenarios } => book::run(sh, &scenarios),
+        Task::Site(options) => site::run(sh, &options),
+        Task::Animation => animation::run(sh),
+        Task::BookSite(binary) => book::site::run(sh, &binary.path(sh)?),
+        Task::Browser { binary, file } => browser::run(sh, &binary.path(sh)?, file.as_deref()),
+        Task::Readers(binary) => readers::run(sh, &binary.path(sh)?),
+        Task::Editor(binary) => editor::run(sh, &binary.path(sh)?),
+        Task::Cluster { binary, inside: None } => cluster::run(sh, &binary.path(sh)?),
+        Task::Cluster { binary, inside: Some(folder) } => cluster::run_inside(sh, &binary.path(sh)?, &folder),
+        Task::Nodes { binary, options } => nodes::run(sh, &binary.path(sh)?, &options),
+        Task::Servers { binary, options } => servers::run(sh, &binary.path(sh)?, &options),
+        Task::Outside => outside::run(sh),
+        Task::Compat { binary, quick } => compat::check_commands(sh, &binary.path(sh)?, quick),
+        Task::OldPaths { commit } => old_paths::run(sh, &commit),
+        Task::Semver { baseline } => semver::run(sh, &baseline),
+        Task::Mutants(options) => mutants::run(sh, &options),
+        Task::Bugs { limit } => bugs::run(sh, limit),
+    }
+}

@@ -1,0 +1,182 @@
+//! Locations in the repository, and helpers that several tasks share.
+
+use std::path::{Path, PathBuf};
+use std::{env, fs};
+
+use anyhow::{Context, Result, ensure};
+use serde_json::Value;
+use xshell::{Cmd, Shell, cmd};
+
+/// The prefix of the README's command that writes a report.
+pub const RUN_COMMAND: &str = "cargo run -- run";
+
+pub fn root() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("xtask is in the repository")
+}
+
+/// A file of `tools/xtask/scripts`.
+pub fn script(name: &str) -> PathBuf {
+    root().join("tools/xtask/scripts").join(name)
+}
+
+/// `CARGO_TARGET_DIR`, or `default` in the repository.
+pub fn target_dir(sh: &Shell, default: &str) -> PathBuf {
+    root().join(variable(sh, "CARGO_TARGET_DIR").unwrap_or_else(|| default.into()))
+}
+
+/// The value of an environment variable, unless it is empty.
+pub fn variable(sh: &Shell, name: &str) -> Option<PathBuf> {
+    sh.var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from)
+}
+
+/// The absolute path of the given binary, or of the release build.
+pub fn binary(sh: &Shell, given: Option<&Path>) -> Result<PathBuf> {
+    let path = given.map_or_else(|| target_dir(sh, "target").join("release/squall"), PathBuf::from);
+    path.canonicalize().with_context(|| format!("{} is missing; run: cargo build --release", path.display()))
+}
+
+/// The binary that `SQUALL` names, or else the release build, which this brings up to date.
+pub fn given_or_built_binary(sh: &Shell) -> Result<PathBuf> {
+    if let Some(given) = variable(sh, "SQUALL") {
+        return Ok(given);
+    }
+    cmd!(sh, "cargo build --release").run()?;
+    binary(sh, None)
+}
+
+/// Finds a program on the `PATH`.
+pub fn which(program: &str) -> Option<PathBuf> {
+    env::split_paths(&env::var_os("PATH")?).map(|folder| folder.join(program)).find(|path| path.is_file())
+}
+
+/// The first line of the README that begins with `start`.
+pub fn readme_command(start: &str) -> Result<String> {
+    let readme = fs::read_to_string(root().join("README.md"))?;
+    let line = readme.lines().find(|line| line.starts_with(start));
+    line.map(String::from).with_context(|| format!("README.md has no line that begins with `{start}`"))
+}
+
+/// A command line as a user would type it.
+pub fn bash<'a>(sh: &'a Shell, line: &str) -> Cmd<'a> {
+    cmd!(sh, "bash -euo pipefail -c {line}")
+}
+
+pub fn ensure_written(path: &Path) -> Result<()> {
+    ensure!(path.metadata().is_ok_and(|file| file.len() > 0), "{} is missing or empty", path.display());
+    Ok(())
+}
+
+/// The CPU time of all child processes that have ended, and of theirs.
+#[cfg(unix)]
+pub fn cpu_seconds_of_children() -> Result<f64> {
+    use nix::sys::resource::{UsageWho, getrusage};
+    use nix::sys::time::TimeValLike;
+
+    let usage = getrusage(UsageWho::RUSAGE_CHILDREN)?;
+    Ok((usage.user_time() + usage.system_time()).num_microseconds() as f64 / 1e6)
+}
+
+#[cfg(not(unix))]
+pub fn cpu_seconds_of_children() -> Result<f64> {
+    anyhow::bail!("measuring CPU time requires Unix")
+}
+
+/// All files below a folder that have this extension.
+pub fn files_below(folder: &Path, extension: &str) -> Result<Vec<PathBuf>> {
+    let mut files = Vec::new();
+    for entry in fs::read_dir(folder).with_context(|| format!("cannot read {}", folder.display()))? {
+        let path = entry?.path();
+        if path.is_dir() {
+            files.extend(files_below(&path, extension)?);
+        } else if path.extension().is_some_and(|found| found == extension) {
+            files.push(path);
+        }
+    }
+    Ok(files)
+}
+
+/// The text of a manifest from `[profile.dev]` to its end.
+pub fn dev_profile(manifest: &Path) -> Result<String> {
+    let text = fs::read_to_string(manifest)?;
+    let start = text.find("\n[profile.dev]");
+    Ok(text[start.with_context(|| format!("{} has no [profile.dev]", manifest.display()))?..].into())
+}
+
+/// Creates a Python environment with these packages in `folder`, and returns the folder of its programs.
+pub fn python_environment(sh: &Shell, folder: &Path, packages: &[&str]) -> Result<PathBuf> {
+    cmd!(sh, "python3 -m venv --without-pip {folder}/venv").run()?;
+    let programs = folder.join("venv/bin");
+    pip_install(sh, &programs).args(packages).run()?;
+    Ok(programs)
+}
+
+/// Installs into the environment with these programs. The environment is used once, so it gets no pip and no bytecode.
+pub fn pip_install<'a>(sh: &'a Shell, programs: &Path) -> Cmd<'a> {
+    cmd!(
+        sh,
+        "python3 -m pip --python {programs}/python install --quiet --disable-pip-version-check --no-compile"
+    )
+}
+
+/// Checks the format, lints and types of the Python in these folders, which imports `packages`.
+pub fn lint_python(sh: &Shell, folders: &[&str], packages: &[&str]) -> Result<()> {
+    let work = tempfile::tempdir()?;
+    let work = work.path();
+    let programs = python_environment(sh, work, &[&["ruff==0.17.8", "mypy==2.5.0"], packages].concat())?;
+    for folder in folders {
+        let _folder = sh.push_dir(folder);
+        cmd!(sh, "{programs}/ruff format --no-cache --check").run()?;
+        cmd!(sh, "{programs}/ruff check --no-cache").run()?;
+        cmd!(sh, "{programs}/mypy --cache-dir {work}/mypy .").run()?;
+    }
+    Ok(())
+}
+
+/// A library of a workspace.
+pub struct Library {
+    pub package: String,
+    /// The name under which other crates import it by default.
+    pub name: String,
+    pub folder: PathBuf,
+    pub source: PathBuf,
+    pub is_published: bool,
+    pub is_macro: bool,
+    /// The package of each dependency, and its new name if it has one.
+    pub dependencies: Vec<(String, Option<String>)>,
+}
+
+/// The libraries of the workspace in `folder`, without its tooling.
+pub fn libraries(sh: &Shell, folder: &Path) -> Result<Vec<Library>> {
+    let metadata =
+        cmd!(sh, "cargo metadata --format-version 1 --no-deps --manifest-path {folder}/Cargo.toml");
+    let metadata: Value = serde_json::from_str(&metadata.read()?)?;
+    let library = |package: &Value| {
+        let is_library = |target: &&Value| matches!(target["kind"][0].as_str(), Some("lib" | "proc-macro"));
+        let target = package["targets"].as_array()?.iter().find(is_library)?;
+        let dependencies = package["dependencies"].as_array()?.iter().filter_map(|dependency| {
+            Some((dependency["name"].as_str()?.into(), dependency["rename"].as_str().map(String::from)))
+        });
+        Some(Library {
+            package: package["name"].as_str()?.into(),
+            name: target["name"].as_str()?.into(),
+            folder: Path::new(package["manifest_path"].as_str()?).parent()?.into(),
+            source: target["src_path"].as_str()?.into(),
+            is_published: package["publish"].is_null(),
+            is_macro: target["kind"][0] == "proc-macro",
+            dependencies: dependencies.collect(),
+        })
+    };
+    Ok(metadata["packages"]
+        .as_array()
+        .context("Cargo lists no packages")?
+        .iter()
+        .filter(|package| package["name"] != "workspace-hack")
+        .filter_map(library)
+        .collect())
+}
+
+/// Writes the files of a commit into `folder`.
+pub fn export_commit(sh: &Shell, commit: &str, folder: &Path) -> Result<()> {
+    cmd!(sh, "git archive --output {folder}/commit.tar {commit}").run()?;
+    Ok(cmd!(sh, "tar -xf {folder}/commit.tar -C {folder}").run()?)
+}
