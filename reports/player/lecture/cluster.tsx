@@ -3,13 +3,13 @@
 import './cluster.css';
 import { spaced } from '../src/words.js';
 import { around, clamp } from './geometry.ts';
-import { Links, Walls } from './links.tsx';
+import { isWalled, Links, Walls } from './links.tsx';
 import { Messages } from './messages.tsx';
-import { boxOf, NOTE_SIZE, placeNotes } from './notes.ts';
-import { activeClients, arrange, NAMED_CLIENTS_MAX, nearest, nodePeers, RING_MAX } from './places.ts';
+import { boxOf, detailedNotes, isMarked, NOTE_SIZE, type Note, placeNotes } from './notes.ts';
+import { activeClients, arrange, DETAILED, NAMED_CLIENTS_MAX, nearest, nodePeers, RING_MAX } from './places.ts';
 import type { Run } from './run.ts';
 import { fitted, resultOf, textWidth } from './text.ts';
-import type { Box, ClusterProps, Frame, Point } from './view.ts';
+import type { Box, ClusterProps, Detail, Frame, Point } from './view.ts';
 
 /** The positions and sizes that the parts of a cluster share. */
 export interface Plan {
@@ -18,12 +18,13 @@ export interface Plan {
   at: Map<number, Point>;
   /** The radius of a node, or half the side of a client. */
   size(peer: number): number;
+  detail?: Detail;
 }
 
 const ROLES = ['plain', 'rise', 'lead'];
 
 export function Cluster(props: ClusterProps) {
-  const { frame, box, place, minor = [] } = props;
+  const { frame, box, place, minor = [], detail } = props;
   const { run, em } = frame;
   const [nodes, clients] = [nodePeers(run), props.clients ?? activeClients(run)];
   const own = arrange(run, clients, box, em);
@@ -32,26 +33,30 @@ export function Cluster(props: ClusterProps) {
   const apart =
     run.nodes > RING_MAX ? own.radius * 3 : nearest(nodes.filter((peer) => !minor.includes(peer)).map(pointOf));
   const radius = props.radius ?? Math.min(own.radius, apart / 2.8);
-  const isNamed = clients.length <= NAMED_CLIENTS_MAX;
-  const size = (peer: number) => (minor.includes(peer) ? em * 0.45 : peer > 0 ? radius : em * (isNamed ? 0.95 : 0.35));
-  const plan = { frame, box, at, size };
+  const isNamed = !detail && clients.length <= NAMED_CLIENTS_MAX;
+  const size = (peer: number) =>
+    minor.includes(peer)
+      ? em * 0.45
+      : peer > 0
+        ? radius
+        : em * (isNamed ? 0.95 : detail && clients.length <= 24 ? 0.45 : 0.35);
+  const plan = { frame, box, at, size, detail };
   const minorRoom = nearest(minor.map(pointOf)) > 2.2 * em ? 5 * em : 0;
   const looks = nodes.map((peer) =>
     // A minor node has its name below it, however short that is.
     minor.includes(peer)
-      ? lookOf(frame, peer - 1, 0, minorRoom, props.look)
-      : lookOf(frame, peer - 1, radius, Math.min(apart * 0.95, 14 * em), props.look),
+      ? lookOf(plan, peer - 1, 0, minorRoom, props.look)
+      : lookOf(plan, peer - 1, radius, Math.min(detail ? Infinity : apart * 0.95, 14 * em), props.look),
   );
-  const notes = isNamed ? clients.flatMap((peer) => placeNotes(plan, peer, clientNotes(frame, peer))) : [];
-  const taken = [...[...at.keys()].map((peer) => boxOf(plan, peer)), ...notes.map((note) => note.box)];
-  const isOutside = props.notes ? props.notes === 'outside' : !place && !props.decorate;
-  looks.forEach((look, node) => {
-    const placed = placeNotes(plan, node + 1, look.notes, isOutside ? taken : undefined);
-    notes.push(
-      ...placed.map((note) => (minor.includes(node + 1) ? { ...note, y: note.y - 0.4 * em, isMinor: true } : note)),
-    );
-    taken.push(...placed.map((note) => note.box));
-  });
+  const taken = [...at.keys()].map((peer) => boxOf(plan, peer));
+  const notes = detail
+    ? detailedNotes(
+        plan,
+        looks.map((look) => look.notes),
+        clients,
+        [...taken, ...(props.reserved ?? [])],
+      )
+    : usualNotes(plan, looks, isNamed ? clients : [], taken, props);
   return (
     <g class="l-cluster">
       <Links plan={plan} links={props.links} />
@@ -66,7 +71,7 @@ export function Cluster(props: ClusterProps) {
           class={minor.includes(node + 1) ? 'l-minor' : undefined}
           transform={`translate(${pointOf(node + 1).x} ${pointOf(node + 1).y})`}
         >
-          <Node frame={frame} node={node} radius={size(node + 1)} look={look} />
+          <Node plan={plan} node={node} radius={size(node + 1)} look={look} />
           {props.decorate?.(node, size(node + 1))}
         </g>
       ))}
@@ -77,12 +82,26 @@ export function Cluster(props: ClusterProps) {
       ))}
       <Messages
         plan={plan}
-        taken={[...taken, ...(props.reserved ?? [])]}
+        taken={[...taken, ...notes.map((note) => note.box), ...(props.reserved ?? [])]}
         message={props.message}
         isAlarming={props.isAlarming}
       />
     </g>
   );
+}
+
+function usualNotes(plan: Plan, looks: Look[], clients: number[], taken: Box[], props: ClusterProps): Note[] {
+  const { frame, minor = [] } = props;
+  const notes = clients.flatMap((peer) => placeNotes(plan, peer, clientNotes(frame, peer)));
+  const isOutside = props.notes ? props.notes === 'outside' : !props.place && !props.decorate;
+  looks.forEach((look, node) => {
+    if (look.notes.length === 0) return;
+    const obstacles = isOutside ? [...taken, ...notes.map((note) => note.box)] : undefined;
+    const placed = placeNotes(plan, node + 1, look.notes, obstacles);
+    const isMinor = minor.includes(node + 1);
+    notes.push(...placed.map((note) => (isMinor ? { ...note, y: note.y - 0.4 * frame.em, isMinor } : note)));
+  });
+  return notes;
 }
 
 interface Look {
@@ -101,22 +120,18 @@ export function roleOf(run: Run, node: number, time: number): string {
   return status.epoch > 0 ? `${status.role}, ${run.document.epoch} ${status.epoch}` : status.role;
 }
 
-function lookOf(
-  { run, time, em }: Frame,
-  node: number,
-  radius: number,
-  room: number,
-  look: ClusterProps['look'],
-): Look {
+function lookOf(plan: Plan, node: number, radius: number, room: number, look: ClusterProps['look']): Look {
+  const { run, time, em } = plan.frame;
   const [given, life, name] = [look?.(node), run.life(node, time) ?? 'up', run.name(node + 1)];
   const role = ROLES[run.status(node, time)?.rank ?? 0];
   const troubles = [...new Set(run.troubles(node, time).map(({ fault }) => spaced(fault).toLowerCase()))];
   // A long name such as `worker7` shrinks to `w7`.
   const names = [name, name.replace(/(?<=^.)\D+/, '')];
-  const label = names.find((own) => textWidth(own, Math.max(10, em * 0.65)) <= radius * 1.75) ?? '';
+  const label = names.find((own) => textWidth(own, plan.detail ? 9 : Math.max(10, em * 0.65)) <= radius * 1.75) ?? '';
   const state = life === 'up' ? (given?.note ?? roleOf(run, node, time)) : life === 'down' ? 'crashed' : life;
-  const hasRoom = run.nodes <= RING_MAX && room > 3.5 * em;
-  const notes = hasRoom ? [label === name ? '' : name, ...state.split('\n'), troubles.join(', ')] : [];
+  const hasRoom = run.nodes <= (plan.detail ? DETAILED.ringMax : RING_MAX) && room > 3.5 * em;
+  const title = label === name ? '' : name;
+  const notes = hasRoom ? [title, ...state.split('\n'), troubles.join(', ')] : isMarked(plan, node + 1) ? [title] : [];
   return {
     fill: life === 'up' ? (given?.fill ?? `var(--${role})`) : 'var(--paper)',
     ink: life === 'up' ? (given?.ink ?? `var(--${role}-ink)`) : 'var(--muted)',
@@ -126,14 +141,19 @@ function lookOf(
   };
 }
 
-function Node({ frame, node, radius, look }: { frame: Frame; node: number; radius: number; look: Look }) {
-  const { run, time, step, em } = frame;
+function Node({ plan, node, radius, look }: { plan: Plan; node: number; radius: number; look: Look }) {
+  const { run, time, step, em } = plan.frame;
   const size = Math.min(Math.max(radius * 0.8, 10), em * 1.5, (radius * 1.75) / textWidth(look.label, 1));
   return (
     <>
       {step?.who.includes(node + 1) && <circle class="l-actor" r={radius + Math.min(em * 0.3, radius / 2)} />}
+      {plan.detail?.peer === node + 1 && <circle class="l-selected" r={radius + 4} />}
       {look.isTroubled && <circle class="l-troubled" r={radius + 3} />}
-      <g data-peer={node + 1} class={`l-node l-${run.life(node, time) ?? 'up'}`}>
+      <g
+        data-peer={node + 1}
+        data-walled={isWalled(plan, node + 1) || undefined}
+        class={`l-node l-${run.life(node, time) ?? 'up'}`}
+      >
         <circle r={radius} stroke-width={clamp(radius / 14, 0.5, 2.5)} style={{ fill: look.fill }} />
         {look.label && (
           <text font-size={size} style={{ fill: look.ink }}>
@@ -162,14 +182,19 @@ function Client({ plan, peer, isNamed }: { plan: Plan; peer: number; isNamed: bo
   const [point, half, name] = [plan.at.get(peer), plan.size(peer), run.name(peer)];
   const size = em * 0.85;
   const width = isNamed ? Math.max(2 * half, Math.min(textWidth(name, size), 6.5 * em) + em * 0.6) : 2 * half;
-  const isBusy = (latest(plan.frame, peer)?.left ?? 0) > time;
+  const isBusy = plan.detail?.running.has(peer) ?? (latest(plan.frame, peer)?.left ?? 0) > time;
   const centre = { x: 0, y: 0 };
   return (
     <g transform={`translate(${point?.x} ${point?.y})`}>
       {step?.who.includes(peer) && (
         <rect class="l-actor" {...around(centre, width + 10, 2 * half + 10)} rx={half / 2} />
       )}
-      <g data-peer={peer} class={isBusy ? 'l-client l-busy' : 'l-client'}>
+      {plan.detail?.peer === peer && <rect class="l-selected" {...around(centre, width + 8, 2 * half + 8)} />}
+      <g
+        data-peer={peer}
+        data-walled={isWalled(plan, peer) || undefined}
+        class={isBusy ? 'l-client l-busy' : 'l-client'}
+      >
         <rect {...around(centre, width, 2 * half)} rx={half / 3} />
         {isNamed && <text font-size={size}>{fitted(name, size, 6.5 * em)}</text>}
       </g>

@@ -2,7 +2,7 @@
 
 import type { Plan } from './cluster.tsx';
 import { between, border, crossings, distance, type Segment } from './geometry.ts';
-import { askedNode, isViewers, NAMED_CLIENTS_MAX, nodePeers } from './places.ts';
+import { askedNode, DETAILED, isViewers, NAMED_CLIENTS_MAX, nodePeers } from './places.ts';
 import type { Fault, Run } from './run.ts';
 import type { Box, Point } from './view.ts';
 
@@ -25,6 +25,26 @@ export function cuts({ groups }: Fault, a: number, b: number): boolean {
 /** Whether a fault splits all nodes into sides, as opposed to cutting single links. */
 export function isSplit(run: Run, { groups }: Fault): boolean {
   return groups.length > 1 && groups.flat().filter((peer) => peer > 0).length === run.nodes;
+}
+
+/** Whether the debugger gives a peer the colour of a wall: it is on a smaller side of a partition. */
+export function isWalled({ frame: { run, time }, detail }: Plan, peer: number): boolean {
+  const nodes = (group: number[]) => group.filter((member) => member > 0).length;
+  const smaller = ({ groups }: Fault) => groups.toSorted((a, b) => nodes(a) - nodes(b)).slice(0, -1);
+  if (!detail || run.nodes > DETAILED.ringMax) return false;
+  return inForce(run, time).some((fault) => isSplit(run, fault) && smaller(fault).flat().includes(peer));
+}
+
+/** The links that are cut without a wall. */
+export function cutLinks(run: Run, time: number): [number, number][] {
+  const pairs = inForce(run, time)
+    .filter((fault) => !isSplit(run, fault))
+    .flatMap(({ groups }) =>
+      groups.flatMap((group, index) =>
+        groups.slice(index + 1).flatMap((other) => group.flatMap((a) => other.map((b): [number, number] => [a, b]))),
+      ),
+    );
+  return [...new Map(pairs.map((pair) => [String(pair), pair])).values()];
 }
 
 function usualLinks({ frame: { run, time }, at }: Plan): [number, number][] {
@@ -85,6 +105,8 @@ function wallOf(plan: Plan, { groups }: Fault): Segment[] {
     const points = sides.map((side) => side.flatMap((peer) => plan.at.get(peer) ?? []));
     return border(points, reachOf(plan, points.flat()));
   };
+  // The debugger's clients are far from their nodes, so a colour shows their side instead.
+  if (plan.detail) return wallBetween(groups.map((group) => group.filter((peer) => peer > 0)));
   let sides = groups;
   for (const [client, point] of plan.at) {
     if (!isViewers(run, client) || groups.flat().includes(client)) continue;
@@ -109,13 +131,15 @@ function gapsOf(plan: Plan, fault: Fault, wall: Segment[], links: [number, numbe
 
 export function Walls({ plan, links }: { plan: Plan; links?: [number, number][] | undefined }) {
   const { run, time } = plan.frame;
-  const splits = inForce(run, time).filter((fault) => isSplit(run, fault));
+  // In rows, the debugger draws no links, so cut links get marks too.
+  const marksCuts = plan.detail && run.nodes > DETAILED.ringMax;
+  const splits = inForce(run, time).filter((fault) => isSplit(run, fault) || (marksCuts && fault.groups.length > 1));
   return (
     <g>
       {splits.map((fault) => {
         const index = run.document.faults.indexOf(fault);
         const sides = fault.groups.map((group) => group.flatMap((peer) => plan.at.get(peer) ?? []));
-        if (plan.at.size > WALL_MAX) {
+        if (plan.at.size > WALL_MAX || !isSplit(run, fault)) {
           // Among so many nodes, those outside the largest side get a mark each.
           const marked = sides.toSorted((a, b) => b.length - a.length).slice(1);
           const half = plan.size(1) * 1.4;

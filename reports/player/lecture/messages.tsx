@@ -5,6 +5,7 @@ import { FATE } from '../src/flights.js';
 import type { Plan } from './cluster.tsx';
 import { around, between, clamp, distance, overlap } from './geometry.ts';
 import { crossAt } from './links.tsx';
+import { DETAILED } from './places.ts';
 import type { Flight, Run } from './run.ts';
 import { fitted, textWidth } from './text.ts';
 import type { Box, ClusterProps, Point } from './view.ts';
@@ -12,6 +13,8 @@ import type { Box, ClusterProps, Point } from './view.ts';
 /** The most messages that are drawn at once, and the most that have labels. */
 const DRAWN_MAX = 400;
 const LABELS_MAX = 14;
+/** The most messages in the debugger, which also draws those of large clusters. */
+const DETAILED_MAX = 2000;
 
 const shadesByRun = new WeakMap<Run, Map<number, number>>();
 
@@ -29,14 +32,18 @@ interface Shown {
   flight: Flight;
   tail: Point;
   head: Point;
+  /** The head's position on arrival. */
+  goal: Point;
   /** The direction, in degrees. */
   angle: number;
   isLost: boolean;
   text: string;
 }
 
-function locate({ frame, at, size }: Plan, flight: Flight, text: string | null): Shown[] {
-  const [from, to] = [at.get(flight.from), at.get(flight.to)];
+function locate({ frame, at, size, detail }: Plan, flight: Flight, text: string | null): Shown[] {
+  // In the debugger, a client that is not drawn is just above its node.
+  const above = (node?: Point) => detail && node && { x: node.x, y: node.y - size(1) * 2 - frame.em };
+  const [from, to] = [at.get(flight.from) ?? above(at.get(flight.to)), at.get(flight.to) ?? above(at.get(flight.from))];
   if (!from || !to || from === to || text === null) return [];
   const isDoomed = flight.fate === FATE.lost;
   const took = isDoomed || flight.until === Infinity ? frame.run.flights.usual * 1.6 : flight.until - flight.at;
@@ -52,10 +59,12 @@ function locate({ frame, at, size }: Plan, flight: Flight, text: string | null):
   const first = Math.min(size(flight.from) + frame.em * 2.2, length * 0.42);
   const last = Math.max(length - size(flight.to) - frame.em * 0.6, length * 0.58);
   const way = first + (last - first) * gone;
-  const tail = point(Math.max(Math.min(size(flight.from), way), way - frame.em * 3));
+  const tail = point(Math.max(Math.min(size(flight.from), way), detail ? 0 : way - frame.em * 3));
   const angle = (Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI;
   const isLost = isDoomed && gone >= 0.5;
-  return [{ flight, tail, head: point(way), angle, isLost, text: isLost && text ? `${text} lost` : text }];
+  return [
+    { flight, tail, head: point(way), goal: point(last), angle, isLost, text: isLost && text ? `${text} lost` : text },
+  ];
 }
 
 /** Finds a free spot for each label. A label that has none is left out. */
@@ -91,23 +100,33 @@ interface Props {
 
 export function Messages({ plan, taken, message, isAlarming = () => false }: Props) {
   const { run, time, em } = plan.frame;
-  const flying = run.flights.between(time, time).filter(({ fate, until }) => fate === FATE.lost || until > time);
-  const shown = flying
-    .slice(0, DRAWN_MAX)
-    .flatMap((flight) => locate(plan, flight, message ? message(flight) : messageName(run, flight)));
-  const alarming = shown.filter(({ flight }) => isAlarming(flight));
-  const named = shown.length <= LABELS_MAX ? [...new Set([...alarming, ...shown])] : alarming.slice(0, LABELS_MAX);
-  const size = clamp(plan.size(1) / 3, 2.5, em * 0.5);
+  const { detail } = plan;
+  const isSelected = ({ place }: Flight) => place === detail?.flight;
+  const shown = run.flights
+    .between(time, time)
+    .filter(({ fate, until }) => detail || fate === FATE.lost || until > time)
+    .flatMap((flight) => locate(plan, flight, message ? message(flight) : messageName(run, flight)))
+    .filter(({ flight }, index) => index < (detail ? DETAILED_MAX : DRAWN_MAX) || isSelected(flight));
+  const first = shown.filter(({ flight }) => isAlarming(flight) || isSelected(flight));
+  const named = shown.length <= LABELS_MAX ? [...new Set([...first, ...shown])] : first.slice(0, LABELS_MAX);
+  const size = clamp(plan.size(1) / 3, detail && run.nodes <= DETAILED.ringMax ? 5 : 2.5, em * 0.5);
   const paint = (flight: Flight, isLost: boolean) => ({
     color: isLost || isAlarming(flight) ? 'var(--alarm)' : colorOf(run, flight),
   });
   return (
     <g>
-      {shown.map(({ flight, tail, head, angle, isLost }) => (
+      {shown.map(({ flight, tail, head, goal, angle, isLost }) => (
         <g key={flight.place} data-flight={flight.place} class="l-message" style={paint(flight, isLost)}>
-          <path class="l-trail" d={`M${tail.x} ${tail.y}L${head.x} ${head.y}`} stroke-width={size / 3} />
+          <path
+            class="l-trail"
+            d={`M${tail.x} ${tail.y}L${head.x} ${head.y}`}
+            stroke-width={isSelected(flight) ? 4 : detail ? clamp(size / 3, 1.5, 2) : size / 3}
+          />
+          {isSelected(flight) && <path class="l-trail l-ahead" d={`M${head.x} ${head.y}L${goal.x} ${goal.y}`} />}
           <g transform={`translate(${head.x} ${head.y}) rotate(${isLost ? 0 : angle})`}>
             <circle r={size * 2} />
+            {detail && flight.isLate && <circle class="l-late" r={size * 1.5} />}
+            {detail && flight.fate === FATE.again && <circle class="l-duplicate" r={size * 1.7} />}
             {isLost ? (
               <path class="l-cross" d={crossAt(0, 0, size * 0.8)} />
             ) : (

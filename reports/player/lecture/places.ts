@@ -10,8 +10,21 @@ import type { Box, Point } from './view.ts';
 export const RING_MAX = 24;
 /** The most clients that have a name and a label. */
 export const NAMED_CLIENTS_MAX = 8;
-/** The most clients that are drawn. */
-const CLIENTS_MAX = 40;
+
+/** How much a cluster holds. */
+interface Density {
+  /** The most nodes on a ring. */
+  ringMax: number;
+  /** The most clients that are drawn, and the most that get room for their notes. */
+  clientsMax: number;
+  notedClientsMax: number;
+  /** Whether the ring stretches to the whole width of its box. */
+  isStretched: boolean;
+}
+
+const SPACIOUS: Density = { ringMax: RING_MAX, clientsMax: 40, notedClientsMax: NAMED_CLIENTS_MAX, isStretched: false };
+/** For the debugger's stage, which is low and wide. */
+export const DETAILED: Density = { ringMax: 40, clientsMax: 60, notedClientsMax: 16, isStretched: true };
 
 export interface Places {
   at: Map<number, Point>;
@@ -37,9 +50,9 @@ export function askedNode(run: Run, client: number, time: number): number {
 }
 
 /** The clients that a cluster shows by default. */
-export function activeClients(run: Run): number[] {
+export function activeClients(run: Run, { clientsMax, ringMax } = SPACIOUS): number[] {
   const clients = [...attempts(run).keys()].sort((a, b) => b - a);
-  return clients.length <= CLIENTS_MAX && run.nodes <= RING_MAX ? clients : [];
+  return clients.length <= clientsMax && run.nodes <= ringMax ? clients : [];
 }
 
 /** Whether a client exists for one of the viewer's requests. These come after the scenario's own. */
@@ -49,14 +62,18 @@ export function isViewers({ document: { added = [], clients } }: Run, client: nu
 
 export const nodePeers = (run: Run) => Array.from({ length: run.nodes }, (_, node) => node + 1);
 
+/** Whether clients get no room for their notes. */
+export const isCrowded = (clients: number[], box: Box, em: number, density: Density) =>
+  clients.length > density.notedClientsMax || (density.isStretched && box.width < 36 * em);
+
 /** Places all nodes and `clients` in a box. */
-export function arrange(run: Run, clients: number[], box: Box, em: number): Places {
-  if (run.nodes > RING_MAX) return rows(run, box);
+export function arrange(run: Run, clients: number[], box: Box, em: number, density = SPACIOUS): Places {
+  if (run.nodes > density.ringMax) return rows(run, box);
   const isWide = box.width > box.height * 1.2;
-  const margin = clients.length === 0 ? 0 : em * (clients.length > NAMED_CLIENTS_MAX ? 2 : isWide ? 8 : 4.6);
+  const margin = clients.length === 0 ? 0 : em * (isCrowded(clients, box, em, density) ? 2 : isWide ? 8 : 4.6);
   const [dx, dy] = isWide ? [Math.min(margin, box.width / 5), 0] : [0, Math.min(margin, box.height / 5)];
   const inner = { x: box.x + dx, y: box.y + dy, width: box.width - 2 * dx, height: box.height - 2 * dy };
-  const places = ring(run, inner, em);
+  const places = density.isStretched ? stretchedRing(run, inner, em) : ring(run, inner, em);
   const [across, along] = isWide ? (['x', 'y'] as const) : (['y', 'x'] as const);
   const centre = { x: box.x + box.width / 2, y: box.y + box.height / 2 };
   const home = (client: number) => places.at.get(askedNode(run, client, -1)) ?? centre;
@@ -136,6 +153,29 @@ function ring(run: Run, box: Box, em: number): Places {
   }));
   const radius = Math.min(largest, nearest(points) / 2.8);
   return { at: new Map(points.map((point, seat) => [peers[seat] ?? 0, point])), radius };
+}
+
+/** An ellipse that fills the box, with equal distances along it from the top on. */
+function stretchedRing(run: Run, box: Box, em: number): Places {
+  const largest = clamp(Math.min(box.height / 8.5, box.width / 13, (box.width + box.height) / run.nodes / 2.4), 11, 46);
+  const [rx, ry] = [
+    Math.max(box.width / 2 - largest - 1.6 * em, em),
+    Math.max(box.height / 2 - largest - 1.6 * em, em),
+  ];
+  const curve = Array.from({ length: 721 }, (_, step) => ({
+    x: box.x + box.width / 2 + rx * Math.sin((step * Math.PI) / 360),
+    y: box.y + box.height / 2 - ry * Math.cos((step * Math.PI) / 360),
+  }));
+  let length = 0;
+  const lengths = curve.map((point, step) => {
+    length += distance(curve[step - 1] ?? point, point);
+    return length;
+  });
+  const seat = (index: number) => curve[after(lengths, (length * index) / run.nodes) - 1] ?? box;
+  const at = new Map(ringOrder(run).map((peer, index) => [peer, seat(index)]));
+  const apart = nearest([...at.values()]);
+  // Small nodes nearly touch, so that their names fit inside.
+  return { at, radius: Math.min(largest, clamp(11, apart / 2.7, apart / 2.15)) };
 }
 
 function rows(run: Run, box: Box): Places {

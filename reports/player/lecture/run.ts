@@ -81,6 +81,8 @@ export interface Flight {
   shownUntil: number;
   /** One of `FATE` in `src/flights.js`. */
   fate: number;
+  /** Whether it takes much longer than most. */
+  isLate: boolean;
   /** An index into `Run.texts`. */
   kind: number;
 }

@@ -82,6 +82,19 @@ export interface View {
   scene(run: Run, page: LecturePage): Scene | null;
 }
 
+/**
+ * The debugger's additions to a cluster. With them, clients are small, notes go wherever there is room, and a message
+ * shows its whole path, its arrival, and whether it is late or a duplicate.
+ */
+export interface Detail {
+  /** The selected node or client. */
+  peer?: number;
+  /** The selected message. */
+  flight?: number;
+  /** The operation that each client waits for. */
+  running: Map<number, Operation>;
+}
+
 /** The properties of `Cluster`, which draws nodes, links, clients, messages and faults, and takes the gestures. */
 export interface ClusterProps {
   frame: Frame;
@@ -110,4 +123,5 @@ export interface ClusterProps {
   message?: (flight: Flight) => string | null;
   /** Whether a message has the colour of an alarm, and the first claim to a label. */
   isAlarming?: (flight: Flight) => boolean;
+  detail?: Detail;
 }

@@ -1,4 +1,4 @@
-// The steps of the story: what the arrow keys go to. The document has them; reports/src/story chooses them.
+// The steps of the story: what the arrow keys go to. The document has them; reports/src/data/summary/steps.rs chooses them.
 // Each has `who`: the peers that it is about, which the stage marks.
 
 import { IS } from './kinds.js';

@@ -2,7 +2,7 @@
 
 /** How many colours there are for kinds of messages. */
 const KINDS = 12;
-const NAMES = ['ink', 'muted', 'paper', 'ground', 'line', 'lead', 'lead-ink', 'rise', 'rise-ink', 'plain', 'plain-ink', 'wall',
+const NAMES = ['ink', 'muted', 'paper', 'ground', 'line', 'lead', 'lead-ink', 'rise', 'plain', 'wall',
   'alarm', 'good', 'late', 'past', 'future', ...Array.from({ length: KINDS }, (_, kind) => `kind-${kind}`)];
 
 const current = {};
@@ -45,10 +45,9 @@ export function kindColor(shade) {
   return current[`kind-${shade % KINDS}`];
 }
 
-/** Fill and ink of a role, by its rank. */
-export function roleColors(rank) {
-  const role = ['plain', 'rise', 'lead'][rank ?? 0];
-  return { fill: current[role], ink: current[`${role}-ink`] };
+/** The fill of a role, by its rank. */
+export function roleColor(rank) {
+  return current[['plain', 'rise', 'lead'][rank]];
 }
 
 /** Calls back when the theme changes, until `signal` ends it. */

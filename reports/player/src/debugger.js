@@ -1,5 +1,6 @@
 // The debugger: one view of the run's present moment, drawn by each panel.
 
+import { Stage } from '../lecture/stage.tsx';
 import { tell } from './about.js';
 import { address, readAddress } from './address.js';
 import { eventOf, instants } from './beats.js';
@@ -9,7 +10,6 @@ import { Cursor } from './cursor.js';
 import { Details } from './details.js';
 import { withExplanation } from './explanation.js';
 import { mentions } from './mentions.js';
-import { Ring } from './ring.js';
 import { SpaceTime } from './spacetime.js';
 import { States } from './states.js';
 import { instant } from './time.js';
@@ -56,8 +56,8 @@ const blank = PARTS.map((part) => document.querySelector(part).cloneNode(true));
 
 /** A run on the page. Another run gets another `Page`, and parts without this one's listeners. */
 export class Page {
-  /** `host` is as in lecture/page.tsx. `layout` has the places of the nodes so far. */
-  constructor(run, host, layout) {
+  /** `host` is as in lecture/page.tsx. */
+  constructor(run, host) {
     const { live } = host;
     [this.run, this.host, this.live] = [run, host, live];
     this.over = new AbortController();
@@ -77,7 +77,7 @@ export class Page {
     tell(find('about'), run.document, live !== null, live?.world.isChanged ?? false);
     /** Until the first step, the page tells what to look for. */
     this.isOpening = true;
-    this.ring = new Ring(find('ring'), run, kinds, layout);
+    this.stage = new Stage(find('ring'), run);
     this.spacetime = new SpaceTime(find('spacetime'), run, kinds);
     this.timeline = new Timeline(find('timeline'), run, this.cursor);
     this.states = new States(find('states'), run, select);
@@ -105,15 +105,15 @@ export class Page {
     // After the end there is nothing to record.
     find('record').addEventListener('click', () => this.live.play(true, Math.floor(Math.min(cursor.time, run.ended * 0.98))));
     const click = (part, otherwise) => (event) => {
-      const thing = part.sheet.hit(event);
+      const thing = part.hit(event);
       if (thing?.client) {
         const operation = running(run, cursor.time).get(thing.client);
         select(operation ? { operation: operation.place } : null);
       } else if (thing) select(thing);
       else otherwise(event);
     };
-    find('ring').addEventListener('click', click(this.ring, () => select(null)));
-    find('spacetime').addEventListener('click', click(this.spacetime, (event) => cursor.seek(this.spacetime.timeAt(event))));
+    find('ring').addEventListener('click', click(this.stage, () => select(null)));
+    find('spacetime').addEventListener('click', click(this.spacetime.sheet, (event) => cursor.seek(this.spacetime.timeAt(event))));
     this.sizes = new ResizeObserver(() => this.changed());
     ['ring', 'spacetime', 'timeline'].forEach((id) => this.sizes.observe(find(id)));
     onTheme(() => {
@@ -131,7 +131,7 @@ export class Page {
     const kept = {
       time: cursor.time, isPlaying: cursor.isPlaying, sent, selected: sent === null ? selected : null, hidden,
       choices: ['only', 'speed'].map((id) => [id, find(id).selectedIndex]), word: find('word').value,
-      lengths: this.touch?.length, layout: this.ring.layout, isWhyOpen: this.why.isOpen,
+      lengths: this.touch?.length, isWhyOpen: this.why.isOpen,
     };
     cursor.stop();
     this.sizes.disconnect();
@@ -227,7 +227,7 @@ export class Page {
     this.say(view);
     this.details.draw(view);
     this.states.draw(view);
-    this.ring.draw(view);
+    this.stage.draw(view);
     this.spacetime.draw(view);
     this.timeline.draw();
     if (!this.cursor.isPlaying && !this.cursor.travel) {

@@ -57,7 +57,7 @@ class Player {
     else {
       leaveLecture(this.root);
       html.dataset.verdict = 'shown';
-      this.page = new Page(run, this, isSame ? kept?.layout : null);
+      this.page = new Page(run, this);
       if (this.source) offer(live, this.editor);
     }
     if (kept && isSame) this.page.goOn(kept);

@@ -1,6 +1,6 @@
 // A canvas that is sharp on every screen, and remembers what is drawn where, for clicks.
 
-export const FONT = '"Helvetica Neue", Helvetica, Arial, "DejaVu Sans", sans-serif';
+const FONT = '"Helvetica Neue", Helvetica, Arial, "DejaVu Sans", sans-serif';
 
 export class Sheet {
   constructor(canvas) {
@@ -18,51 +18,13 @@ export class Sheet {
     this.context.setTransform(scale, 0, 0, scale, 0, 0);
     this.context.clearRect(0, 0, width, height);
     this.shapes = [];
-    [this.labels, this.taken] = [[], []];
     return { width, height };
   }
 
-  /** Keeps labels off a round thing. */
-  keepOff(x, y, radius) {
-    this.taken.push([x - radius, y - radius, x + radius, y + radius]);
-  }
-
-  /**
-   * A text at the first of some places, each `[x, y, align]`, that nothing else takes. Those of a lower rank choose first; of rank
-   * 0 each is drawn, wherever it is.
-   */
-  label(rank, text, places, style) {
-    if (text) this.labels.push({ rank, text, places, style });
-  }
-
-  /** Draws the labels, after all else. */
-  drawLabels() {
-    const { clientWidth: width, clientHeight: height } = this.canvas;
-    const isInside = ([left, top, right, bottom]) => left >= 0 && right <= width && top >= 0 && bottom <= height;
-    const isFree = ([left, top, right, bottom]) => isInside([left, top, right, bottom])
-      && this.taken.every((box) => box[0] >= right || box[2] <= left || box[1] >= bottom || box[3] <= top);
-    for (const { rank, text, places, style } of this.labels.sort((a, b) => a.rank - b.rank)) {
-      const [wide, high] = [this.width(text, style.size), style.size * 1.1];
-      const box = ([x, y, align]) => {
-        const left = x - { left: 0, center: wide / 2, right: wide }[align];
-        return [left, y - high / 2, left + wide, y + high / 2];
-      };
-      const place = places.find((own) => isFree(box(own))) ?? (rank === 0 ? places.find((own) => isInside(box(own))) ?? places[0] : null);
-      if (!place) continue;
-      this.taken.push(box(place));
-      this.text(text, place[0], place[1], { ...style, align: place[2] });
-    }
-  }
-
-  text(text, x, y, { size = 14, fill, align = 'left', bold = false, halo = null }) {
+  text(text, x, y, { size = 14, fill, bold = false }) {
     const { context } = this;
     context.font = `${bold ? '600 ' : ''}${size}px ${FONT}`;
-    context.textAlign = align;
     context.textBaseline = 'middle';
-    if (halo) {
-      [context.lineWidth, context.lineJoin, context.strokeStyle] = [size * 0.65, 'round', halo];
-      context.strokeText(text, x, y);
-    }
     context.fillStyle = fill;
     context.fillText(text, x, y);
   }
@@ -91,7 +53,7 @@ export class Sheet {
     context.setLineDash([]);
   }
 
-  circle(x, y, radius, { fill = null, stroke = null, width = 1, dash = [] }) {
+  circle(x, y, radius, { fill = null, stroke = null, width = 1 }) {
     const { context } = this;
     context.beginPath();
     context.arc(x, y, radius, 0, 2 * Math.PI);
@@ -101,9 +63,7 @@ export class Sheet {
     }
     if (stroke) {
       [context.strokeStyle, context.lineWidth] = [stroke, width];
-      context.setLineDash(dash);
       context.stroke();
-      context.setLineDash([]);
     }
   }
 

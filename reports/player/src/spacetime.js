@@ -1,7 +1,7 @@
 // The space-time diagram: a line for each node, time to the right, messages as arrows; the past and the future of what is
 // selected stand out.
 
-import { color, kindColor, roleColors } from './colors.js';
+import { color, kindColor, roleColor } from './colors.js';
 import { cone } from './causes.js';
 import { FATE } from './flights.js';
 import { Sheet } from './sheet.js';
@@ -124,7 +124,7 @@ export class SpaceTime {
       if (piece < pieces && look(at(piece)) === look(at(begun))) continue;
       const [life, rank] = look(at(begun)).split(' ');
       const [from, to] = [Math.max(this.left, this.x(Math.max(at(begun), 0))), Math.min(width, this.x(at(piece)))];
-      const paint = life === 'up' ? roleColors(Number(rank)).fill : color('alarm');
+      const paint = life === 'up' ? roleColor(Number(rank)) : color('alarm');
       if (to > from) sheet.line(from, y, to, y, paint, life !== 'up' ? 1.5 : rank === '0' ? 3 : Math.min(9, row / 3), life === 'up' ? [] : [3, 5]);
       begun = piece;
     }

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** Replaces the script and the styles in every page of a browser context with those in `folder`. */
+/** Replaces the script and the styles in every page of a browser context with those in `folder`, and the markup too. */
 export function useBundle(context, folder) {
   const read = (name) => readFileSync(join(folder, name), 'utf8');
   return context.route('**/*', async (route) => {
@@ -13,6 +13,7 @@ export function useBundle(context, folder) {
     const response = request.url().startsWith('file:') ? undefined : await route.fetch();
     const page = response ? await response.text() : readFileSync(fileURLToPath(request.url()), 'utf8');
     const body = page
+      .replace(/<section class="player".*?\n<\/section>\n/s, () => read('../player.html'))
       .replace(/<script type="module">.*?<\/script>/s, () => `<script type="module">${read('player.js')}</script>`)
       .replace(/(<style id="p-style">).*?(?=<\/style>)/s, (_, tag) => tag + read('player.css'));
     return route.fulfill({ response, body, contentType: 'text/html; charset=utf-8' });

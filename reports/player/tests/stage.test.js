@@ -54,11 +54,12 @@ for (const nodes of [40, 41]) {
   test(`${nodes} nodes have a picture`, async () => {
     const player = await openDebugger(`${report('quorum/strict', '--set', `cluster.nodes=${nodes}`)}#t=1.5s`);
     const share = await player.page.evaluate(() => {
-      const canvas = document.querySelector('#p-ring');
-      const { data } = canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height);
-      return data.filter((value, i) => i % 4 === 3 && value > 0).length / (data.length / 4);
+      const area = (element) => element.getBoundingClientRect().width * element.getBoundingClientRect().height;
+      const drawn = [...document.querySelectorAll('#p-ring :is(.l-node circle, .l-client rect, .l-note)')];
+      return drawn.reduce((sum, element) => sum + area(element), 0) / area(document.querySelector('#p-ring'));
     });
     assert.ok(share > 0.05, `${share} of the stage is drawn`);
+    assert.equal(await player.page.locator('#p-ring .l-node').count(), nodes);
     await player.end();
   });
 }
