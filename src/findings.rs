@@ -1,10 +1,9 @@
 //! The failures that a test or a command reports.
 
 use checks::verdict::Verdict;
-use scenarios::runner::{attempt, panics};
-use scenarios::studies::regressions::Recheck;
-use scenarios::{Capsule, Exploration, ValidScenario};
-use sim_core::types::number::counted;
+use scenarios::__private::{Capsule, Recheck, ValidScenario, attempt, panics};
+use scenarios::Exploration;
+use sim_core::__private::counted;
 
 /// One kind of failure in an exploration.
 pub struct Finding {

@@ -60,7 +60,7 @@
 macro_rules! say {
     ($($words:tt)*) => {{
         use std::io::Write as _;
-        let _ = writeln!(std::io::stderr(), "{}", scenarios::format::escape::visible(&format!($($words)*)));
+        let _ = writeln!(std::io::stderr(), "{}", scenarios::__private::visible(&format!($($words)*)));
     }};
 }
 
@@ -78,8 +78,11 @@ pub mod prelude;
 mod terminal;
 pub mod testing;
 
-pub use scenarios::{Scenario, register};
-pub use {checks, models, sim_core};
+pub use checks;
+pub use models;
+pub use scenarios::__private::Scenario;
+pub use scenarios::register;
+pub use sim_core;
 
 #[cfg(feature = "cli")]
 pub use crate::commands::command_line;

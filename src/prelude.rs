@@ -4,11 +4,10 @@
 pub use checks::verdict::{self, DetailedVerdict};
 pub use checks::{Check, Finished, MetricDescriptor, MetricSet, Metrics, Phases};
 pub use models::{Cluster, Knob, Model, NodeState, ObservedAt, StateView};
-pub use sim_core;
 pub use sim_core::{
-    Answer, Call, ConfigError, Context, Describe, Entry, EpochName, Involved, Key, LogEntry, Node, NodeGroup,
-    Observer, Operation, Outcome, Peer, Reason, Record, Reply, Request, RequestId, RoleClass, SimDuration,
-    Step, SyncId, SyncResult, Terminology, Time, Value, Violation, Vocabulary,
+    self, Answer, Call, ConfigError, Context, Describe, Entry, EpochName, Involved, Key, LogEntry, Node,
+    NodeGroup, Observer, Operation, Outcome, Peer, Reason, Record, Reply, Request, RequestId, RoleClass,
+    SimDuration, Step, SyncId, SyncResult, Terminology, Time, Value, Violation, Vocabulary,
 };
 
 #[doc(hidden)]

@@ -20,16 +20,12 @@ use std::sync::atomic::AtomicBool;
 
 use checks::verdict::Verdict;
 use models::Model;
-use scenarios::campaigns::Campaign;
-use scenarios::campaigns::seeds::Seeds;
-use scenarios::format::schema::{Expect, registry};
-use scenarios::runner::determinism::{self, Nondeterminism};
-use scenarios::runner::replay::command;
-use scenarios::runner::{attempt, panics};
-use scenarios::studies::explore::{SeedRun, explore};
-use scenarios::studies::regressions::{Failing, Failure, Recheck, Regressions};
-use scenarios::{Capsule, CheckResult, Exploration, Outcome, Scenario, ValidScenario};
-use sim_core::types::number::counted;
+use scenarios::__private::{
+    Capsule, Expect, Failing, Failure, Nondeterminism, Outcome, Recheck, Regressions, Scenario, SeedRun,
+    ValidScenario, attempt, command, determinism, explore, panics, registry,
+};
+use scenarios::{Campaign, CheckResult, Exploration, Seeds};
+use sim_core::__private::counted;
 
 use crate::findings::{Finding, findings, recheck_warning};
 
@@ -47,7 +43,7 @@ const SEED_ENV_VAR: &str = "SQUALL_SEED";
 pub fn check<M: Model>(scenario: &str, overrides: &[&str], seeds: u64) -> Exploration {
     registry::add::<M>();
     let overrides: Vec<String> = overrides.iter().map(ToString::to_string).collect();
-    let loaded = scenarios::load(scenario, &overrides).unwrap_or_else(|reason| panic!("{reason}"));
+    let loaded = scenarios::__private::load(scenario, &overrides).unwrap_or_else(|reason| panic!("{reason}"));
     require(determinism::sample(&loaded, only_seed().unwrap_or(1)));
     // Skip the saved regression runs if a single seed was requested.
     let kept = if only_seed().is_some() { Ok(None) } else { Regressions::beside(&loaded) };

@@ -2,15 +2,15 @@
 //! `cargo bench -p squall-models --bench service`. Add `-- N` for N thousand requests. It prints only counts; use
 //! the shell's `time` to time it.
 
-use models::services::config::{Edge, ServiceSpec, Step};
+use models::__private::{Edge, ServiceSpec, Step};
 use models::{Cluster, Model, Service};
-use sim_core::clients::load::Arrivals;
-use sim_core::clients::retry::{Backoff, RetryConfig};
-use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
-use sim_core::env::network::LinkRngScope;
+use sim_core::__private::clients::RetryConfig;
+use sim_core::__private::{
+    Arrivals, Backoff, ClientConfig, KeyDistribution, LinkRngScope, OperationKind, Values, WorldConfig,
+};
 use sim_core::{
-    ClientConfig, ClockConfig, DiskConfig, Distribution, LinkConfig, Load, NetworkConfig, ProcessorConfig,
-    Rate, Routing, Schedule, SimDuration, Time, WorkloadConfig, World, WorldConfig,
+    ClockConfig, DiskConfig, Distribution, LinkConfig, Load, NetworkConfig, ProcessorConfig, Rate, Routing,
+    Schedule, SimDuration, Time, WorkloadConfig, World,
 };
 
 fn edge(to: &str) -> Edge {

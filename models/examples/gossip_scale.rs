@@ -4,12 +4,12 @@
 //!
 //! Each size runs in a separate process to isolate its peak memory.
 
-use models::epidemic::gossip::rumor::{CallSchedule, Exchange, Feedback, StopRule};
+use models::__private::{CallSchedule, Exchange, Feedback, StopRule};
 use models::{Cluster, Model, Rumor};
-use sim_core::env::network::LinkRngScope;
+use sim_core::__private::{LinkRngScope, WorldConfig};
 use sim_core::{
     Bytes, ClockConfig, DiskConfig, Distribution, LinkConfig, NetworkConfig, ProcessorConfig, Schedule,
-    SimDuration, Time, World, WorldConfig,
+    SimDuration, Time, World,
 };
 
 fn main() {

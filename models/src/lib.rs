@@ -24,36 +24,36 @@
     )
 )]
 
-// Hidden modules are public only for Squall's other crates. The API is the list of re-exports below them.
+#[doc(hidden)]
+pub mod __private;
 #[doc(hidden)]
 mod compat;
 #[cfg(feature = "consensus")]
 #[doc(hidden)]
-pub mod consensus;
+mod consensus;
 #[cfg(feature = "coordination")]
 #[doc(hidden)]
-pub mod coordination;
+mod coordination;
 #[cfg(feature = "epidemic")]
 #[doc(hidden)]
-pub mod epidemic;
+mod epidemic;
 #[doc(hidden)]
-pub mod interface;
+mod interface;
 mod kit;
 #[cfg(feature = "messaging")]
 #[doc(hidden)]
-pub mod messaging;
+mod messaging;
 #[cfg(feature = "services")]
 #[doc(hidden)]
-pub mod services;
+mod services;
 #[cfg(feature = "stores")]
 #[doc(hidden)]
-pub mod stores;
+mod stores;
 
 // Writing a model.
-pub use crate::interface::facts;
 pub use crate::interface::surviving_writes::SurvivingWrites;
 pub use crate::interface::{
-    Cluster, Delays, Knob, Model, NodeState, ObservedAt, ReplicaState, Replicas, StateView,
+    Cluster, Delays, Knob, Model, NodeState, ObservedAt, ReplicaState, Replicas, StateView, facts,
 };
 pub use crate::kit::wal::{Opened, Recovery, Wal};
 pub use crate::kit::{Command, KvStore};

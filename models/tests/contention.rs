@@ -1,9 +1,9 @@
 //! Reproduces the AWS study "Exponential Backoff and Jitter".
 
+use models::__private::ContentionNode;
 use models::Contention;
-use models::coordination::contention::ContentionNode;
-use models::services::policy::{Backoff, Jitter};
-use sim_core::{Distribution, LinkConfig, SimDuration, Time, World, WorldConfig};
+use sim_core::__private::{Backoff, Jitter, WorldConfig};
+use sim_core::{Distribution, LinkConfig, SimDuration, Time, World};
 
 /// Returns the mean completion time in ms and the mean number of calls for ten contenders, over 1,000 seeds.
 fn study(backoff: Backoff) -> (f64, f64) {

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use models::stores::primary_backup::{Commit, Member};
+use models::__private::{Commit, Member};
 use models::{Cluster, Model, Replication};
-use sim_core::faults::FaultLine;
+use sim_core::__private::{Fault, FaultLine, WorldConfig};
 use sim_core::{
-    ClockConfig, Crash, DiskConfig, Distribution, Fault, LinkConfig, ProcessorConfig, Rate, SimDuration,
-    Target, Time, Trigger, World, WorldConfig,
+    ClockConfig, Crash, DiskConfig, Distribution, LinkConfig, ProcessorConfig, Rate, SimDuration, Target,
+    Time, Trigger, World,
 };
 
 use crate::common::{clients, network_chaos};

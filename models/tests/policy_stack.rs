@@ -3,13 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use models::services::policy::{
-    Backoff, BreakerConfig, BudgetConfig, Call, CancelReason, Layer, LeakyBucketConfig, Outcome,
-    PolicyAction, PolicyActions, Stack, TiedRequest, Token, TripCondition,
+use sim_core::__private::policy::RetryConfig;
+use sim_core::__private::{
+    Backoff, BreakerConfig, BudgetConfig, BulkheadConfig, Call, CancelReason, HedgeConfig, HedgeDelay, Layer,
+    LeakyBucketConfig, Outcome, PolicyAction, PolicyActions, Stack, TiedRequest, Token, TripCondition,
 };
-use sim_core::policy::bulkhead::BulkheadConfig;
-use sim_core::policy::hedge::{HedgeConfig, HedgeDelay};
-use sim_core::policy::retry::RetryConfig;
 use sim_core::{Rate, Rng, SimDuration, Time};
 
 enum Due {

@@ -1,7 +1,8 @@
 //! Tests of transactions across services, with crashes between protocol steps.
 
+use models::__private::transaction::Timer;
+use models::__private::{Protocol, Publish, ReplyPoint};
 use models::Transactions;
-use models::coordination::transaction::{Protocol, Publish, ReplyPoint, Timer};
 use sim_core::{Reply, Value};
 
 use crate::common::stage::{Stage, done};

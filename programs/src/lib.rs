@@ -3,10 +3,12 @@
 //! Each node hosts one process under the supervisor. The engine's clients invoke operations as for any model, and the
 //! host translates them to requests in JSON. Scenario files and `squall test` are the interface; this crate has no API.
 
+#[doc(hidden)]
+pub mod __private;
 mod checks;
 mod config;
 #[doc(hidden)]
-pub mod consent;
+mod consent;
 mod diagnosis;
 mod host;
 mod message;

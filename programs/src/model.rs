@@ -3,15 +3,11 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use checks::metric::maelstrom::SERVER_MESSAGES;
-use models::interface::external::External;
+use checks::__private::SERVER_MESSAGES;
+use models::__private::External;
 use models::{Cluster, Delays, Knob, Model, NodeState, StateView};
-use sim_core::clients::Refiner;
-use sim_core::records::terminology::MethodNames;
-use sim_core::{
-    Call, ClientConfig, ConfigError, Crash, Fault, NodeGroup, Observer, Peer, Routing, SimDuration, Step,
-    Violation,
-};
+use sim_core::__private::{ClientConfig, Fault, MethodNames, Refiner, Step};
+use sim_core::{Call, ConfigError, Crash, NodeGroup, Observer, Peer, Routing, SimDuration, Violation};
 
 use crate::config::Program;
 use crate::consent;

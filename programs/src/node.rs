@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
-use sim_core::nodes::ANY_KIND;
-use sim_core::nodes::payload::PayloadItem;
-use sim_core::{Context, Node, Peer, Reply, Request, Value};
+use sim_core::__private::ANY_KIND;
+use sim_core::{Context, Node, PayloadItem, Peer, Reply, Request, Value};
 
 use crate::host::{Ctx, Host, Timer};
 use crate::message::{self, Envelope, Message};

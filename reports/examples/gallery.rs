@@ -10,11 +10,9 @@ mod made;
 
 use std::path::PathBuf;
 
-use reports::Run;
-use sim_core::faults::FaultLine;
-use sim_core::{
-    Crash, Distribution, Fault, PartitionShape, Ratio, Record, SimDuration, Target, Time, Trigger, Violation,
-};
+use reports::__private::Run;
+use sim_core::__private::{Fault, FaultLine, Record};
+use sim_core::{Crash, Distribution, PartitionShape, Ratio, SimDuration, Target, Time, Trigger, Violation};
 
 use toy::Setting;
 
@@ -99,7 +97,7 @@ fn main() {
     for (i, file) in files.iter().enumerate() {
         let text = std::fs::read_to_string(file).expect("a readable record");
         let record: Record = serde_json::from_str(&text).expect("a record");
-        reports::write_run(&Run::of(&record), &folder.join(format!("record-{i}")))
+        reports::__private::write_run(&Run::of(&record), &folder.join(format!("record-{i}")))
             .expect("a folder to write to");
     }
     if !files.is_empty() {
@@ -119,7 +117,7 @@ fn main() {
             replay: &replay,
             ..Run::of(&record)
         };
-        reports::write_run(&run, &folder.join(name)).expect("a folder to write to");
+        reports::__private::write_run(&run, &folder.join(name)).expect("a folder to write to");
     }
     for (name, input) in made::explorations() {
         reports::write_exploration(&input, &folder.join(name)).expect("a folder to write to");

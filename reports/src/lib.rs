@@ -6,18 +6,19 @@
 //!
 //! The feature `pictures` (on by default) compiles the charts. The player's WebAssembly engine is built without it.
 
-// Hidden modules are public only for Squall's other crates. The API is the list of re-exports below them.
+#[doc(hidden)]
+pub mod __private;
 #[cfg(feature = "pictures")]
 #[doc(hidden)]
-pub mod charts;
+mod charts;
 #[doc(hidden)]
 mod compat;
 #[doc(hidden)]
-pub mod data;
+mod data;
 #[doc(hidden)]
-pub mod draw;
+mod draw;
 #[doc(hidden)]
-pub mod pages;
+mod pages;
 
 // Input types for the report of one run, or of an exploration (one scenario run with many seeds).
 pub use crate::data::{Distributions, Failure, Finding, MetricOverSeeds, Run};

@@ -3,14 +3,11 @@
 use checks::verdict::{Verdict, Witness, WitnessEdge};
 use proptest::collection::vec;
 use proptest::prelude::{Just, Strategy, any, prop_oneof, proptest};
-use reports::charts::run_charts::run_pictures;
-use reports::charts::studies::distributions::distributions;
-use reports::pages::run::run_page;
-use reports::{Distributions, Failure, Finding, MetricOverSeeds, Run};
-use sim_core::records::{NodeInfo, ProcessChange, ProcessEvent};
+use reports::__private::{Run, distributions, run_page, run_pictures};
+use reports::{Distributions, Failure, Finding, MetricOverSeeds};
+use sim_core::__private::{Injection, NodeInfo, ProcessChange, ProcessEvent, Record};
 use sim_core::{
-    Answer, Call, Entry, Injection, Key, MicroOp, Operation, Outcome, Peer, Reason, Record, StatusChange,
-    Time, Value, Violation,
+    Answer, Call, Entry, Key, MicroOp, Operation, Outcome, Peer, Reason, StatusChange, Time, Value, Violation,
 };
 
 fn time() -> impl Strategy<Value = Time> {

@@ -2,17 +2,15 @@
 
 use std::path::{Path, PathBuf};
 
-use checks::metric::direction::Better;
+use checks::__private::Better;
 use checks::verdict::{Verdict, Witness};
-use reports::data::comparison::{ComparedMetric, ComparedPolicy, Comparison};
-use reports::data::phases::{Mean, Measure, PhaseTable, Unit};
-use reports::data::stability::{LoadPoint, Stability, TriggerThreshold};
-use reports::data::sweep::{Parameter as SweepParameter, Point as SweepPoint, Sensitivity, Sweep};
-use reports::pages::fleet::{Fleet, FleetFailure};
-use reports::pages::player::PlayerData;
-use reports::pages::player::source::Source;
-use reports::{Distributions, Failure, Finding, MetricOverSeeds, ReportError, Run};
-use sim_core::records::recording::Recording;
+use reports::__private::{
+    ComparedMetric, ComparedPolicy, Comparison, Fleet, FleetFailure, LoadPoint, Mean, Measure,
+    Parameter as SweepParameter, PhaseTable, PlayerData, Point as SweepPoint, Run, Sensitivity, Source,
+    Stability, Sweep, TriggerThreshold, Unit,
+};
+use reports::{Distributions, Failure, Finding, MetricOverSeeds, ReportError};
+use sim_core::__private::Recording;
 use sim_core::{Peer, SimDuration, Time, Violation};
 
 /// Text that breaks markup unless escaped: it closes an attribute, opens an element, and contains an entity, a control
@@ -64,7 +62,7 @@ fn run_pages_with_and_without_the_player() {
         duration: SimDuration::secs(1),
     };
     let source = Source { text: HOSTILE, overrides: &texts, build: HOSTILE };
-    check("run", |folder| reports::write_run(&run, folder));
+    check("run", |folder| reports::__private::write_run(&run, folder));
     check("live", |folder| reports::write_live(&run, &played, &source, folder));
 }
 
@@ -97,7 +95,7 @@ fn comparison_page() {
         replay: hostile(),
         phases: Some(PhaseTable { systems: vec![hostile()], phases: vec![hostile()], measures, seeds: 2 }),
     };
-    check("comparison", |folder| reports::pages::write_reports::write_comparison(&input, folder));
+    check("comparison", |folder| reports::__private::write_comparison(&input, folder));
 }
 
 #[test]
@@ -123,7 +121,7 @@ fn sweep_page() {
         sensitivity: vec![Sensitivity { metric: hostile(), r_squared: None, parameters }],
         conclusions: vec![hostile()],
     };
-    check("sweep", |folder| reports::pages::write_reports::write_sweep(&input, folder));
+    check("sweep", |folder| reports::__private::write_sweep(&input, folder));
 }
 
 #[test]
@@ -143,7 +141,7 @@ fn stability_page() {
         }],
         conclusions: vec![hostile()],
     };
-    check("stability", |folder| reports::pages::write_reports::write_stability(&input, folder));
+    check("stability", |folder| reports::__private::write_stability(&input, folder));
 }
 
 #[test]
@@ -153,5 +151,5 @@ fn fleet_page() {
         FleetFailure { cause, detail, replay, player, commits: vec![hostile()], runs: 1, events: 1 };
     let fleet =
         Fleet { days: vec![(hostile(), 1, 1)], failures: vec![failure], commits: vec![(hostile(), 1, 1, 1)] };
-    assert_inert("the fleet page", &reports::pages::fleet::fleet_page(&fleet));
+    assert_inert("the fleet page", &reports::__private::fleet_page(&fleet));
 }

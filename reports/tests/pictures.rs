@@ -2,14 +2,11 @@
 //! or overlapping labels.
 
 use checks::verdict::{Verdict, Witness};
-use reports::charts::run_charts::run_pictures;
-use reports::charts::studies::distributions::distributions;
-use reports::charts::timeline::timeline;
-use reports::{Finding, Run, write_exploration, write_run};
-use sim_core::faults::FaultLine;
+use reports::__private::{Run, distributions, run_pictures, timeline, write_run};
+use reports::{Finding, write_exploration};
+use sim_core::__private::{Fault, FaultLine, Record};
 use sim_core::{
-    Crash, Distribution, Fault, PartitionShape, Peer, Ratio, Record, SimDuration, Target, Time, Trigger,
-    Violation,
+    Crash, Distribution, PartitionShape, Peer, Ratio, SimDuration, Target, Time, Trigger, Violation,
 };
 
 use crate::toy::Setting;

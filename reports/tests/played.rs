@@ -1,10 +1,8 @@
 //! Tests of the player page: it must be self-contained, and its explanation must start with the failure.
 
-use reports::Run;
-use reports::data::summary::story;
-use reports::pages::player::PlayerData;
+use reports::__private::{PlayerData, Run, story};
 use reports::write_played;
-use sim_core::records::recording::Recording;
+use sim_core::__private::Recording;
 use sim_core::{Call, Outcome, Reason, Value};
 
 use crate::made::{findings, record, stale_read};

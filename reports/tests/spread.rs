@@ -1,11 +1,10 @@
 //! Tests of the dissemination, failure detection and infection curve charts, on hand-built records.
 
-use checks::metric::gossip::infection_curve::{Curve, SpreadKind};
-use reports::charts::gossip::infection::infection;
-use reports::charts::run_charts::run_pictures;
-use reports::{Distributions, Run};
-use sim_core::records::{ProcessChange, ProcessEvent};
-use sim_core::{Injection, Measure, Peer, Record, Time};
+use checks::__private::{Curve, SpreadKind};
+use reports::__private::{Run, infection, run_pictures};
+use reports::Distributions;
+use sim_core::__private::{Injection, ProcessChange, ProcessEvent, Record};
+use sim_core::{Measure, Peer, Time};
 
 fn at(ms: u64) -> Time {
     Time(ms * 1_000_000)

@@ -12,32 +12,35 @@
 //!
 //! Each family of built-in models is a feature, as in the crate `models`.
 
-// Hidden modules are public only for Squall's other crates. The API is the list of re-exports below them.
 #[doc(hidden)]
-pub mod campaigns;
+pub mod __private;
 #[doc(hidden)]
-pub mod catalog;
+mod campaigns;
 #[doc(hidden)]
-pub mod compat;
+mod catalog;
+#[doc(hidden)]
+mod compat;
 #[cfg(not(target_arch = "wasm32"))]
 #[doc(hidden)]
-pub mod conversion;
+mod conversion;
 #[doc(hidden)]
-pub mod debug;
+mod debug;
 #[doc(hidden)]
-pub mod format;
+mod format;
 mod resolve;
 #[doc(hidden)]
-pub mod runner;
+mod runner;
 #[doc(hidden)]
-pub mod studies;
+mod studies;
 #[doc(hidden)]
-pub mod teaching;
+mod teaching;
 
+pub use checks;
+pub use models;
 #[cfg(feature = "programs")]
 #[doc(hidden)]
 pub use programs;
-pub use {checks, models, sim_core};
+pub use sim_core;
 
 // Loading a scenario.
 pub use crate::format::capsule::Capsule;

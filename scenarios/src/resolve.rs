@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use sim_core::types::describe::Shape;
+use sim_core::__private::Shape;
 
 use crate::campaigns::manifest::RUN_MANIFEST;
 use crate::format::build_id::program;

@@ -1,18 +1,15 @@
 //! Tests that constructors in code give the same defaults as a file that omits the optional fields.
 
 use indexmap::IndexMap;
-use models::services::config::{Edge, ServiceSpec, Step, Subscription, TopicSpec};
+use models::__private::{Edge, ServiceSpec, Step, Subscription, TopicSpec};
 use models::{Quorum, Service};
-use scenarios::Scenario;
-use sim_core::clients::retry::RetryConfig;
-use sim_core::clients::script::Scripted;
-use sim_core::clients::workload::OperationKind;
-use sim_core::policy::Layer;
-use sim_core::policy::bulkhead::BulkheadConfig;
-use sim_core::policy::concurrency::{LimitConfig, Rule};
-use sim_core::policy::hedge::{HedgeConfig, HedgeDelay};
-use sim_core::policy::retry::RetryConfig as Retries;
-use sim_core::{ClientConfig, ConsistencyLevel, DiskConfig, Distribution, Load, SimDuration, WorkloadConfig};
+use scenarios::__private::Scenario;
+use sim_core::__private::clients::RetryConfig;
+use sim_core::__private::policy::RetryConfig as Retries;
+use sim_core::__private::{
+    BulkheadConfig, ClientConfig, HedgeConfig, HedgeDelay, Layer, LimitConfig, OperationKind, Rule, Scripted,
+};
+use sim_core::{ConsistencyLevel, DiskConfig, Distribution, Load, SimDuration, WorkloadConfig};
 
 fn check(built: &Scenario, text: &str) {
     let read = Scenario::parse(text, "text").unwrap_or_else(|reason| panic!("{reason}"));

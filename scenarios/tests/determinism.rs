@@ -3,8 +3,7 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use models::{Cluster, Model};
-use scenarios::load;
-use scenarios::runner::determinism::check_model;
+use scenarios::__private::{check_model, load};
 use serde::{Deserialize, Serialize};
 use sim_core::{Context, Describe, Node, NodeGroup, Peer, Reply, Request, SimDuration};
 

@@ -1,8 +1,8 @@
 //! Properties that the metrics of every model must satisfy, with regression cases.
 
 use checks::verdict::Verdict;
-use scenarios::runner::run;
-use scenarios::{Outcome, RunOptions, ValidScenario, catalog};
+use scenarios::__private::{Outcome, ValidScenario, catalog, run};
+use scenarios::RunOptions;
 
 /// Each model that serves clients: its settings, its number of nodes, and an update that it supports.
 const SYSTEMS: [(&str, u32, &str); 20] = [
@@ -64,8 +64,8 @@ fn lost(outcome: &Outcome) -> f64 {
 
 #[test]
 fn the_laws_cover_every_model_with_clients() {
-    for name in scenarios::format::library::names() {
-        let scenario = scenarios::load(name, &[]).expect(name).scenario;
+    for name in scenarios::__private::names() {
+        let scenario = scenarios::__private::load(name, &[]).expect(name).scenario;
         let is_covered =
             SYSTEMS.iter().any(|(model, ..)| model.starts_with(&format!("{}(", scenario.model.name())));
         assert!(is_covered || scenario.clients.is_empty() || has_no_store(scenario.model.name()), "{name}");
@@ -286,7 +286,7 @@ fn topics_have_a_backlog_and_no_job_metrics() {
 
 #[test]
 fn a_key_that_no_replica_holds_is_lost() {
-    let found = outcome(&scenarios::load("shard/copysets", &[]).expect("a scenario"), 1);
+    let found = outcome(&scenarios::__private::load("shard/copysets", &[]).expect("a scenario"), 1);
     assert!(found.checks[0].verdict.is_fail() && found.metrics["lost_writes"] > 0.0, "{:?}", found.metrics);
 }
 
@@ -301,6 +301,6 @@ fn the_head_of_a_chain_leads() {
 
 #[test]
 fn a_suspicion_that_is_taken_back_is_no_detection() {
-    let found = outcome(&scenarios::load("detector/phi-accrual", &[]).expect("a scenario"), 12);
+    let found = outcome(&scenarios::__private::load("detector/phi-accrual", &[]).expect("a scenario"), 12);
     assert!(found.as_expected, "{:?}", found.checks);
 }

@@ -3,9 +3,8 @@
 
 use proptest::prelude::{Strategy, any, prop_oneof};
 use proptest::proptest;
-use scenarios::format::library;
-use scenarios::load;
-use scenarios::{ScenarioError, ValidScenario};
+use scenarios::__private::{ValidScenario, library, load};
+use scenarios::ScenarioError;
 
 /// A text mutation. Positions are fractions of the text's length.
 #[derive(Clone, Debug)]

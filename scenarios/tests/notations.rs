@@ -1,9 +1,7 @@
 //! YAML and JSON give the same scenarios as RON, and the same errors.
 
-use scenarios::conversion::{FileKind, Notation, convert};
-use scenarios::format::library;
-use scenarios::studies::advise::{Requirements, STARTER};
-use scenarios::{ScenarioError, ValidScenario};
+use scenarios::__private::{FileKind, Notation, Requirements, STARTER, ValidScenario, convert, library};
+use scenarios::ScenarioError;
 use serde_json::json;
 
 const RON: &str = r#"(

@@ -1,8 +1,7 @@
 //! Tests of error budget attribution, on scenarios where each cause's share is known.
 
-use scenarios::runner::objectives::objectives;
-use scenarios::runner::run;
-use scenarios::{RunOptions, ValidScenario};
+use scenarios::__private::{ValidScenario, objectives, run};
+use scenarios::RunOptions;
 
 /// Ten requests a second for 100 s. The database is down for 5 s, and an instance of the service is replaced later.
 const SHOP: &str = r#"(

@@ -5,17 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 use std::path::PathBuf;
 
-use models::services::config::{Edge, ServiceSpec, Step};
-use models::services::policy::Layer;
-use models::services::policy::cache::CacheConfig;
-use models::services::policy::shed::ShedConfig;
+use models::__private::{CacheConfig, Edge, ServiceSpec, ShedConfig, Step};
 use models::{Contention, Service};
-use scenarios::format::header_comment::{Action, Header};
-use sim_core::clients::retry::Backoff;
-use sim_core::policy::Guard;
-use sim_core::policy::breaker::BreakerConfig;
-use sim_core::types::describe::Member;
-use sim_core::{ClientConfig, Describe as _};
+use scenarios::__private::{Action, Header};
+use sim_core::__private::{Backoff, BreakerConfig, ClientConfig, Guard, Layer, Member};
+use sim_core::Describe as _;
 
 /// The policy enums, each with the source text that declares it.
 const ENUMS: &[(&str, &str)] = &[
@@ -273,12 +267,12 @@ impl Uses {
 /// by nearly all scenarios.
 fn used() -> BTreeMap<String, Vec<&'static str>> {
     let mut used: BTreeMap<String, Vec<&'static str>> = BTreeMap::new();
-    for name in scenarios::format::library::names() {
+    for name in scenarios::__private::names() {
         uses(name, &[]).into_iter().for_each(|policy| used.entry(policy).or_default().push(name));
     }
     // Some policies appear only in a fix that a scenario suggests.
     let written: BTreeSet<String> = used.keys().cloned().collect();
-    for name in scenarios::format::library::names() {
+    for name in scenarios::__private::names() {
         for change in Header::of_library(name).changes {
             let Action::Set(set) = change.action else { continue };
             for policy in uses(name, &set).into_iter().filter(|policy| !written.contains(policy)) {
@@ -294,7 +288,7 @@ fn used() -> BTreeMap<String, Vec<&'static str>> {
 
 /// Returns the policies that scenario `name` uses with the overrides `set`.
 fn uses(name: &str, set: &[String]) -> BTreeSet<String> {
-    let loaded = scenarios::load(name, set).unwrap_or_else(|error| panic!("{name}: {error}"));
+    let loaded = scenarios::__private::load(name, set).unwrap_or_else(|error| panic!("{name}: {error}"));
     let mut uses = Uses::default();
     loaded.scenario.clients.iter().for_each(|clients| uses.clients(clients));
     let model = &loaded.scenario.model;
@@ -309,7 +303,7 @@ const NAMED: usize = 3;
 /// Returns a policy's name as scenario files spell it: `Abandoned::Continue` for the Rust variant `Abandoned::GoesOn`.
 fn standard_name(policy: &str) -> String {
     let Some((of, variant)) = policy.split_once("::") else { return policy.to_string() };
-    let types = scenarios::catalog::types_in(&[scenarios::Scenario::SHAPE]);
+    let types = scenarios::__private::types_in(&[scenarios::__private::Scenario::SHAPE]);
     let member =
         types.iter().filter(|item| item.name == of).find_map(|item| Member::find(&item.members, variant));
     format!("{of}::{}", member.map_or(variant, |member| member.name))

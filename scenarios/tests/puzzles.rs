@@ -1,10 +1,9 @@
 //! Tests of captions and puzzles: the library's puzzles, the judge, links, and errors in the files.
 
-use scenarios::format::library;
-use scenarios::runner::run;
-use scenarios::studies::regressions::Regressions;
-use scenarios::teaching::{Judgement, Link, Referee, World, for_player};
-use scenarios::{Capsule, RunOptions, ValidScenario, load};
+use scenarios::__private::{
+    Capsule, Judgement, Link, Referee, Regressions, ValidScenario, World, for_player, library, load, run,
+};
+use scenarios::RunOptions;
 use serde_json::{Value, json};
 
 /// Three copies. c0 writes at n0, and c1 later reads from n2. The fault ends before the write.

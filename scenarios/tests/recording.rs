@@ -1,9 +1,8 @@
 //! Tests of recordings for the player: every model exposes node state, and a long run reports which part was recorded.
 
+use scenarios::__private::{load, record, run};
 use scenarios::RunOptions;
-use scenarios::load;
-use scenarios::runner::recording::{Recording, record};
-use scenarios::runner::run;
+use sim_core::__private::Recording;
 use sim_core::{SimDuration, Time};
 
 fn recorded(name: &str, overrides: &[&str], from: Option<Time>) -> (Recording, Time) {

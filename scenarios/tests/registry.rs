@@ -10,18 +10,16 @@ mod workloads;
 
 use std::ops::ControlFlow;
 
+use checks::__private::Finished;
 use checks::verdict::{self, DetailedVerdict};
-use checks::{Check, Finished, MetricDescriptor, MetricSet, Metrics, Phases};
+use checks::{Check, MetricDescriptor, MetricSet, Metrics, Phases};
 use models::{Cluster, Model};
-use scenarios::catalog::{self, Kind};
-use scenarios::format::schema::{ModelSpec, registry};
-use scenarios::runner::run;
-use scenarios::{RunOptions, Scenario};
+use scenarios::__private::{Kind, ModelSpec, Scenario, catalog, registry, run};
+use scenarios::RunOptions;
 use serde::{Deserialize, Serialize};
-use sim_core::nodes::Effect;
+use sim_core::__private::{Effect, Record, Step};
 use sim_core::{
-    Context, Describe, Node, NodeGroup, Observer, Peer, Record, Reply, Request, Step, Value, Violation,
-    Vocabulary,
+    Context, Describe, Node, NodeGroup, Observer, Peer, Reply, Request, Value, Violation, Vocabulary,
 };
 
 /// Nodes that answer every request with one number.
@@ -146,7 +144,7 @@ fn error(text: &str) -> String {
 fn a_model_of_another_crate_is_read_run_and_explained() {
     registry::add::<Oracle>();
     registry::add::<Oracle>();
-    let loaded = scenarios::ValidScenario::parse("mine.ron", &scenario("Oracle(answer: 42)"), &[])
+    let loaded = scenarios::__private::ValidScenario::parse("mine.ron", &scenario("Oracle(answer: 42)"), &[])
         .expect("a scenario");
     assert_eq!(loaded.scenario.model.settings().map(|oracle: &Oracle| oracle.answer), Some(42));
     assert_eq!(loaded.scenario.model, ModelSpec::new(Oracle { answer: 42 }));
@@ -176,9 +174,9 @@ fn errors_in_its_settings_have_a_place_and_the_nearest_name() {
 #[test]
 fn a_panic_in_a_node_has_a_node_and_a_time() {
     registry::add::<Oracle>();
-    let loaded = scenarios::ValidScenario::parse("mine.ron", &scenario("Oracle(answer: 13)"), &[])
+    let loaded = scenarios::__private::ValidScenario::parse("mine.ron", &scenario("Oracle(answer: 13)"), &[])
         .expect("a scenario");
-    let (message, line) = scenarios::runner::replay::panic(&loaded, 1).expect("a panic");
+    let (message, line) = scenarios::__private::panic(&loaded, 1).expect("a panic");
     let line = line.expect("an event");
     assert_eq!((message.as_str(), line.what), ("an unlucky number", "request"));
     assert!(["n0", "n1"].contains(&line.who.as_str()) && line.at.0 > 0, "{line:?}");
@@ -188,10 +186,10 @@ fn a_panic_in_a_node_has_a_node_and_a_time() {
 fn a_violation_of_an_invariant_of_ones_own_has_a_story() {
     registry::add::<Oracle>();
     let text = scenario("Oracle(answer: 12)").replace("checks: [", "checks: [Invariants, ");
-    let loaded = scenarios::ValidScenario::parse("mine.ron", &text, &[]).expect("a scenario");
+    let loaded = scenarios::__private::ValidScenario::parse("mine.ron", &text, &[]).expect("a scenario");
     let outcome = run(&loaded, 1, &RunOptions::default());
     let failed = outcome.checks.iter().find(|check| check.verdict.is_fail()).expect("a violation");
-    let story = scenarios::debug::explanation::story(&loaded, 1, &outcome, failed);
+    let story = scenarios::__private::story(&loaded, 1, &outcome, failed);
     let texts: Vec<&str> = story.steps.iter().map(|step| step.text.as_str()).collect();
     assert!(texts.last().is_some_and(|last| last.ends_with(" acts for c0")), "{texts:?}");
 }
@@ -204,7 +202,7 @@ fn with_checks(checks: &str) -> String {
 fn checks_and_metrics_of_another_crate_stand_beside_the_built_in_ones() {
     registry::add::<Oracle>();
     let text = with_checks("Curious(least: 2), Silent, Metric(\"questions\", 1, 100)");
-    let loaded = scenarios::ValidScenario::parse("mine.ron", &text, &[]).expect("a scenario");
+    let loaded = scenarios::__private::ValidScenario::parse("mine.ron", &text, &[]).expect("a scenario");
     for written in [loaded.scenario.to_text(), loaded.scenario.to_brief_text()] {
         assert!(written.contains("Silent,"), "{written}");
         assert_eq!(Scenario::parse(&written, "written").expect("what was written"), loaded.scenario);
@@ -218,7 +216,8 @@ fn checks_and_metrics_of_another_crate_stand_beside_the_built_in_ones() {
     );
     assert_eq!(json["metrics"]["questions"], outcome.record.marks["asked"] as f64);
 
-    let more = scenarios::ValidScenario::parse("mine.ron", &text, &["checks[0].Curious.least=99".into()]);
+    let more =
+        scenarios::__private::ValidScenario::parse("mine.ron", &text, &["checks[0].Curious.least=99".into()]);
     let outcome = run(&more.expect("a scenario"), 1, &RunOptions::default());
     assert_eq!((outcome.verdict(), outcome.as_expected), ("fail", false));
     assert!(outcome.blamed().is_some(), "the witness names an operation");
@@ -233,7 +232,7 @@ fn checks_and_metrics_of_another_crate_stand_beside_the_built_in_ones() {
         assert!(explained.contains(part), "{part}: {explained}");
     }
     assert!(catalog::explain("questions").is_ok_and(|text| text.contains("nodes were asked")));
-    assert_eq!(checks::metric::direction::better("questions"), checks::metric::direction::Better::More);
+    assert_eq!(checks::__private::better("questions"), checks::__private::Better::More);
 }
 
 #[test]

@@ -2,14 +2,10 @@
 
 use std::sync::atomic::AtomicBool;
 
-use scenarios::campaigns::Campaign;
-use scenarios::campaigns::seeds::Seeds;
-use scenarios::debug::inspect::inspect;
-use scenarios::load;
-use scenarios::runner::replay::{ReplayOptions, TraceFormat, command, write_trace};
-use scenarios::runner::run;
-use scenarios::studies::explore::explore;
-use scenarios::{RunOptions, ValidScenario};
+use scenarios::__private::{
+    ReplayOptions, TraceFormat, ValidScenario, command, explore, inspect, load, run, write_trace,
+};
+use scenarios::{Campaign, RunOptions, Seeds};
 use sim_core::{SimDuration, Time};
 
 fn solo(overrides: &[&str]) -> ValidScenario {
@@ -231,7 +227,7 @@ fn an_effect_that_another_instance_repeats_is_counted() {
         clients: [(count: 1, load: Open(rate: \"10/s\", arrivals: Even), mix: (operations: [(Invoke(0), 1)], keys: 0), routing: Node(0),
                    retry: (timeout: \"100s\", attempts: 1))],
         run: (duration: \"3s\", drain: \"2s\"), checks: [])";
-    let loaded = scenarios::ValidScenario::parse("inline", text, &[]).expect("a scenario");
+    let loaded = scenarios::__private::ValidScenario::parse("inline", text, &[]).expect("a scenario");
     let marks = run(&loaded, 1, &RunOptions::default()).record.marks;
     assert!(marks["effect"] > 20 && marks["effect"] == marks["effect repeated"], "{marks:?}");
 }

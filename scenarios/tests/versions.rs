@@ -1,9 +1,8 @@
 //! Tests of mixed versions: nodes with their own model settings, from the start or after a restart.
 
-use scenarios::load;
-use scenarios::runner::run;
-use scenarios::{RunOptions, ValidScenario};
-use sim_core::Record;
+use scenarios::__private::{ValidScenario, load, run};
+use scenarios::RunOptions;
+use sim_core::__private::Record;
 
 fn record(set: &[&str]) -> Record {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();

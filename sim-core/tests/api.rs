@@ -3,8 +3,7 @@
 
 use std::time::Duration;
 
-use sim_core::clients::workload::OperationKind;
-use sim_core::faults::{FaultLine, TriggerCondition};
+use sim_core::__private::{FaultLine, OperationKind, TriggerCondition};
 use sim_core::{
     ClientConfig, ConfigError, Context, Distribution, Fault, LinkConfig, Load, Node, PartitionShape, Peer,
     Ratio, Record, Reply, Request, SimDuration, Target, Time, Trigger, Vocabulary, WorkloadConfig, World,

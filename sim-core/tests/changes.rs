@@ -1,13 +1,10 @@
 //! Tests that each manual intervention (`Change`) affects its target and nothing else.
 
-use sim_core::clients::script::Scripted;
-use sim_core::clients::workload::OperationKind;
-use sim_core::faults::FaultLine;
-use sim_core::faults::intervention::{Change, Entity};
-use sim_core::records::ProcessEvent;
+use sim_core::__private::{
+    Change, Entity, Fault, FaultLine, OperationKind, ProcessEvent, Record, Scripted, WorldConfig,
+};
 use sim_core::{
-    Call, Crash, Distribution, Fault, Key, Load, Peer, Record, SimDuration, Target, Time, Trigger, Value,
-    World, WorldConfig,
+    Call, Crash, Distribution, Key, Load, Peer, SimDuration, Target, Time, Trigger, Value, World,
 };
 
 use crate::common::{Beater, Config, at, clients, config, record};

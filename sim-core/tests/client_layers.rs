@@ -1,14 +1,13 @@
 //! Tests of client policy layers and of the effect of their order.
 
-use sim_core::clients::load::Arrivals;
-use sim_core::clients::retry::RetryConfig;
-use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
-use sim_core::faults::FaultLine;
-use sim_core::policy::Layer;
+use sim_core::__private::clients::RetryConfig;
+use sim_core::__private::{
+    Arrivals, ClientConfig, Fault, FaultLine, KeyDistribution, Layer, OperationKind, Record, Values,
+    WorldConfig,
+};
 use sim_core::{
-    Call, ClientConfig, Context, Crash, Distribution, Entry, Fault, LinkConfig, Load, Node, Outcome, Peer,
-    Rate, Ratio, Reason, Record, Reply, Request, RequestId, Routing, SimDuration, Target, Trigger, Value,
-    WorkloadConfig, World, WorldConfig,
+    Call, Context, Crash, Distribution, Entry, LinkConfig, Load, Node, Outcome, Peer, Rate, Ratio, Reason,
+    Reply, Request, RequestId, Routing, SimDuration, Target, Trigger, Value, WorkloadConfig, World,
 };
 
 use crate::common::{at, clients};

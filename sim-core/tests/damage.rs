@@ -1,9 +1,9 @@
 //! Tests of disk corruption faults, checking the contents that the next boot finds.
 
-use sim_core::faults::FaultLine;
+use sim_core::__private::{Fault, FaultLine, WorldConfig};
 use sim_core::{
-    Bytes, Context, Crash, Distribution, Fault, LinkConfig, Node, Peer, Ratio, SimDuration, SyncId,
-    SyncResult, Target, Time, Trigger, World, WorldConfig,
+    Bytes, Context, Crash, Distribution, LinkConfig, Node, Peer, Ratio, SimDuration, SyncId, SyncResult,
+    Target, Time, Trigger, World,
 };
 
 const SECTOR: usize = 512;

@@ -1,12 +1,12 @@
 //! Tests each fault's effect, duration and entry in the record.
 
-use sim_core::env::network::link::GilbertElliott;
-use sim_core::faults::{ByzantineMode, FaultLine, TriggerCondition};
-use sim_core::records::ProcessEvent;
-use sim_core::types::units::Bandwidth;
+use sim_core::__private::{
+    Bandwidth, ByzantineMode, Fault, FaultLine, FaultSpec, GilbertElliott, ProcessEvent, TriggerCondition,
+    WorldConfig,
+};
 use sim_core::{
-    Bytes, Crash, Distribution, Fault, FaultSpec, Node, Outcome, PartitionShape, Peer, Rate, Ratio,
-    SimDuration, Target, Time, Trigger, World, WorldConfig,
+    Bytes, Crash, Distribution, Node, Outcome, PartitionShape, Peer, Rate, Ratio, SimDuration, Target, Time,
+    Trigger, World,
 };
 
 use crate::common::{Beater, at, clients, config, record, world};

@@ -1,13 +1,7 @@
 //! Golden fingerprints of runs that exercise every part of the engine, so that optimisations cannot change behaviour.
 
-use sim_core::env::network::LinkRngScope;
-use sim_core::env::network::link::GilbertElliott;
-use sim_core::faults::FaultLine;
-use sim_core::types::units::Bandwidth;
-use sim_core::{
-    Bytes, Crash, DiskConfig, Distribution, Fault, PartitionShape, Ratio, SimDuration, Target, Trigger,
-    WorldConfig,
-};
+use sim_core::__private::{Bandwidth, Fault, FaultLine, GilbertElliott, LinkRngScope, WorldConfig};
+use sim_core::{Bytes, Crash, DiskConfig, Distribution, PartitionShape, Ratio, SimDuration, Target, Trigger};
 
 use crate::common::{Config, clients, config, record};
 

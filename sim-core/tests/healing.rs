@@ -1,10 +1,9 @@
 //! Tests that a fault's effect on work in progress ends with the fault, and that overlapping faults do not compound.
 
-use sim_core::faults::FaultLine;
-use sim_core::types::units::Bandwidth;
+use sim_core::__private::{Bandwidth, Fault, FaultLine, Record, WorldConfig};
 use sim_core::{
-    DiskConfig, Distribution, Fault, Outcome, PartitionShape, Peer, ProcessorConfig, Ratio, Record,
-    SimDuration, Target, Time, Trigger, World, WorldConfig,
+    DiskConfig, Distribution, Outcome, PartitionShape, Peer, ProcessorConfig, Ratio, SimDuration, Target,
+    Time, Trigger, World,
 };
 
 use crate::common::{Beater, at, clients, config, record, world};

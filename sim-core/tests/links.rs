@@ -1,9 +1,8 @@
 //! Tests the causal links between trace lines.
 
-use sim_core::faults::FaultLine;
-use sim_core::records::trace::{Trace, TraceLine};
+use sim_core::__private::{Fault, FaultLine, Trace, TraceLine};
 use sim_core::{
-    Crash, DiskConfig, Distribution, Fault, ProcessorConfig, Ratio, SimDuration, Target, Time, Trigger, World,
+    Crash, DiskConfig, Distribution, ProcessorConfig, Ratio, SimDuration, Target, Time, Trigger, World,
 };
 
 use crate::common::{Beater, at, clients, config};

@@ -1,12 +1,9 @@
 //! Tests of the simulated hardware: CPUs, disks, clocks and node placement.
 
-use sim_core::env::cpu::Overflow;
-use sim_core::faults::FaultLine;
-use sim_core::records::ProcessEvent;
-use sim_core::types::units::Bandwidth;
+use sim_core::__private::{Bandwidth, Fault, FaultLine, Overflow, ProcessEvent, WorldConfig};
 use sim_core::{
-    Context, Crash, DiskConfig, Distribution, Fault, LinkConfig, Node, NodeGroup, Peer, Ratio, SimDuration,
-    Target, Time, Topology, Trigger, World, WorldConfig,
+    Context, Crash, DiskConfig, Distribution, LinkConfig, Node, NodeGroup, Peer, Ratio, SimDuration, Target,
+    Time, Topology, Trigger, World,
 };
 
 use crate::common::{Config, at, clients, config, record, world};

@@ -2,8 +2,8 @@
 
 use std::ops::ControlFlow;
 
-use sim_core::engine::observer::{self, ErasedObserver};
-use sim_core::{Measure, NodeGroup, Observer, Peer, Record, SimDuration, Step, Time, Violation, World};
+use sim_core::__private::{ErasedObserver, Record, Step, observer};
+use sim_core::{Measure, NodeGroup, Observer, Peer, SimDuration, Time, Violation, World};
 
 use crate::common::{Beater, at, config, record};
 

@@ -3,10 +3,10 @@
 
 use std::ops::ControlFlow;
 
-use sim_core::faults::FaultLine;
-use sim_core::records::recording::{Recorder, Recording, RecordingRange, StateSnapshot};
-use sim_core::records::trace::{Trace, TraceLine};
-use sim_core::{Crash, Fault, Ratio, SimDuration, Target, Time, Trigger, World};
+use sim_core::__private::{
+    Fault, FaultLine, Recorder, Recording, RecordingRange, StateSnapshot, Trace, TraceLine,
+};
+use sim_core::{Crash, Ratio, SimDuration, Target, Time, Trigger, World};
 
 use crate::common::{Beater, at, clients, config};
 

@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::clients::workload::OperationKind;
+use sim_core::__private::{OperationKind, Record, WorldConfig};
 use sim_core::{
-    Answer, Call, Context, Distribution, Entry, Key, Node, Outcome, Peer, Record, Reply, Request,
-    SimDuration, Time, Value, World, WorldConfig,
+    Answer, Call, Context, Distribution, Entry, Key, Node, Outcome, Peer, Reply, Request, SimDuration, Time,
+    Value, World,
 };
 
 use crate::common::clients;

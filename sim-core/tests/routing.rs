@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
-use sim_core::clients::load::Arrivals;
-use sim_core::clients::retry::RetryConfig;
+use sim_core::__private::clients::RetryConfig;
+use sim_core::__private::{Arrivals, ClientConfig, SimEvent, WorldConfig};
 use sim_core::{
-    ClientConfig, Context, Distribution, Fingerprint, LinkConfig, Load, Node, Observer, Peer, Rate, Reply,
-    Request, RequestId, Routing, SimDuration, SimEvent, Time, Violation, World, WorldConfig,
+    Context, Distribution, Fingerprint, LinkConfig, Load, Node, Observer, Peer, Rate, Reply, Request,
+    RequestId, Routing, SimDuration, Time, Violation, World,
 };
 
 use self::Server::{Answers, Redirects, Rejects, Resets, Silent, Slow};

@@ -1,10 +1,9 @@
 //! Tests connection resets and planned stops, with typed and with type-erased nodes.
 
-use sim_core::nodes::erased::{AnyConfig, AnyNode};
-use sim_core::records::ProcessEvent;
+use sim_core::__private::{AnyConfig, AnyNode, Fault, FaultSpec, ProcessEvent, Record, WorldConfig};
 use sim_core::{
-    Context, Crash, Distribution, Fault, FaultSpec, LinkConfig, Node, PartitionShape, Peer, Record,
-    SimDuration, Target, Time, Trigger, World, WorldConfig,
+    Context, Crash, Distribution, LinkConfig, Node, PartitionShape, Peer, SimDuration, Target, Time, Trigger,
+    World,
 };
 
 /// The time that a node needs to hand over, or `None` if it has no planned stop.

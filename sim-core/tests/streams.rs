@@ -3,11 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
-use sim_core::faults::FaultLine;
-use sim_core::nodes::NodeInput;
+use sim_core::__private::{ClientConfig, Fault, FaultLine, NodeInput, SimEvent, WorldConfig};
 use sim_core::{
-    ClientConfig, Distribution, Fault, Fingerprint, Load, Observer, Operation, Peer, Ratio, SimDuration,
-    SimEvent, Target, Time, Trigger, Violation, World, WorldConfig,
+    Distribution, Fingerprint, Load, Observer, Operation, Peer, Ratio, SimDuration, Target, Time, Trigger,
+    Violation, World,
 };
 
 use crate::common::{Beater, at, clients, config};

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
-use sim_core::nodes::ANY_KIND;
+use sim_core::__private::ANY_KIND;
 use sim_core::{Context, Peer, Request, SimDuration, SyncId, SyncResult};
 
 use crate::executor::Executor;

@@ -6,7 +6,7 @@ use std::net::Ipv4Addr;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use sim_core::nodes::Effect;
+use sim_core::__private::Effect;
 use sim_core::{Peer, Rng};
 
 use crate::fs::store::Store;

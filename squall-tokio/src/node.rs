@@ -5,7 +5,7 @@ use std::fmt::{self, Display};
 use std::sync::Arc;
 use std::time::Duration;
 
-use sim_core::nodes::{Effect, Status};
+use sim_core::__private::{Effect, Status};
 use sim_core::{Peer, Reply, Request, RequestId, Rng};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::{Mutex, oneshot, watch};

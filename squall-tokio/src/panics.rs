@@ -15,7 +15,7 @@ pub(crate) fn watching(step: impl FnOnce()) {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| {
         // Squall's hook notes the line of a panic, and calls no earlier hook. So it must come first.
-        scenarios::runner::panics::install_hook();
+        scenarios::__private::install_hook();
         let previous = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
             if IS_WATCHING.get() {

@@ -4,11 +4,11 @@ use std::error::Error;
 use std::fmt::Debug;
 use std::sync::Arc;
 
-use models::interface::Isolate;
+use models::__private::Isolate;
 use models::{Cluster, Knob, Model, NodeState, StateView};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use sim_core::types::describe::Shape;
+use sim_core::__private::Shape;
 use sim_core::{Call, ConfigError, Describe, NodeGroup, Terminology};
 
 use crate::host::{Host, Setup};

@@ -3,9 +3,8 @@
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 
-use scenarios::format::schema::ModelSpec;
-use scenarios::runner::{Outcome, RunOptions, attempt};
-use scenarios::{Scenario, ValidScenario};
+use scenarios::__private::{ModelSpec, Outcome, Scenario, ValidScenario, attempt};
+use scenarios::RunOptions;
 use serde::{Deserialize, Serialize};
 use squall_tokio::{Node, Service, Tokio};
 
@@ -82,7 +81,7 @@ impl Run {
 
     /// Returns the notes of a run that must not panic.
     pub fn notes(&self, seed: u64) -> Vec<String> {
-        let _ = scenarios::runner::run(&self.loaded, seed, &RunOptions::default());
+        let _ = scenarios::__private::run(&self.loaded, seed, &RunOptions::default());
         self.take_notes()
     }
 
@@ -91,7 +90,7 @@ impl Run {
     }
 
     pub fn trace(&self, seed: u64) -> String {
-        use scenarios::runner::replay::{ReplayOptions, TraceFormat, write_trace};
+        use scenarios::__private::{ReplayOptions, TraceFormat, write_trace};
         let options = ReplayOptions {
             form: TraceFormat::Text,
             from: sim_core::Time::ZERO,

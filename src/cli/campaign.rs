@@ -6,13 +6,10 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::sync::atomic::AtomicBool;
 
-use scenarios::campaigns::folder::Folder;
-use scenarios::campaigns::seeds::SeedShard;
-use scenarios::campaigns::{Campaign, Candidate, RunKey, RunTable};
-use scenarios::format::escape::quoted;
-use scenarios::runner::replay::command;
-use scenarios::studies::shard::{MANIFEST, Manifest};
-use scenarios::{ScenarioError, ValidScenario, program};
+use scenarios::__private::{
+    Candidate, Folder, MANIFEST, Manifest, RunKey, RunTable, SeedShard, ValidScenario, command, quoted,
+};
+use scenarios::{Campaign, ScenarioError, program};
 
 use crate::cli::error::{self, CliError, file_error};
 use crate::out_dir::{atomic_write, deferred_errors, overwrite_guard};

@@ -3,10 +3,7 @@
 use std::ffi::OsStr;
 
 use clap_complete::engine::{ArgValueCompleter, CompletionCandidate, PathCompleter, ValueCompleter};
-use scenarios::ValidScenario;
-use scenarios::catalog::{self, Kind, field_paths};
-use scenarios::format::library;
-use scenarios::load;
+use scenarios::__private::{Kind, ValidScenario, catalog, field_paths, library, load};
 
 /// Completes the name of a library scenario, or a file.
 pub fn scenarios() -> ArgValueCompleter {

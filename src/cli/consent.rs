@@ -1,7 +1,7 @@
 //! The options with which the user lets a scenario start a program. Every command takes them.
 
 use clap::{Args, ValueHint};
-use scenarios::programs::consent::Consent;
+use scenarios::programs::__private::Consent;
 
 /// The hidden option that gives a page's engine its consent.
 const PAGE_OPTION: &str = "page-consent";

@@ -4,9 +4,8 @@
 
 use std::process::ExitCode;
 
-use scenarios::format::schema::registry;
-use scenarios::runner::determinism::{self, Nondeterminism};
-use scenarios::{Capsule, Exploration, ValidScenario};
+use scenarios::__private::{Capsule, Nondeterminism, ValidScenario, determinism, registry};
+use scenarios::Exploration;
 
 use crate::cli::arguments::ScenarioArgs;
 use crate::cli::error::{CliError, cli_error};

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::cli::error::{CliError, cli_error};
 
-pub use scenarios::runner::panics::quietly;
+pub use scenarios::__private::quietly;
 
 static STOP: AtomicBool = AtomicBool::new(false);
 static IS_INSTALLED: AtomicBool = AtomicBool::new(false);

@@ -4,16 +4,13 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
-use scenarios::campaigns::folder::Folder;
-use scenarios::format::escape::file_argument;
-use scenarios::studies::advise::summary::{consistency_name, format_cost, format_ms};
-use scenarios::studies::advise::{
-    Advice, Architecture, AuditResult, Requirements, STARTER, Study, Verification,
+use scenarios::__private::{
+    Advice, Architecture, AuditResult, Folder, Requirements, STARTER, Study, Verification, consistency_name,
+    file_argument, format_cost, format_ms,
 };
 use scenarios::{ScenarioError, program};
 use serde_json::json;
-use sim_core::records::fingerprint::content_hash;
-use sim_core::types::number::counted;
+use sim_core::__private::{content_hash, counted};
 
 use crate::cli::arguments::{Seeds, seeds};
 use crate::cli::campaign;
@@ -58,7 +55,7 @@ pub fn advise(args: &AdviseArgs) -> Result<ExitCode, CliError> {
         say!("squall: save this text to a file, edit it, and run `{} advise FILE`", program());
         return Ok(ExitCode::SUCCESS);
     };
-    let text = scenarios::format::input::read(file)
+    let text = scenarios::__private::read(file)
         .map_err(|reason| ScenarioError::Unreadable { path: file.clone(), why: reason })?;
     let study = Study::of(Requirements::parse(&text, file, &args.set)?, args.seeds.from..args.seeds.until)?;
     let (count, until) = (study.plan.candidates.len(), args.seeds.until - 1);
@@ -232,7 +229,7 @@ fn table(advice: &Advice) -> String {
 
 #[cfg(test)]
 mod tests {
-    use scenarios::campaigns::RunTable;
+    use scenarios::__private::RunTable;
 
     use super::{Requirements, STARTER, Study, summary};
 

@@ -7,14 +7,13 @@ use std::sync::{Mutex, OnceLock, PoisonError};
 
 use checks::verdict::Verdict;
 use clap::Args;
-use scenarios::debug::diagnose::{
-    CERTAIN_FAILURE_RATE, FUTURES, FUTURES_PER_ENTITY, FaultRole, diagnose_with_causes,
+use scenarios::__private::{
+    CERTAIN_FAILURE_RATE, Capsule, FUTURES, FUTURES_PER_ENTITY, FaultRole, Narrative, Step, command,
+    diagnose_with_causes, numbered,
 };
-use scenarios::debug::explanation::{Narrative, Step};
-use scenarios::runner::replay::{command, numbered};
-use scenarios::{Capsule, CheckResult, Diagnosis};
+use scenarios::{CheckResult, Diagnosis};
+use sim_core::__private::{Change, Entity};
 use sim_core::Time;
-use sim_core::faults::intervention::{Change, Entity};
 
 use crate::cli::arguments::ScenarioArgs;
 use crate::cli::determinism_guard;
@@ -47,7 +46,7 @@ pub struct DiagnoseArgs {
 
 /// Runs `squall diagnose`.
 pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, CliError> {
-    let loaded = scenarios::load(&args.scenario.scenario, &args.scenario.set)?;
+    let loaded = scenarios::__private::load(&args.scenario.scenario, &args.scenario.set)?;
     let seed = args.seed.unwrap_or(loaded.seed());
     say!("squall: {} with seed {seed}", loaded.name);
     determinism_guard::warn_of_binaries(&loaded);
@@ -61,7 +60,7 @@ pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, CliError> {
         causes.get_or_init(|| story.causes.clone());
         if !args.json {
             let mut story = story.clone();
-            scenarios::debug::message_labels::label_messages(&loaded, seed, &mut story.lines);
+            scenarios::__private::label_messages(&loaded, seed, &mut story.lines);
             *error.lock().unwrap_or_else(PoisonError::into_inner) =
                 terminal::print(&format_steps(failed, &story, &again)).err();
         }

@@ -5,18 +5,13 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use checks::metric::is_per_client;
+use checks::__private::is_per_client;
 use clap::{Args, ValueHint};
-use scenarios::campaigns::folder::Folder;
-use scenarios::campaigns::log::RUNS;
-use scenarios::campaigns::seeds::{SeedShard, Seeds};
-use scenarios::format::limits::CHECK;
-use scenarios::format::schema::CheckSpec;
-use scenarios::runner::extrapolation;
-use scenarios::studies::explore::SeedRun;
-use scenarios::studies::shard::Manifest;
-use scenarios::{Exploration, ValidScenario};
-use sim_core::types::number::number;
+use scenarios::__private::{
+    CHECK, CheckSpec, Folder, Manifest, RUNS, SeedRun, SeedShard, ValidScenario, extrapolation,
+};
+use scenarios::{Exploration, Seeds};
+use sim_core::__private::number;
 
 use crate::cli::arguments::{self, ScenarioArgs};
 use crate::cli::error::CliError;
@@ -53,7 +48,7 @@ pub struct ExploreArgs {
 
 /// Runs a scenario with many seeds.
 pub fn explore(args: &ExploreArgs) -> Result<ExitCode, CliError> {
-    let loaded = scenarios::load(&args.scenario.scenario, &args.scenario.set)?;
+    let loaded = scenarios::__private::load(&args.scenario.scenario, &args.scenario.set)?;
     loaded.notes.iter().for_each(|note| say!("squall: {note}"));
     let range = args.seeds.from..args.seeds.until;
     say!("squall: {} with seeds {} to {}", loaded.name, range.start, range.end - 1);
@@ -68,7 +63,7 @@ pub fn explore(args: &ExploreArgs) -> Result<ExitCode, CliError> {
     let runner = (args.jobs, &meter, stopping);
     let mut campaign =
         campaign::open((folder.as_ref(), args.shard), RUNS, runner, |hash| hash == loaded.hash)?;
-    let result = meter.follow(|| scenarios::studies::explore::explore(&loaded, &seeds, &mut campaign));
+    let result = meter.follow(|| scenarios::__private::explore(&loaded, &seeds, &mut campaign));
     if let Some(code) = determinism_guard::confirm_exploration(&loaded, &result) {
         return Ok(code);
     }

@@ -6,9 +6,7 @@ use std::process::ExitCode;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use clap::{Args, ValueHint};
-use scenarios::ValidScenario;
-use scenarios::debug::export::{self, Format, INTERVALS_MAX, SampledFormat, min_step};
-use scenarios::format::escape::visible;
+use scenarios::__private::{Format, INTERVALS_MAX, SampledFormat, ValidScenario, export, min_step, visible};
 use sim_core::{SimDuration, Time};
 
 use crate::cli::arguments::LimitArgs;

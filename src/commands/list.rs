@@ -3,10 +3,8 @@
 use std::process::ExitCode;
 
 use clap::{Args, CommandFactory, ValueEnum};
+use scenarios::__private::{Header, Item, Kind, catalog, library};
 use scenarios::ScenarioError;
-use scenarios::catalog::{self, Item, Kind};
-use scenarios::format::header_comment::Header;
-use scenarios::format::library;
 
 use crate::cli::Cli;
 use crate::cli::error::{CliError, cli_error};

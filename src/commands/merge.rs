@@ -4,10 +4,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
-use scenarios::campaigns::folder::Folder;
-use scenarios::campaigns::log::Log;
-use scenarios::campaigns::manifest::{RUN_MANIFEST, RunManifest};
-use scenarios::studies::shard::{self, Manifest, Merged, MergedResult};
+use scenarios::__private::{Folder, Log, Manifest, Merged, MergedResult, RUN_MANIFEST, RunManifest, shard};
 
 use crate::cli::campaign;
 use crate::cli::error::CliError;

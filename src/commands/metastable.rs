@@ -4,15 +4,12 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use checks::stats::summary::wilson;
+use checks::__private::wilson;
 use clap::{Args, ValueHint};
-use scenarios::campaigns::folder::Folder;
-use scenarios::campaigns::log::WORLDS;
-use scenarios::studies::metastable::Region;
-use scenarios::studies::metastable::setup::{SearchOptions, Setup};
-use scenarios::studies::metastable::{Search, StabilityMap, Threshold};
-use scenarios::studies::options::goal::Requirement;
-use scenarios::studies::options::parameter::Parameter;
+use scenarios::__private::metastable::Search;
+use scenarios::__private::{
+    Folder, Parameter, Region, Requirement, SearchOptions, Setup, StabilityMap, Threshold, WORLDS,
+};
 use sim_core::Ratio;
 
 use crate::cli::arguments::{ScenarioArgs, Seeds, seeds};
@@ -73,7 +70,7 @@ pub fn metastable(args: &MetastableArgs) -> Result<ExitCode, CliError> {
     let range = args.seeds.from..args.seeds.until;
     let mut setup = Setup::new(&args.scenario.scenario, &args.scenario.set, wanted, range)?;
     if let Some(code) = determinism_guard::check_sample(
-        [&scenarios::load(&setup.scenario, &setup.overrides)?],
+        [&scenarios::__private::load(&setup.scenario, &setup.overrides)?],
         args.seeds.from,
     ) {
         return Ok(code);
@@ -82,7 +79,7 @@ pub fn metastable(args: &MetastableArgs) -> Result<ExitCode, CliError> {
     say!(
         "squall: {}: {} from {} to {}; a run has recovered if {}",
         setup.scenario,
-        scenarios::catalog::field_paths::standard(&setup.duration_path),
+        scenarios::__private::standard(&setup.duration_path),
         setup.duration.text(setup.duration.low),
         setup.duration.text(setup.duration.high),
         setup.recovered.text

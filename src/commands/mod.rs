@@ -32,9 +32,8 @@ pub(crate) mod test;
 use std::process::ExitCode;
 
 use clap::CommandFactory;
-use scenarios::format::escape::panic_message;
+use scenarios::__private::{panic_message, with_jobs};
 use scenarios::program;
-use scenarios::runner::parallel::with_jobs;
 
 use crate::cli::error::{self, CliError};
 use crate::cli::error_document::{self, ErrorDetails};
@@ -52,7 +51,7 @@ pub fn command_line() -> ExitCode {
     cli.consent.grant();
     #[cfg(feature = "programs")]
     if matches!(cli.command, Command::List(_) | Command::Show(_) | Command::Explain(_) | Command::New(_)) {
-        scenarios::programs::consent::only_read();
+        scenarios::programs::__private::only_read();
     }
     let mut command = cli.command;
     command.apply_limits();

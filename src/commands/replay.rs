@@ -5,15 +5,11 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
-use scenarios::campaigns::Campaign;
-use scenarios::campaigns::folder::Folder;
-use scenarios::campaigns::manifest::RUN_MANIFEST;
-use scenarios::debug::causal_history::past;
-use scenarios::format::capsule::CAPSULE;
-use scenarios::format::limits::CHECK;
-use scenarios::runner::replay::{ReplayOptions, TraceFormat, chain, command, json, write_trace};
-use scenarios::studies::verify::{VerifyResult, repeat_across_builds};
-use scenarios::{Capsule, CheckResult, Outcome};
+use scenarios::__private::{
+    CAPSULE, CHECK, Capsule, Folder, Outcome, RUN_MANIFEST, ReplayOptions, TraceFormat, VerifyResult, chain,
+    command, json, past, repeat_across_builds, write_trace,
+};
+use scenarios::{Campaign, CheckResult};
 use sim_core::{SimDuration, Time};
 
 use crate::cli::arguments::LimitArgs;
@@ -79,7 +75,7 @@ pub fn replay(args: &ReplayArgs) -> Result<ExitCode, CliError> {
     let capsule = match (stored, dir, args.seed) {
         (Some(stored), ..) => stored,
         (None, Some(dir), Some(seed)) => {
-            scenarios::studies::verify::capsule(&Folder::to_read(dir), seed, &args.set)?
+            scenarios::__private::capsule(&Folder::to_read(dir), seed, &args.set)?
         }
         (None, Some(dir), None) => {
             return Err(cli_error(format!(
@@ -101,7 +97,7 @@ pub fn replay(args: &ReplayArgs) -> Result<ExitCode, CliError> {
         return Ok(ExitCode::SUCCESS);
     }
     if let Some(at) = &args.at {
-        let seen = scenarios::debug::inspect::inspect(&capsule.loaded, seed, parse_time(at)?);
+        let seen = scenarios::__private::inspect(&capsule.loaded, seed, parse_time(at)?);
         if args.json {
             crate::terminal::print_json(&seen.json())?;
         } else {
@@ -255,13 +251,13 @@ pub fn load_run(scenario: &str, set: &[String]) -> Result<Capsule, CliError> {
 
 /// Loads a capsule file, or wraps a scenario in a capsule.
 fn open(scenario: &str, set: &[String]) -> Result<Capsule, CliError> {
-    if let Ok(text) = scenarios::format::input::read(scenario)
+    if let Ok(text) = scenarios::__private::read(scenario)
         && Capsule::is_capsule(&text)
         && set.is_empty()
     {
         return Ok(Capsule::parse(&text, scenario)?);
     }
-    let loaded = scenarios::load(scenario, set)?;
+    let loaded = scenarios::__private::load(scenario, set)?;
     Ok(Capsule { seed: loaded.seed(), loaded, fingerprint: None, check: None, build: None })
 }
 

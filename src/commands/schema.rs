@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use clap::builder::PossibleValuesParser;
-use scenarios::conversion::FileKind;
+use scenarios::__private::FileKind;
 
 use crate::cli::error::CliError;
 use crate::terminal;

@@ -4,9 +4,8 @@ use std::io::ErrorKind;
 use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
+use scenarios::__private::{Notation, convert, input, library};
 use scenarios::ScenarioError;
-use scenarios::conversion::{Notation, convert};
-use scenarios::format::{input, library};
 
 use crate::cli::error::CliError;
 use crate::terminal;

@@ -5,15 +5,12 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
-use scenarios::campaigns::RunTable;
-use scenarios::campaigns::folder::Folder;
-use scenarios::campaigns::log::WORLDS;
-use scenarios::campaigns::seeds::SeedShard;
-use scenarios::studies::options::goal::{Objective, Requirement};
-use scenarios::studies::options::parameter::Parameter;
-use scenarios::studies::shard::Manifest;
-use scenarios::studies::sweep::{Plan, Spec, Sweep};
-use sim_core::types::number::{mean_with_interval, number};
+use scenarios::__private::goal::Objective;
+use scenarios::__private::sweep::Plan;
+use scenarios::__private::{
+    Folder, Manifest, Parameter, Requirement, RunTable, SeedShard, Spec, Sweep, WORLDS,
+};
+use sim_core::__private::{mean_with_interval, number};
 
 use crate::cli::arguments::{ScenarioArgs, Seeds, seeds};
 use crate::cli::error::{CliError, cli_error};

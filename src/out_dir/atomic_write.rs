@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::path::Path;
 
-use scenarios::campaigns::disk;
+use scenarios::__private::disk;
 
 use crate::cli::error::{CliError, file_error};
 

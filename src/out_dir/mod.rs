@@ -11,22 +11,18 @@ pub(crate) mod tables;
 
 use std::path::{Path, PathBuf};
 
-use checks::histories::{KeyNames, write_jepsen_edn_of, write_json_lines_of};
+use checks::__private::{KeyNames, write_jepsen_edn_of, write_json_lines_of};
 use checks::verdict::Verdict;
-use reports::pages::player::source::{EngineLocation, Source};
-use reports::pages::player::{Player, PlayerData};
-use reports::{Finding, Run};
-use scenarios::debug::explanation::story_for_player;
-use scenarios::format::capsule::CAPSULE;
-use scenarios::format::limits::CHECK;
-use scenarios::format::schema::registry;
-use scenarios::runner::recording::{self, Annotations, Recording};
-use scenarios::runner::replay::command;
-use scenarios::runner::{PartialRun, run};
-use scenarios::teaching::for_player;
-use scenarios::{Capsule, CheckResult, Outcome, RunOptions, ValidScenario};
+use reports::__private::{EngineLocation, Player, PlayerData, Run, Source};
+use reports::Finding;
+use scenarios::__private::{
+    CAPSULE, CHECK, Capsule, Outcome, PartialRun, ValidScenario, command, for_player, recording, registry,
+    run, story_for_player,
+};
+use scenarios::{CheckResult, RunOptions};
 use serde::{Deserialize, Serialize};
-use sim_core::{History, Record, Time};
+use sim_core::__private::{Annotations, Record, Recording};
+use sim_core::{History, Time};
 
 use crate::cli::error::{CliError, cli_error};
 use overwrite_guard::{HISTORY_EDN, HISTORY_JSON, RECORD};

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use reports::pages::player::Player;
+use reports::__private::Player;
 
 use crate::cli::error::{CliError, cli_error};
 

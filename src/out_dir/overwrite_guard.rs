@@ -7,7 +7,7 @@ use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
-use reports::pages::atomic_write::PAGE;
+use reports::__private::PAGE;
 
 use super::charts::is_picture;
 

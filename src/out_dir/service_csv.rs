@@ -2,10 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use checks::metric::services::{graph_stats, tables};
-use scenarios::ValidScenario;
-use scenarios::runner::objectives::goals;
-use sim_core::Record;
+use checks::__private::{graph_stats, tables};
+use scenarios::__private::{ValidScenario, goals};
+use sim_core::__private::Record;
 
 use crate::cli::error::CliError;
 use crate::out_dir::atomic_write;

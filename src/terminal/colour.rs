@@ -3,7 +3,7 @@
 use std::io::IsTerminal;
 
 use anstyle::{AnsiColor, Style};
-use scenarios::format::escape::visible;
+use scenarios::__private::visible;
 
 const VERDICTS: [(&str, Style); 3] = [
     ("pass", AnsiColor::Green.on_default().bold()),

@@ -1,6 +1,6 @@
 //! Estimates the total cost of a run or campaign by extrapolating from the work done so far, for progress messages.
 
-use sim_core::types::number::{rough_bytes, rough_count, rough_duration};
+use sim_core::__private::{rough_bytes, rough_count, rough_duration};
 
 use crate::cli::memory_guard;
 

@@ -1,6 +1,6 @@
 //! Line wrapping, and sentences that several commands print.
 
-use sim_core::types::number::{counted, percent_fixed};
+use sim_core::__private::{counted, percent_fixed};
 
 /// Wraps `text` to 100 columns, prefixing each line with `indent`.
 pub fn wrapped(text: &str, indent: &str) -> String {

@@ -6,11 +6,9 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
-use scenarios::ValidScenario;
-use scenarios::campaigns::Progress;
-use scenarios::format::limits::ProgressHandle;
+use scenarios::__private::{Progress, ValidScenario};
+use sim_core::__private::{ProgressHandle, short};
 use sim_core::Time;
-use sim_core::types::number::short;
 
 use crate::cli::memory_guard::{self, MemoryGauge, MemoryPressure};
 use crate::cli::signals::quietly;

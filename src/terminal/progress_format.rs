@@ -4,7 +4,7 @@ use std::io::{IsTerminal as _, Write as _};
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
-use scenarios::format::escape::escaped_json;
+use scenarios::__private::escaped_json;
 
 /// Interval between progress updates.
 pub const REFRESH_INTERVAL: Duration = Duration::from_millis(100);

@@ -1,12 +1,12 @@
 //! Formats the summary tables for a run of a service graph: rate, errors and duration (RED); utilization, saturation
 //! and errors (USE); the calls between services; and the critical path.
 
-use checks::metric::messaging::progress::LAG_PREFIX;
-use checks::metric::services::resources::RESOURCE_PREFIXES;
-use checks::metric::services::{EDGE_PREFIXES, GraphStats, SERVICE_MEASURES, graph_stats};
-use reports::data::service_tables::{FigureTable, service_tables};
-use scenarios::Outcome;
-use sim_core::types::number::{number, percent_fixed};
+use checks::__private::{
+    EDGE_PREFIXES, GraphStats, LAG_PREFIX, RESOURCE_PREFIXES, SERVICE_MEASURES, graph_stats,
+};
+use reports::__private::{FigureTable, service_tables};
+use scenarios::__private::Outcome;
+use sim_core::__private::{number, percent_fixed};
 
 use crate::terminal::table::Column::{Left, Right};
 use crate::terminal::table::Table;

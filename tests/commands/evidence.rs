@@ -2,10 +2,9 @@
 //! data loss must be detected from the replicas' state even if no client reads. Also tests that validation rejects
 //! meaningless scenarios.
 
-use checks::metric::services::graph_stats;
-use scenarios::load;
-use scenarios::runner::run;
-use scenarios::{Outcome, RunOptions, ValidScenario};
+use checks::__private::graph_stats;
+use scenarios::__private::{Outcome, ValidScenario, load, run};
+use scenarios::RunOptions;
 
 fn parse(text: &str, set: &[&str]) -> ValidScenario {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();

@@ -56,7 +56,7 @@ impl Project {
 pub fn has_virtual_time() -> bool {
     let program =
         scenarios::programs::Program::new(String::new(), scenarios::programs::MaelstromWorkload::Echo);
-    let reason = models::interface::external::External::unrepeatable(&program);
+    let reason = models::__private::External::unrepeatable(&program);
     reason.inspect(|reason| skip::without("virtual-time", reason)).is_none()
 }
 

@@ -133,8 +133,9 @@ fn a_printed_test_names_models_as_rust_does() {
         models::Zab,
     ];
     let mut found = BTreeMap::new();
-    for name in scenarios::format::library::names() {
-        let model = scenarios::load(name, &[]).unwrap_or_else(|reason| panic!("{reason}")).scenario.model;
+    for name in scenarios::__private::names() {
+        let model =
+            scenarios::__private::load(name, &[]).unwrap_or_else(|reason| panic!("{reason}")).scenario.model;
         found.insert(model.name(), model.type_path());
     }
     assert_eq!(found, paths, "a new model has its path in `paths!`");

@@ -87,7 +87,7 @@ fn a_page_reads_no_files_but_reruns_a_scenario_that_names_one() {
     std::fs::write(&scenario, text).expect("a file");
     std::fs::write(&arrivals, "0.25\n").expect("a file");
     let served = serve(&[&scenario]);
-    let loaded = scenarios::load(&scenario, &[]).expect("a scenario");
+    let loaded = scenarios::__private::load(&scenario, &[]).expect("a scenario");
     let judge = |text: &str, set: &[&str]| {
         served.ask(&json!({ "judge": { "name": scenario, "text": text, "set": set } }))
     };

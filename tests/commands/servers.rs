@@ -6,7 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-use scenarios::format::library;
+use scenarios::__private::library;
 
 use super::programs::has_virtual_time;
 use crate::common::{code, err, folder, json, out, skip, squall};
@@ -195,7 +195,11 @@ fn the_example_survives_one_power_loss_and_with_syncs_all() {
         return skip::without("python3", "python3 is not installed");
     }
     let run = |sets: &[&str]| {
-        in_folder(&Path::new(env!("CARGO_MANIFEST_DIR")).join("programs/servers/example"), "run store.ron", sets)
+        in_folder(
+            &Path::new(env!("CARGO_MANIFEST_DIR")).join("programs/servers/example"),
+            "run store.ron",
+            sets,
+        )
     };
     assert_says(&run(&[]), 0, "PASS");
     assert_says(&run(&["faults[0].target=All"]), 1, "read nil");

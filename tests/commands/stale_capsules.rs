@@ -4,9 +4,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::Command;
 
 use models::Raft;
-use scenarios::Capsule;
-use scenarios::runner::parallel::with_jobs;
-use scenarios::studies::regressions::Recheck;
+use scenarios::__private::{Capsule, Recheck, with_jobs};
 use squall::testing::{check, check_capsule};
 
 use crate::common::{code, err, folder, squall};

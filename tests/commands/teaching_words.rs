@@ -1,10 +1,8 @@
 //! Tests that verdicts and charts agree with the header comments of library files: stale has one meaning, and a
 //! comparison charts the metrics that it is about.
 
-use checks::metric::is_known;
-use scenarios::format::header_comment::Header;
-use scenarios::format::library;
-use scenarios::studies::compare::file::sources;
+use checks::__private::is_known;
+use scenarios::__private::{Header, library, sources};
 
 use crate::common::{folder, json, out, squall};
 

@@ -1,12 +1,12 @@
 //! Tests of epidemic protocols against published results, mainly Demers et al. 1987 (see the references in ../shared).
 
+use scenarios::__private::run;
 use scenarios::RunOptions;
-use scenarios::runner::run;
 
 /// Runs scenario `name` with overrides and returns each metric's mean over the seeds.
 fn means<const N: usize>(name: &str, set: &[&str], seeds: u64, metrics: [&str; N]) -> [f64; N] {
     let set: Vec<String> = set.iter().map(|text| (*text).to_string()).collect();
-    let loaded = scenarios::load(name, &set).unwrap_or_else(|error| panic!("{error}"));
+    let loaded = scenarios::__private::load(name, &set).unwrap_or_else(|error| panic!("{error}"));
     let mut sums = [0.0; N];
     for seed in 1..=seeds {
         let outcome = run(&loaded, seed, &RunOptions { unchecked: true });
@@ -290,8 +290,10 @@ fn a_broadcast_tree_takes_any_detector() {
         println!("{detector}: reliability {reliability}, the first neighbour gives up after {first} ms");
         assert!(reliability > 0.99 && first < 2_000.0, "{detector}: {reliability}, {first} ms");
     }
-    let refused =
-        scenarios::load("gossip/plumtree-repair", &[named("NfdS(interval: \"500ms\", shift: \"500ms\")")]);
+    let refused = scenarios::__private::load(
+        "gossip/plumtree-repair",
+        &[named("NfdS(interval: \"500ms\", shift: \"500ms\")")],
+    );
     let reason = refused.err().map(|error| error.to_string()).unwrap_or_default();
     assert!(reason.contains("must know when they are sent"), "{reason}");
 }

@@ -7,12 +7,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use scenarios::Scenario;
-use scenarios::format::library;
-use scenarios::load;
+use scenarios::__private::{Scenario, library, load};
 use serde_json::Value;
+use sim_core::__private::{Member, Shape};
 use sim_core::Describe;
-use sim_core::types::describe::{Member, Shape};
 
 use super::odd_values::{Case, check};
 

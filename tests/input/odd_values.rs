@@ -8,9 +8,7 @@ use std::os::unix::process::ExitStatusExt;
 use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use scenarios::catalog::field_paths::{FieldPath, of_scenario};
-use scenarios::format::library;
-use scenarios::load;
+use scenarios::__private::{FieldPath, library, load, of_scenario};
 
 /// A test case: a scenario name and an override.
 pub(crate) type Case = (&'static str, String);

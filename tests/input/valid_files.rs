@@ -1,9 +1,7 @@
 //! Tests that validation and default limits let valid scenarios run to completion.
 
-use scenarios::format::limits;
-use scenarios::load;
-use scenarios::runner::run;
-use scenarios::{Outcome, RunOptions, ValidScenario};
+use scenarios::__private::{Outcome, ValidScenario, limits, load, run};
+use scenarios::RunOptions;
 
 fn loaded(name: &str, set: &[&str]) -> Result<ValidScenario, String> {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();

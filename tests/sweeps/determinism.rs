@@ -1,7 +1,6 @@
 //! Tests that each scenario of the library repeats.
 
-use scenarios::load;
-use scenarios::runner::determinism::check;
+use scenarios::__private::{check, load};
 
 use super::sample;
 

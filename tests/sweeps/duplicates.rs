@@ -1,7 +1,7 @@
 //! Tests leaderless stores and membership protocols on links that duplicate messages.
 
-use scenarios::runner::run;
-use scenarios::{RunOptions, ValidScenario, load};
+use scenarios::__private::{ValidScenario, load, run};
+use scenarios::RunOptions;
 
 use super::sample;
 

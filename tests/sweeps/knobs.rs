@@ -2,8 +2,7 @@
 
 use std::sync::atomic::AtomicBool;
 
-use scenarios::load;
-use scenarios::studies::hunt::{ROUND, hunt};
+use scenarios::__private::{ROUND, hunt, load};
 
 use super::ordinary;
 

@@ -5,12 +5,8 @@ use std::collections::BTreeSet;
 
 use checks::verdict::Verdict;
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
-use scenarios::debug::explanation::{STEPS_MAX, story};
-use scenarios::format::header_comment::Header;
-use scenarios::format::library;
-use scenarios::load;
-use scenarios::runner::run;
-use scenarios::{Capsule, CheckResult, RunOptions, ValidScenario};
+use scenarios::__private::{Capsule, Header, STEPS_MAX, ValidScenario, library, load, run, story};
+use scenarios::{CheckResult, RunOptions};
 
 use super::cure::{Rejection, Search, cures, fixed, search, search_ordinary};
 use super::{ordinary, sample};

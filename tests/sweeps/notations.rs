@@ -1,7 +1,6 @@
 //! Tests that the library converts to YAML and JSON without loss.
 
-use scenarios::ValidScenario;
-use scenarios::conversion::{Notation, convert};
+use scenarios::__private::{Notation, ValidScenario, convert};
 
 use super::sample;
 
@@ -12,7 +11,7 @@ fn converted(text: &str, notation: Notation) -> String {
 #[test]
 fn every_library_scenario_is_the_same_in_each_notation() {
     for name in sample::names() {
-        let original = scenarios::load(name, &[]).expect(name);
+        let original = scenarios::__private::load(name, &[]).expect(name);
         for notation in [Notation::Yaml, Notation::Json] {
             let text = converted(&original.text, notation);
             let loaded =

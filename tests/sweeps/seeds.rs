@@ -7,13 +7,8 @@
 use std::ops::RangeInclusive;
 use std::sync::atomic::AtomicBool;
 
-use scenarios::campaigns::Campaign;
-use scenarios::campaigns::seeds::Seeds;
-use scenarios::format::library;
-use scenarios::format::schema::{CheckSpec, Expect};
-use scenarios::runner::run;
-use scenarios::studies::explore::{SeedSummary, explore};
-use scenarios::{Exploration, RunOptions, ValidScenario, load};
+use scenarios::__private::{CheckSpec, Expect, SeedSummary, ValidScenario, explore, library, load, run};
+use scenarios::{Campaign, Exploration, RunOptions, Seeds};
 
 use super::sample;
 

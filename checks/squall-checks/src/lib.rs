@@ -3,21 +3,22 @@
 //! `histories` reads and writes history files, `query` checks them by model name, and `stats` summarizes many runs. All
 //! depend only on histories and run records, never on a protocol's internals.
 
-// Hidden modules are public only for Squall's other crates. The API is the list of re-exports below them.
+#[doc(hidden)]
+pub mod __private;
 #[doc(hidden)]
 mod compat;
 #[doc(hidden)]
-pub mod consistency;
+mod consistency;
 #[doc(hidden)]
-pub mod histories;
+mod histories;
 #[doc(hidden)]
-pub mod metric;
+mod metric;
 #[doc(hidden)]
-pub mod properties;
+mod properties;
 #[doc(hidden)]
-pub mod query;
+mod query;
 #[doc(hidden)]
-pub mod stats;
+mod stats;
 pub mod verdict;
 
 // Types for writing a custom check or metric.

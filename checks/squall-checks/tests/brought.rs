@@ -1,8 +1,7 @@
 //! Tests of user-supplied history files. Reformatting by other tools, editors or scripts must not change the verdict,
 //! and unsuitable input must be rejected or reported.
 
-use checks::histories::{NilReads, Reading};
-use checks::query::{Query, QueryArgs};
+use checks::__private::{NilReads, Query, QueryArgs, Reading};
 use checks::{Format, ReadOptions, read_history};
 
 pub(super) fn read(bytes: &[u8], options: &ReadOptions) -> Result<Reading, String> {

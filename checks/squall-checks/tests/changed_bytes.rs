@@ -3,8 +3,7 @@
 
 use std::io::Write;
 
-use checks::histories::{read_bytes, write_json_lines};
-use checks::query::{Bounds, Query, QueryArgs};
+use checks::__private::{Bounds, Query, QueryArgs, read_bytes, write_json_lines};
 use checks::{FormatError, ParsedHistory, ReadOptions, write_jepsen_edn};
 use proptest::prelude::{ProptestConfig, any, prop};
 use proptest::proptest;

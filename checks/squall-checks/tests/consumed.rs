@@ -1,12 +1,11 @@
 //! Tests of the consumer group effects check: hand-written runs, and random runs compared with a pairwise check of the
 //! definition.
 
-use checks::consistency::workloads::consumed::{DeliveryGuarantee, check_run};
+use checks::__private::{DeliveryGuarantee, check_run};
 use checks::verdict::Verdict;
-use sim_core::records::NodeInfo;
+use sim_core::__private::{NodeInfo, Record};
 use sim_core::{
-    Answer, Call, Entry, Key, Measure, Operation, Outcome, Peer, Reason, Record, Rng, SimDuration, Time,
-    Value,
+    Answer, Call, Entry, Key, Measure, Operation, Outcome, Peer, Reason, Rng, SimDuration, Time, Value,
 };
 
 /// Builds the record of a short run. An append is (value, key, start, end, outcome), where the outcome is `+`

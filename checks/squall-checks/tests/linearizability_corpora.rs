@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use checks::consistency::linearizability::{Model, check};
+use checks::__private::linearizability::{Model, check};
 use checks::verdict::Verdict;
 use checks::{Options, ReadOptions, read_file};
 

@@ -4,7 +4,7 @@
 use std::io::Write as _;
 use std::process::{Command, Stdio};
 
-use checks::histories::{KeyNames, read_bytes, write_json_lines};
+use checks::__private::{KeyNames, read_bytes, write_json_lines};
 use checks::{ReadOptions, write_jepsen_edn};
 use sim_core::{Answer, Call, Entry, History, Operation, Outcome, Reason, Time, Value};
 

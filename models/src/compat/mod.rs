@@ -271,23 +271,14 @@ pub mod pbft {
 
 #[cfg(feature = "services")]
 pub mod policy {
-    pub use sim_core::client::policy::bulkhead;
-    pub use sim_core::client::policy::coalesce;
-    pub use sim_core::client::policy::concurrency;
-    pub use sim_core::client::policy::concurrency_limits;
-    pub use sim_core::client::policy::hedge;
-    pub use sim_core::client::policy::outcome;
-    pub use sim_core::client::policy::retry;
-    pub use sim_core::clients::retry::{Backoff, Jitter};
-    pub use sim_core::policy::breaker::{
-        Breaker, BreakerConfig, State as BreakerState, TripCondition as Trip,
+    pub use sim_core::__private::{
+        Backoff, Breaker, BreakerConfig, BudgetConfig, Call, CancelReason as Why, Jitter, Layer, LeakyBucket,
+        LeakyBucketConfig, Outcome, PolicyAction as Act, PolicyActions as Acts, RetryBudget, Stack,
+        State as BreakerState, Throttle, ThrottleConfig, TiedRequest as Twin, Token, TokenBucket,
+        TokenBucketConfig, TripCondition as Trip,
     };
-    pub use sim_core::policy::bucket::{LeakyBucket, LeakyBucketConfig, TokenBucket, TokenBucketConfig};
-    pub use sim_core::policy::budget::{BudgetConfig, RetryBudget};
-    pub use sim_core::policy::throttle::{Throttle, ThrottleConfig};
-    pub use sim_core::policy::{
-        Call, CancelReason as Why, Layer, Outcome, PolicyAction as Act, PolicyActions as Acts, Stack,
-        TiedRequest as Twin, Token,
+    pub use sim_core::client::policy::{
+        bulkhead, coalesce, concurrency, concurrency_limits, hedge, outcome, retry,
     };
     pub mod cache {
         pub use crate::services::policy::cache::{Cache, CacheConfig, Lookup as Found};

@@ -1,7 +1,7 @@
 //! Conversions between [`Model::inspect`] and the deprecated methods `view`, `view_json`, `glance` and `stored`.
 
 use serde_json::Value;
-use sim_core::records::recording::StateSnapshot;
+use sim_core::__private::StateSnapshot;
 
 use crate::interface::{Model, NodeState, ObservedAt, StateView};
 
@@ -47,7 +47,7 @@ macro_rules! deprecated_views {
         fn view_json(node: &Self::Node, moment: &$crate::interface::ObservedAt) -> Option<serde_json::Value> {
             $crate::compat::views::explicit::<Self>($crate::interface::NodeState::Up(node), Some(moment)).1
         }
-        fn glance(node: &Self::Node, snapshot: &mut sim_core::records::recording::StateSnapshot) {
+        fn glance(node: &Self::Node, snapshot: &mut sim_core::__private::StateSnapshot) {
             Self::inspect(
                 $crate::interface::NodeState::Up(node),
                 &mut $crate::interface::StateView::brief(snapshot),

@@ -7,7 +7,7 @@
 //! of each accepted one. The nodes generate the load themselves, without clients.
 
 use serde::{Deserialize, Serialize};
-use sim_core::clients::retry::Backoff;
+use sim_core::__private::Backoff;
 use sim_core::{Call, Context, Describe, Node, NodeGroup, Peer, SimDuration};
 
 use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary, compile_here};
@@ -107,7 +107,7 @@ impl Model for Contention {
                 "must be at least 2: one node for the row and one writer".into(),
             ));
         }
-        sim_core::policy::retry::RetryConfig { attempts: 1, backoff: self.backoff, budget: None }
+        sim_core::__private::policy::RetryConfig { attempts: 1, backoff: self.backoff, budget: None }
             .validate()
             .map_err(|reason| ("backoff".into(), reason))
     }

@@ -1,6 +1,6 @@
 //! Coordination between services: locks with leases, atomic commit, and optimistic concurrency.
 
-pub mod contention;
+pub(crate) mod contention;
 mod knobs;
-pub mod lock;
-pub mod transaction;
+pub(crate) mod lock;
+pub(crate) mod transaction;

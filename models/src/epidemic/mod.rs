@@ -3,6 +3,6 @@
 
 pub(crate) mod crdt;
 pub(crate) mod detector_benchmark;
-pub mod gossip;
+pub(crate) mod gossip;
 mod knobs;
-pub mod swim;
+pub(crate) mod swim;

@@ -1,8 +1,7 @@
 //! What generic code must know about a model whose nodes are processes outside Squall.
 
+use sim_core::__private::{MethodNames, Refiner};
 use sim_core::Violation;
-use sim_core::clients::Refiner;
-use sim_core::records::terminology::MethodNames;
 
 /// Name of the check that reports a broken program. A scenario does not list it.
 pub const CHECK: &str = "program";

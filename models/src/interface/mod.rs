@@ -3,27 +3,26 @@
 //!
 //! Built-in models and models in other crates implement the same trait. Most of its members have defaults.
 
-pub mod deadlock;
-pub mod external;
+pub(crate) mod deadlock;
+pub(crate) mod external;
 pub mod facts;
 mod knob;
 mod node_count;
-pub mod prices;
-pub mod runnable;
-pub mod spans;
+pub(crate) mod prices;
+pub(crate) mod runnable;
+pub(crate) mod spans;
 mod state_view;
-pub mod surviving_writes;
+pub(crate) mod surviving_writes;
 
 use std::ops::ControlFlow;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sim_core::records::audit::{Contract, Fact};
-use sim_core::records::recording::StateSnapshot;
+use sim_core::__private::{ClientConfig, Contract, Fact, StateSnapshot};
 use sim_core::{
-    Call, ClientConfig, Clock, ClockConfig, ConfigError, ConsistencyLevel, Describe, Disk, DiskConfig, Key,
-    NetworkConfig, Node, NodeGroup, Observer, Peer, ProcessorConfig, SimDuration, Terminology, Time,
-    TraceSpan, Value, Violation, World,
+    Call, Clock, ClockConfig, ConfigError, ConsistencyLevel, Describe, Disk, DiskConfig, Key, NetworkConfig,
+    Node, NodeGroup, Observer, Peer, ProcessorConfig, SimDuration, Terminology, Time, TraceSpan, Value,
+    Violation, World,
 };
 
 pub use sim_core::Vocabulary;
@@ -171,7 +170,7 @@ pub trait Model:
     }
 
     /// Returns a warning about a fault to which this model reacts unlike the products that users may take it for.
-    fn doubtful_fault(&self, cluster: &Cluster, fault: &sim_core::Fault) -> Option<String> {
+    fn doubtful_fault(&self, cluster: &Cluster, fault: &sim_core::__private::Fault) -> Option<String> {
         let _ = (cluster, fault);
         None
     }

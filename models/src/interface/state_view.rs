@@ -3,8 +3,8 @@
 use std::ops::{Deref, DerefMut};
 
 use serde_json::{Map, Value};
+use sim_core::__private::StateSnapshot;
 use sim_core::Disk;
-use sim_core::records::recording::StateSnapshot;
 
 use crate::interface::facts::Fact;
 use crate::interface::{DiskView, Model, ObservedAt};
@@ -122,7 +122,7 @@ impl DerefMut for StateView<'_> {
 #[cfg(test)]
 mod tests {
     use serde_json::json;
-    use sim_core::records::recording::StateSnapshot;
+    use sim_core::__private::StateSnapshot;
 
     use super::StateView;
 

@@ -3,7 +3,7 @@
 use std::fmt::{self, Debug, Formatter};
 use std::hash::{Hash, Hasher};
 
-use sim_core::records::debug_format::humanize;
+use sim_core::__private::humanize;
 use sim_core::{PayloadItem, Peer, SimDuration, Value};
 
 use super::broker::envelope::Envelope;

@@ -7,18 +7,18 @@
 
 pub(crate) mod audit;
 pub(crate) mod broker;
-pub mod caller;
-pub mod config;
+pub(crate) mod caller;
+pub(crate) mod config;
 pub(crate) mod cost;
 pub(crate) mod database;
 mod ending;
 pub(crate) mod graph;
-pub mod message;
+pub(crate) mod message;
 pub(crate) mod metrics;
-pub mod node;
+pub(crate) mod node;
 pub(crate) mod platform;
-pub mod policy;
-pub mod proxy;
+pub(crate) mod policy;
+mod proxy;
 mod resources;
 mod server;
 mod spans;
@@ -32,8 +32,8 @@ mod vocabulary;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sim_core::records::audit::{Contract, Fact};
-use sim_core::{ClientConfig, NodeGroup, Peer, RoleClass, SimDuration, Terminology, Time, TraceSpan};
+use sim_core::__private::{ClientConfig, Contract, Fact};
+use sim_core::{NodeGroup, Peer, RoleClass, SimDuration, Terminology, Time, TraceSpan};
 
 use crate::interface::deadlock::Deadlocks;
 use crate::interface::spans::{SpanKind, TraceDetails};

@@ -6,19 +6,19 @@ pub mod stage;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use checks::__private::linearizability::Model;
 use checks::Options;
-use checks::consistency::linearizability::Model;
 use checks::verdict::Verdict;
-use models::consensus::raft::{RaftConfig, RaftNode};
+use models::__private::{RaftConfig, RaftNode};
 use models::{Cluster, Model as _, Raft};
-use sim_core::clients::retry::{Backoff, RetryConfig};
-use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
-use sim_core::faults::FaultLine;
-use sim_core::nodes::erased::{AnyConfig, AnyNode};
+use sim_core::__private::clients::RetryConfig;
+use sim_core::__private::{
+    AnyConfig, AnyNode, Backoff, ClientConfig, Fault, FaultLine, KeyDistribution, OperationKind, Record,
+    Values, WorldConfig,
+};
 use sim_core::{
-    ClientConfig, ClockConfig, Crash, DiskConfig, Distribution, Fault, LinkConfig, Load, PartitionShape,
-    ProcessorConfig, Rate, Ratio, Record, Routing, SimDuration, Target, Time, Trigger, WorkloadConfig, World,
-    WorldConfig,
+    ClockConfig, Crash, DiskConfig, Distribution, LinkConfig, Load, PartitionShape, ProcessorConfig, Rate,
+    Ratio, Routing, SimDuration, Target, Time, Trigger, WorkloadConfig, World,
 };
 
 pub type Config = WorldConfig<Arc<RaftConfig>>;
@@ -156,7 +156,7 @@ pub fn run(mut config: Config) -> Record {
 /// Returns a description of the linearizability violation in `record`, if there is one.
 pub fn not_linearizable(record: &Record) -> Option<String> {
     let options = Options { configurations_max: 200_000, ..Options::default() };
-    match checks::consistency::linearizability::check(&record.history, Model::KeyValue, &options) {
+    match checks::__private::linearizability::check(&record.history, Model::KeyValue, &options) {
         Verdict::Fail(witness) => Some(format!("{}: {:#?}", witness.headline, witness.story)),
         Verdict::Pass | Verdict::Unknown(_) => None,
     }

@@ -22,14 +22,13 @@ use std::fmt::Write as _;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use models::__private::raft::{Message, Timer};
+use models::__private::{Invariants, RaftConfig, RaftNode, ServerStep};
 use models::Raft;
-use models::consensus::raft::invariants::ServerStep;
-use models::consensus::raft::message::{Message, Timer};
-use models::consensus::raft::{Invariants, RaftConfig, RaftNode};
-use sim_core::nodes::Effect;
+use sim_core::__private::{Effect, Effects, NodeHarness};
 use sim_core::{
-    Call, Clock, Effects, Key, NodeHarness, Operation, Peer, Reply, Request, RequestId, SimDuration, SyncId,
-    SyncResult, Time, Value, Violation,
+    Call, Clock, Key, Operation, Peer, Reply, Request, RequestId, SimDuration, SyncId, SyncResult, Time,
+    Value, Violation,
 };
 
 struct Stage {

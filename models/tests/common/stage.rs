@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use models::{Cluster, Model};
-use sim_core::nodes::Effect;
+use sim_core::__private::{Effect, Effects, NodeHarness};
 use sim_core::{
-    Call, ClockConfig, DiskConfig, Effects, Key, Node, NodeGroup, NodeHarness, Operation, Peer,
-    ProcessorConfig, Reply, Request, RequestId, SimDuration, SyncResult, Token, Value,
+    Call, ClockConfig, DiskConfig, Key, Node, NodeGroup, Operation, Peer, ProcessorConfig, Reply, Request,
+    RequestId, SimDuration, SyncResult, Token, Value,
 };
 
 type Config<M> = <<M as Model>::Node as Node>::Config;

@@ -1,11 +1,11 @@
 //! Tests of Raft under random faults. Over many seeds, invariants must hold, histories must be linearizable, the
 //! cluster must recover, and expected events must occur. Deliberate bugs must be detected.
 
+use models::__private::raft::Reads;
+use models::__private::{Action, Admin, MembershipChange, Persistence, Snapshots};
 use models::Raft;
-use models::consensus::raft::{Action, Admin, MembershipChange, Persistence, Reads, Snapshots};
-use sim_core::clients::workload::OperationKind;
-use sim_core::faults::FaultLine;
-use sim_core::{Crash, Fault, PartitionShape, Routing, SimDuration, Target, Trigger};
+use sim_core::__private::{Fault, FaultLine, OperationKind};
+use sim_core::{Crash, PartitionShape, Routing, SimDuration, Target, Trigger};
 
 use crate::common::{Config, Sum, chaos, clients, cluster, network_chaos, not_linearizable, run};
 

@@ -4,11 +4,10 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
-use models::services::message::Message;
-use models::services::node::ServiceNode;
-use models::services::policy::Layer;
-use sim_core::nodes::{Effect, NodeInput};
-use sim_core::{Distribution, Fingerprint, Observer, SimDuration, SimEvent, Step, Time, Violation};
+use models::__private::ServiceNode;
+use models::__private::services::Message;
+use sim_core::__private::{Effect, Layer, NodeInput, SimEvent, Step};
+use sim_core::{Distribution, Fingerprint, Observer, SimDuration, Time, Violation};
 
 use crate::services::{Run, even, mark, success, total};
 

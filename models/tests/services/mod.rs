@@ -10,17 +10,16 @@ mod rollouts;
 mod scaling;
 mod tails;
 
-use models::services::node::ServiceNode;
-use models::services::policy::Layer;
+use models::__private::ServiceNode;
 use models::{Cluster, Model, Service};
-use sim_core::clients::load::Arrivals;
-use sim_core::clients::retry::{Backoff, RetryConfig};
-use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
-use sim_core::env::network::LinkRngScope;
-use sim_core::faults::FaultLine;
+use sim_core::__private::clients::RetryConfig;
+use sim_core::__private::{
+    Arrivals, Backoff, ClientConfig, FaultLine, KeyDistribution, Layer, LinkRngScope, OperationKind, Record,
+    Values, WorldConfig,
+};
 use sim_core::{
-    ClientConfig, ClockConfig, DiskConfig, Distribution, LinkConfig, Load, NetworkConfig, Observer,
-    ProcessorConfig, Rate, Record, Routing, Schedule, SimDuration, Time, WorkloadConfig, World, WorldConfig,
+    ClockConfig, DiskConfig, Distribution, LinkConfig, Load, NetworkConfig, Observer, ProcessorConfig, Rate,
+    Routing, Schedule, SimDuration, Time, WorkloadConfig, World,
 };
 
 /// Load, faults and duration for a run of a service graph.

@@ -4,11 +4,10 @@
 
 use std::ops::ControlFlow;
 
+use models::__private::ServiceNode;
 use models::Model;
-use models::services::node::ServiceNode;
-use sim_core::faults::FaultLine;
-use sim_core::nodes::Effect;
-use sim_core::{Distribution, Observer, Peer, Record, SimDuration, Step, Violation};
+use sim_core::__private::{Effect, FaultLine, Record, Step};
+use sim_core::{Distribution, Observer, Peer, SimDuration, Violation};
 
 use crate::services::{Run, cluster, even, graph, mark, success};
 

@@ -1,7 +1,7 @@
 //! Tests of service instances against queueing theory, and of fan-out against probability formulas.
 
-use sim_core::faults::FaultLine;
-use sim_core::{Distribution, Record, SimDuration};
+use sim_core::__private::{FaultLine, Record};
+use sim_core::{Distribution, SimDuration};
 
 use crate::services::{Run, close, even, latencies, mark, mean, poisson, quantile};
 

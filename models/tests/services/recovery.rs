@@ -1,8 +1,7 @@
 //! Tests of how circuit breakers, outlier ejection and panic thresholds affect a service's recovery from a fault.
 
-use models::services::caller::balancer::Balancer;
-use models::services::policy::Outcome;
-use sim_core::faults::FaultLine;
+use models::__private::Balancer;
+use sim_core::__private::{FaultLine, Outcome};
 use sim_core::{Distribution, Rng, SimDuration, Time};
 
 use crate::services::{Run, poisson, success};

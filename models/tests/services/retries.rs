@@ -1,7 +1,7 @@
 //! Tests of retry policies against published experiments.
 
-use sim_core::faults::FaultLine;
-use sim_core::{Crash, Distribution, Fault, Routing, SimDuration, Target, Trigger};
+use sim_core::__private::{Fault, FaultLine};
+use sim_core::{Crash, Distribution, Routing, SimDuration, Target, Trigger};
 
 use crate::services::{Run, close, mark, poisson, success, total};
 

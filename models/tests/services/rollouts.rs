@@ -3,10 +3,9 @@
 
 use std::ops::ControlFlow;
 
-use models::services::node::ServiceNode;
-use sim_core::faults::FaultLine;
-use sim_core::nodes::Effect;
-use sim_core::{Distribution, Observer, Record, SimDuration, Step, Violation};
+use models::__private::ServiceNode;
+use sim_core::__private::{Effect, FaultLine, Record, Step};
+use sim_core::{Distribution, Observer, SimDuration, Violation};
 
 use crate::services::{Run, even, graph, mark, success};
 

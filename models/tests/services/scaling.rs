@@ -1,7 +1,7 @@
 //! Tests of autoscaling against the Kubernetes documentation: instance counts over time, and which calls succeed.
 
-use sim_core::faults::FaultLine;
-use sim_core::{Distribution, Load, Record, SimDuration};
+use sim_core::__private::{FaultLine, Record};
+use sim_core::{Distribution, Load, SimDuration};
 
 use crate::services::{Run, even, latencies};
 

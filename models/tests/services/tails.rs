@@ -2,10 +2,10 @@
 
 use std::ops::ControlFlow;
 
-use models::services::message::Message;
-use models::services::node::ServiceNode;
-use sim_core::nodes::Effect;
-use sim_core::{Distribution, Observer, Peer, Record, SimDuration, Step, Time, Violation};
+use models::__private::ServiceNode;
+use models::__private::services::Message;
+use sim_core::__private::{Effect, Record, Step};
+use sim_core::{Distribution, Observer, Peer, SimDuration, Time, Violation};
 
 use crate::services::{Run, close, even, latencies, mark, mean, poisson, quantile, total};
 

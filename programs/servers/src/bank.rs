@@ -1,10 +1,10 @@
 //! Jepsen's bank workload: transfers between accounts, whose total every read must show.
 
-use checks::query::{Bounds, QueryArgs};
+use checks::__private::{Bounds, Finished, QueryArgs};
+use checks::Check;
 use checks::verdict::{self, DetailedVerdict};
-use checks::{Check, Finished};
 use serde::{Deserialize, Serialize};
-use sim_core::clients::Refiner;
+use sim_core::__private::Refiner;
 use sim_core::{Call, Describe, Entry, Operation, Rng, Value};
 
 pub(crate) const ACCOUNTS: i64 = 8;

@@ -3,14 +3,12 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use models::interface::external::External;
+use models::__private::External;
 use models::{Cluster, Delays, Model, NodeState, StateView};
-use programs::{MaelstromWorkload, Program, consent};
-use sim_core::clients::Refiner;
-use sim_core::records::terminology::MethodNames;
-use sim_core::{
-    Call, ClientConfig, ConfigError, Crash, Fault, NodeGroup, Observer, Peer, Step, Value, Violation,
-};
+use programs::__private::consent;
+use programs::{MaelstromWorkload, Program};
+use sim_core::__private::{ClientConfig, Fault, MethodNames, Refiner, Step};
+use sim_core::{Call, ConfigError, Crash, NodeGroup, Observer, Peer, Value, Violation};
 
 use crate::bank::Transfers;
 use crate::config::{ServerClient, ServerWorkload, Servers, invalid};

@@ -6,7 +6,7 @@ use std::path::{self, Path, PathBuf};
 use std::time::Duration;
 
 use serde_json::json;
-use sim_core::records::fingerprint::content_hash;
+use sim_core::__private::content_hash;
 use sim_core::{ConfigError, SimDuration};
 use supervisor::Command;
 
@@ -91,12 +91,12 @@ impl Plan {
             plan.nodes.iter_mut().flat_map(NodePlan::jobs).map(|job| job.name.clone()).collect();
         let is_simple = names.len() == 1 && settings.groups.iter().all(|group| group.env.is_empty());
         let digest = content_hash(&serde_json::to_string(settings).unwrap_or_default());
-        let replacement = programs::consent::admit_cluster(digest, &names, is_simple)
+        let replacement = programs::__private::admit_cluster(digest, &names, is_simple)
             .map_err(|message| invalid("groups[0].command", message))?;
         for node in &mut plan.nodes {
             let (number, group) = (node.group, &settings.groups[node.group]);
             let mut record = |name: &str, path: &Path| {
-                plan.binaries.insert(name.into(), programs::consent::admit_file(path)?);
+                plan.binaries.insert(name.into(), programs::__private::admit_file(path)?);
                 Ok(())
             };
             for job in node.jobs() {

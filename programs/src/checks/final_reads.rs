@@ -4,12 +4,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use checks::query::QueryArgs;
+use checks::__private::{Finished, QueryArgs};
+use checks::Check;
 use checks::verdict::{self, DetailedVerdict, Verdict, Witness};
-use checks::{Check, Finished};
 use serde::{Deserialize, Serialize};
-use sim_core::types::number::counted;
-use sim_core::{Call, Describe, Entry, Outcome, Reason, Record, SimDuration, Time, Value};
+use sim_core::__private::{Record, counted};
+use sim_core::{Call, Describe, Entry, Outcome, Reason, SimDuration, Time, Value};
 
 /// The time that Maelstrom waits before the final reads.
 pub const RECOVERY: SimDuration = SimDuration::secs(10);
@@ -172,8 +172,10 @@ fn lost_element(record: &Record, value: &Value, element: &Element, read: usize, 
 
 #[cfg(test)]
 mod tests {
-    use checks::{Check, Finished, Metrics, Phases};
-    use sim_core::{Answer, Call, Entry, Injection, Operation, Outcome, Reason, Record, Time, Value};
+    use checks::__private::Finished;
+    use checks::{Check, Metrics, Phases};
+    use sim_core::__private::{Injection, Record};
+    use sim_core::{Answer, Call, Entry, Operation, Outcome, Reason, Time, Value};
 
     use super::{FinalSum, RECOVERY, SetFull};
 

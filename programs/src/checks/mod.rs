@@ -4,14 +4,12 @@ mod final_reads;
 
 use std::collections::BTreeMap;
 
-use checks::histories::{Format, KeyNames, Method, ParsedHistory};
-use checks::query::{Query, QueryArgs};
+use checks::__private::{Finished, KeyNames, Method, Query, QueryArgs};
 use checks::verdict::{self, DetailedVerdict, Verdict};
-use checks::{Check, Finished};
+use checks::{Check, Format, ParsedHistory};
 use serde::{Deserialize, Serialize};
-use sim_core::records::terminology::MethodNames;
-use sim_core::types::number::counted;
-use sim_core::{Call, Describe, Entry, MicroOp, Outcome, Reason, Record, Value};
+use sim_core::__private::{MethodNames, Record, counted};
+use sim_core::{Call, Describe, Entry, MicroOp, Outcome, Reason, Value};
 
 use crate::workload::kafka;
 pub use final_reads::{FinalSum, RECOVERY, SetFull};

@@ -3,10 +3,8 @@
 
 use std::path::{Path, PathBuf};
 
-use checks::consistency::linearizability::{Model, decide};
-use checks::consistency::transactions::{self, Workload};
-use checks::consistency::weak::isolation::{self, Level};
-use checks::histories::{KeyNames, read_bytes};
+use checks::__private::linearizability::Model;
+use checks::__private::{KeyNames, Level, Workload, decide, isolation, read_bytes, transactions};
 use checks::{Options, ParsedHistory, ReadOptions, read_file, write_jepsen_edn};
 use sim_core::{History, Value};
 

@@ -2,9 +2,8 @@
 
 use std::path::Path;
 
-use checks::consistency::linearizability::Model;
-use checks::histories::KeyNames;
-use checks::query::{Bounds, Query, QueryArgs};
+use checks::__private::linearizability::Model;
+use checks::__private::{Bounds, KeyNames, Query, QueryArgs};
 use checks::{Format, ParsedHistory};
 use sim_core::{History, SimDuration, Value};
 

@@ -4,12 +4,11 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use reports::draw::axis::{Axis, Scale};
-use reports::draw::canvas::{Canvas, Paint, Rect};
-use reports::draw::chart::{Chart, Stroke};
-use reports::draw::heading::heading;
-use reports::draw::number::short;
-use reports::draw::style::{BLUE, LABEL, MARGIN, MUTED, PAPER, SMALL, VERMILLION, WIDTH};
+use reports::__private::{
+    Axis, BLUE, Canvas, Chart, LABEL, MARGIN, MUTED, PAPER, Paint, Rect, SMALL, Scale, Stroke, VERMILLION,
+    WIDTH, heading,
+};
+use sim_core::__private::short;
 
 const COLUMNS: usize = 4;
 const GAP: f64 = 76.0;

@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use checks::metric::availability::in_flight::outcomes;
-use sim_core::Record;
+use checks::__private::outcomes;
+use sim_core::__private::Record;
 
 use crate::data::Run;
 use crate::draw::axis::Axis;

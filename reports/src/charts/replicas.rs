@@ -5,7 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::{Measure, Record};
+use sim_core::__private::Record;
+use sim_core::Measure;
 
 use crate::charts::frames::time_series::{ChartOptions, Line, highest, over_time};
 use crate::data::Run;

@@ -137,7 +137,7 @@ pub mod news {
 
 pub mod number {
     pub use crate::draw::number::{coordinate, metric, metric_within, unit_of, unit_suffix as unit_after};
-    pub use sim_core::types::number::{duration, fixed, instant, moment, percent, short, whole};
+    pub use sim_core::__private::{duration, fixed, instant, moment, percent, short, whole};
 }
 
 pub mod operations {
@@ -293,7 +293,7 @@ pub mod sweep {
 pub mod text {
     pub use crate::compat::escape::escape;
     pub use crate::draw::text::{first_fit, fit, fit_node, split_camel_case as words, width, wrap};
-    pub use sim_core::types::number::counted as count;
+    pub use sim_core::__private::counted as count;
 }
 
 pub mod write {

@@ -4,7 +4,7 @@
 #[cfg(feature = "pictures")]
 use std::path::{Path, PathBuf};
 
-use sim_core::records::recording::Annotations;
+use sim_core::__private::Annotations;
 
 #[cfg(feature = "pictures")]
 use crate::ReportError;

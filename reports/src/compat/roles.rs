@@ -1,7 +1,7 @@
 //! Functions that take only a role's name. They classify the role (leader, candidate and so on) by the default names in
 //! `Roles::default()`.
 
-use sim_core::records::terminology::Roles;
+use sim_core::__private::Roles;
 
 use crate::data::lanes::{Lanes, Segment};
 use crate::draw::style::RoleStyle;
@@ -42,7 +42,7 @@ pub fn epoch_word<'a>(roles: impl Iterator<Item = &'a str>) -> &'static str {
 
 #[cfg(feature = "pictures")]
 pub(crate) mod pictures {
-    use sim_core::records::terminology::Roles;
+    use sim_core::__private::Roles;
 
     use crate::charts::frames::lanes::{LanePainter, role_key, segment_style};
     use crate::data::lanes::{Lane, Lanes, Segment};

@@ -1,8 +1,7 @@
 //! Input data for the report of a paired comparison, in which all candidates run with the same seeds.
 
-use checks::metric::direction::Better;
-use checks::metric::is_per_client;
-use checks::stats::summary::percentile;
+use checks::__private::summary::percentile;
+use checks::__private::{Better, is_per_client};
 
 use crate::data::phases::PhaseTable;
 use crate::draw::number::{percent, short, unit_of, unit_suffix, whole};

@@ -4,25 +4,25 @@
 //! This crate defines these types itself so that it depends only on records and verdicts.
 
 #[cfg(feature = "pictures")]
-pub mod comparison;
+pub(crate) mod comparison;
 pub(crate) mod infection_state;
 pub(crate) mod lanes;
 pub(crate) mod operations;
 pub(crate) mod partitions;
-pub mod phases;
-pub mod service_tables;
+pub(crate) mod phases;
+pub(crate) mod service_tables;
 #[cfg(feature = "pictures")]
-pub mod stability;
-pub mod summary;
+pub(crate) mod stability;
+pub(crate) mod summary;
 #[cfg(feature = "pictures")]
-pub mod sweep;
-pub mod validation;
-pub mod violation_context;
+pub(crate) mod sweep;
+pub(crate) mod validation;
+pub(crate) mod violation_context;
 pub(crate) mod witness;
 
-use checks::metric::gossip::infection_curve::Curve;
+use checks::__private::Curve;
 use checks::verdict::{Verdict, Witness};
-use sim_core::Record;
+use sim_core::__private::Record;
 
 #[cfg(feature = "pictures")]
 use crate::draw::style::{SLIDE_WIDTH, WIDTH};

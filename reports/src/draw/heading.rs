@@ -1,7 +1,7 @@
 //! Draws chart headings (title, run name, subtitle) and legends.
 
 use checks::verdict::Witness;
-use sim_core::Record;
+use sim_core::__private::Record;
 
 use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::style::{HEADLINE, LABEL, MARGIN, MUTED, SLIDE_WIDTH, SMALL, SUBTITLE, TITLE};

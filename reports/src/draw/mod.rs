@@ -2,17 +2,17 @@
 
 pub(crate) mod arrow;
 #[cfg(feature = "pictures")]
-pub mod axis;
-pub mod canvas;
+pub(crate) mod axis;
+pub(crate) mod canvas;
 #[cfg(feature = "pictures")]
-pub mod chart;
-pub mod heading;
+pub(crate) mod chart;
+pub(crate) mod heading;
 pub(crate) mod labels;
-pub mod markup;
-pub mod number;
+pub(crate) mod markup;
+pub(crate) mod number;
 pub(crate) mod paint;
 pub(crate) mod plotters_backend;
 #[cfg(feature = "pictures")]
 mod series;
-pub mod style;
-pub mod text;
+pub(crate) mod style;
+pub(crate) mod text;

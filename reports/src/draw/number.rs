@@ -1,7 +1,7 @@
 //! Formats metric values with their units, and SVG coordinates. The plain number formats are in
 //! [`sim_core::types::number`].
 
-pub use sim_core::types::number::{duration, fixed, instant, moment, percent, short, whole};
+pub use sim_core::__private::{duration, fixed, instant, percent, short, whole};
 
 /// Formats an SVG coordinate with at most one decimal, no trailing zero and no negative zero.
 #[must_use]

@@ -3,12 +3,12 @@
 //! The colors are the colorblind-safe Okabe-Ito palette. Each is paired with a pattern, shape or label, so that charts
 //! also work in grayscale. Charts are always drawn dark on white.
 
+use sim_core::__private::Roles;
 use sim_core::RoleClass;
-use sim_core::records::terminology::Roles;
 
 use crate::draw::paint::{Fill, Hatch, Paint, Type};
 
-pub use crate::draw::paint::{Color, FONTS, INK, PAPER};
+pub use crate::draw::paint::{Color, INK, PAPER};
 
 /// Width of every chart, in pixels.
 pub const WIDTH: f64 = 1120.0;
@@ -204,7 +204,7 @@ pub const SERIES: [(Color, &str); 6] =
 
 #[cfg(test)]
 mod tests {
-    use sim_core::Fault;
+    use sim_core::__private::Fault;
 
     use super::{FAULT_COLORS, fault_fill};
 

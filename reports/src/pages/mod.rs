@@ -1,14 +1,14 @@
 //! HTML pages, and the functions that write them to a folder.
 
-pub mod atomic_write;
+pub(crate) mod atomic_write;
 #[cfg(feature = "pictures")]
-pub mod fleet;
-pub mod player;
+pub(crate) mod fleet;
+pub(crate) mod player;
 #[cfg(feature = "pictures")]
-pub mod run;
+pub(crate) mod run;
 #[cfg(feature = "pictures")]
 pub(crate) mod study;
 #[cfg(feature = "pictures")]
 pub(crate) mod table;
 #[cfg(feature = "pictures")]
-pub mod write_reports;
+pub(crate) mod write_reports;

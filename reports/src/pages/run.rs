@@ -4,11 +4,10 @@
 //! Charts, checks and tables need no JavaScript, so the browser's search finds everything. The report of a recorded run
 //! has the player above them ([`crate::pages::player`]).
 
-use checks::metric::availability::in_flight::outcomes;
+use checks::__private::outcomes;
 use checks::verdict::{Verdict, Witness};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
-use sim_core::Record;
-use sim_core::records::recording::NODES_MAX;
+use sim_core::__private::{NODES_MAX, Record};
 
 pub use crate::charts::run_charts::Picture;
 use crate::charts::run_charts::run_pictures;
@@ -304,7 +303,7 @@ fn metrics(metrics: &[(String, f64)]) -> Markup {
 
 fn faults(record: &Record) -> Markup {
     let end = end_ns(record);
-    let row = |fault: &sim_core::Injection| {
+    let row = |fault: &sim_core::__private::Injection| {
         let until = match fault.until {
             Some(until) if until == fault.at => String::new(),
             Some(until) => instant(until.0, end),

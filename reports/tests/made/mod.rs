@@ -2,10 +2,8 @@
 
 use checks::verdict::{Verdict, Witness, WitnessEdge};
 use reports::{Distributions, Failure, Finding, MetricOverSeeds};
-use sim_core::records::NodeInfo;
-use sim_core::{
-    Answer, Call, Entry, Key, Measure, MicroOp, Operation, Outcome, Peer, Reason, Record, Time, Value,
-};
+use sim_core::__private::{NodeInfo, Record};
+use sim_core::{Answer, Call, Entry, Key, Measure, MicroOp, Operation, Outcome, Peer, Reason, Time, Value};
 
 /// Builds an operation from `from_ms` to `to_ms`. Without `to_ms`, it never completes.
 pub fn entry(process: u32, call: Call, from_ms: u64, to_ms: Option<u64>, answer: Option<Answer>) -> Entry {

@@ -1,8 +1,7 @@
 //! A minimal SVG checker for tests: tags are balanced, numbers are finite, and labels stay on the canvas without
 //! overlapping.
 
-use reports::draw::canvas::Rect;
-use reports::draw::text::width;
+use reports::__private::{Rect, width};
 
 /// Returns the defects found in `svg`.
 pub fn complaints(svg: &str) -> Vec<String> {

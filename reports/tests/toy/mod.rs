@@ -3,15 +3,15 @@
 //!
 //! It is not correct: nodes forget their votes when they crash, and serve reads from memory.
 
-use sim_core::clients::load::Arrivals;
-use sim_core::clients::retry::{Backoff, RetryConfig};
-use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
-use sim_core::env::network::LinkRngScope;
-use sim_core::faults::FaultLine;
+use sim_core::__private::clients::RetryConfig;
+use sim_core::__private::{
+    Arrivals, Backoff, ClientConfig, FaultLine, KeyDistribution, LinkRngScope, OperationKind, Record, Values,
+    WorldConfig,
+};
 use sim_core::{
-    Call, ClientConfig, ClockConfig, Context, DiskConfig, Distribution, LinkConfig, Load, NetworkConfig,
-    Node, NodeGroup, Peer, ProcessorConfig, Rate, Ratio, Record, Reply, Request, RequestId, Routing,
-    Schedule, SimDuration, Time, Value, WorkloadConfig, World, WorldConfig,
+    Call, ClockConfig, Context, DiskConfig, Distribution, LinkConfig, Load, NetworkConfig, Node, NodeGroup,
+    Peer, ProcessorConfig, Rate, Ratio, Reply, Request, RequestId, Routing, Schedule, SimDuration, Time,
+    Value, WorkloadConfig, World,
 };
 
 /// A node of the toy protocol.

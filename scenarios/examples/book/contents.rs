@@ -6,8 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use scenarios::format::header_comment::Header;
-use scenarios::format::library;
+use scenarios::__private::{Header, library};
 
 use super::page::{Material, page};
 use super::site;

@@ -1,10 +1,6 @@
 //! Generates the book page for one scenario or comparison.
 
-use scenarios::format::header_comment::{Action, Header, Suggestion};
-use scenarios::format::library::{self, verb};
-use scenarios::format::schema::Expect;
-use scenarios::load;
-use scenarios::teaching::Referee;
+use scenarios::__private::{Action, Expect, Header, Referee, Suggestion, library, load, verb};
 
 /// The charts and output of a run, for inclusion in its page.
 pub struct Material {

@@ -4,12 +4,12 @@
 
 use std::collections::BTreeSet;
 
-use scenarios::catalog::{self, GLOSSARY, Item, Kind};
-use scenarios::format::schema::FILE_SHAPE;
-use scenarios::studies::advise::Requirements;
-use scenarios::studies::compare;
+use scenarios::__private::{
+    FILE_SHAPE, GLOSSARY, Item, Kind, Requirements, SHAPE as COMPARISON_SHAPE, catalog,
+};
 use serde_json::Value;
-use sim_core::{Describe as _, Fault};
+use sim_core::__private::Fault;
+use sim_core::Describe as _;
 
 use super::fields::{cell, table};
 
@@ -69,7 +69,7 @@ fn types() -> String {
         "\n## Fields\n\nA scenario's file holds a `Scenario`, a comparison's a `ComparisonFile`, and that of `squall advise` \
          `Requirements`. Each type is followed by those in it.\n",
     );
-    for item in catalog::types_in(&[FILE_SHAPE, compare::file::SHAPE, Requirements::SHAPE]) {
+    for item in catalog::types_in(&[FILE_SHAPE, COMPARISON_SHAPE, Requirements::SHAPE]) {
         text += &format!(
             "\n### {}{}\n\n{}\n\n{}",
             item.name,

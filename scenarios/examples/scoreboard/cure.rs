@@ -5,13 +5,11 @@ use std::cell::LazyCell;
 use std::fmt;
 
 use checks::verdict::Verdict;
-use scenarios::format::header_comment::{Action, Header};
-use scenarios::format::limits;
-use scenarios::format::schema::Expect;
-use scenarios::load;
-use scenarios::runner::{attempt, panics};
-use scenarios::studies::hunt::{Strategy, find, judges};
-use scenarios::{Bug, Capsule, CheckResult, ValidScenario};
+use scenarios::__private::{
+    Action, Bug, Capsule, Expect, Header, Strategy, ValidScenario, attempt, find, judges, limits, load,
+    panics,
+};
+use scenarios::CheckResult;
 
 use super::ordinary::{self, EAGER_CHANGES};
 

@@ -17,8 +17,7 @@ mod ordinary;
 use std::process::ExitCode;
 use std::sync::atomic::AtomicBool;
 
-use scenarios::debug::shrink::{Size, shrink};
-use scenarios::format::library;
+use scenarios::__private::{Size, library, shrink};
 
 use self::cure::{Find, Search, cures, search, search_ordinary};
 

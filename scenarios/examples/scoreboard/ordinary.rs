@@ -3,7 +3,7 @@
 //! An ordinary scenario has a plain load and no faults, and was built for no bug. A bug's settings are the mistake itself
 //! and the feature that it is in: no timing, and no fault. The root's `tests/sweeps/` shares this file.
 
-use scenarios::{ValidScenario, load};
+use scenarios::__private::{ValidScenario, load};
 
 /// Where an ordinary scenario is.
 enum Source {

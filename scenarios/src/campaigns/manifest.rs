@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use sim_core::records::fingerprint::content_hash;
+use sim_core::__private::content_hash;
 
 use super::folder::Folder;
 use crate::format::error::ScenarioError;

@@ -7,13 +7,13 @@
 
 #[cfg(test)]
 mod crash_disk;
-pub mod disk;
-pub mod folder;
-pub mod log;
+pub(crate) mod disk;
+pub(crate) mod folder;
+pub(crate) mod log;
 pub(crate) mod log_format;
-pub mod manifest;
+pub(crate) mod manifest;
 pub(crate) mod run_summary;
-pub mod seeds;
+pub(crate) mod seeds;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;

@@ -1,8 +1,8 @@
 //! Tests every alias (alternative name) of a field or variant in the input file formats. The test inputs are generated
 //! from the formats' type descriptions.
 
+use sim_core::__private::{Description, Member, Shape};
 use sim_core::Describe as _;
-use sim_core::types::describe::{Description, Member, Shape};
 
 use crate::catalog::{explain, field_paths, types_in};
 use crate::format::library;

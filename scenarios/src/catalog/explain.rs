@@ -3,12 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use checks::consistency::anomalies;
-use checks::metric;
-use checks::query::{CATALOGUE, MAELSTROM_WORKLOADS};
+use checks::__private::{CATALOGUE, MAELSTROM_WORKLOADS, anomalies, metric};
 use indexmap::IndexSet;
+use sim_core::__private::{Description, Member};
 use sim_core::Describe as _;
-use sim_core::types::describe::{Description, Member};
 
 use super::types::{describe, describe_member, field_line};
 use super::vocabulary::explain_vocabulary;
@@ -16,8 +14,7 @@ use super::{Item, Kind, glossary, item, list, models, normalize, types};
 use crate::catalog::field_paths;
 use crate::format::header_comment::Header;
 use crate::format::schema::{CheckSpec, FILE_SHAPE};
-use crate::format::syntax::kind_of;
-use crate::format::syntax::nearest;
+use crate::format::syntax::{kind_of, nearest};
 use crate::format::{library, presets};
 
 /// Describes everything that has the given name: first the glossary's terms, then the things in Squall.

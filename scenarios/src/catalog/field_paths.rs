@@ -4,8 +4,8 @@
 //! the schema. An enum variant that the scenario does not use has no paths until an override selects it
 //! (`clients[0].retry.backoff=Exponential(…)`).
 
+use sim_core::__private::{Description, Member, Shape};
 use sim_core::Describe as _;
-use sim_core::types::describe::{Description, Member, Shape};
 
 use crate::catalog::first_sentence;
 use crate::format::error::ScenarioError;

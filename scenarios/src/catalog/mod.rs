@@ -5,18 +5,17 @@
 
 #[cfg(test)]
 mod alias_tests;
-pub mod explain;
-pub mod field_paths;
+pub(crate) mod explain;
+pub(crate) mod field_paths;
 mod glossary;
 #[cfg(test)]
 mod tests;
 mod types;
 mod vocabulary;
 
-use checks::metric;
-use checks::query::{CATALOGUE, MAELSTROM_WORKLOADS};
-use sim_core::types::describe::Shape;
-use sim_core::{Describe as _, Fault, Vocabulary};
+use checks::__private::{CATALOGUE, MAELSTROM_WORKLOADS, metric};
+use sim_core::__private::{Fault, Shape};
+use sim_core::{Describe as _, Vocabulary};
 
 use crate::format::library;
 use crate::format::presets::PRESETS;

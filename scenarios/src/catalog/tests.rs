@@ -1,6 +1,7 @@
 //! Tests of the catalogue's name lists and explanations.
 
-use sim_core::{Describe as _, Fault};
+use sim_core::__private::Fault;
+use sim_core::Describe as _;
 
 use super::{Kind, explain, list};
 

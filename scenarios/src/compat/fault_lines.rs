@@ -1,6 +1,6 @@
 //! A scenario's faults as `FaultLine`s.
 
-use sim_core::faults::FaultLine;
+use sim_core::__private::FaultLine;
 
 use crate::format::schema::Scenario;
 

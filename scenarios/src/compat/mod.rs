@@ -167,7 +167,7 @@ pub mod library {
 
 pub mod limits {
     pub use crate::format::limits::{CHECK, of};
-    pub use sim_core::engine::limits::ProgressHandle as Pulse;
+    pub use sim_core::__private::ProgressHandle as Pulse;
 }
 
 pub mod load {
@@ -245,7 +245,7 @@ pub mod presets {
 
 pub mod recording {
     pub use crate::runner::recording::record;
-    pub use sim_core::records::recording::Recording;
+    pub use sim_core::__private::Recording;
 }
 
 pub mod regressions {
@@ -271,7 +271,7 @@ pub mod run {
         Outcome, PartialRun as Part, RunOptions, attempt, run, run_interruptible as run_in_part,
         run_with_pulse,
     };
-    pub use sim_core::faults::WITHOUT_TARGET;
+    pub use sim_core::__private::WITHOUT_TARGET;
     pub use sim_core::{History, Injection, Record};
 }
 
@@ -310,8 +310,7 @@ pub mod story {
 }
 
 pub mod sweep {
-    pub use crate::compat::options::goal;
-    pub use crate::compat::options::parameter;
+    pub use crate::compat::options::{goal, parameter};
     pub use crate::studies::sweep::{Plan, Spec, Sweep};
     pub mod design {
         pub use crate::studies::sweep::design::{Point, candidates, grid, latin, numbers};

@@ -1,7 +1,7 @@
 //! Guesses which fields are sizes, such as node counts, for models from other crates that mark no field with
 //! `#[describe(size)]`.
 
-use sim_core::types::describe::{Description, Member, Shape};
+use sim_core::__private::{Description, Member, Shape};
 
 use crate::format::schema::{ModelSpec, registry};
 

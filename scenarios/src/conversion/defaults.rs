@@ -2,7 +2,7 @@
 //! type, and writes that file again with all fields.
 
 use serde_json::{Map, Value, json};
-use sim_core::types::describe::{Member, Shape};
+use sim_core::__private::{Member, Shape};
 
 use crate::format::schema::Scenario;
 use crate::format::syntax::Document;

@@ -4,7 +4,7 @@
 //! and yaml-language-server. Validators ignore them.
 
 use serde_json::{Map, Value, json};
-use sim_core::types::describe::{Description, Member, Shape};
+use sim_core::__private::{Description, Member, Shape};
 use sim_core::{Describe as _, Load, Rate};
 
 use super::defaults::{self, Step};

@@ -3,8 +3,8 @@
 mod defaults;
 mod json_schema;
 
+use sim_core::__private::Shape;
 use sim_core::Describe as _;
-use sim_core::types::describe::Shape;
 
 use crate::format::capsule::Capsule;
 use crate::format::error::ScenarioError;

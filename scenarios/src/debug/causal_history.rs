@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::records::trace::TraceLine;
-use sim_core::{Peer, Record, StatusChange, Terminology, Time};
+use sim_core::__private::{Record, TraceLine};
+use sim_core::{Peer, StatusChange, Terminology, Time};
 
 use crate::format::validated::ValidScenario;
 use crate::runner::replay::for_each_line;

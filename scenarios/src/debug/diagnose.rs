@@ -9,10 +9,8 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::atomic::AtomicBool;
 
-use sim_core::faults::intervention::{Change, Entity};
-use sim_core::nodes::erased::AnyNode;
-use sim_core::records::trace::TraceLine;
-use sim_core::{Fingerprint, Observer, SimDuration, SimEvent, Time, Violation};
+use sim_core::__private::{AnyNode, Change, Entity, SimEvent, TraceLine};
+use sim_core::{Fingerprint, Observer, SimDuration, Time, Violation};
 
 use crate::debug::explanation::{Explanation, Narrative, narrate};
 use crate::format::run_checks::CheckResult;

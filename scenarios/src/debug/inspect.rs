@@ -6,9 +6,8 @@ use std::fmt;
 
 use models::{ObservedAt, StateView};
 use serde_json::{Value, json};
-use sim_core::records::ProcessEvent;
-use sim_core::records::recording::StateSnapshot;
-use sim_core::{Injection, Peer, Time};
+use sim_core::__private::{Injection, ProcessEvent, StateSnapshot};
+use sim_core::{Peer, Time};
 
 use crate::format::validated::ValidScenario;
 use crate::runner::convergence_sampler::ReplicaSampler;

@@ -4,11 +4,8 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
-use sim_core::nodes::NodeInput;
-use sim_core::nodes::dispatch::EngineNode;
-use sim_core::nodes::erased::AnyNode;
-use sim_core::records::trace::{Trace, TraceLine};
-use sim_core::{Fingerprint, Observer, SimEvent, Time, Violation};
+use sim_core::__private::{AnyNode, EngineNode, NodeInput, SimEvent, Trace, TraceLine};
+use sim_core::{Fingerprint, Observer, Time, Violation};
 
 use crate::format::validated::ValidScenario;
 use crate::runner::driver::drive_until_panic;

@@ -1,9 +1,9 @@
 //! Tools for one failing run: shrink it, diagnose it, inspect its nodes and export it.
 
-pub mod causal_history;
-pub mod diagnose;
-pub mod explanation;
-pub mod export;
-pub mod inspect;
-pub mod message_labels;
-pub mod shrink;
+pub(crate) mod causal_history;
+pub(crate) mod diagnose;
+pub(crate) mod explanation;
+pub(crate) mod export;
+pub(crate) mod inspect;
+pub(crate) mod message_labels;
+pub(crate) mod shrink;

@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 use std::{env, fs, process};
 
-use sim_core::records::fingerprint::content_hash;
+use sim_core::__private::content_hash;
 
 use crate::format::schema::registry;
 
@@ -27,7 +27,7 @@ pub fn build() -> &'static str {
     });
     let own = if registry::is_extended() { &OWN } else { SOURCE_ID };
     #[cfg(feature = "programs")]
-    if let Some(programs) = programs::consent::identity() {
+    if let Some(programs) = programs::__private::identity() {
         return programs::intern(&format!("{own}.{programs:016x}"));
     }
     own
@@ -45,7 +45,7 @@ pub fn command_name() -> &'static str {
 pub fn program() -> &'static str {
     let name = command_name();
     #[cfg(feature = "programs")]
-    if let Some(consent) = programs::consent::Consent::in_use() {
+    if let Some(consent) = programs::__private::Consent::in_use() {
         let bin =
             consent.bin.as_deref().map(|bin| format!(" --bin {}", crate::format::escape::file_argument(bin)));
         let trust = if consent.is_trusted { " --allow-programs" } else { "" };

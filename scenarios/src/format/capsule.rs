@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use sim_core::types::describe::{Member, Shape};
+use sim_core::__private::{Member, Shape};
 use sim_core::{Describe as _, Fingerprint};
 
 use crate::format::build_id::{build, program};

@@ -1,7 +1,7 @@
 //! Turns the deadlocks in a run's record into a verdict.
 
 use checks::verdict::{Verdict, Witness};
-use sim_core::Record;
+use sim_core::__private::Record;
 
 use crate::format::run_checks::CheckResult;
 use crate::format::schema::{CheckSpec, Scenario};

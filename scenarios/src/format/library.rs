@@ -3,7 +3,7 @@
 //! `library/<group>/<name>.ron` becomes the scenario `<group>/<name>`, and `comparisons/<group>/<name>.ron` becomes a
 //! comparison. Adding the file is enough to register it.
 
-use sim_core::types::describe::Shape;
+use sim_core::__private::Shape;
 
 use crate::format::syntax::Document;
 

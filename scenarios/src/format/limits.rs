@@ -1,13 +1,14 @@
 //! Default resource limits for a run, and the result reported when a run hits a limit.
 
 use checks::verdict::Verdict;
-use sim_core::engine::limits::{Limit, Limits};
-use sim_core::{Bytes, Record, Time};
+use sim_core::__private::limits::Limit;
+use sim_core::__private::{Limits, Record};
+use sim_core::{Bytes, Time};
 
 use crate::format::run_checks::CheckResult;
 use crate::format::schema::Scenario;
 
-pub use sim_core::engine::limits::ProgressHandle;
+pub use sim_core::__private::ProgressHandle;
 
 /// Name of the check result that reports a limit.
 pub const CHECK: &str = "limit";

@@ -1,20 +1,20 @@
 //! The scenario file format: syntax, types, validation, and the built-in library of files.
 
 pub(crate) mod arrivals;
-pub mod build_id;
-pub mod capsule;
+pub(crate) mod build_id;
+pub(crate) mod capsule;
 pub(crate) mod deadlock_check;
 pub(crate) mod error;
-pub mod escape;
-pub mod header_comment;
-pub mod input;
-pub mod library;
-pub mod limits;
+pub(crate) mod escape;
+pub(crate) mod header_comment;
+pub(crate) mod input;
+pub(crate) mod library;
+pub(crate) mod limits;
 pub(crate) mod mixed_versions;
 pub(crate) mod presets;
 pub(crate) mod program_check;
 pub(crate) mod run_checks;
-pub mod schema;
+pub(crate) mod schema;
 pub(crate) mod short_forms;
 pub(crate) mod syntax;
 pub(crate) mod teaching;

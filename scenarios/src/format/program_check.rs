@@ -1,8 +1,8 @@
 //! Turns the diagnosis of a broken program into a verdict.
 
 use checks::verdict::{Verdict, Witness};
-use models::interface::external::CHECK;
-use sim_core::Record;
+use models::__private::CHECK;
+use sim_core::__private::Record;
 
 use crate::format::run_checks::CheckResult;
 use crate::format::schema::Scenario;

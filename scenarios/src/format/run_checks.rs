@@ -2,28 +2,20 @@
 
 use std::ops::Range;
 
-use checks::consistency::audit::Trail;
-use checks::consistency::weak::sessions::{self, Guarantee};
-use checks::consistency::weak::{agreement, convergence, durability, lost_update, staleness};
-use checks::consistency::workloads::consumed::{self, DeliveryGuarantee};
-use checks::consistency::workloads::retained::{self, Retention};
-use checks::consistency::workloads::{delivery, effects};
-use checks::consistency::{linearizability, vacuity};
-use checks::histories::KeyNames;
-use checks::histories::key_names::NamedHistory;
-use checks::properties::bounds::{self, Goal};
-use checks::properties::{self, DetailedVerdict};
-use checks::query::keys;
-use checks::verdict::{self, Verdict, Witness, unknown};
-use checks::{Finished, Metrics, Phases};
+use checks::__private::{
+    DeliveryGuarantee, Finished, Goal, Guarantee, KeyNames, NamedHistory, Retention, Trail, agreement,
+    bounds, consumed, convergence, delivery, durability, effects, keys, linearizability, lost_update,
+    properties, retained, sessions, staleness, vacuity,
+};
+use checks::verdict::{self, DetailedVerdict, Verdict, Witness, unknown};
+use checks::{Metrics, Phases};
 use serde::Serialize;
-use sim_core::clients::workload::OperationKind;
-use sim_core::{ClientConfig, Entry, Record, SimDuration, Time, Value};
+use sim_core::__private::{ClientConfig, OperationKind, Record};
+use sim_core::{Entry, SimDuration, Time, Value};
 
-use crate::format::deadlock_check;
 use crate::format::schema::{CheckSpec, Expect, Scenario};
 use crate::format::syntax::nearest;
-use crate::format::unsupported_calls;
+use crate::format::{deadlock_check, unsupported_calls};
 
 /// Number of search states after which the linearizability check gives up. Exploring that many takes a few seconds.
 const CONFIGURATIONS_MAX: u64 = 5_000_000;

@@ -1,7 +1,7 @@
 //! Separates a file's captions and puzzle from its scenario, and validates them against that scenario.
 
+use sim_core::__private::counted;
 use sim_core::Describe as _;
-use sim_core::types::number::counted;
 
 use crate::format::error::ScenarioError;
 use crate::format::schema::teaching::{Caption, Puzzle, Teaching};

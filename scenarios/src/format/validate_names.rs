@@ -3,7 +3,7 @@
 //!
 //! The engine checks the names of nodes, zones and groups. Metric names are known only after a run.
 
-use sim_core::faults::validate_names::UndefinedName;
+use sim_core::__private::UndefinedName;
 use sim_core::{ConfigError, Target, Vocabulary};
 
 use crate::format::schema::{CheckSpec, Scenario, Stop};

@@ -1,6 +1,6 @@
 //! Parses and validates scenario text. A scenario that loads successfully can always be run.
 
-use sim_core::records::fingerprint::content_hash;
+use sim_core::__private::content_hash;
 use sim_core::{Describe as _, Ratio, Routing};
 
 use crate::format::arrivals::{Arrivals, Layout, has_many_times, serialize_apart};
@@ -231,7 +231,10 @@ fn warnings(scenario: &Scenario) -> Vec<String> {
     for (i, line) in scenario.faults.iter().enumerate() {
         let reason = model.doubtful_fault(&cluster, &line.fault);
         found.extend(reason.map(|reason| format!("faults[{i}].fault: {reason}")));
-        if line.fault == sim_core::Fault::Restart && line.lasts.is_some() && !model.has_planned_stops() {
+        if line.fault == sim_core::__private::Fault::Restart
+            && line.lasts.is_some()
+            && !model.has_planned_stops()
+        {
             found.push(format!(
                 "faults[{i}].duration has no effect, because this model boots at once after a Restart; \
                  Crash(KeepAll) keeps a node down"

@@ -4,17 +4,12 @@
 
 use std::collections::BTreeMap;
 
-use checks::metric;
+use checks::__private::metric;
 use models::Delays;
-use sim_core::clients::retry::Backoff;
-use sim_core::clients::workload::OperationKind;
-use sim_core::env::cpu::Overflow;
-use sim_core::faults::target::Names;
-use sim_core::faults::validate_names::UndefinedName;
-use sim_core::policy::{Guard, Layer};
-use sim_core::{
-    Bytes, ClientConfig, ConfigError, Distribution, Fault, LinkConfig, Load, SimDuration, Trigger,
+use sim_core::__private::{
+    Backoff, ClientConfig, Fault, Guard, Layer, Names, OperationKind, Overflow, UndefinedName,
 };
+use sim_core::{Bytes, ConfigError, Distribution, LinkConfig, Load, SimDuration, Trigger};
 
 use crate::format::schema::load::has_entry_points;
 use crate::format::schema::{AnyModel, CheckSpec, Expect, InvalidSetting, Scenario};
@@ -145,7 +140,7 @@ fn validate_message_kinds(scenario: &Scenario, sent: &[&str]) -> Result<(), Inva
         _ => None,
     });
     for (path, kind) in of_links.chain(of_partitions) {
-        if !known().any(|item| item == *kind || item == sim_core::nodes::ANY_KIND) {
+        if !known().any(|item| item == *kind || item == sim_core::__private::ANY_KIND) {
             let error = ConfigError { path, message: format!("this model sends no \"{kind}\" messages") };
             return Err(InvalidSetting { error, names: known().collect() });
         }
@@ -415,8 +410,7 @@ fn validate_checks(scenario: &Scenario) -> Result<(), InvalidSetting> {
         names.push(check.name());
     }
     if let Expect::Violates { check, share } = &scenario.expect {
-        let is_of_program =
-            check == models::interface::external::CHECK && scenario.model.external().is_some();
+        let is_of_program = check == models::__private::CHECK && scenario.model.external().is_some();
         if !names.contains(check) && !is_of_program {
             let message =
                 format!("check: this scenario has no check \"{check}\"; use one of {}", names.join(", "));

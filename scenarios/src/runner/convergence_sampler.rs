@@ -8,9 +8,10 @@
 
 use std::ops::ControlFlow;
 
-use checks::metric::messaging::backlog;
-use models::interface::runnable::{ClusterSample, Convergence, SampleKind, Simulation};
-use sim_core::{Peer, Record, SimDuration, Time};
+use checks::__private::backlog;
+use models::__private::{ClusterSample, Convergence, SampleKind, Simulation};
+use sim_core::__private::Record;
+use sim_core::{Peer, SimDuration, Time};
 
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::runner::deadlocks::DeadlockWatch;

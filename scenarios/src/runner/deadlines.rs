@@ -5,7 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::{Record, SimDuration, Time};
+use sim_core::__private::Record;
+use sim_core::{SimDuration, Time};
 
 use crate::format::run_checks::run_checks;
 use crate::format::schema::{CheckSpec, Scenario};

@@ -4,8 +4,9 @@
 
 use std::collections::BTreeSet;
 
-use models::interface::deadlock::{Deadlock, Deadlocks};
-use sim_core::{Measure, Peer, Record, SimDuration, Time};
+use models::__private::{Deadlock, Deadlocks};
+use sim_core::__private::Record;
+use sim_core::{Measure, Peer, SimDuration, Time};
 
 use crate::format::deadlock_check::{CHECK, REPORT};
 use crate::format::schema::Scenario;

@@ -6,18 +6,16 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use checks::metric::replicas::lost_writes;
-use models::SurvivingWrites;
-use models::interface::runnable::{
-    ClusterSample, Ending, Runnable, SampleKind, Setup, Simulation, StopAt, StopTrigger, TypedRun,
+use checks::__private::lost_writes;
+use models::__private::{
+    Acknowledged, ClusterSample, Ending, Runnable, SampleKind, Setup, Simulation, StopAt, StopTrigger,
+    TypedRun,
 };
-use models::interface::surviving_writes::Acknowledged;
-use sim_core::engine::limits::ProgressHandle;
-use sim_core::engine::observer::{DynObserver, ErasedObserver};
-use sim_core::faults::intervention::Change;
-use sim_core::nodes::erased::AnyNode;
-use sim_core::records::trace::{Trace, TraceLine};
-use sim_core::{Fingerprint, LateReplies, Observer, Peer, Record, SimEvent, Time, Violation, World};
+use models::SurvivingWrites;
+use sim_core::__private::{
+    AnyNode, Change, DynObserver, ErasedObserver, ProgressHandle, Record, SimEvent, Trace, TraceLine,
+};
+use sim_core::{Fingerprint, LateReplies, Observer, Peer, Time, Violation, World};
 
 use crate::format::schema::{AnyModel, CheckSpec, Scenario, Stop};
 use crate::format::{limits, mixed_versions};
@@ -311,7 +309,8 @@ fn record(scenario: &Scenario, ending: Ending, looks: ReplicaSampler) -> Record 
 #[cfg(test)]
 mod tests {
     use models::Model;
-    use sim_core::{Record, Time};
+    use sim_core::__private::Record;
+    use sim_core::Time;
 
     use super::{drive, run_to_end, run_typed, run_with_message_log};
     use crate::format::schema::Scenario;

@@ -2,15 +2,10 @@
 
 use std::any::TypeId;
 
-use models::interface::external::External;
-use models::interface::runnable::Runnable;
-use models::interface::spans::{SpanKind, TraceDetails};
+use models::__private::{External, Runnable, SpanKind, TraceDetails};
 use models::{Cluster, Delays, Knob, Model};
-use sim_core::records::audit::Contract;
-use sim_core::records::terminology::MethodNames;
-use sim_core::{
-    Call, ClientConfig, ConsistencyLevel, NetworkConfig, Node, SimDuration, Terminology, TraceSpan,
-};
+use sim_core::__private::{ClientConfig, Contract, MethodNames};
+use sim_core::{Call, ConsistencyLevel, NetworkConfig, Node, SimDuration, Terminology, TraceSpan};
 
 use crate::format::schema::{AnyModel, ModelConstants};
 
@@ -51,7 +46,7 @@ impl<M: Model> AnyModel for M {
     fn doubtful(&self) -> Option<(&'static str, String)> {
         Model::doubtful(self)
     }
-    fn doubtful_fault(&self, cluster: &Cluster, fault: &sim_core::Fault) -> Option<String> {
+    fn doubtful_fault(&self, cluster: &Cluster, fault: &sim_core::__private::Fault) -> Option<String> {
         Model::doubtful_fault(self, cluster, fault)
     }
     fn has_planned_stops(&self) -> bool {

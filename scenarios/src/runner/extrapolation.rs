@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use models::interface::PAST_RECORDED_LOAD;
+use models::__private::PAST_RECORDED_LOAD;
 
 /// Most services that the warning names.
 const NAMES_MAX: usize = 12;

@@ -3,8 +3,8 @@
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use checks::verdict::Verdict;
-use sim_core::faults::intervention::Change;
-use sim_core::{Record, Time};
+use sim_core::__private::{Change, Record};
+use sim_core::Time;
 
 use crate::format::escape::shortened;
 use crate::format::run_checks::CheckResult;

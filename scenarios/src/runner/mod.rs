@@ -5,35 +5,32 @@
 pub(crate) mod convergence_sampler;
 pub(crate) mod deadlines;
 pub(crate) mod deadlocks;
-pub mod determinism;
+pub(crate) mod determinism;
 pub(crate) mod driver;
 mod dyn_model;
-pub mod extrapolation;
+pub(crate) mod extrapolation;
 pub(crate) mod failure_predicate;
 pub(crate) mod involved;
 pub(crate) mod knobs;
 #[cfg(test)]
 mod laws;
 pub(crate) mod links;
-pub mod malloc_warmup;
-pub mod objectives;
-pub mod panics;
-pub mod parallel;
-pub mod probe;
-pub mod recording;
-pub mod replay;
+pub(crate) mod malloc_warmup;
+pub(crate) mod objectives;
+pub(crate) mod panics;
+pub(crate) mod parallel;
+pub(crate) mod probe;
+pub(crate) mod recording;
+pub(crate) mod replay;
 mod truncated_run;
 
 use std::sync::Arc;
 
-use checks::stats::warm_up::{SteadyState, steady_state};
+use checks::__private::{SteadyState, metric, steady_state};
+use checks::Metrics;
 use checks::verdict::Verdict;
-use checks::{Metrics, metric};
 use serde_json::{Value, json};
-use sim_core::engine::observer::DynObserver;
-use sim_core::faults::intervention::Change;
-use sim_core::nodes::erased::AnyNode;
-use sim_core::records::terminology::Roles;
+use sim_core::__private::{AnyNode, Change, DynObserver, Roles};
 use sim_core::{Peer, Time};
 
 use crate::format::limits::{self, ProgressHandle};
@@ -42,8 +39,7 @@ use crate::format::validated::{ValidScenario, format_range};
 use crate::format::{program_check, run_checks};
 use panics::{Panic, catch};
 
-pub use sim_core::faults::WITHOUT_TARGET;
-pub use sim_core::{History, Injection, Record};
+pub use sim_core::__private::{Injection, Record};
 
 pub use crate::format::run_checks::CheckResult;
 

@@ -1,10 +1,11 @@
 //! Error budget reports: how much of each service level objective's budget a run spent, and on which causes.
 
-use checks::properties::bounds::{BurnWindow, Goal, burn_windows, periods};
-use checks::properties::error_budget::{BudgetReport, Cause, PlannedWork, budget_report};
+use checks::__private::{
+    BudgetReport, BurnWindow, Cause, Goal, PlannedWork, budget_report, burn_windows, periods,
+};
 use serde_json::{Value, json};
-use sim_core::records::terminology::Roles;
-use sim_core::{Peer, Record, RoleClass, SimDuration, Time};
+use sim_core::__private::{Record, Roles};
+use sim_core::{Peer, RoleClass, SimDuration, Time};
 
 use crate::format::schema::{CheckSpec, Scenario};
 

@@ -9,8 +9,9 @@ use std::sync::Once;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use checks::verdict::{Verdict, Witness};
-use models::interface::Isolate;
-use sim_core::{Peer, Record, Time, Violation};
+use models::__private::Isolate;
+use sim_core::__private::Record;
+use sim_core::{Peer, Time, Violation};
 
 use crate::format::escape::{panic_message, shortened};
 use crate::format::run_checks::CheckResult;

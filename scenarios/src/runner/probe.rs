@@ -1,9 +1,7 @@
 //! Builds an override that adds a probe client, which sends a single request to a chosen node.
 
-use sim_core::clients::script::Scripted;
-use sim_core::clients::workload::{OperationKind, Values};
-use sim_core::policy::Layer;
-use sim_core::{ClientConfig, Load, Routing, SimDuration, Value};
+use sim_core::__private::{ClientConfig, Layer, OperationKind, Scripted, Values};
+use sim_core::{Load, Routing, SimDuration, Value};
 
 use crate::format::schema::Scenario;
 use crate::format::unsupported_calls::issued;
@@ -173,7 +171,7 @@ mod tests {
     use sim_core::{Call, SimDuration, Value};
 
     use super::{one_request, request_override};
-    use crate::ValidScenario;
+    use crate::format::validated::ValidScenario;
     use crate::runner::{RunOptions, run};
 
     /// One scripted write of 7 to key 2. The clients retry on another node, and n2 is down.
@@ -239,9 +237,9 @@ mod tests {
 
     #[test]
     fn the_request_comes_and_all_others_stay() {
-        let before = crate::load("raft/leader-crash", &[]).expect("a scenario");
+        let before = crate::resolve::load("raft/leader-crash", &[]).expect("a scenario");
         let line = one_request(&before, SimDuration::secs(2), "n3").expect("a client");
-        let after = crate::load("raft/leader-crash", &[line]).expect("a valid override");
+        let after = crate::resolve::load("raft/leader-crash", &[line]).expect("a valid override");
         let asked = |loaded| {
             let record = run(loaded, 1, &RunOptions::default()).record;
             let entries = record.history.entries.into_iter().map(|entry| (entry.invoked, entry.operation));
@@ -255,7 +253,7 @@ mod tests {
 
     #[test]
     fn what_others_write_stays() {
-        let before = crate::load("quorum/strict", &[]).expect("a scenario");
+        let before = crate::resolve::load("quorum/strict", &[]).expect("a scenario");
         let written = |loaded| {
             let record = run(loaded, 1, &RunOptions::default()).record;
             let early =
@@ -263,7 +261,7 @@ mod tests {
             early.map(|entry| (entry.invoked, entry.operation)).collect::<Vec<_>>()
         };
         let line = one_request(&before, SimDuration::secs(1), "n1").expect("a client");
-        let after = crate::load("quorum/strict", &[line]).expect("a valid override");
+        let after = crate::resolve::load("quorum/strict", &[line]).expect("a valid override");
         let before = written(&before);
         assert!(before.iter().any(|(_, operation)| matches!(operation.call, Call::Write(Value::Int(2..)))));
         assert_eq!(before, written(&after));
@@ -271,10 +269,10 @@ mod tests {
 
     #[test]
     fn a_follower_sends_the_request_to_the_leader() {
-        let before = crate::load("raft/healthy", &[]).expect("a scenario");
+        let before = crate::resolve::load("raft/healthy", &[]).expect("a scenario");
         for node in ["n0", "n1", "n2"] {
             let line = one_request(&before, SimDuration::secs(2), node).expect("a client");
-            let after = crate::load("raft/healthy", &[line]).expect("a valid override");
+            let after = crate::resolve::load("raft/healthy", &[line]).expect("a valid override");
             let entries = run(&after, 1, &RunOptions::default()).record.history.entries;
             let asked =
                 entries.iter().find(|entry| entry.invoked.0 == SimDuration::secs(2).0).expect("the request");
@@ -284,7 +282,7 @@ mod tests {
 
     #[test]
     fn nobody_asks_where_there_are_no_clients() {
-        let lonely = crate::load("swim/mass-restart", &[]).expect("a scenario");
+        let lonely = crate::resolve::load("swim/mass-restart", &[]).expect("a scenario");
         assert!(one_request(&lonely, SimDuration::ZERO, "n0").is_err());
     }
 }

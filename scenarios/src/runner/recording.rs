@@ -5,11 +5,10 @@
 
 use std::collections::BTreeMap;
 
-use checks::metric::availability::outage;
+use checks::__private::outage;
 use checks::verdict::Verdict;
 use models::StateView;
-use sim_core::nodes::erased::AnyNode;
-use sim_core::records::recording::{NODES_MAX, Recorder, RecordingRange, StateSnapshot};
+use sim_core::__private::{AnyNode, NODES_MAX, Recorder, RecordingRange, StateSnapshot};
 use sim_core::{Key, Load, SimDuration, Time};
 
 use crate::format::run_checks::CheckResult;
@@ -20,7 +19,7 @@ use crate::runner::convergence_sampler::ReplicaSampler;
 use crate::runner::driver::drive_to_panic;
 use crate::runner::involved::involved;
 
-pub use sim_core::records::recording::{Annotations, Recording};
+pub use sim_core::__private::{Annotations, Recording};
 
 /// Maximum number of events in a recording.
 const EVENTS_MAX: usize = 120_000;

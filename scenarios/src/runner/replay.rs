@@ -3,8 +3,8 @@
 use std::io::{self, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use sim_core::records::trace::TraceLine;
-use sim_core::{Record, Time};
+use sim_core::__private::{Record, TraceLine};
+use sim_core::Time;
 
 use crate::format::build_id::program;
 use crate::format::escape::{escaped_json, file_argument, panic_message, quoted, visible};

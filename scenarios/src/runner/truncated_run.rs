@@ -1,7 +1,7 @@
 //! Makes an interrupted run reproducible by giving its scenario an event limit that stops at the same point.
 
-use sim_core::Record;
-use sim_core::engine::limits::Limit;
+use sim_core::__private::Record;
+use sim_core::__private::limits::Limit;
 
 use crate::format::validated::ValidScenario;
 

@@ -1,7 +1,6 @@
 //! Runs one scenario with many seeds in parallel. The result does not depend on the number of threads.
 
-use checks::metric::gossip::infection_curve::Curve;
-use checks::stats::summary::wilson;
+use checks::__private::{Curve, wilson};
 use checks::verdict::Verdict;
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};

@@ -2,16 +2,16 @@
 //!
 //! `options` parses their shared options, and `shard` splits a study across machines.
 
-pub mod advise;
-pub mod compare;
-pub mod explore;
-pub mod findings;
-pub mod hunt;
-pub mod metastable;
-pub mod options;
-pub mod regressions;
-pub mod shard;
+pub(crate) mod advise;
+pub(crate) mod compare;
+pub(crate) mod explore;
+pub(crate) mod findings;
+pub(crate) mod hunt;
+pub(crate) mod metastable;
+pub(crate) mod options;
+pub(crate) mod regressions;
+pub(crate) mod shard;
 #[cfg(feature = "programs")]
-pub mod suite;
-pub mod sweep;
-pub mod verify;
+pub(crate) mod suite;
+pub(crate) mod sweep;
+pub(crate) mod verify;

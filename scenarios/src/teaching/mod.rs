@@ -11,7 +11,7 @@ mod moves;
 mod player;
 mod world;
 
-pub use judge::{Judgement, Referee, Subgoal};
+pub use judge::{Judgement, Referee};
 pub use link::Link;
 pub use player::for_player;
 pub use world::World;

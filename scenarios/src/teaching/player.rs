@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use serde_json::{Map, Value, json};
-use sim_core::Record;
+use sim_core::__private::Record;
 
 use crate::format::library;
 use crate::format::run_checks::CheckResult;

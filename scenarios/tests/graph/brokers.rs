@@ -1,8 +1,9 @@
 //! Tests of logs in a service graph.
 
-use scenarios::runner::run;
-use scenarios::{RunOptions, ValidScenario};
-use sim_core::{Record, Time};
+use scenarios::__private::{ValidScenario, run};
+use scenarios::RunOptions;
+use sim_core::__private::Record;
+use sim_core::Time;
 
 /// The parts of a graph in which `api` publishes 20 messages a second for 18 s, and `billing` consumes them.
 #[derive(Clone, Copy)]

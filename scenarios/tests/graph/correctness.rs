@@ -2,8 +2,8 @@
 //! right anomaly.
 
 use checks::verdict::Verdict;
-use scenarios::runner::{Outcome, RunOptions, run};
-use scenarios::{ValidScenario, load};
+use scenarios::__private::{Outcome, ValidScenario, load, run};
+use scenarios::RunOptions;
 
 /// An order is written with its outbox row, relayed to a queue, and billed into a second database.
 const PIPELINE: &str = r#"(

@@ -1,9 +1,10 @@
 //! Tests of Deployments: autoscaler, probes, rollouts and machines together.
 
-use scenarios::runner::run;
+use scenarios::__private::{ValidScenario, run};
+use scenarios::RunOptions;
 use scenarios::verdict::Verdict;
-use scenarios::{RunOptions, ValidScenario};
-use sim_core::{Record, Time};
+use sim_core::__private::Record;
+use sim_core::Time;
 
 /// A service `api` under load, with a service `db` that it may call.
 #[derive(Clone, Copy)]

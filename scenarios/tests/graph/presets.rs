@@ -1,7 +1,7 @@
 //! Tests of products' presets as the stores of a service graph, and of the shop that combines all parts.
 
-use scenarios::runner::run;
-use scenarios::{Outcome, RunOptions, ValidScenario, load};
+use scenarios::__private::{Outcome, ValidScenario, load, run};
+use scenarios::RunOptions;
 
 /// Runs writes through a service to the store `model`, whose `role` gets `fault` from 10 s to 50 s.
 fn failover(model: &str, role: &str, fault: &str) -> Outcome {

@@ -8,10 +8,10 @@ use models::service::plan::{NodePlan, Op, PartKind, Plan};
 use models::service::scale::config::{Autoscale, Level, ScaleRule};
 use models::service::scale::formula::{Load, Seen, wanted};
 use models::{Cluster, Model};
-use scenarios::ValidScenario;
-use scenarios::format::schema::ModelSpec;
-use scenarios::runner::{RunOptions, run};
-use sim_core::{ClockConfig, DiskConfig, Distribution, ProcessorConfig, Record, Time, World, WorldConfig};
+use scenarios::__private::{ModelSpec, ValidScenario, run};
+use scenarios::RunOptions;
+use sim_core::__private::{Record, WorldConfig};
+use sim_core::{ClockConfig, DiskConfig, Distribution, ProcessorConfig, Time, World};
 
 const GRAPH: &str = r#"(
     model: Service(

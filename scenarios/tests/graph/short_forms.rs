@@ -1,9 +1,7 @@
 //! Tests of the short forms of a scenario file: each must be the same scenario as its long form.
 
-use scenarios::ValidScenario;
-use scenarios::catalog::field_paths::of_scenario;
-use scenarios::format::capsule::Capsule;
-use scenarios::runner::{RunOptions, run};
+use scenarios::__private::{Capsule, ValidScenario, of_scenario, run};
+use scenarios::RunOptions;
 use sim_core::{Load, Routing, SimDuration};
 
 const SHORT: &str = r#"(

@@ -1,8 +1,9 @@
 //! Kafka's brokers and clients under kills, freezes and planned stops.
 
-use scenarios::runner::run;
-use scenarios::{RunOptions, ValidScenario};
-use sim_core::{Outcome, Record};
+use scenarios::__private::{ValidScenario, run};
+use scenarios::RunOptions;
+use sim_core::__private::Record;
+use sim_core::Outcome;
 
 /// Three replicas on the brokers n0 to n2, of which n0 leads.
 const KAFKA: &str = "Kafka(default_replication_factor: 3, min_insync_replicas: 2,";

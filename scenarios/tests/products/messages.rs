@@ -1,7 +1,7 @@
 //! Errors and warnings lead from a product's habits to the right setting.
 
-use scenarios::runner::run;
-use scenarios::{RunOptions, ValidScenario};
+use scenarios::__private::{ValidScenario, run};
+use scenarios::RunOptions;
 
 fn load(model: &str, fault: &str, set: &[&str]) -> Result<ValidScenario, String> {
     let text = format!(

@@ -1,7 +1,7 @@
 //! The preset `Patroni`: its reaction to each kind of failure, and the safety of synchronous mode.
 
-use scenarios::runner::run;
-use scenarios::{Outcome, RunOptions, ValidScenario};
+use scenarios::__private::{Outcome, ValidScenario, run};
+use scenarios::RunOptions;
 
 const SYNCHRONOUS: &str = "synchronous_mode: true";
 const STRICT: &str = "synchronous_mode: true, synchronous_mode_strict: true";

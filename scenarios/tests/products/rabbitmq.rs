@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use scenarios::runner::run;
-use scenarios::{RunOptions, ValidScenario};
-use sim_core::Record;
+use scenarios::__private::{ValidScenario, run};
+use scenarios::RunOptions;
+use sim_core::__private::Record;
 
 const KILL: &str = "Crash(KeepAll)";
 const QUORUM: &str = "x_queue_type: Quorum, confirm_select: true,";

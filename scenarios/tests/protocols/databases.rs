@@ -1,8 +1,7 @@
 //! Tests of databases embedded in service graphs: each kind serves requests and survives the faults it should.
 
-use scenarios::load;
-use scenarios::runner::run;
-use scenarios::{Outcome, RunOptions};
+use scenarios::__private::{Outcome, load, run};
+use scenarios::RunOptions;
 
 const CHECKOUT: &str = "service/checkout-during-failover";
 

@@ -1,9 +1,8 @@
 //! Tests of the replication and lock service models. Each known bug in the library must be detected, its fix must pass,
 //! and failover must take about one lease period.
 
-use scenarios::load;
-use scenarios::runner::run;
-use scenarios::{Outcome, RunOptions, ValidScenario};
+use scenarios::__private::{Outcome, ValidScenario, load, run};
+use scenarios::RunOptions;
 use sim_core::{SimDuration, Time};
 
 fn outcome(loaded: &ValidScenario, seed: u64) -> Outcome {

@@ -1,12 +1,10 @@
 //! Tests that a correct Raft cluster recovers from stalled disks and links, shrinking membership and duplicated
 //! messages.
 
-use scenarios::format::library;
-use scenarios::load;
-use scenarios::runner::run;
-use scenarios::{Outcome, RunOptions, ValidScenario};
-use sim_core::faults::FaultLine;
-use sim_core::{Fault, Ratio, SimDuration, Target, Trigger};
+use scenarios::__private::{Outcome, ValidScenario, library, load, run};
+use scenarios::RunOptions;
+use sim_core::__private::{Fault, FaultLine};
+use sim_core::{Ratio, SimDuration, Target, Trigger};
 
 /// Runs a small cluster. The arguments are RON fragments for the model, the cluster, the clients and the rest of the
 /// scenario.

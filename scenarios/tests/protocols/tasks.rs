@@ -1,8 +1,7 @@
 //! Tests of task queues and cross-service transactions: each fix must pass on seeds that fail without it.
 
+use scenarios::__private::{load, run};
 use scenarios::RunOptions;
-use scenarios::load;
-use scenarios::runner::run;
 
 /// Runs scenario `name` and returns the verdict and detail of `check`.
 fn judged(name: &str, check: &str, set: &[&str], seed: u64) -> (&'static str, String) {

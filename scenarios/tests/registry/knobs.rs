@@ -3,10 +3,7 @@
 use std::sync::atomic::AtomicBool;
 
 use models::{Cluster, Knob, Model};
-use scenarios::format::schema::registry;
-use scenarios::studies::hunt::{Hunt, hunt};
-use scenarios::studies::regressions::Regressions;
-use scenarios::{ValidScenario, load};
+use scenarios::__private::{Hunt, Regressions, ValidScenario, hunt, load, registry};
 use serde::{Deserialize, Serialize};
 use sim_core::{Context, Describe, Node, NodeGroup, Peer, Reply, Request, Value};
 

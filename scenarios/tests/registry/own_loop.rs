@@ -2,11 +2,10 @@
 
 use std::cell::Cell;
 
-use models::interface::Loop;
+use models::__private::Loop;
 use models::{Cluster, Model};
-use scenarios::format::schema::registry;
-use scenarios::runner::run;
-use scenarios::{RunOptions, ValidScenario};
+use scenarios::__private::{ValidScenario, registry, run};
+use scenarios::RunOptions;
 use serde::{Deserialize, Serialize};
 use sim_core::{Describe, NodeGroup};
 

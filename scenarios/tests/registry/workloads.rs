@@ -1,12 +1,12 @@
 //! Tests of custom operations from another crate. The model lends out a key, which the built-in lock checker verifies,
 //! and issues tickets, which a custom sequential specification verifies. One client operation triggers a fault.
 
+use checks::__private::Finished;
 use checks::verdict::{self, DetailedVerdict};
-use checks::{Check, Finished, Object, Options, check_object};
+use checks::{Check, Object, Options, check_object};
 use models::{Cluster, Model};
-use scenarios::format::schema::registry;
-use scenarios::runner::run;
-use scenarios::{Outcome, RunOptions, ValidScenario};
+use scenarios::__private::{Outcome, ValidScenario, registry, run};
+use scenarios::RunOptions;
 use serde::{Deserialize, Serialize};
 use sim_core::{Answer, Call, Context, Describe, Node, NodeGroup, Peer, Reply, Request, Value};
 

@@ -4,13 +4,11 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
 
-use scenarios::campaigns::{Campaign, RunKey, RunSummary, RunTable};
-use scenarios::runner::run;
-use scenarios::studies::advise::requirements::Subject;
-use scenarios::studies::advise::requirements_file::Consistency;
-use scenarios::studies::advise::result::Evidence;
-use scenarios::studies::advise::{Advice, BasicRequirements, Requirements, STARTER, Study};
-use scenarios::{RunOptions, ValidScenario};
+use scenarios::__private::{
+    Advice, BasicRequirements, Consistency, Evidence, Requirements, RunKey, RunSummary, RunTable, STARTER,
+    Study, Subject, ValidScenario, run,
+};
+use scenarios::{Campaign, RunOptions};
 
 fn study(set: &[&str], seeds: std::ops::Range<u64>) -> Study {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();

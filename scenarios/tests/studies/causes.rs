@@ -2,18 +2,13 @@
 
 use std::ops::ControlFlow;
 
-use models::consensus::raft::Raft;
-use models::coordination::lock::LockService;
-use models::interface::{Contents, Replicas};
-use models::stores::primary_backup::Replication;
-use models::{Cluster, Model, SurvivingWrites};
-use scenarios::debug::explanation::{Narrative, STEPS_MAX, narrate};
-use scenarios::format::schema::ModelSpec;
-use scenarios::runner::run;
-use scenarios::{Capsule, RunOptions, ValidScenario, load};
+use models::__private::Contents;
+use models::{Cluster, LockService, Model, Raft, Replicas, Replication, SurvivingWrites};
+use scenarios::__private::{Capsule, ModelSpec, Narrative, STEPS_MAX, ValidScenario, load, narrate, run};
+use scenarios::RunOptions;
 use serde::{Deserialize, Serialize};
-use sim_core::types::describe::Shape;
-use sim_core::{Describe, Node, NodeGroup, Observer, Peer, Step, Time, Violation};
+use sim_core::__private::{Shape, Step};
+use sim_core::{Describe, Node, NodeGroup, Observer, Peer, Time, Violation};
 
 /// A model without `terminology`, `inspect` and `involved`.
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -2,10 +2,8 @@
 
 use std::sync::atomic::AtomicBool;
 
-use scenarios::debug::shrink::shrink;
-use scenarios::runner::run;
-use scenarios::studies::hunt::hunt;
-use scenarios::{RunOptions, ValidScenario};
+use scenarios::__private::{ValidScenario, hunt, run, shrink};
+use scenarios::RunOptions;
 
 /// Any one replica serves a read or a write, and anti-entropy repairs the others. Writes stop long before faults do.
 const EVENTUAL: &str = "(

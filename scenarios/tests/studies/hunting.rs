@@ -3,13 +3,12 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use scenarios::load;
-use scenarios::runner::parallel::with_jobs;
-use scenarios::runner::run;
-use scenarios::studies::hunt::exhaustive::{Search, search};
-use scenarios::studies::hunt::{Changed, HuntOptions, ROUND, Strategy, find, hunt, hunt_with};
-use scenarios::studies::regressions::Regressions;
-use scenarios::{Bug, Capsule, Hunt, RunOptions, ValidScenario};
+use scenarios::__private::exhaustive::Search;
+use scenarios::__private::{
+    Bug, Capsule, Changed, Hunt, HuntOptions, ROUND, Regressions, Strategy, ValidScenario, find, hunt,
+    hunt_with, load, run, search, with_jobs,
+};
+use scenarios::RunOptions;
 
 fn with(name: &str, set: &[&str]) -> ValidScenario {
     let set: Vec<String> = set.iter().map(ToString::to_string).collect();

@@ -1,9 +1,9 @@
 //! Tests of the stories of outages, and of values that are lost, repeated or reordered.
 
-use scenarios::debug::explanation::{Narrative, STEPS_MAX, narrate};
-use scenarios::runner::replay::{ReplayOptions, TraceFormat, write_trace};
-use scenarios::runner::{RunOptions, run};
-use scenarios::{ValidScenario, load};
+use scenarios::__private::{
+    Narrative, ReplayOptions, STEPS_MAX, TraceFormat, ValidScenario, load, narrate, run, write_trace,
+};
+use scenarios::RunOptions;
 use serde_json::{Value, json};
 
 /// Three Raft servers under a light load. The tests add faults and checks.

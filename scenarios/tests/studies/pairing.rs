@@ -3,11 +3,10 @@
 
 use std::sync::atomic::AtomicBool;
 
-use checks::stats::{half_width, mean_variance};
-use scenarios::campaigns::Campaign;
-use scenarios::campaigns::seeds::SeedShard;
-use scenarios::studies::compare::dominance::MARGIN;
-use scenarios::studies::compare::{Metric, MetricComparison, Plan, Source, candidates};
+use checks::__private::{half_width, mean_variance};
+use scenarios::__private::compare::Plan;
+use scenarios::__private::{MARGIN, Metric, MetricComparison, SeedShard, Source, candidates};
+use scenarios::Campaign;
 
 const WORLDS: u64 = 12;
 

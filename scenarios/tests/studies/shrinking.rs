@@ -4,13 +4,12 @@ use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use checks::verdict::Verdict;
-use scenarios::debug::diagnose::diagnose;
-use scenarios::debug::shrink::{STEPS, ShrinkProgress, shrink};
-use scenarios::load;
-use scenarios::runner::run;
-use scenarios::{Capsule, Outcome, RunOptions, Shrunk, ValidScenario};
+use scenarios::__private::{
+    Capsule, Outcome, STEPS, ShrinkProgress, Shrunk, ValidScenario, diagnose, load, run, shrink,
+};
+use scenarios::RunOptions;
+use sim_core::__private::{Change, Entity};
 use sim_core::SimDuration;
-use sim_core::faults::intervention::{Change, Entity};
 
 static GO_ON: AtomicBool = AtomicBool::new(false);
 
@@ -144,7 +143,11 @@ fn the_kind_of_anomaly_stays() {
 fn a_fault_after_the_failure_does_not_keep_the_run_long() {
     let mut loaded = loaded("raft/local-reads", &[]);
     let late = sim_core::Trigger::At(loaded.scenario.run.duration);
-    let pause = sim_core::faults::PlannedFault::new(late, sim_core::Target::One, sim_core::Fault::Pause);
+    let pause = sim_core::__private::PlannedFault::new(
+        late,
+        sim_core::Target::One,
+        sim_core::__private::Fault::Pause,
+    );
     loaded.scenario.faults.push(pause.lasting(SimDuration::ms(1)));
     let stop = AtomicBool::new(false);
     let after_first_step = |progress: ShrinkProgress<'_>| {

@@ -6,7 +6,7 @@ mod judge;
 mod world;
 
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
-use scenarios::catalog;
+use scenarios::__private::catalog;
 
 #[test]
 fn sound_worlds_are_safe_live_and_within_their_limits() {

@@ -42,7 +42,7 @@ fn implementation(input: &DeriveInput) -> Result<TokenStream> {
                 let shape = match variant.fields {
                     Fields::Named(_) => {
                         let fields = fields(&variant.fields, false)?;
-                        quote!(sim_core::types::describe::Shape::Fields(&[#(#fields),*]))
+                        quote!(sim_core::__private::Shape::Fields(&[#(#fields),*]))
                     }
                     _ => unnamed(&variant.fields),
                 };
@@ -57,11 +57,11 @@ fn implementation(input: &DeriveInput) -> Result<TokenStream> {
     let (of_trait, constant) = if type_notes.is_remote {
         (quote!(), quote!(DERIVED))
     } else {
-        (quote!(sim_core::types::describe::Describe for), quote!(SHAPE))
+        (quote!(sim_core::Describe for), quote!(SHAPE))
     };
     Ok(quote! {
         impl #parameters #of_trait #name #arguments #bounds {
-            const #constant: sim_core::types::describe::Shape = #shape;
+            const #constant: sim_core::__private::Shape = #shape;
         }
     })
 }
@@ -70,16 +70,16 @@ fn implementation(input: &DeriveInput) -> Result<TokenStream> {
 /// can be recursive.
 fn named(Notes { name, text, .. }: &Notes, is_enum: bool, members: &[TokenStream]) -> TokenStream {
     quote! {
-        sim_core::types::describe::Shape::Named(|| const { sim_core::types::describe::Description::new(#name, #text, #is_enum, &[#(#members),*]) })
+        sim_core::__private::Shape::Named(|| const { sim_core::__private::Description::new(#name, #text, #is_enum, &[#(#members),*]) })
     }
 }
 
 /// Generates the `Shape` of tuple fields. A newtype has the shape of its only field.
 fn unnamed(fields: &Fields) -> TokenStream {
-    let shape = |of: &syn::Type| quote!(<#of as sim_core::types::describe::Describe>::SHAPE);
+    let shape = |of: &syn::Type| quote!(<#of as sim_core::Describe>::SHAPE);
     match fields.iter().map(|field| shape(&field.ty)).collect::<Vec<_>>().as_slice() {
         [only] => only.clone(),
-        all => quote!(sim_core::types::describe::Shape::Tuple(&[#(#all),*])),
+        all => quote!(sim_core::__private::Shape::Tuple(&[#(#all),*])),
     }
 }
 
@@ -87,7 +87,7 @@ fn fields(fields: &Fields, have_defaults: bool) -> Result<Vec<TokenStream>> {
     let mut members = Vec::new();
     for field in fields {
         let (Some(name), of) = (&field.ident, &field.ty) else { continue };
-        let shape = quote!(<#of as sim_core::types::describe::Describe>::SHAPE);
+        let shape = quote!(<#of as sim_core::Describe>::SHAPE);
         members.extend(Notes::of(name, &field.attrs)?.member(&shape, have_defaults));
     }
     Ok(members)
@@ -156,7 +156,7 @@ impl Notes {
 
     fn member(&self, shape: &TokenStream, has_default: bool) -> Option<TokenStream> {
         let (name, text, has_default) = (&self.name, &self.text, has_default || self.has_default);
-        let member = quote!(sim_core::types::describe::Member { name: #name, text: #text, shape: #shape, has_default: #has_default });
+        let member = quote!(sim_core::__private::Member { name: #name, text: #text, shape: #shape, has_default: #has_default });
         (!self.is_skipped).then_some(member)
     }
 }

@@ -12,17 +12,17 @@
 
 pub(crate) mod consistency_level;
 mod hot_key;
-pub mod load;
+pub(crate) mod load;
 pub(crate) mod middleware;
 pub(crate) mod operation;
 mod rate_curve;
-pub mod retry;
+pub(crate) mod retry;
 pub(crate) mod route;
-pub mod script;
+pub(crate) mod script;
 pub(crate) mod session;
 pub(crate) mod timeouts;
 mod unique_values;
-pub mod workload;
+pub(crate) mod workload;
 
 use serde::{Deserialize, Serialize};
 

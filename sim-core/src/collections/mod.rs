@@ -1,11 +1,11 @@
 //! Containers for the event loop that allocate nothing in steady state.
 
 pub(crate) mod fifo;
-pub mod int_index;
-pub mod int_map;
+pub(crate) mod int_index;
+pub(crate) mod int_map;
 pub(crate) mod name_map;
 pub(crate) mod slab;
-pub mod vec_growth;
+pub(crate) mod vec_growth;
 
 /// An `IndexMap` with a fast hasher, for keys that a run makes itself. The order of entries does not depend on it.
 #[doc(hidden)]

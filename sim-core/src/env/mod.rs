@@ -1,10 +1,10 @@
 //! The simulated environment of a node: network, disk, clock, CPU and random numbers.
 
 pub(crate) mod clock;
-pub mod cpu;
-pub mod disk;
+pub(crate) mod cpu;
+pub(crate) mod disk;
 pub(crate) mod error_replies;
 pub(crate) mod in_progress;
-pub mod network;
-pub mod random;
+pub(crate) mod network;
+pub(crate) mod random;
 pub(crate) mod usage;

@@ -5,14 +5,14 @@
 //! `engine::injection` applies them during a run. To add a fault, add a variant in `kind`, a match arm in
 //! `engine::injection` and a scripted test.
 
-pub mod intervention;
+pub(crate) mod intervention;
 pub(crate) mod kind;
 mod partition;
-pub mod planned;
+pub(crate) mod planned;
 mod spec;
-pub mod target;
+pub(crate) mod target;
 mod trigger;
-pub mod validate_names;
+pub(crate) mod validate_names;
 
 pub use crate::compat::fault_line::FaultLine;
 pub use kind::{ByzantineMode, Crash, Fault, PartitionShape};

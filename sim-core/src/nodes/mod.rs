@@ -5,10 +5,10 @@
 //! configuration and the synced disk contents. There are no threads or futures; to wait, a node sets a timer.
 
 pub(crate) mod context;
-pub mod dispatch;
-pub mod erased;
-pub mod node_enum;
-pub mod payload;
+pub(crate) mod dispatch;
+pub(crate) mod erased;
+pub(crate) mod node_enum;
+pub(crate) mod payload;
 mod request;
 pub(crate) mod test_harness;
 

@@ -10,8 +10,8 @@ use crate::nodes::Vocabulary;
 /// them.
 ///
 /// ```
-/// use sim_core::nodes::{Context, Node};
-/// use sim_core::types::peer::Peer;
+/// use sim_core::{Context, Node};
+/// use sim_core::Peer;
 ///
 /// #[derive(Clone, Debug, Hash)]
 /// pub enum Message { Ping, Pong }
@@ -66,103 +66,103 @@ macro_rules! node_kinds {
         $vis enum $name { $($(#[$kind_meta])* $kind($node)),+ }
 
         $(#[$config_meta])*
-        $config_vis enum $config { $($(#[$kind_meta])* $kind(<$node as $crate::nodes::Node>::Config)),+ }
+        $config_vis enum $config { $($(#[$kind_meta])* $kind(<$node as $crate::Node>::Config)),+ }
 
-        impl $crate::nodes::Node for $name {
+        impl $crate::Node for $name {
             type Config = $config;
             type Message = $message;
             type Timer = $timer;
 
-            fn boot(config: &$config, ctx: &mut $crate::nodes::Context<'_, $message, $timer>) -> Self {
-                match config { $($config::$kind(config) => Self::$kind(<$node as $crate::nodes::Node>::boot(config, ctx))),+ }
+            fn boot(config: &$config, ctx: &mut $crate::Context<'_, $message, $timer>) -> Self {
+                match config { $($config::$kind(config) => Self::$kind(<$node as $crate::Node>::boot(config, ctx))),+ }
             }
             fn on_message(
                 &mut self,
-                from: $crate::types::peer::Peer,
+                from: $crate::Peer,
                 message: $message,
-                ctx: &mut $crate::nodes::Context<'_, $message, $timer>,
+                ctx: &mut $crate::Context<'_, $message, $timer>,
             ) {
                 match self { $(Self::$kind(node) => node.on_message(from, message, ctx)),+ }
             }
-            fn on_timer(&mut self, timer: $timer, ctx: &mut $crate::nodes::Context<'_, $message, $timer>) {
+            fn on_timer(&mut self, timer: $timer, ctx: &mut $crate::Context<'_, $message, $timer>) {
                 match self { $(Self::$kind(node) => node.on_timer(timer, ctx)),+ }
             }
             fn on_request(
                 &mut self,
-                request: $crate::nodes::Request,
-                ctx: &mut $crate::nodes::Context<'_, $message, $timer>,
+                request: $crate::Request,
+                ctx: &mut $crate::Context<'_, $message, $timer>,
             ) {
                 match self { $(Self::$kind(node) => node.on_request(request, ctx)),+ }
             }
             fn on_synced(
                 &mut self,
-                sync: $crate::env::disk::SyncId,
-                result: $crate::env::disk::SyncResult,
-                ctx: &mut $crate::nodes::Context<'_, $message, $timer>,
+                sync: $crate::SyncId,
+                result: $crate::SyncResult,
+                ctx: &mut $crate::Context<'_, $message, $timer>,
             ) {
                 match self { $(Self::$kind(node) => node.on_synced(sync, result, ctx)),+ }
             }
-            fn on_faster(&mut self, ctx: &mut $crate::nodes::Context<'_, $message, $timer>) {
+            fn on_faster(&mut self, ctx: &mut $crate::Context<'_, $message, $timer>) {
                 match self { $(Self::$kind(node) => node.on_faster(ctx)),+ }
             }
             fn on_slower(
                 &mut self,
-                paused_for: $crate::types::time::SimDuration,
-                ctx: &mut $crate::nodes::Context<'_, $message, $timer>,
+                paused_for: $crate::SimDuration,
+                ctx: &mut $crate::Context<'_, $message, $timer>,
             ) {
                 match self { $(Self::$kind(node) => node.on_slower(paused_for, ctx)),+ }
             }
             fn on_disconnect(
                 &mut self,
-                peer: $crate::types::peer::Peer,
-                ctx: &mut $crate::nodes::Context<'_, $message, $timer>,
+                peer: $crate::Peer,
+                ctx: &mut $crate::Context<'_, $message, $timer>,
             ) {
-                match self { $(Self::$kind(node) => $crate::nodes::Node::on_disconnect(node, peer, ctx)),+ }
+                match self { $(Self::$kind(node) => $crate::Node::on_disconnect(node, peer, ctx)),+ }
             }
             fn on_stop(
                 &mut self,
-                ctx: &mut $crate::nodes::Context<'_, $message, $timer>,
-            ) -> Option<$crate::types::time::SimDuration> {
-                match self { $(Self::$kind(node) => $crate::nodes::Node::on_stop(node, ctx)),+ }
+                ctx: &mut $crate::Context<'_, $message, $timer>,
+            ) -> Option<$crate::SimDuration> {
+                match self { $(Self::$kind(node) => $crate::Node::on_stop(node, ctx)),+ }
             }
-            fn resets(&self, send: &mut dyn FnMut($crate::types::peer::Peer, $message)) {
+            fn resets(&self, send: &mut dyn FnMut($crate::Peer, $message)) {
                 match self { $(Self::$kind(node) => node.resets(send)),+ }
             }
 
             fn progress(&self) -> u64 {
-                match self { $(Self::$kind(node) => $crate::nodes::Node::progress(node)),+ }
+                match self { $(Self::$kind(node) => $crate::Node::progress(node)),+ }
             }
 
-            const OWN_WORK: bool = $(<$node as $crate::nodes::Node>::OWN_WORK)||+;
-            const CONNECTED: bool = $(<$node as $crate::nodes::Node>::CONNECTED)&&+;
-            const ONE_TOKEN: bool = $(<$node as $crate::nodes::Node>::ONE_TOKEN)||+;
-            const CONNECTIONS: bool = $(<$node as $crate::nodes::Node>::CONNECTIONS)||+;
+            const OWN_WORK: bool = $(<$node as $crate::Node>::OWN_WORK)||+;
+            const CONNECTED: bool = $(<$node as $crate::Node>::CONNECTED)&&+;
+            const ONE_TOKEN: bool = $(<$node as $crate::Node>::ONE_TOKEN)||+;
+            const CONNECTIONS: bool = $(<$node as $crate::Node>::CONNECTIONS)||+;
             const MESSAGE_KINDS: &'static [&'static str] =
-                $crate::nodes::node_enum::defined(&[$(<$node as $crate::nodes::Node>::MESSAGE_KINDS),+]);
-            const WORDS: Option<$crate::nodes::Vocabulary> = {
-                const KINDS: &[Option<$crate::nodes::Vocabulary>] = &[$(<$node as $crate::nodes::Node>::WORDS),+];
-                const ROLES: [&str; $crate::nodes::node_enum::count(KINDS, 0)] = $crate::nodes::node_enum::join(KINDS, 0);
-                const MARKS: [&str; $crate::nodes::node_enum::count(KINDS, 1)] = $crate::nodes::node_enum::join(KINDS, 1);
-                const MESSAGES: [&str; $crate::nodes::node_enum::count(KINDS, 2)] = $crate::nodes::node_enum::join(KINDS, 2);
-                if $crate::nodes::node_enum::are_known(KINDS) {
-                    Some($crate::nodes::Vocabulary { roles: &ROLES, marks: &MARKS, messages: &MESSAGES })
+                $crate::__private::node_enum::defined(&[$(<$node as $crate::Node>::MESSAGE_KINDS),+]);
+            const WORDS: Option<$crate::Vocabulary> = {
+                const KINDS: &[Option<$crate::Vocabulary>] = &[$(<$node as $crate::Node>::WORDS),+];
+                const ROLES: [&str; $crate::__private::node_enum::count(KINDS, 0)] = $crate::__private::node_enum::join(KINDS, 0);
+                const MARKS: [&str; $crate::__private::node_enum::count(KINDS, 1)] = $crate::__private::node_enum::join(KINDS, 1);
+                const MESSAGES: [&str; $crate::__private::node_enum::count(KINDS, 2)] = $crate::__private::node_enum::join(KINDS, 2);
+                if $crate::__private::node_enum::are_known(KINDS) {
+                    Some($crate::Vocabulary { roles: &ROLES, marks: &MARKS, messages: &MESSAGES })
                 } else {
                     None
                 }
             };
             fn message_kind(message: &$message) -> &'static str {
-                $(if !$crate::nodes::node_enum::is_default(<$node as $crate::nodes::Node>::MESSAGE_KINDS) {
-                    return <$node as $crate::nodes::Node>::message_kind(message);
+                $(if !$crate::__private::node_enum::is_default(<$node as $crate::Node>::MESSAGE_KINDS) {
+                    return <$node as $crate::Node>::message_kind(message);
                 })+
                 // No node type sets `MESSAGE_KINDS`, but one might still override `message_kind`. Use the first name
                 // that is not the default.
-                let names = [$(<$node as $crate::nodes::Node>::message_kind(message)),+];
+                let names = [$(<$node as $crate::Node>::message_kind(message)),+];
                 names.into_iter().find(|name| *name != "message").unwrap_or("message")
             }
-            fn carries(message: &$message, emit: &mut dyn FnMut($crate::nodes::payload::PayloadItem<'_>)) {
+            fn carries(message: &$message, emit: &mut dyn FnMut($crate::PayloadItem<'_>)) {
                 let mut is_told = false;
                 $(if !is_told {
-                    <$node as $crate::nodes::Node>::carries(message, &mut |carried| {
+                    <$node as $crate::Node>::carries(message, &mut |carried| {
                         is_told = true;
                         emit(carried);
                     });
@@ -170,14 +170,14 @@ macro_rules! node_kinds {
             }
             fn message_bytes(message: &$message) -> u32 {
                 let default = size_of::<$message>() as u32;
-                let sizes = [$(<$node as $crate::nodes::Node>::message_bytes(message)),+];
+                let sizes = [$(<$node as $crate::Node>::message_bytes(message)),+];
                 sizes.into_iter().find(|size| *size != default).unwrap_or(default)
             }
             fn refusal(message: &$message) -> Option<$message> {
-                None$(.or_else(|| <$node as $crate::nodes::Node>::refusal(message)))+
+                None$(.or_else(|| <$node as $crate::Node>::refusal(message)))+
             }
             fn reply_while_paused(message: &$message) -> Option<$message> {
-                None$(.or_else(|| <$node as $crate::nodes::Node>::reply_while_paused(message)))+
+                None$(.or_else(|| <$node as $crate::Node>::reply_while_paused(message)))+
             }
         }
     };

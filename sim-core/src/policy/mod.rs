@@ -5,21 +5,21 @@
 //! client that is configured with `retry` instead of a list of layers adds policies as [`Guard`]s. Policies do not wait
 //! or set timers; their caller does. Server-side policies are in the `models` crate.
 
-pub mod breaker;
-pub mod bucket;
-pub mod budget;
-pub mod bulkhead;
-pub mod coalesce;
-pub mod concurrency;
-pub mod concurrency_limits;
+pub(crate) mod breaker;
+pub(crate) mod bucket;
+pub(crate) mod budget;
+pub(crate) mod bulkhead;
+pub(crate) mod coalesce;
+pub(crate) mod concurrency;
+pub(crate) mod concurrency_limits;
 pub(crate) mod failures;
-pub mod hedge;
+pub(crate) mod hedge;
 pub(crate) mod layer;
-pub mod outcome;
+mod outcome;
 pub(crate) mod resilience4j;
-pub mod retry;
+pub(crate) mod retry;
 mod stack;
-pub mod throttle;
+pub(crate) mod throttle;
 pub(crate) mod window;
 
 use serde::{Deserialize, Serialize};

@@ -1,13 +1,13 @@
 //! `Record`, the result of a run. Checkers, metrics and reports read only the record, never the engine's state.
 
-pub mod audit;
-pub mod debug_format;
+pub(crate) mod audit;
+pub(crate) mod debug_format;
 mod facts;
-pub mod fingerprint;
-pub mod history;
-pub mod recording;
-pub mod terminology;
-pub mod trace;
+pub(crate) mod fingerprint;
+pub(crate) mod history;
+pub(crate) mod recording;
+pub(crate) mod terminology;
+pub(crate) mod trace;
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};

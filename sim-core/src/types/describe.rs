@@ -2,8 +2,8 @@
 //! and the book's tables all print it.
 //!
 //! ```
-//! use sim_core::types::describe::Describe;
-//! use sim_core::types::time::SimDuration;
+//! use sim_core::Describe;
+//! use sim_core::SimDuration;
 //!
 //! #[derive(serde::Deserialize, Describe)]
 //! struct Beacon {

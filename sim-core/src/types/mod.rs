@@ -1,9 +1,9 @@
 //! Basic types: time, units, addresses, operations and their values, and descriptions of settings.
 
 pub mod describe;
-pub mod number;
-pub mod peer;
+pub(crate) mod number;
+pub(crate) mod peer;
 mod quantity;
-pub mod time;
-pub mod units;
-pub mod value;
+pub(crate) mod time;
+pub(crate) mod units;
+pub(crate) mod value;

@@ -4,11 +4,13 @@
 
 use std::ops::ControlFlow;
 
-use sim_core::clients::retry::{Backoff, RetryConfig};
-use sim_core::clients::workload::{KeyDistribution, OperationKind, Values};
+use sim_core::__private::clients::RetryConfig;
+use sim_core::__private::{
+    Backoff, ClientConfig, KeyDistribution, OperationKind, Record, Values, WorldConfig,
+};
 use sim_core::{
-    ClientConfig, Context, Distribution, LinkConfig, Load, Node, Peer, Rate, Record, Reply, Request, Routing,
-    SimDuration, SyncId, SyncResult, Time, Value, WorkloadConfig, World, WorldConfig,
+    Context, Distribution, LinkConfig, Load, Node, Peer, Rate, Reply, Request, Routing, SimDuration, SyncId,
+    SyncResult, Time, Value, WorkloadConfig, World,
 };
 
 #[derive(Clone, Debug)]

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use sim_core::records::fingerprint::content_hash;
+use sim_core::__private::content_hash;
 use sim_core::{Context, FileId, SyncId};
 use tokio::sync::oneshot;
 

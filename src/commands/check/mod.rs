@@ -12,25 +12,22 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use checks::histories::{
-    Clock, NilReads, Reading, operation_line, operation_lines, operation_word, read_value, spelling,
-    unread_fields,
+use checks::__private::{
+    Clock, NilReads, QueryResult, Reading, UnsupportedOperation, operation_line, operation_lines,
+    operation_word, read_value, spelling, unread_fields,
 };
-use checks::query::{QueryResult, UnsupportedOperation};
 use checks::verdict::Verdict;
 use checks::{Format, FormatError, ParsedHistory, ReadOptions, read_history};
 use clap::Args;
-use reports::data::violation_context::ViolationContext;
+use reports::__private::ViolationContext;
 use serde_json::{Value, json};
 use sim_core::SimDuration;
 
-use crate::cli::campaign;
 use crate::cli::error::{CliError, FileError, cli_error};
 use crate::cli::error_document::ErrorDetails;
-use crate::cli::usage_errors;
-use crate::out_dir::charts;
-use crate::out_dir::deferred_errors;
+use crate::cli::{campaign, usage_errors};
 use crate::out_dir::overwrite_guard::HISTORY_EDN;
+use crate::out_dir::{charts, deferred_errors};
 use crate::terminal::{print, print_json};
 use choice::ModelChoice;
 use store::Store;

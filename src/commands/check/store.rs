@@ -7,7 +7,7 @@ use std::fs::File;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
-use checks::query::MAELSTROM_WORKLOADS;
+use checks::__private::MAELSTROM_WORKLOADS;
 
 use crate::out_dir::overwrite_guard::{HISTORY_EDN, HISTORY_JSON};
 

@@ -6,13 +6,10 @@ use std::process::ExitCode;
 use std::time::UNIX_EPOCH;
 
 use anyhow::Context;
-use reports::pages::atomic_write::PAGE;
-use reports::pages::fleet::{Fleet, FleetFailure, fleet_page};
+use reports::__private::{Fleet, FleetFailure, PAGE, fleet_page};
+use scenarios::__private::findings::Cause;
+use scenarios::__private::{RUN_MANIFEST, RunFindings, command, run};
 use scenarios::RunOptions;
-use scenarios::campaigns::manifest::RUN_MANIFEST;
-use scenarios::runner::replay::command;
-use scenarios::runner::run;
-use scenarios::studies::findings::{Cause, RunFindings};
 
 use super::arguments::ReportArgs;
 use super::job::{RESULT, State};

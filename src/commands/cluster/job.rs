@@ -5,12 +5,10 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use scenarios::format::build_id::command_name;
-use scenarios::format::escape::quoted;
-use scenarios::studies::shard::MANIFEST;
+use scenarios::__private::{MANIFEST, command_name, quoted};
 use scenarios::{build, program};
 use serde::{Deserialize, Serialize};
-use sim_core::records::fingerprint::content_hash;
+use sim_core::__private::content_hash;
 
 use super::CommandPlan;
 use super::arguments::ClusterArgs;

@@ -19,10 +19,8 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use clap::Parser as _;
-use scenarios::campaigns::seeds::SeedShard;
-use scenarios::format::escape::quoted;
-use scenarios::studies::shard::Manifest;
-use sim_core::types::number::counted;
+use scenarios::__private::{Manifest, SeedShard, quoted};
+use sim_core::__private::counted;
 
 use crate::cli::error::{CliError, cli_error};
 use crate::cli::signals::on_ctrl_c_with;
@@ -122,7 +120,7 @@ struct CommandPlan {
 
 /// Parses the command and plans its runs just as each shard will later, so that errors are reported before submission.
 fn plan_command(name: &str, words: &[String]) -> Result<CommandPlan, CliError> {
-    if words.iter().any(|word| word == scenarios::format::input::STDIN) {
+    if words.iter().any(|word| word == scenarios::__private::STDIN) {
         return Err(cli_error(
             "the workers cannot read standard input; save the scenario in a file that they share",
         ));
@@ -150,7 +148,7 @@ fn plan_command(name: &str, words: &[String]) -> Result<CommandPlan, CliError> {
     match &command {
         Command::Explore(args) => {
             let (scenario, seeds) = (&args.scenario.scenario, args.seeds.from..args.seeds.until);
-            let loaded = scenarios::load(scenario, &args.scenario.set)?;
+            let loaded = scenarios::__private::load(scenario, &args.scenario.set)?;
             planned.runs = Some(seeds.end - seeds.start);
             planned.scenarios.push(loaded.hash.clone());
             planned.manifest = Some(Manifest::explore(scenario, &loaded, seeds, SeedShard::WHOLE));
@@ -161,7 +159,9 @@ fn plan_command(name: &str, words: &[String]) -> Result<CommandPlan, CliError> {
             (planned.runs, planned.scenarios) = (Some(runs), scenarios);
         }
         Command::Hunt(args) => {
-            planned.scenarios.push(scenarios::load(&args.scenario.scenario, &args.scenario.set)?.hash);
+            planned
+                .scenarios
+                .push(scenarios::__private::load(&args.scenario.scenario, &args.scenario.set)?.hash);
         }
         _ => {}
     }

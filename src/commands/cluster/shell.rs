@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use scenarios::format::escape::quoted;
+use scenarios::__private::quoted;
 
 use crate::cli::error::{CliError, cli_error};
 

@@ -7,9 +7,8 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use scenarios::campaigns::log::{RUNS, WORLDS};
-use scenarios::studies::explore::causes;
-use sim_core::types::number::{counted, rough_duration};
+use scenarios::__private::{RUNS, WORLDS, causes};
+use sim_core::__private::{counted, rough_duration};
 
 use super::engine::{Pending, Queue};
 use super::job::Job;

@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use maud::{PreEscaped, html};
-use reports::draw::markup;
-use scenarios::studies::compare::Comparison;
+use reports::__private::markup;
+use scenarios::__private::Comparison;
 
 use crate::cli::error::CliError;
 use crate::out_dir::atomic_write;

@@ -10,20 +10,13 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
-use scenarios::campaigns::folder::Folder;
-use scenarios::campaigns::log::WORLDS;
-use scenarios::campaigns::seeds::SeedShard;
-use scenarios::studies::compare::dominance::MARGIN;
-use scenarios::studies::compare::file::sources;
-use scenarios::studies::compare::{
-    Candidate, Comparison, Gate, Metric, Plan, RunTable, candidates, reject_duplicates,
+use scenarios::__private::compare::Plan;
+use scenarios::__private::{
+    Candidate, Comparison, Folder, Gate, MARGIN, Manifest, Metric, Requirement, RunTable, SeedShard, Vary,
+    WORLDS, candidates, direction_name, reject_duplicates, sources,
 };
-use scenarios::studies::options::goal::Requirement;
-use scenarios::studies::options::metric::direction_name;
-use scenarios::studies::options::vary::Vary;
-use scenarios::studies::shard::Manifest;
+use sim_core::__private::{mean_with_interval, number};
 use sim_core::Ratio;
-use sim_core::types::number::{mean_with_interval, number};
 
 use crate::cli::arguments::{LimitArgs, Seeds, seeds};
 use crate::cli::error::{CliError, cli_error};

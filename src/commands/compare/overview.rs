@@ -2,10 +2,10 @@
 
 use std::fmt::Write as _;
 
-use checks::metric::direction::Better;
-use checks::metric::is_per_client;
-use scenarios::studies::compare::{Comparison, MetricComparison, Plan};
-use sim_core::types::number::{counted, number};
+use checks::__private::{Better, is_per_client};
+use scenarios::__private::compare::Plan;
+use scenarios::__private::{Comparison, MetricComparison};
+use sim_core::__private::{counted, number};
 
 use crate::terminal::phrases;
 use crate::terminal::summary::metrics::MainMetrics;

@@ -5,7 +5,7 @@ mod path;
 use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
-use scenarios::catalog::{self, Term};
+use scenarios::__private::{Term, catalog};
 use scenarios::program;
 
 use crate::cli::error::{CliError, cli_error};

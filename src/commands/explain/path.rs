@@ -2,9 +2,7 @@
 
 use std::process::ExitCode;
 
-use scenarios::catalog::field_paths::{self, FieldPath};
-use scenarios::catalog::{self};
-use scenarios::load;
+use scenarios::__private::{FieldPath, catalog, field_paths, load};
 
 use crate::cli::error::{CliError, cli_error};
 use crate::commands::explain::ExplainArgs;

@@ -2,9 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use scenarios::Hunt;
-use scenarios::studies::hunt::ROUND;
-use sim_core::types::number::{counted, short};
+use scenarios::__private::{Hunt, ROUND};
+use sim_core::__private::{counted, short};
 
 use super::HuntArgs;
 use crate::terminal::progress_format::{REFRESH_INTERVAL, Update, is_json, now};

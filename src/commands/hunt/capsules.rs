@@ -6,8 +6,7 @@ use std::fs::OpenOptions;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use scenarios::Bug;
-use scenarios::runner::panics;
+use scenarios::__private::{Bug, panics};
 
 use crate::cli::error::{CliError, file_error};
 use crate::out_dir::atomic_write;

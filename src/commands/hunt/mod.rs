@@ -10,17 +10,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use clap::builder::PossibleValue;
 use clap::{Args, ValueEnum, ValueHint};
-use scenarios::campaigns::log::Log;
-use scenarios::campaigns::manifest::{RUN_MANIFEST, RunManifest};
-use scenarios::campaigns::seeds::SeedShard;
-use scenarios::format::schema::Expect;
-use scenarios::studies::hunt::exhaustive::{self, Search};
-use scenarios::studies::hunt::shard::{HUNTS, seeds_of};
-use scenarios::studies::hunt::{Cause, HuntOptions, Strategy, hunt_with};
-use scenarios::studies::regressions::{Failing, Regressions, Review};
-use scenarios::studies::shard::{MANIFEST, Manifest};
-use scenarios::{Bug, Hunt, ValidScenario};
-use sim_core::types::number::counted;
+use scenarios::__private::exhaustive::Search;
+use scenarios::__private::hunt::Cause;
+use scenarios::__private::{
+    Bug, Expect, Failing, HUNTS, Hunt, HuntOptions, Log, MANIFEST, Manifest, RUN_MANIFEST, Regressions,
+    Review, RunManifest, SeedShard, Strategy, ValidScenario, exhaustive, hunt_with, seeds_of,
+};
+use sim_core::__private::counted;
 use sim_core::{Fingerprint, SimDuration};
 
 use crate::cli::arguments::ScenarioArgs;
@@ -118,7 +114,7 @@ impl ValueEnum for StrategyArg {
 
 /// Runs `squall hunt`.
 pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
-    let loaded = scenarios::load(&args.scenario.scenario, &args.scenario.set)?;
+    let loaded = scenarios::__private::load(&args.scenario.scenario, &args.scenario.set)?;
     let seed = args.seed.or(loaded.seed).unwrap_or(1);
     if let Some(code) = determinism_guard::check_sample([&loaded], seed) {
         return Ok(code);

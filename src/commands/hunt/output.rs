@@ -2,12 +2,11 @@
 
 use std::fmt::Write as _;
 
-use scenarios::format::escape::file_argument;
-use scenarios::studies::hunt::{Cause, Changed, Unjudged, judges};
-use scenarios::studies::regressions::Failing;
-use scenarios::{Bug, Hunt, ValidScenario, program};
+use scenarios::__private::hunt::Cause;
+use scenarios::__private::{Bug, Changed, Failing, Hunt, Unjudged, ValidScenario, file_argument, judges};
+use scenarios::program;
 use serde_json::{Value, json};
-use sim_core::types::number::{counted, number};
+use sim_core::__private::{counted, number};
 
 use crate::terminal::phrases;
 

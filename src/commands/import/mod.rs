@@ -11,11 +11,10 @@ use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
 use import::{Basis, Imported};
-use scenarios::conversion::{Notation, convert};
-use scenarios::format::escape::{file_argument, quoted};
-use scenarios::{ValidScenario, program};
+use scenarios::__private::{Notation, ValidScenario, convert, file_argument, quoted};
+use scenarios::program;
 use serde_json::json;
-use sim_core::types::number::{counted, duration, short, whole};
+use sim_core::__private::{counted, duration, short, whole};
 
 use crate::cli::error::{CliError, cli_error, file_error};
 use crate::out_dir::atomic_write::write_atomic;

@@ -2,13 +2,11 @@
 
 use import::validation::{EntryLoad, Load as Recorded, Prediction, matching_routes};
 use import::{Kind, NewSpan, Spans};
-use models::interface::spans::SpanKind;
-use scenarios::debug::export::spans::Traces;
-use scenarios::runner::extrapolation;
-use scenarios::{RunOptions, ValidScenario};
-use sim_core::clients::load::Arrivals;
-use sim_core::clients::workload::OperationKind;
-use sim_core::{ClientConfig, Load, Rate, Record, SimDuration};
+use models::__private::SpanKind;
+use scenarios::__private::{Traces, ValidScenario, extrapolation};
+use scenarios::RunOptions;
+use sim_core::__private::{Arrivals, ClientConfig, OperationKind, Record};
+use sim_core::{Load, Rate, SimDuration};
 
 use crate::cli::error::{CliError, cli_error};
 
@@ -40,8 +38,10 @@ pub(super) fn simulate(
     let spans =
         recorded.zip(seconds).map_or(0.0, |(load, seconds)| 2.0 * load.spans_per_trace * rate * seconds);
     let every = (spans / SPANS_MAX).ceil().max(1.0);
-    let mut loaded =
-        scenarios::load(name, &[overrides, &[format!("model.Service.trace_every={every}")]].concat())?;
+    let mut loaded = scenarios::__private::load(
+        name,
+        &[overrides, &[format!("model.Service.trace_every={every}")]].concat(),
+    )?;
     let mut notes = Vec::new();
     if let Some((recorded, seconds)) = recorded.zip(seconds) {
         replace_load(&mut loaded, recorded, seconds)?;
@@ -55,7 +55,7 @@ pub(super) fn simulate(
     let (mut prediction, mut marks, mut runs, mut traces) = (Prediction::default(), Vec::new(), 0, 0);
     while seeds.map_or(runs < SEEDS_MAX && traces < TRACES_WANTED, |seeds| runs < seeds) {
         runs += 1;
-        let outcome = scenarios::commands::run(&loaded, runs, &RunOptions { unchecked: true });
+        let outcome = scenarios::__private::run(&loaded, runs, &RunOptions { unchecked: true });
         if let Some(check) = outcome.checks.last() {
             return Err(cli_error(format!("the run with seed {runs} ended early: {}", check.detail)));
         }

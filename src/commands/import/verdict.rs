@@ -4,10 +4,9 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use import::validation::{Curve, Figure, Row, Tolerance};
-use reports::data::validation::{RouteCurves, ValidationReport};
-use reports::pages::atomic_write::PAGE;
+use reports::__private::{PAGE, RouteCurves, ValidationReport};
 use serde_json::{Value, json};
-use sim_core::types::number::{counted, duration, percent_trimmed, short, trimmed, whole};
+use sim_core::__private::{counted, duration, percent_trimmed, short, trimmed, whole};
 
 use crate::terminal::phrases;
 use crate::terminal::table::{Column, Table};

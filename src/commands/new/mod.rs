@@ -7,9 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Args, ValueEnum as _, ValueHint};
-use scenarios::conversion::{FileKind, Notation, convert};
-use scenarios::format::escape::file_argument;
-use scenarios::format::library;
+use scenarios::__private::{FileKind, Notation, convert, file_argument, library};
 use scenarios::{ScenarioError, program};
 
 use crate::cli::error::{CliError, cli_error};

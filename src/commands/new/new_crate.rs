@@ -5,7 +5,7 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use scenarios::format::escape::quoted;
+use scenarios::__private::quoted;
 
 use super::starters::Starter;
 use crate::cli::error::{CliError, cli_error};

@@ -12,12 +12,9 @@ use std::sync::mpsc;
 
 use anyhow::Context as _;
 use clap::{Args, ValueHint};
-use reports::pages::atomic_write::PAGE;
-use reports::pages::player::source::{EngineLocation, engine_script};
-use scenarios::campaigns::folder::Folder;
-use scenarios::runner::run;
-use scenarios::teaching::Link;
-use scenarios::{RunOptions, ValidScenario};
+use reports::__private::{EngineLocation, PAGE, engine_script};
+use scenarios::__private::{Folder, Link, ValidScenario, run};
+use scenarios::RunOptions;
 use sim_core::{SimDuration, Time};
 
 use crate::cli::arguments::ScenarioArgs;
@@ -66,7 +63,7 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
         engine::answer_request().context("cannot answer the page's request")?;
         return Ok(ExitCode::SUCCESS);
     }
-    let loaded = scenarios::load(&args.scenario.scenario, &args.scenario.set)?;
+    let loaded = scenarios::__private::load(&args.scenario.scenario, &args.scenario.set)?;
     loaded.notes.iter().for_each(|note| say!("squall: {note}"));
     let seed = args.seed.unwrap_or_else(|| loaded.seed());
     say!("squall: {} with seed {seed}", loaded.name);

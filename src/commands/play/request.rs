@@ -1,15 +1,13 @@
 //! Parses and handles the JSON requests that the player sends to its engine. The WebAssembly engine in `reports/player/engine`
 //! includes this file, so it may use only that crate's dependencies.
 
+use reports::__private::{Player, PlayerData};
 use reports::Finding;
-use reports::pages::player::{Player, PlayerData};
-use scenarios::debug::explanation::story_for_player;
-use scenarios::format::library;
-use scenarios::runner::{recording, replay, run};
+use scenarios::__private::{
+    Outcome, SeedSummary, World, for_player, library, recording, replay, run, story_for_player,
+};
+use scenarios::RunOptions;
 use scenarios::sim_core::Time;
-use scenarios::studies::explore::SeedSummary;
-use scenarios::teaching::{World, for_player};
-use scenarios::{Outcome, RunOptions};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -87,14 +85,14 @@ fn play(world: &World, from: Option<Time>) -> Result<String, String> {
         .collect();
     let metrics: Vec<(String, f64)> = metrics.into_iter().collect();
     let command = |verb| replay::command(verb, &loaded.name, &loaded.overrides, seed);
-    let run = reports::Run {
+    let run = reports::__private::Run {
         record: &record,
         findings: &findings,
         metrics: &metrics,
         replay: &command("replay"),
         about: &loaded.about(),
         as_expected: Some(as_expected),
-        ..reports::Run::of(&record)
+        ..reports::__private::Run::of(&record)
     };
     let about = json!({
         "seed": seed.to_string(),

@@ -3,12 +3,9 @@
 use std::fmt::Write as _;
 
 use anyhow::Context as _;
-use reports::pages::atomic_write::PAGE;
-use scenarios::format::escape::shortened;
-use scenarios::format::library;
-use scenarios::runner::run;
-use scenarios::teaching::{Judgement, Link, Referee};
-use scenarios::{Outcome, RunOptions, ValidScenario};
+use reports::__private::PAGE;
+use scenarios::__private::{Judgement, Link, Outcome, Referee, ValidScenario, library, run, shortened};
+use scenarios::RunOptions;
 use serde_json::{Value, json};
 
 use crate::cli::error::{CliError, cli_error};
@@ -60,7 +57,7 @@ pub fn load(args: &RunArgs) -> Result<(ValidScenario, Option<Attempt>), CliError
         let origin = Origin::Solution(format!("{PAGE}{}", link.fragment()));
         return Ok((loaded, Some(Attempt { referee, origin })));
     }
-    let loaded = scenarios::load(name, set)?;
+    let loaded = scenarios::__private::load(name, set)?;
     let link = Link::of_argument(name);
     let known =
         link.as_ref().and_then(Link::library_name).and_then(|name| Some((name, library::text(name)?)));
@@ -76,7 +73,7 @@ pub fn load(args: &RunArgs) -> Result<(ValidScenario, Option<Attempt>), CliError
 }
 
 fn required_referee(scenario: &str) -> Result<Referee, CliError> {
-    let file = scenarios::load(scenario, &[])?;
+    let file = scenarios::__private::load(scenario, &[])?;
     Referee::of(&file.name, &file.text)?.ok_or_else(|| cli_error(format!("{} has no `puzzle`", file.name)))
 }
 

@@ -9,12 +9,13 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::{Args, ValueHint};
-use reports::pages::atomic_write::PAGE;
-use scenarios::campaigns::folder::Folder;
-use scenarios::runner::objectives::{Objective, objectives};
-use scenarios::runner::replay::{ReplayOptions, TraceFormat, write_trace};
-use scenarios::runner::{PartialRun, determinism, run_interruptible};
-use scenarios::{Outcome, RunOptions, ValidScenario};
+use reports::__private::PAGE;
+use scenarios::__private::objectives::Objective;
+use scenarios::__private::{
+    Folder, Outcome, PartialRun, ReplayOptions, TraceFormat, ValidScenario, determinism, objectives,
+    run_interruptible, write_trace,
+};
+use scenarios::RunOptions;
 use sim_core::SimDuration;
 
 use crate::cli::arguments::ScenarioArgs;
@@ -109,7 +110,7 @@ pub fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     }
     warn_unapplied(&loaded, &outcome);
     let marks = outcome.record.marks.keys().map(|mark| &**mark);
-    scenarios::runner::extrapolation::warning(marks).inspect(|warning| say!("squall: {warning}"));
+    scenarios::__private::warning(marks).inspect(|warning| say!("squall: {warning}"));
     let grade = attempt.map(|attempt| attempt.grade(&loaded, &outcome));
     let is_success = grade.as_ref().and_then(Grade::is_success).unwrap_or(outcome.as_expected);
     let code = if is_success { ExitCode::SUCCESS } else { ExitCode::from(1) };

@@ -6,11 +6,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
-use scenarios::debug::shrink::{STEPS, ShrinkProgress, SmallestSoFar, shrink_into};
-use scenarios::runner::parallel::with_jobs;
-use scenarios::{Scenario, Shrunk, ValidScenario};
+use scenarios::__private::{
+    STEPS, Scenario, ShrinkProgress, Shrunk, SmallestSoFar, ValidScenario, shrink_into, with_jobs,
+};
+use sim_core::__private::counted;
 use sim_core::Load;
-use sim_core::types::number::counted;
 
 use super::ShrinkArgs;
 use crate::cli::error::{CliError, cli_error};

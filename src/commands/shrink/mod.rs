@@ -8,11 +8,10 @@ use std::process::ExitCode;
 
 use checks::verdict::Verdict;
 use clap::{Args, ValueHint};
-use scenarios::debug::shrink::{LATENCIES, Size};
-use scenarios::format::escape::{file_argument, visible};
-use scenarios::{Capsule, Shrunk, program};
+use scenarios::__private::{Capsule, LATENCIES, Shrunk, Size, file_argument, visible};
+use scenarios::program;
+use sim_core::__private::{counted, number};
 use sim_core::SimDuration;
-use sim_core::types::number::{counted, number};
 
 use crate::cli::arguments::ScenarioArgs;
 use crate::cli::determinism_guard;
@@ -56,7 +55,7 @@ pub struct ShrinkArgs {
 /// Runs `squall shrink`.
 pub fn run(args: &ShrinkArgs) -> Result<ExitCode, CliError> {
     let started = now();
-    let loaded = scenarios::load(&args.scenario.scenario, &args.scenario.set)?;
+    let loaded = scenarios::__private::load(&args.scenario.scenario, &args.scenario.set)?;
     if args.test && loaded.scenario.model.external().is_some() {
         return Err(cli_error(
             "--test is for models in Rust; save the run with -o FILE, and replay that in your tests",

@@ -13,8 +13,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
-use scenarios::programs::consent::Consent;
-use scenarios::runner::replay::command;
+use scenarios::__private::command;
+use scenarios::programs::__private::Consent;
 
 use crate::cli::error::{CliError, cli_error};
 use crate::terminal;

@@ -2,15 +2,14 @@
 
 use checks::Check;
 use models::Model as _;
-use scenarios::Scenario;
-use scenarios::format::schema::{CheckSpec, ClusterSpec, CustomCheck};
+use scenarios::__private::{CheckSpec, ClusterSpec, CustomCheck, Scenario};
 use scenarios::programs::{
     Answered, Echoes, FinalSum, Isolation, KafkaLogs, MaelstromWorkload, Program, RECOVERY, SETUP_TIMEOUT,
     SetFull, UniqueIds,
 };
-use sim_core::clients::retry::RetryConfig;
-use sim_core::clients::workload::{OperationKind, WorkloadConfig};
-use sim_core::{ClientConfig, Distribution, Load, Routing, SimDuration};
+use sim_core::__private::clients::RetryConfig;
+use sim_core::__private::{ClientConfig, OperationKind};
+use sim_core::{Distribution, Load, Routing, SimDuration, WorkloadConfig};
 
 use super::nemesis;
 use super::options::{Concurrency, LatencyDistribution, TestOptions};

@@ -4,9 +4,9 @@ use std::process::ExitCode;
 use std::sync::atomic::Ordering;
 
 use clap::Parser as _;
-use scenarios::studies::suite::{Suite, SuiteTest};
+use scenarios::__private::{Suite, SuiteTest};
 use serde_json::json;
-use sim_core::types::number::number;
+use sim_core::__private::number;
 
 use super::options::OptionLine;
 use super::trial::Trial;

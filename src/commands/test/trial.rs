@@ -6,16 +6,12 @@ use std::{env, fs};
 
 use checks::verdict::Verdict;
 use clap::ValueEnum as _;
-use models::interface::external;
-use scenarios::campaigns::log::RUNS;
-use scenarios::campaigns::seeds::{SeedShard, Seeds};
-use scenarios::conversion::convert;
-use scenarios::debug::explanation::narrate;
-use scenarios::format::schema::CheckSpec;
-use scenarios::runner::determinism::{self, Nondeterminism};
-use scenarios::runner::replay::{self, command};
-use scenarios::runner::{attempt, run_with_pulse};
-use scenarios::{Capsule, Outcome, RunOptions, Scenario, ValidScenario};
+use models::__private::external;
+use scenarios::__private::{
+    Capsule, CheckSpec, Nondeterminism, Outcome, RUNS, Scenario, SeedShard, ValidScenario, attempt, command,
+    convert, determinism, narrate, replay, run_with_pulse,
+};
+use scenarios::{RunOptions, Seeds};
 use serde_json::Value;
 
 use super::options::TestOptions;
@@ -158,7 +154,7 @@ fn run_seeds(
     let meter = ProgressMeter::new("runs");
     let mut campaign = campaign::open((None, None), RUNS, (jobs, &meter, on_ctrl_c()?), |_| true)?;
     let seeds = Seeds::of(SeedShard::WHOLE, from, from..until);
-    let result = meter.follow(|| scenarios::studies::explore::explore(loaded, &seeds, &mut campaign));
+    let result = meter.follow(|| scenarios::__private::explore(loaded, &seeds, &mut campaign));
     let found = findings(loaded, &result);
     if let Err(nondeterminism) = found.iter().try_for_each(|finding| determinism::confirm(&finding.capsule)) {
         return Ok(Err(nondeterminism));

@@ -6,12 +6,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use checks::verdict::Witness;
-use reports::Run;
-use reports::charts::WITNESS_PLOTS;
-use reports::data::violation_context::ViolationContext;
-use reports::pages::player::Player;
-use reports::pages::write_reports;
-pub use reports::pages::write_reports::is_picture;
+pub use reports::__private::is_picture;
+use reports::__private::{Player, Run, ViolationContext, WITNESS_PLOTS, write_reports};
 
 pub use self::studies::{write_comparison, write_exploration, write_metastable, write_sweep};
 use super::overwrite_guard::{SVG_SIGNATURE, has_signature};
@@ -20,10 +16,7 @@ use crate::cli::error::CliError;
 
 /// Writes the chart and the report of a validation.
 #[cfg(feature = "services")]
-pub fn write_validation(
-    report: &reports::data::validation::ValidationReport,
-    dir: &Path,
-) -> Result<(), CliError> {
+pub fn write_validation(report: &reports::__private::ValidationReport, dir: &Path) -> Result<(), CliError> {
     Ok(write_reports::write_validation(report, dir).map(drop).context("cannot write the report")?)
 }
 
@@ -31,7 +24,7 @@ pub fn write_validation(
 pub fn write_run(run: &Run<'_>, player: Option<&Player<'_>>, dir: &Path) -> Result<Vec<PathBuf>, CliError> {
     let written = match player {
         Some(player) => write_reports::write_player(run, player, dir),
-        None => reports::write_run(run, dir),
+        None => reports::__private::write_run(run, dir),
     };
     Ok(written.context("cannot write the pictures")?)
 }

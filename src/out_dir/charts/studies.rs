@@ -3,17 +3,14 @@
 use std::path::Path;
 
 use anyhow::Context;
-use reports::data::comparison::{ComparedMetric, ComparedPolicy};
-use reports::data::stability::TriggerThreshold;
-use reports::pages::write_reports;
+use reports::__private::{ComparedMetric, ComparedPolicy, TriggerThreshold, write_reports};
 use reports::{Distributions, Failure, MetricOverSeeds};
-use scenarios::format::escape::{file_argument, quoted};
-use scenarios::studies::compare::{Comparison, MetricComparison};
-use scenarios::studies::metastable::setup::Setup;
-use scenarios::studies::metastable::{Region, StabilityMap, Threshold};
-use scenarios::studies::options::parameter::Values;
-use scenarios::studies::sweep::{Plan, Sweep};
-use scenarios::{Exploration, ValidScenario, program};
+use scenarios::__private::sweep::Plan;
+use scenarios::__private::{
+    Comparison, MetricComparison, Region, Setup, StabilityMap, Sweep, Threshold, ValidScenario, Values,
+    file_argument, quoted,
+};
+use scenarios::{Exploration, program};
 
 use crate::cli::error::CliError;
 use crate::commands::compare::phase_table;
@@ -82,7 +79,7 @@ pub fn write_comparison(found: &Comparison, dir: &Path, slides: bool) -> Result<
     let first = phases.as_ref().map(phase_table::metric_names).unwrap_or_default();
     let mut metrics: Vec<ComparedMetric> = found.metrics.iter().map(metric).collect();
     metrics.sort_by_key(|metric| first.iter().position(|name| *name == metric.name).unwrap_or(first.len()));
-    let input = reports::data::comparison::Comparison {
+    let input = reports::__private::Comparison {
         title: found.title.clone(),
         labels: found.labels.clone(),
         baseline: found.baseline,
@@ -125,7 +122,7 @@ fn origin(found: &Comparison) -> String {
 /// Writes a sweep's charts and report to `dir`.
 pub fn write_sweep(plan: &Plan, found: &Sweep, dir: &Path) -> Result<(), CliError> {
     let metrics = plan.metrics();
-    let point = |item: &scenarios::studies::sweep::analyze::PointResult| reports::data::sweep::Point {
+    let point = |item: &scenarios::__private::PointResult| reports::__private::Point {
         label: item.label.clone(),
         values: item.values.clone(),
         coordinates: item.coordinates.clone(),
@@ -137,12 +134,12 @@ pub fn write_sweep(plan: &Plan, found: &Sweep, dir: &Path) -> Result<(), CliErro
         worlds: item.worlds,
     };
     let index_of = |name: &String| metrics.iter().position(|item| item == name).unwrap_or(0);
-    let input = reports::data::sweep::Sweep {
+    let input = reports::__private::Sweep {
         title: plan.scenario.clone(),
         parameters: plan
             .parameters
             .iter()
-            .map(|parameter| reports::data::sweep::Parameter {
+            .map(|parameter| reports::__private::Parameter {
                 path: parameter.path.clone(),
                 log: matches!(&parameter.values, Values::Range(range) if range.log),
             })
@@ -158,7 +155,7 @@ pub fn write_sweep(plan: &Plan, found: &Sweep, dir: &Path) -> Result<(), CliErro
         sensitivity: found
             .sensitivity
             .iter()
-            .map(|(metric, item)| reports::data::sweep::Sensitivity {
+            .map(|(metric, item)| reports::__private::Sensitivity {
                 metric: metric.clone(),
                 r_squared: item.r_squared,
                 parameters: item.coefficients.iter().copied().zip(item.first_order.iter().copied()).collect(),
@@ -184,7 +181,7 @@ pub fn write_metastable(setup: &Setup, found: &StabilityMap, dir: &Path) -> Resu
             TriggerThreshold::Between { recovers: recovers_ns, stuck: stuck_ns }
         }
     };
-    let load = |(load, region): &(Option<(f64, String)>, Region)| reports::data::stability::LoadPoint {
+    let load = |(load, region): &(Option<(f64, String)>, Region)| reports::__private::LoadPoint {
         label: name(load),
         region: region_name(*region).to_string(),
         sizes: found
@@ -202,9 +199,9 @@ pub fn write_metastable(setup: &Setup, found: &StabilityMap, dir: &Path) -> Resu
         .size
         .as_ref()
         .map_or(String::new(), |(path, _)| format!(", size {path} (left to right in each column)"));
-    let input = reports::data::stability::Stability {
+    let input = reports::__private::Stability {
         title: setup.scenario.clone(),
-        trigger: format!("trigger {}{size}", scenarios::catalog::field_paths::standard(&setup.duration_path)),
+        trigger: format!("trigger {}{size}", scenarios::__private::standard(&setup.duration_path)),
         recovered: setup.recovered.text.clone(),
         load: setup.load.as_ref().map_or("load unchanged".to_string(), |(path, _)| path.clone()),
         shortest_ns: setup.duration.low,

@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use scenarios::studies::hunt::ListedRun;
+use scenarios::__private::ListedRun;
 
 use super::runs::{VERDICT_COLUMNS, list_cell, text_cell};
 

@@ -10,12 +10,9 @@ mod settings;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use scenarios::campaigns::{Candidate, RunTable};
-use scenarios::debug::export::{self, TIMESERIES_HEAD};
-use scenarios::studies::advise::Study;
-use scenarios::studies::metastable::Probe;
-use scenarios::{Exploration, Hunt, ValidScenario};
-use sim_core::Record;
+use scenarios::__private::{Candidate, Hunt, Probe, RunTable, Study, TIMESERIES_HEAD, ValidScenario, export};
+use scenarios::Exploration;
+use sim_core::__private::Record;
 
 use super::{atomic_write, deferred_errors, overwrite_guard};
 use crate::cli::campaign::overwrite_error;

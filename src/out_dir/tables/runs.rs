@@ -3,11 +3,9 @@
 use std::collections::BTreeSet;
 use std::io::{self, Write};
 
-use checks::metric::services::tables::cell;
+use checks::__private::cell;
 use indexmap::IndexSet;
-use scenarios::campaigns::{MARK_PREFIX, RunKey, RunSummary};
-use scenarios::debug::export::{ColumnNames, snake_case};
-use scenarios::studies::explore::{PANIC, SeedRun};
+use scenarios::__private::{ColumnNames, MARK_PREFIX, PANIC, RunKey, RunSummary, SeedRun, snake_case};
 
 use super::settings::Setting;
 

@@ -1,11 +1,9 @@
 //! The columns of `runs.csv` for the settings in which candidates differ. Quantities become numbers in one unit.
 
 use indexmap::IndexMap;
-use scenarios::ValidScenario;
-use scenarios::campaigns::Candidate;
-use scenarios::catalog::field_paths::{self, standard};
-use sim_core::types::units::{Bandwidth, Bytes, Rate};
-use sim_core::{Ratio, SimDuration};
+use scenarios::__private::{Candidate, ValidScenario, field_paths, standard};
+use sim_core::__private::Bandwidth;
+use sim_core::{Bytes, Rate, Ratio, SimDuration};
 
 use super::runs::text_cell;
 

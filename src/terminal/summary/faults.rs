@@ -1,10 +1,8 @@
 //! The list of injected faults in a run's summary.
 
 use indexmap::IndexMap;
-use scenarios::Outcome;
-use scenarios::runner::WITHOUT_TARGET;
-use sim_core::Injection;
-use sim_core::types::number::moment;
+use scenarios::__private::Outcome;
+use sim_core::__private::{Injection, WITHOUT_TARGET, moment};
 
 use crate::terminal::table;
 

@@ -1,11 +1,9 @@
 //! The metrics in a run's summary: which of them to show, and whether latencies are steady.
 
+use checks::__private::{SteadyState, is_per_client, resolution, steady_state};
 use checks::MetricDescriptor;
-use checks::metric::{is_per_client, resolution};
-use checks::stats::warm_up::{SteadyState, steady_state};
-use scenarios::format::schema::CheckSpec;
-use scenarios::{Outcome, ValidScenario};
-use sim_core::types::number::{moment, number};
+use scenarios::__private::{CheckSpec, Outcome, ValidScenario};
+use sim_core::__private::{moment, number};
 
 use crate::terminal::{phrases, services, table};
 

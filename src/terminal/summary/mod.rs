@@ -7,12 +7,11 @@ pub(crate) mod metrics;
 use std::fmt::Write as _;
 
 use checks::verdict::{Verdict, Witness};
-use reports::data::summary::story;
-use reports::{Finding, Run};
-use scenarios::format::header_comment::Header;
-use scenarios::runner::replay::command;
-use scenarios::{CheckResult, Outcome, ValidScenario};
-use sim_core::types::number::{moment, number};
+use reports::__private::{Run, story};
+use reports::Finding;
+use scenarios::__private::{Header, Outcome, ValidScenario, command};
+use scenarios::CheckResult;
+use sim_core::__private::{moment, number};
 
 use crate::terminal::colour::{self, verdict_word};
 use crate::terminal::table::Column::{Left, Right};

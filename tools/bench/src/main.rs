@@ -27,7 +27,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Parser;
-use sim_core::env::network::LinkRngScope;
+use sim_core::__private::LinkRngScope;
 
 use bare::queues::{Calendar, Heap, Radix};
 use binary::Binary;

@@ -3,9 +3,8 @@
 use std::hint::black_box;
 use std::time::Instant;
 
-use sim_core::SimDuration;
-use sim_core::env::network::LinkRngScope;
-use sim_core::{Context, Distribution, LinkConfig, Node, Peer, Ratio, Time, World, WorldConfig};
+use sim_core::__private::{LinkRngScope, WorldConfig};
+use sim_core::{Context, Distribution, LinkConfig, Node, Peer, Ratio, SimDuration, Time, World};
 
 use crate::worker::{Measured, Slices};
 

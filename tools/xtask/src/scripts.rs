@@ -5,7 +5,10 @@ use xshell::{Shell, cmd};
 
 pub fn run(sh: &Shell) -> Result<()> {
     let _folder = sh.push_dir("reports/player");
-    ensure!(sh.path_exists("node_modules/esbuild"), "esbuild is missing; run: npm install --prefix reports/player");
+    ensure!(
+        sh.path_exists("node_modules/esbuild"),
+        "esbuild is missing; run: npm install --prefix reports/player"
+    );
     cmd!(sh, "npm run check").run()?;
     let fresh = tempfile::tempdir()?;
     let fresh = fresh.path();

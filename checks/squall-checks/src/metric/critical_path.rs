@@ -7,8 +7,8 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use sim_core::collections::FxIndexMap;
-use sim_core::{Record, SimDuration, TraceSpan};
+use sim_core::__private::{FxIndexMap, Record};
+use sim_core::{SimDuration, TraceSpan};
 
 use crate::metric::descriptor::{MetricDescriptor, Metrics};
 

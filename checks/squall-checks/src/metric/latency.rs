@@ -1,6 +1,6 @@
 //! Latency metrics of successful operations: overall, by kind of operation, by client and by fault phase.
 
-use sim_core::Record;
+use sim_core::__private::Record;
 
 use super::MetricDescriptor;
 use crate::metric::Metrics;

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::{Call, Entry, Record, Time, Value};
+use sim_core::__private::Record;
+use sim_core::{Call, Entry, Time, Value};
 
 use super::{MetricDescriptor, Metrics};
 

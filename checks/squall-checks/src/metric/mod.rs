@@ -2,26 +2,27 @@
 //!
 //! Metrics depend only on the run's record. A metric that does not apply to a run is absent rather than zero.
 
-pub mod availability;
-pub mod critical_path;
+pub(crate) mod availability;
+pub(crate) mod critical_path;
 mod custom;
-pub mod descriptor;
-pub mod direction;
-pub mod gossip;
+pub(crate) mod descriptor;
+pub(crate) mod direction;
+pub(crate) mod gossip;
 mod latency;
-pub mod maelstrom;
-pub mod messaging;
+pub(crate) mod maelstrom;
+pub(crate) mod messaging;
 mod phases;
-pub mod replicas;
+pub(crate) mod replicas;
 mod scan;
-pub mod services;
+pub(crate) mod services;
 #[cfg(test)]
 mod tests;
 mod traffic;
 
 use std::ops::Range;
 
-use sim_core::{Entry, Record, Time};
+use sim_core::__private::Record;
+use sim_core::{Entry, Time};
 
 pub use availability::leadership::{elections_won, leaderless, leads};
 pub(crate) use availability::recovery::downtime;

@@ -1,7 +1,8 @@
 //! A single pass over the history that collects data for several metrics. Repeated passes are slow because a history
 //! does not fit in the CPU caches.
 
-use sim_core::{Call, Outcome, Record, SimDuration, Time};
+use sim_core::__private::Record;
+use sim_core::{Call, Outcome, SimDuration, Time};
 
 use crate::metric::Phases;
 use crate::metric::availability::in_flight::InFlight;

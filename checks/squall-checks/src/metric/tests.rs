@@ -1,9 +1,8 @@
 //! Tests of metrics on hand-written records.
 
-use sim_core::records::{ProcessChange, ProcessEvent};
+use sim_core::__private::{Injection, ProcessChange, ProcessEvent, Record};
 use sim_core::{
-    Answer, Call, Entry, Injection, Key, Operation, Outcome, Peer, Reason, Record, SimDuration, StatusChange,
-    Time, Value,
+    Answer, Call, Entry, Key, Operation, Outcome, Peer, Reason, SimDuration, StatusChange, Time, Value,
 };
 
 use super::{Metrics, Phases, compute, is_known, is_per_client};

@@ -1,8 +1,6 @@
 //! General metrics of a run: messages, bytes, faults, and summaries of the measures that nodes recorded.
 
-use sim_core::Record;
-use sim_core::records::ProcessEvent;
-use sim_core::records::terminology::Roles;
+use sim_core::__private::{ProcessEvent, Record, Roles};
 
 use super::MetricDescriptor;
 use crate::metric::messaging::subscriptions;

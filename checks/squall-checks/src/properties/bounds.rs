@@ -1,7 +1,7 @@
 //! Checks that compare a number with bounds: service-level objectives, success rates, metrics and mark counts.
 
-use sim_core::types::number::{counted, trimmed, whole};
-use sim_core::{Entry, Record, SimDuration, Time};
+use sim_core::__private::{Record, counted, trimmed, whole};
+use sim_core::{Entry, SimDuration, Time};
 
 use crate::metric::availability::in_flight::InFlight;
 use crate::metric::{Metrics, Phases, downtime, resolution, share_ok};
@@ -299,7 +299,8 @@ fn degraded_note(record: &Record, goal: &Goal) -> String {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::{Answer, Call, Entry, Operation, Outcome, Reason, Record, SimDuration, Time, Value};
+    use sim_core::__private::Record;
+    use sim_core::{Answer, Call, Entry, Operation, Outcome, Reason, SimDuration, Time, Value};
 
     use super::{Goal, budget, count, metric, objective};
     use crate::metric::Metrics;
@@ -366,7 +367,7 @@ mod tests {
     fn lesser_answers_count_if_full_ones_are_asked_for() {
         let mut record = record();
         for entry in record.history.entries.iter_mut().take(60) {
-            entry.outcome = Outcome::Ok(Answer::Value(Value::from(sim_core::records::history::DEGRADED)));
+            entry.outcome = Outcome::Ok(Answer::Value(Value::from(sim_core::__private::DEGRADED)));
         }
         let goal = |full| Goal { share: 0.95, within: SimDuration(50), full };
         assert!(

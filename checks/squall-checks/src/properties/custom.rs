@@ -6,7 +6,8 @@ use std::fmt::Debug;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sim_core::{Describe, Record};
+use sim_core::__private::Record;
+use sim_core::Describe;
 
 use crate::metric::{Metrics, Phases};
 use crate::verdict::DetailedVerdict;

@@ -7,7 +7,8 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::{Entry, Outcome, Reason, Record, SimDuration, Time};
+use sim_core::__private::Record;
+use sim_core::{Entry, Outcome, Reason, SimDuration, Time};
 
 use crate::metric::leaderless;
 use crate::metric::services::{edges, measures_named, service_of};
@@ -314,10 +315,10 @@ impl Reasons {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::records::NodeInfo;
+    use sim_core::__private::{Injection, NodeInfo, Record};
     use sim_core::{
-        Answer, Call, Entry, Injection, Measure, Operation, Outcome, Peer, Reason, Record, SimDuration,
-        StatusChange, Time, Value,
+        Answer, Call, Entry, Measure, Operation, Outcome, Peer, Reason, SimDuration, StatusChange, Time,
+        Value,
     };
 
     use super::{MissReason, PlannedWork, budget_report};

@@ -2,12 +2,12 @@
 //!
 //! Each check returns a verdict and a one-line explanation with the measured value.
 
-pub mod bounds;
+pub(crate) mod bounds;
 pub(crate) mod custom;
-pub mod error_budget;
+pub(crate) mod error_budget;
 
-use sim_core::types::number::percent_trimmed;
-use sim_core::{Entry, Record, SimDuration, Time};
+use sim_core::__private::{Record, percent_trimmed};
+use sim_core::{Entry, SimDuration, Time};
 
 use crate::metric::availability::in_flight::InFlight;
 use crate::metric::{Metrics, Phases, elections_won, share_ok, sustained_recovery};

@@ -4,7 +4,8 @@
 //! Sources: White, "An effective truncation heuristic for bias reduction in simulation output", Simulation 69(6), 1997;
 //! Law, "Simulation Modeling and Analysis", §9.5.
 
-use sim_core::{Record, Time};
+use sim_core::__private::Record;
+use sim_core::Time;
 
 use crate::stats::{half_width, mean_variance};
 
@@ -79,7 +80,8 @@ fn truncation(values: &[f64]) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::{Answer, Call, Entry, Operation, Outcome, Record, Rng, SimDuration, Time, Value};
+    use sim_core::__private::Record;
+    use sim_core::{Answer, Call, Entry, Operation, Outcome, Rng, SimDuration, Time, Value};
 
     use super::{SteadyState, steady_state};
 

@@ -6,8 +6,7 @@ mod stores;
 
 use std::path::Path;
 
-use checks::histories::KeyNames;
-use checks::query::{Bounds, CATALOGUE, Query, QueryArgs};
+use checks::__private::{Bounds, CATALOGUE, KeyNames, Query, QueryArgs};
 use checks::{Format, ParsedHistory};
 use sim_core::{History, SimDuration};
 

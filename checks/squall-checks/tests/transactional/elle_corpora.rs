@@ -5,7 +5,9 @@
 
 use std::path::{Path, PathBuf};
 
-use checks::consistency::transactions::{Analysis, Anomaly, Model, Options, Validity, Workload, check};
+use checks::__private::lattice::Model;
+use checks::__private::transactions::check;
+use checks::__private::{Analysis, Anomaly, Options, Validity, Workload};
 use checks::{ReadOptions, read_file};
 use sim_core::History;
 

@@ -1,7 +1,8 @@
 //! Hand-written transaction histories with their expected anomalies, and deliberately broken stores that the checker
 //! must catch.
 
-use checks::consistency::transactions::{Analysis, Options, Validity, Workload, check};
+use checks::__private::transactions::check;
+use checks::__private::{Analysis, Options, Validity, Workload};
 use checks::verdict::Verdict;
 use sim_core::{History, Key, MicroOp, Value};
 

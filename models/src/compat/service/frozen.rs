@@ -68,7 +68,7 @@ macro_rules! like_living {
         use $crate::compat::service::frozen::Frozen;
 
         impl Describe for $name {
-            const SHAPE: sim_core::types::describe::Shape = <Self as Frozen>::Living::SHAPE;
+            const SHAPE: sim_core::__private::Shape = <Self as Frozen>::Living::SHAPE;
         }
         impl Serialize for $name {
             fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
@@ -172,4 +172,7 @@ macro_rules! frozen_enum {
     };
 }
 
-pub(super) use {frozen_enum, frozen_settings, frozen_structs, like_living};
+pub(super) use frozen_enum;
+pub(super) use frozen_settings;
+pub(super) use frozen_structs;
+pub(super) use like_living;

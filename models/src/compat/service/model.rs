@@ -3,7 +3,7 @@
 use std::any::Any;
 use std::sync::Arc;
 
-use sim_core::records::audit::{Contract, Fact};
+use sim_core::__private::{Contract, Fact};
 use sim_core::{
     ClientConfig, Context, Node, NodeGroup, PayloadItem, Peer, Request, SimDuration, SyncId, SyncResult,
     Terminology, Time, TraceSpan,

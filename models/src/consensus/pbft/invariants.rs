@@ -3,7 +3,8 @@
 
 use std::ops::ControlFlow;
 
-use sim_core::{Involved, Observer, Step, Violation};
+use sim_core::__private::Step;
+use sim_core::{Involved, Observer, Violation};
 
 use super::Member;
 use super::message::format_value;

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use sim_core::nodes::Effect;
+use sim_core::__private::Effect;
 use sim_core::{Call, Context, FileId, Node, Operation, Peer, SyncId, SyncResult, Value};
 
 use super::config::Raft;

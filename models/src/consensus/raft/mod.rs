@@ -22,11 +22,11 @@ mod election;
 pub(crate) mod embedded;
 mod etcd;
 mod follower;
-pub mod invariants;
+pub(crate) mod invariants;
 mod lazy_apply;
 pub(crate) mod log;
 pub(crate) mod membership;
-pub mod message;
+pub(crate) mod message;
 pub(crate) mod node;
 mod progress;
 pub(crate) mod read;
@@ -38,7 +38,8 @@ mod view;
 
 use std::sync::Arc;
 
-use sim_core::{Call, EpochName, Fault, Node, NodeGroup, Peer, RoleClass, Terminology};
+use sim_core::__private::Fault;
+use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
 
 pub use config::{Bug, Persistence, Quorums, Raft, Reads, Snapshots};
 pub use etcd::Etcd;

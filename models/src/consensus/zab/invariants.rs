@@ -3,7 +3,8 @@
 
 use std::ops::ControlFlow;
 
-use sim_core::{Involved, Observer, Step, Time, Violation};
+use sim_core::__private::Step;
+use sim_core::{Involved, Observer, Time, Violation};
 
 use super::message::describe_entry;
 use super::server::Server;

@@ -12,9 +12,8 @@ pub(crate) mod record;
 mod storage;
 mod worker;
 
-use sim_core::clients::workload::OperationKind;
-use sim_core::records::recording::StateSnapshot;
-use sim_core::{ClientConfig, Disk, Node, NodeGroup, Peer, RoleClass, Terminology};
+use sim_core::__private::{ClientConfig, OperationKind, StateSnapshot};
+use sim_core::{Disk, Node, NodeGroup, Peer, RoleClass, Terminology};
 
 use crate::interface::{
     Cluster, Contents, DiskView, Knob, Model, NodeCount, NodeState, StateView, Vocabulary, compile_here,

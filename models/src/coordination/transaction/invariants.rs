@@ -3,8 +3,8 @@
 
 use std::ops::ControlFlow;
 
-use sim_core::collections::FxIndexMap;
-use sim_core::{Involved, Observer, Peer, Step, Violation};
+use sim_core::__private::{FxIndexMap, Step};
+use sim_core::{Involved, Observer, Peer, Violation};
 
 use super::Member;
 use super::message::Tx;

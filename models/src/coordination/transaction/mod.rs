@@ -26,7 +26,7 @@ mod view;
 
 use std::sync::Arc;
 
-use sim_core::nodes::node_enum;
+use sim_core::__private::node_enum;
 use sim_core::{Call, NodeGroup, Peer, RequestId};
 
 use crate::consensus::raft::{self, RaftConfig};

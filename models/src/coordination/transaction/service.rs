@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use sim_core::collections::FxIndexMap;
+use sim_core::__private::FxIndexMap;
 use sim_core::{Call, Context, Key, Node, Peer, Reply, Request, RequestId, SyncId, SyncResult, Value};
 
 use super::NodeConfig;

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_core::records::fingerprint::content_hash;
-use sim_core::types::number::counted;
+use sim_core::__private::{content_hash, counted};
 use sim_core::{Peer, Value};
 
 use super::node::CrdtNode;

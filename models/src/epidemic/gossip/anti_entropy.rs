@@ -10,9 +10,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use sim_core::records::fingerprint::content_hash;
-use sim_core::records::recording::StateSnapshot;
-use sim_core::types::number::counted;
+use sim_core::__private::{StateSnapshot, content_hash, counted};
 use sim_core::{Bytes, Call, Context, Describe, Node, NodeGroup, Peer, Reply, Request, SimDuration, Value};
 
 use crate::epidemic::gossip::rumor::Exchange;

@@ -5,9 +5,9 @@
 
 pub(crate) mod anti_entropy;
 pub(crate) mod merkle;
-pub mod plumtree;
+pub(crate) mod plumtree;
 pub(crate) mod push_sum;
-pub mod rumor;
+pub(crate) mod rumor;
 #[cfg(test)]
 mod tests;
 

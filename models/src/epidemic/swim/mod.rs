@@ -8,7 +8,7 @@
 //! encryption.
 
 pub(crate) mod config;
-pub mod formulas;
+pub(crate) mod formulas;
 mod memberlist;
 pub(crate) mod members;
 mod membership;

@@ -1,8 +1,7 @@
 //! Facts for the diagram of services.
 
 use serde::Serialize;
-use sim_core::policy::breaker::State as BreakerState;
-use sim_core::policy::{Layer, Stack};
+use sim_core::__private::{Layer, Stack, State as BreakerState};
 use sim_core::{Peer, Time};
 
 use super::Fact;

@@ -11,9 +11,8 @@ mod typed;
 
 use std::ops::ControlFlow;
 
-use sim_core::engine::observer::DynObserver;
-use sim_core::nodes::erased::{AnyConfig, AnyNode, TypedObserver};
-use sim_core::{Disk, NodeGroup, Record, States, Time, Violation};
+use sim_core::__private::{AnyConfig, AnyNode, DynObserver, Record, TypedObserver};
+use sim_core::{Disk, NodeGroup, States, Time, Violation};
 
 use super::{Cluster, IS_RELEASE_BUILD, Model, NodeState, StateView};
 pub use convergence::Convergence;

@@ -1,6 +1,6 @@
 //! Samples of the nodes' state, during a run and at its end.
 
-use sim_core::records::audit::Fact;
+use sim_core::__private::Fact;
 use sim_core::{Peer, States, Time};
 
 use crate::interface::deadlock::Deadlocks;

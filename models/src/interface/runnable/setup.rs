@@ -2,11 +2,8 @@
 
 use std::sync::Arc;
 
-use sim_core::clients::Refiner;
-use sim_core::engine::limits::{Limits, ProgressHandle};
-use sim_core::faults::intervention::Change;
-use sim_core::nodes::dispatch::EngineNode;
-use sim_core::{FailureRules, FaultSpec, NodeGroup, World, WorldConfig};
+use sim_core::__private::{Change, EngineNode, FaultSpec, Limits, ProgressHandle, Refiner, WorldConfig};
+use sim_core::{FailureRules, NodeGroup, World};
 
 /// Everything that a `World` needs besides its node groups. The caller has validated it.
 pub struct Setup<'a> {

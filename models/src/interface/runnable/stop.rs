@@ -2,10 +2,8 @@
 
 use std::ops::ControlFlow;
 
-use sim_core::engine::observer;
-use sim_core::nodes::Effect;
-use sim_core::nodes::dispatch::EngineNode;
-use sim_core::{Fingerprint, Observer, SimEvent, Step, Time, Violation};
+use sim_core::__private::{Effect, EngineNode, SimEvent, Step, observer};
+use sim_core::{Fingerprint, Observer, Time, Violation};
 
 /// An effect that a stop condition counts.
 #[derive(Clone, Copy)]

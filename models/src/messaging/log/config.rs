@@ -1,7 +1,8 @@
 //! Settings of a partitioned log, with their defaults and validation.
 
 use serde::{Deserialize, Serialize};
-use sim_core::{ClientConfig, Describe, Rate, Routing, SimDuration};
+use sim_core::__private::ClientConfig;
+use sim_core::{Describe, Rate, Routing, SimDuration};
 
 use super::cleanup::config::Cleanup;
 use super::groups::config::{Commit, ConsumerGroup};

@@ -26,7 +26,7 @@
 mod application;
 pub(crate) mod batch;
 mod broker;
-pub mod cleanup;
+pub(crate) mod cleanup;
 mod config;
 mod connections;
 mod controller;
@@ -49,9 +49,8 @@ mod view;
 
 use std::sync::Arc;
 
-use sim_core::{
-    Answer, Call, ClientConfig, EpochName, Node, NodeGroup, Peer, Reply, RoleClass, Terminology, Time, Value,
-};
+use sim_core::__private::ClientConfig;
+use sim_core::{Answer, Call, EpochName, Node, NodeGroup, Peer, Reply, RoleClass, Terminology, Time, Value};
 
 use crate::interface::{
     Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary, compile_here,

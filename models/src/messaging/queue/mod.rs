@@ -28,7 +28,7 @@ pub(crate) mod dispatch;
 mod hosted;
 pub(crate) mod message;
 pub(crate) mod mirror;
-pub mod rabbitmq;
+pub(crate) mod rabbitmq;
 mod store;
 pub(crate) mod task;
 mod view;
@@ -36,8 +36,7 @@ mod worker;
 
 use std::sync::Arc;
 
-use sim_core::clients::retry::Backoff;
-use sim_core::nodes::node_enum;
+use sim_core::__private::{Backoff, node_enum};
 use sim_core::{Call, EpochName, FileId, NodeGroup, Peer, Terminology, Value};
 
 use crate::consensus::raft::{self, RaftConfig};

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::records::audit::{Contract, Obligations, SubscriptionTerms};
+use sim_core::__private::{Contract, Obligations, SubscriptionTerms};
 
 use crate::services::config::{Edge, Service, Step, Times};
 use crate::services::graph::compile::READ;

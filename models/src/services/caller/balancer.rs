@@ -8,7 +8,7 @@ use sim_core::{Rng, SimDuration, Time};
 use super::hash_ring::Ring;
 use super::outlier_ejection::{EjectionRules, EjectionState, HealthVerdict};
 use crate::kit::hash::mix;
-pub use crate::services::config::balancer::{BalancerConfig, Choice, HealthCheck, Outliers, RateOutliers};
+pub use crate::services::config::balancer::{BalancerConfig, Choice, HealthCheck, RateOutliers};
 use crate::services::policy::{Breaker, BreakerState, Outcome};
 
 /// A balancer's state for one upstream instance.

@@ -3,7 +3,7 @@
 //!
 //! Policies queue actions that the node processes one at a time, so nothing here calls back into the node.
 
-pub mod balancer;
+pub(crate) mod balancer;
 mod connections;
 pub(super) mod discovery;
 pub(crate) mod hash_ring;
@@ -15,7 +15,7 @@ mod telemetry;
 
 use std::hint::cold_path;
 
-use sim_core::collections::FxIndexMap;
+use sim_core::__private::FxIndexMap;
 use sim_core::{Context, Peer, Time, TraceSpan};
 
 use super::database::embedded::DbTimer;

@@ -1,14 +1,13 @@
 //! The state and metrics of a node's outgoing edges.
 
+use sim_core::__private::StateSnapshot;
 use sim_core::Peer;
-use sim_core::records::recording::StateSnapshot;
 
 use super::{Caller, Ctx};
 use crate::facts::{Dependency, OpenAttempt};
 use crate::interface::StateView;
 use crate::services::graph::compile::{Part, Plan};
-use crate::services::policy::BreakerState;
-use crate::services::policy::Token;
+use crate::services::policy::{BreakerState, Token};
 
 /// Returns the ID under which the caller and the callee of an attempt show it.
 pub(in crate::services) fn attempt_id(caller: Peer, edge: u16, attempt: u64) -> String {

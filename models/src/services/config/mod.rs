@@ -32,7 +32,7 @@ use crate::services::policy::queue::Discipline;
 use crate::services::policy::shed::ShedConfig;
 pub use capacity::Capacity;
 pub use flow::{SagaStage, Times};
-pub use resources::{LockMode, LockSpec, PoolSpec, ResourceScope, WaitOrder};
+pub use resources::{LockMode, LockSpec, PoolSpec, WaitOrder};
 pub use steps::{Edge, Step};
 pub use topics::{Subscription, TopicSpec};
 

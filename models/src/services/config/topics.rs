@@ -1,7 +1,7 @@
 //! Settings of topics and their subscriptions, with their validation.
 
 use serde::{Deserialize, Serialize};
-use sim_core::clients::retry::Backoff;
+use sim_core::__private::Backoff;
 use sim_core::{Describe, SimDuration};
 
 use super::validate::{Refusal, refuse};

@@ -7,8 +7,7 @@ use std::ops::Range;
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 use serde::{Deserialize, Serialize};
-use sim_core::nodes::Effect;
-use sim_core::records::recording::StateSnapshot;
+use sim_core::__private::{Effect, StateSnapshot};
 use sim_core::{
     ClockConfig, Context, Describe, DiskConfig, Node, PayloadItem, Peer, ProcessorConfig, Reply, Request,
     RequestId, SimDuration, SyncId, SyncResult, Terminology, Time,

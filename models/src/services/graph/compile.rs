@@ -7,7 +7,8 @@ use sim_core::{Peer, SimDuration};
 
 pub use super::program::{Op, Program};
 use crate::services::audit::{self, Audit};
-use crate::services::broker::{self, state::TopicState};
+use crate::services::broker::state::TopicState;
+use crate::services::broker::{self};
 use crate::services::config::{Edge, Service, ServiceSpec, TopicSpec};
 use crate::services::cost::Bill;
 use crate::services::cost::usage::PriceSchedule;

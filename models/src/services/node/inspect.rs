@@ -1,7 +1,6 @@
 //! Read-only views of a service node, for metrics and the player.
 
-use sim_core::records::recording::StateSnapshot;
-use sim_core::types::peer::with_group_name;
+use sim_core::__private::{StateSnapshot, with_group_name};
 use sim_core::{Peer, Time};
 
 use super::{Role, ServiceNode};

@@ -1,6 +1,6 @@
 //! The manager node of a service, which runs its autoscaler, its controller, or both.
 
-use sim_core::records::recording::StateSnapshot;
+use sim_core::__private::StateSnapshot;
 use sim_core::{Peer, Time};
 
 use super::autoscaling::desired_replicas::{Lag, Load};

@@ -5,18 +5,13 @@
 //! re-exported here. The server-side policies are defined here: queue disciplines, load shedding, deduplication and
 //! caches.
 
-pub mod cache;
+pub(crate) mod cache;
 pub(crate) mod dedup;
 pub(crate) mod eviction;
 pub(crate) mod queue;
-pub mod shed;
+pub(crate) mod shed;
 
-pub use sim_core::clients::retry::{Backoff, Jitter};
-pub use sim_core::policy::breaker::{Breaker, BreakerConfig, State as BreakerState, TripCondition};
-pub use sim_core::policy::bucket::{LeakyBucket, LeakyBucketConfig, TokenBucket, TokenBucketConfig};
-pub use sim_core::policy::budget::{BudgetConfig, RetryBudget};
-pub use sim_core::policy::throttle::{Throttle, ThrottleConfig};
-pub use sim_core::policy::{
-    Call, CancelReason, Layer, Outcome, PolicyAction, PolicyActions, Stack, TiedRequest, Token, bulkhead,
-    coalesce, concurrency, concurrency_limits, hedge, outcome, retry,
+pub use sim_core::__private::{
+    Breaker, BreakerConfig, Call, CancelReason, Layer, Outcome, PolicyAction, PolicyActions, Stack,
+    State as BreakerState, TiedRequest, Token,
 };

@@ -21,9 +21,9 @@ use sim_core::{Describe, SimDuration};
 
 use super::config::{Edge, Service, ServiceSpec, Step};
 pub(super) use connections::handshake_reply;
-pub use envoy::{Envoy, EnvoyHealthCheck, EnvoyRetryBudget, LbPolicy};
-pub use haproxy::{Balance, Haproxy, HttpReuse, Observe, OnError, OnMarkedDown};
-pub use nginx::{NextUpstream, Nginx};
+pub use envoy::Envoy;
+pub use haproxy::Haproxy;
+pub use nginx::Nginx;
 pub(super) use relay::{Env, Relay};
 use rules::Product;
 

@@ -1,6 +1,6 @@
 //! The metrics, trace spans and visible state of a proxy.
 
-use sim_core::records::recording::StateSnapshot;
+use sim_core::__private::StateSnapshot;
 use sim_core::{Peer, Time, TraceSpan};
 
 use super::relay::{Env, Relay};

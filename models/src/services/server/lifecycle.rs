@@ -1,6 +1,6 @@
 //! The lifecycle of an instance: start, pauses, and the stages of a deployment.
 
-use sim_core::policy::coalesce::Coalesce;
+use sim_core::__private::Coalesce;
 use sim_core::{Peer, SimDuration, Time};
 
 use super::interpreter::scalability_factor;

@@ -25,10 +25,7 @@ mod transactions;
 use std::collections::VecDeque;
 use std::hint::cold_path;
 
-use sim_core::collections::FxIndexMap;
-use sim_core::nodes::ScheduledWork;
-use sim_core::policy::coalesce::Coalesce;
-use sim_core::records::recording::StateSnapshot;
+use sim_core::__private::{Coalesce, FxIndexMap, ScheduledWork, StateSnapshot};
 use sim_core::{Peer, Time, TraceSpan};
 
 use super::caller::{Caller, Ctx};

@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use sim_core::records::audit::Subject;
+use sim_core::__private::Subject;
 
 use super::config::{Edge, Service};
 use super::database::extensions::{Extensions, StoreCall};

@@ -105,11 +105,11 @@ impl Model for Replication {
         self.check(cluster.nodes)
     }
 
-    fn doubtful_fault(&self, cluster: &Cluster, fault: &sim_core::Fault) -> Option<String> {
+    fn doubtful_fault(&self, cluster: &Cluster, fault: &sim_core::__private::Fault) -> Option<String> {
         let Commit::Synchronous { replicas } = self.commit else { return None };
         // The primary and the lease service are no replicas.
         let has_spare = cluster.nodes > replicas.saturating_add(2);
-        (!has_spare && matches!(fault, sim_core::Fault::Crash(_))).then(|| {
+        (!has_spare && matches!(fault, sim_core::__private::Fault::Crash(_))).then(|| {
             "writes block while a replica is down, as in Patroni's strict mode. In its plain mode, the primary goes on \
              alone: use `model: Patroni(synchronous_mode: true)`"
                 .into()

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
+use sim_core::__private::content_hash;
 use sim_core::SimDuration;
-use sim_core::records::fingerprint::content_hash;
 use supervisor::{Clocks, End, Image, Machine};
 use tempfile::TempDir;
 

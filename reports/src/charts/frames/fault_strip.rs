@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::{Injection, Record};
+use sim_core::__private::{Injection, Record};
 
 use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::Chart;

@@ -7,9 +7,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use checks::metric::gossip::{HEARD, first_hearings};
-use sim_core::Record;
-use sim_core::records::ProcessEvent;
+use checks::__private::{HEARD, first_hearings};
+use sim_core::__private::{ProcessEvent, Record};
 
 use crate::charts::frames::fault_strip::FaultStrip;
 use crate::charts::frames::heat_rows::{

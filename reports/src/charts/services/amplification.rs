@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use checks::metric::services::{edges, measures_named};
+use checks::__private::{edges, measures_named};
 
 use crate::charts::frames::time_series::{ChartOptions, Line, highest, over_time};
 use crate::data::Run;

@@ -5,8 +5,9 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use checks::metric::critical_path::{path, traces};
-use sim_core::{Record, TraceSpan};
+use checks::__private::{path, traces};
+use sim_core::__private::Record;
+use sim_core::TraceSpan;
 
 use crate::data::Run;
 use crate::draw::axis::Axis;

@@ -4,7 +4,7 @@
 //! The heading gives the failure rate with its 95% Wilson interval. Means are omitted because they hide the tails.
 //! Constant metrics and per-client metrics are skipped.
 
-use checks::metric::is_per_client;
+use checks::__private::is_per_client;
 
 use crate::data::{Distributions, MetricOverSeeds};
 use crate::draw::axis::Axis;

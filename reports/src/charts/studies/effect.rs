@@ -1,7 +1,7 @@
 //! The effect plot of a paired comparison. For each metric and candidate, it shows the mean difference from the
 //! baseline, its 95% confidence interval, and how many runs each side won.
 
-use checks::metric::direction::Better;
+use checks::__private::Better;
 
 use crate::data::comparison::{ComparedMetric, ComparedPolicy, Comparison, METRICS_MAX};
 use crate::draw::axis::Axis;
@@ -169,7 +169,7 @@ fn wins(canvas: &mut Canvas, better: Better, policy: &ComparedPolicy, worlds: u6
 
 #[cfg(test)]
 mod tests {
-    use checks::metric::direction::Better;
+    use checks::__private::Better;
 
     use super::{effect, is_gain};
     use crate::data::comparison::{ComparedMetric, ComparedPolicy, Comparison, METRICS_MAX};

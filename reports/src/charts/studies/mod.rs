@@ -1,7 +1,7 @@
 //! Charts over many runs: explorations, comparisons and sweeps.
 
 pub(crate) mod candidates;
-pub mod distributions;
+pub(crate) mod distributions;
 pub(crate) mod effect;
 pub(crate) mod heatmap;
 pub(crate) mod pareto;

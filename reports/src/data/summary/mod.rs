@@ -10,9 +10,8 @@ pub(crate) mod stalls;
 mod steps;
 
 use serde::Serialize;
-use sim_core::records::recording::Recording;
-use sim_core::records::terminology::Roles;
-use sim_core::{Injection, Peer, Record, Time};
+use sim_core::__private::{Injection, Record, Recording, Roles};
+use sim_core::{Peer, Time};
 
 use crate::data::Run;
 use crate::data::lanes::end_ns;

@@ -3,14 +3,9 @@
 use std::cmp::{max_by_key, min_by_key};
 use std::collections::BTreeMap;
 
-use checks::metric::availability::downtime::Downtime;
-use checks::metric::availability::outage;
-use checks::metric::gossip::detection::{Suspicion, suspicions};
-use checks::metric::gossip::first_hearings;
-use sim_core::records::recording::Recording;
-use sim_core::records::terminology::Roles;
-use sim_core::records::{ProcessChange, ProcessEvent};
-use sim_core::{Entry, Injection, Outcome, Peer, Reason, Record, RoleClass, SimDuration, StatusChange, Time};
+use checks::__private::{Downtime, Suspicion, first_hearings, outage, suspicions};
+use sim_core::__private::{Injection, ProcessChange, ProcessEvent, Record, Recording, Roles};
+use sim_core::{Entry, Outcome, Peer, Reason, RoleClass, SimDuration, StatusChange, Time};
 
 use super::replies::{describe_reply, describe_result};
 use super::stalls::stalls;

@@ -1,7 +1,7 @@
 //! Describes the end of a client's operation for a key moment.
 
-use sim_core::records::terminology::MethodNames;
-use sim_core::{Answer, Call, Entry, Outcome, Record, Value};
+use sim_core::__private::{MethodNames, Record};
+use sim_core::{Answer, Call, Entry, Outcome, Value};
 
 use super::outcome_words;
 use crate::data::violation_context::ViolationContext;

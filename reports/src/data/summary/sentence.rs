@@ -1,10 +1,8 @@
 //! Summarizes a run in a sentence or two.
 
-use checks::metric::availability::in_flight::outcomes;
-use checks::metric::availability::outage;
-use checks::metric::gossip::first_hearings;
-use checks::metric::resolution;
-use sim_core::{Record, SimDuration, Time};
+use checks::__private::{first_hearings, outage, outcomes, resolution};
+use sim_core::__private::Record;
+use sim_core::{SimDuration, Time};
 
 use super::describe_fault;
 use crate::data::Run;

@@ -1,8 +1,8 @@
 //! The key moments of a service graph in which work stalls: a deadlock, or a subscription that falls behind.
 
-use checks::metric::messaging::progress::{Progress, of_topics};
-use checks::metric::services::resources::resources;
-use sim_core::{Record, SimDuration};
+use checks::__private::{Progress, of_topics, resources};
+use sim_core::__private::Record;
+use sim_core::SimDuration;
 
 use super::moments::Candidates;
 use crate::draw::number::whole;

@@ -7,11 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use checks::verdict::Witness;
 use serde::Serialize;
-use sim_core::records::debug_format::humanize_truncated;
-use sim_core::records::recording::Recording;
-use sim_core::records::terminology::MethodNames;
-use sim_core::records::terminology::Roles;
-use sim_core::{Answer, Entry, Outcome, Peer, Record, Time};
+use sim_core::__private::{MethodNames, Record, Recording, Roles, humanize_truncated};
+use sim_core::{Answer, Entry, Outcome, Peer, Time};
 
 use super::{Moment, describe_fault, describe_fault_end};
 use crate::data::Run;

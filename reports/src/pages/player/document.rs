@@ -6,11 +6,10 @@ use std::collections::BTreeSet;
 
 use checks::verdict::Verdict;
 use serde::Serialize;
-use sim_core::records::recording::{Annotations, Recording};
-use sim_core::records::terminology::MethodNames;
-use sim_core::records::terminology::Roles;
-use sim_core::records::{NodeInfo, ProcessEvent};
-use sim_core::{Answer, Call, Entry, Injection, MicroOp, Operation, Outcome, Peer, Record, Time, Value};
+use sim_core::__private::{
+    Annotations, Injection, MethodNames, NodeInfo, ProcessEvent, Record, Recording, Roles,
+};
+use sim_core::{Answer, Call, Entry, MicroOp, Operation, Outcome, Peer, Time, Value};
 
 use super::Player;
 use super::traffic::Traffic;

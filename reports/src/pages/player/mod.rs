@@ -4,12 +4,12 @@
 mod document;
 mod pack;
 mod page;
-pub mod source;
+pub(crate) mod source;
 mod traffic;
 
 use serde_json::{Map, Value};
+use sim_core::__private::{Annotations, Recording};
 use sim_core::SimDuration;
-use sim_core::records::recording::{Annotations, Recording};
 
 use crate::data::Run;
 use document::Document;

@@ -3,11 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use checks::metric::messaging::progress::LAG_PREFIX;
-use checks::metric::services::resources::RESOURCE_PREFIXES;
-use checks::metric::services::{EDGE_PREFIXES, SERVICE_MEASURES, window};
+use checks::__private::{EDGE_PREFIXES, LAG_PREFIX, RESOURCE_PREFIXES, SERVICE_MEASURES, window};
 use serde::Serialize;
-use sim_core::{Measure, Peer, Record, Time};
+use sim_core::__private::Record;
+use sim_core::{Measure, Peer, Time};
 
 /// Maximum number of bins, apart from a last one that the end of the run cuts short.
 const BINS_MAX: u64 = 180;
@@ -107,7 +106,8 @@ fn percentiles(mut values: Vec<u64>) -> Option<[u64; 2]> {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::{Measure, Peer, Record, Time};
+    use sim_core::__private::Record;
+    use sim_core::{Measure, Peer, Time};
 
     use super::{Traffic, percentiles};
 

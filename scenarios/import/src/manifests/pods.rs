@@ -2,7 +2,7 @@
 //!
 //! Omitted fields stay omitted, because Squall has Kubernetes' defaults.
 
-use sim_core::types::number::counted;
+use sim_core::__private::counted;
 
 use super::cluster::{Cluster, containers};
 use super::document::Node;

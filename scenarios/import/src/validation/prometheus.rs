@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::types::number::counted;
+use sim_core::__private::counted;
 
 use super::figures::{Estimate, Observed};
 use super::samples::Key;

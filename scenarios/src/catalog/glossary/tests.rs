@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_core::records::terminology::EpochName;
+use sim_core::EpochName;
 
 use super::{GLOSSARY, Term, terms_named};
 use crate::catalog::{explain, models, normalize};

@@ -1,6 +1,6 @@
 //! Adds the events that the engine sees around a violation: operations, the handlers that led to it, and rare marks.
 
-use sim_core::records::ProcessEvent;
+use sim_core::__private::ProcessEvent;
 
 use super::draft::{Rank, Source};
 use super::explainer::Explainer;

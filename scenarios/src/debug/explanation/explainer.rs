@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use sim_core::nodes::Status;
-use sim_core::{Record, Time};
+use sim_core::__private::{Record, Status};
+use sim_core::Time;
 
 use super::draft::{Drafts, Rank, Source};
 use super::handling::Handling;

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::records::terminology::MethodNames;
-use sim_core::{Entry, Record};
+use sim_core::__private::{MethodNames, Record};
+use sim_core::Entry;
 
 use super::index::{Event, Line, RunIndex};
 use super::steps;

@@ -5,17 +5,11 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::ops::{ControlFlow, Deref};
 
-use sim_core::engine::observer::stop;
-use sim_core::env::network::DropReason;
-use sim_core::nodes::dispatch::EngineNode;
-use sim_core::nodes::erased::AnyNode;
-use sim_core::nodes::{Effect, NodeInput, Status};
-use sim_core::records::ProcessEvent;
-use sim_core::records::fingerprint::content_hash;
-use sim_core::records::trace::TraceLine;
-use sim_core::{
-    Disk, Fingerprint, Observer, Peer, Record, Reply, RequestId, SimEvent, Step, SyncResult, Time, Violation,
+use sim_core::__private::{
+    AnyNode, DropReason, Effect, EngineNode, NodeInput, ProcessEvent, Record, SimEvent, Status, Step,
+    TraceLine, content_hash, stop,
 };
+use sim_core::{Disk, Fingerprint, Observer, Peer, Reply, RequestId, SyncResult, Time, Violation};
 
 use super::hooks::tracker::{HookData, Tracker};
 use super::subject::Subject;

@@ -22,8 +22,8 @@ mod trials;
 use std::collections::BTreeSet;
 
 use serde::Serialize;
+use sim_core::__private::TraceLine;
 use sim_core::Time;
-use sim_core::records::trace::TraceLine;
 
 use crate::format::run_checks::CheckResult;
 use crate::format::validated::ValidScenario;

@@ -1,9 +1,7 @@
 //! Formats the sentences of a failure explanation.
 
-use sim_core::env::network::DropReason;
-use sim_core::records::terminology::MethodNames;
-use sim_core::types::number::{counted, percent_trimmed};
-use sim_core::{Crash, Entry, Fault, Injection, Outcome, Ratio, Reason, Record, SimDuration, Time, Value};
+use sim_core::__private::{DropReason, Fault, Injection, MethodNames, Record, counted, percent_trimmed};
+use sim_core::{Crash, Entry, Outcome, Ratio, Reason, SimDuration, Time, Value};
 
 use super::index::{Event, Line, RunIndex};
 use crate::format::escape::{shortened, visible};

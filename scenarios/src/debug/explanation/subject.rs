@@ -1,8 +1,8 @@
 //! Identifies the operations, keys, log entries and nodes that a violation involves.
 
 use checks::verdict::Verdict;
-use models::interface::external;
-use sim_core::collections::FxIndexSet;
+use models::__private::external;
+use sim_core::__private::FxIndexSet;
 use sim_core::{Call, Entry, Key, MicroOp, SimDuration, Time, Value};
 
 use crate::format::run_checks::CheckResult;

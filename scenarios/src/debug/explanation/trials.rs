@@ -6,9 +6,8 @@
 use std::cell::Cell;
 
 use checks::verdict::Verdict;
-use sim_core::faults::PlannedFault;
-use sim_core::faults::intervention::{Change, Entity};
-use sim_core::{Entry, Fault, Ratio, Record, SimDuration, Time, Value};
+use sim_core::__private::{Change, Entity, Fault, PlannedFault, Record};
+use sim_core::{Entry, Ratio, SimDuration, Time, Value};
 
 use super::subject::{Kind, Subject};
 use crate::debug::shrink::materialize::injected_fault;

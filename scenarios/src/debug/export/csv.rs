@@ -2,8 +2,8 @@
 
 use std::io::{self, Write};
 
-use checks::metric::services::tables::cell;
-use sim_core::Record;
+use checks::__private::cell;
+use sim_core::__private::Record;
 
 use super::Run;
 

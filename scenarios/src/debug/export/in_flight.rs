@@ -5,8 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::Record;
-use sim_core::records::trace::TraceLine;
+use sim_core::__private::{Record, TraceLine};
 
 use super::Run;
 

@@ -6,8 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 
-use sim_core::Record;
-use sim_core::records::trace::TraceLine;
+use sim_core::__private::{Record, TraceLine};
 
 use super::Run;
 use crate::debug::causal_history::past;

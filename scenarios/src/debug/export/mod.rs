@@ -14,17 +14,17 @@ mod otlp;
 mod perfetto;
 mod prometheus;
 mod shiviz;
-pub mod spans;
+pub(crate) mod spans;
 mod timeseries;
 
 use std::io::{self, Write};
 use std::str::FromStr;
 
-use checks::histories::KeyNames;
+use checks::__private::KeyNames;
 use checks::write_jepsen_edn;
 use serde::{Serialize, Serializer};
-use sim_core::records::trace::TraceLine;
-use sim_core::{Entry, Record, SimDuration, Time};
+use sim_core::__private::{Record, TraceLine};
+use sim_core::{Entry, SimDuration, Time};
 
 use crate::format::limits;
 use crate::format::validated::ValidScenario;

@@ -8,12 +8,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 
-use models::interface::spans::SpanKind;
+use models::__private::SpanKind;
 use serde::Serialize;
 use serde_json::{Value, json};
-use sim_core::records::fingerprint::content_hash;
-use sim_core::records::terminology::MethodNames;
-use sim_core::{Outcome, Peer, Record, Time};
+use sim_core::__private::{MethodNames, Record, content_hash};
+use sim_core::{Outcome, Peer, Time};
 
 use super::spans::Traces;
 use super::{Run, Streamed};

@@ -7,9 +7,8 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 
 use serde_json::{Value, json};
-use sim_core::records::ProcessEvent;
-use sim_core::records::terminology::MethodNames;
-use sim_core::{Record, Time};
+use sim_core::__private::{MethodNames, ProcessEvent, Record};
+use sim_core::Time;
 
 use super::Run;
 use super::in_flight::InFlight;

@@ -3,8 +3,9 @@
 
 use std::io::{self, Write};
 
-use checks::metric;
-use sim_core::{Outcome, Record, Time};
+use checks::__private::metric;
+use sim_core::__private::Record;
+use sim_core::{Outcome, Time};
 
 use super::Run;
 use crate::format::limits::reached;

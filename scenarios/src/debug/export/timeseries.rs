@@ -2,7 +2,8 @@
 
 use std::io::{self, Write};
 
-use sim_core::{Record, SimDuration, Time};
+use sim_core::__private::Record;
+use sim_core::{SimDuration, Time};
 
 use super::curves::{self, Grid};
 

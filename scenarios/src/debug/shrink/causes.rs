@@ -1,7 +1,7 @@
 //! Replaces the fixed times of faults with event triggers, so that a shrunk failure still reproduces when network
 //! latencies change.
 
-use sim_core::faults::PlannedFault;
+use sim_core::__private::PlannedFault;
 use sim_core::{Peer, SimDuration, Target, Time, Trigger};
 
 use super::robustness::{LATENCIES, robustness};

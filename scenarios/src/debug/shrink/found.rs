@@ -1,7 +1,7 @@
 //! A run that reproduces the failure, and the measure by which the shrinker compares such runs.
 
+use sim_core::__private::Change;
 use sim_core::SimDuration;
-use sim_core::faults::intervention::Change;
 
 use super::Size;
 use crate::format::schema::Scenario;

@@ -3,14 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::clients::script::Scripted;
-use sim_core::clients::workload::OperationKind;
-use sim_core::faults::PlannedFault;
-use sim_core::faults::intervention::Change;
-use sim_core::records::ProcessEvent;
+use sim_core::__private::{
+    Change, ClientConfig, Fault, Injection, OperationKind, PlannedFault, ProcessEvent, Record, Scripted,
+};
 use sim_core::{
-    Call, ClientConfig, Distribution, Fault, Injection, Load, Operation, PartitionShape, Ratio, Record,
-    SimDuration, Target, Trigger, Value,
+    Call, Distribution, Load, Operation, PartitionShape, Ratio, SimDuration, Target, Trigger, Value,
 };
 
 use crate::format::schema::Scenario;

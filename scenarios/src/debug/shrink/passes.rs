@@ -1,10 +1,8 @@
 //! Shrinking passes. Each takes a failing scenario and returns a smaller scenario that still fails, or `None`.
 
-use models::interface::external;
-use sim_core::clients::script::Scripted;
-use sim_core::faults::PlannedFault;
-use sim_core::faults::intervention::Change;
-use sim_core::{Crash, Distribution, Fault, Load, Ratio, SimDuration, Target, Trigger};
+use models::__private::external;
+use sim_core::__private::{Change, Fault, PlannedFault, Scripted};
+use sim_core::{Crash, Distribution, Load, Ratio, SimDuration, Target, Trigger};
 
 use super::ddmin::{CHUNKS_MAX, ddmin};
 use super::found::Found;

@@ -4,11 +4,8 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::atomic::Ordering;
 
-use sim_core::faults::TriggerCondition;
-use sim_core::nodes::dispatch::EngineNode;
-use sim_core::nodes::erased::AnyNode;
-use sim_core::nodes::{Effect, NodeInput};
-use sim_core::{Fingerprint, Observer, Peer, Record, SimEvent, Step, Time, Violation};
+use sim_core::__private::{AnyNode, Effect, EngineNode, NodeInput, Record, SimEvent, Step, TriggerCondition};
+use sim_core::{Fingerprint, Observer, Peer, Time, Violation};
 
 use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;

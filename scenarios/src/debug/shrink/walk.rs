@@ -9,8 +9,8 @@
 
 use std::sync::OnceLock;
 
+use sim_core::__private::Change;
 use sim_core::Rng;
-use sim_core::faults::intervention::Change;
 
 use super::edits::{TimelineEditor, edit_plan};
 use super::found::{Found, effort};

@@ -4,8 +4,9 @@ use std::fmt;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 
+use checks::__private::Finished;
+use checks::Check;
 use checks::verdict::DetailedVerdict;
-use checks::{Check, Finished};
 
 use super::CheckSpec;
 use crate::format::syntax::variants;

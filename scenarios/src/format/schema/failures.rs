@@ -5,13 +5,11 @@
 //! have the field.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use sim_core::clients::ConsistencyLevels;
-use sim_core::clients::retry::{Backoff, RetryConfig};
-use sim_core::faults::PlannedFault;
-use sim_core::faults::intervention::Change;
-use sim_core::policy::Layer;
-use sim_core::types::describe::{Description, Member, Shape};
-use sim_core::{ClientConfig, Describe, FailureRules, Load, Routing, SimDuration, WorkloadConfig};
+use sim_core::__private::clients::RetryConfig;
+use sim_core::__private::{
+    Backoff, Change, ClientConfig, ConsistencyLevels, Description, Layer, Member, PlannedFault, Shape,
+};
+use sim_core::{Describe, FailureRules, Load, Routing, SimDuration, WorkloadConfig};
 
 use super::load::LOAD;
 use super::{CheckSpec, ClusterSpec, Expect, ModelSpec, NetworkSpec, RunSpec, Scenario};

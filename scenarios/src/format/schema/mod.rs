@@ -11,18 +11,17 @@ mod failures;
 pub(crate) mod load;
 mod model;
 mod model_text;
-pub mod registry;
+pub(crate) mod registry;
 pub(crate) mod teaching;
 
 use models::Cluster;
 use serde::{Deserialize, Serialize};
-use sim_core::env::network::LinkRngScope;
-use sim_core::faults::PlannedFault;
-use sim_core::faults::intervention::Change;
-use sim_core::faults::planned::identities;
+use sim_core::__private::{
+    Change, ClientConfig, FaultSpec, LinkRngScope, PlannedFault, WorldConfig, identities,
+};
 use sim_core::{
-    Bytes, ClientConfig, ClockConfig, Describe, DiskConfig, Distribution, FaultSpec, LinkConfig,
-    NetworkConfig, NodeGroup, ProcessorConfig, Ratio, Schedule, SimDuration, Topology, WorldConfig,
+    Bytes, ClockConfig, Describe, DiskConfig, Distribution, LinkConfig, NetworkConfig, NodeGroup,
+    ProcessorConfig, Ratio, Schedule, SimDuration, Topology,
 };
 
 pub use check::CustomCheck;

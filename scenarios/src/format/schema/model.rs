@@ -7,15 +7,12 @@ use std::fmt;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::{Arc, OnceLock};
 
-use models::interface::external::External;
-use models::interface::runnable::Runnable;
-use models::interface::spans::{SpanKind, TraceDetails};
+use models::__private::{External, Runnable, SpanKind, TraceDetails};
 use models::{Cluster, Delays, Knob, Model};
-use sim_core::records::audit::Contract;
-use sim_core::records::terminology::MethodNames;
+use sim_core::__private::{ClientConfig, Contract, MethodNames};
 use sim_core::{
-    Call, ClientConfig, ConfigError, ConsistencyLevel, FailureRules, NetworkConfig, SimDuration, Terminology,
-    TraceSpan, Vocabulary,
+    Call, ConfigError, ConsistencyLevel, FailureRules, NetworkConfig, SimDuration, Terminology, TraceSpan,
+    Vocabulary,
 };
 
 /// A model of any type, with its settings.
@@ -55,7 +52,7 @@ pub(crate) trait AnyModel: Any + fmt::Debug + Send + Sync + erased_serde::Serial
     /// See [`Model::doubtful`].
     fn doubtful(&self) -> Option<(&'static str, String)>;
     /// See [`Model::doubtful_fault`].
-    fn doubtful_fault(&self, cluster: &Cluster, fault: &sim_core::Fault) -> Option<String>;
+    fn doubtful_fault(&self, cluster: &Cluster, fault: &sim_core::__private::Fault) -> Option<String>;
     /// See [`Model::has_planned_stops`].
     fn has_planned_stops(&self) -> bool;
     /// See [`Model::may_deadlock`].
@@ -100,7 +97,7 @@ pub(crate) struct ModelConstants {
     pub(crate) values: bool,
     pub(crate) replicated: bool,
     pub(crate) has_invariants: bool,
-    pub(crate) isolate: Option<models::interface::Isolate>,
+    pub(crate) isolate: Option<models::__private::Isolate>,
     pub(crate) message_kinds: &'static [&'static str],
     /// The role, mark and message names declared by `[the model, its node type]`. The engine validates faults against
     /// the node type's.

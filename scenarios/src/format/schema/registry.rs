@@ -7,10 +7,11 @@
 use std::any::type_name;
 use std::sync::{LazyLock, PoisonError, RwLock};
 
-use checks::{Check, MetricSet, metric};
+use checks::__private::metric;
+use checks::{Check, MetricSet};
+use models::__private::NodeCount;
 use models::Model;
-use models::interface::NodeCount;
-use sim_core::types::describe::{Description, Member, Shape};
+use sim_core::__private::{Description, Member, Shape};
 use sim_core::{Describe as _, Terminology, Vocabulary, World};
 
 use super::CheckSpec;

@@ -15,7 +15,7 @@ mod traffic;
 pub(crate) use contract::contracted;
 pub(crate) use listing::{ShortField, fields};
 
-use sim_core::types::describe::Shape;
+use sim_core::__private::Shape;
 
 use crate::format::schema::DEFAULT_NETWORK;
 use crate::format::syntax::{Diagnostic, Document};

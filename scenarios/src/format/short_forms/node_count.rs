@@ -2,7 +2,7 @@
 //!
 //! [`Model::NODE_COUNT`]: models::Model::NODE_COUNT
 
-use models::interface::NodeCount;
+use models::__private::NodeCount;
 
 use crate::format::schema::{ModelSpec, registry};
 use crate::format::syntax::{Diagnostic, Document, Node, ParseError, read_at, read_node};

@@ -3,7 +3,7 @@
 //! Each function follows the [`Shape`] of the value, because an alias means different things in different types:
 //! `least` stands for `min` in a concurrency limit, and for `minimum_calls` in a circuit breaker.
 
-use sim_core::types::describe::{Description, Member, Shape};
+use sim_core::__private::{Description, Member, Shape};
 
 use crate::format::syntax::error::ParseError;
 use crate::format::syntax::path::{self, Segment, Step};

@@ -5,7 +5,7 @@ use std::fmt;
 
 use indexmap::IndexSet;
 use serde::de::{Error, Expected, Unexpected};
-use sim_core::types::describe::Shape;
+use sim_core::__private::Shape;
 
 use crate::format::syntax::path::{Segment, Step};
 use crate::format::syntax::tree::{Kind, Node, SourceSpan};

@@ -1,6 +1,6 @@
 //! Maps a field path to its source span, for validation errors that are found after parsing.
 
-use sim_core::types::describe::Shape;
+use sim_core::__private::Shape;
 
 use crate::format::syntax::aliases::standard_path;
 use crate::format::syntax::error::{ParseError, nearest};

@@ -40,7 +40,7 @@ pub(crate) use variants::variants;
 use std::borrow::Cow;
 
 use serde::de::DeserializeOwned;
-use sim_core::types::describe::Shape;
+use sim_core::__private::Shape;
 
 /// Deserializes a value from a syntax node. Returns `None` on any error.
 pub(crate) fn read_node<T: DeserializeOwned>(node: &Node) -> Option<T> {

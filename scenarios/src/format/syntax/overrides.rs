@@ -1,7 +1,7 @@
 //! Applies `path=value` overrides to the syntax tree before deserialization, so that errors can point into the
 //! override's text. `path+=value` appends to a list.
 
-use sim_core::types::describe::Shape;
+use sim_core::__private::Shape;
 
 use crate::format::syntax::aliases::{standardize_tree, target_shape};
 use crate::format::syntax::error::{ParseError, nearest};

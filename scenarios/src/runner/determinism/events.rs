@@ -3,10 +3,8 @@
 use std::fmt;
 use std::ops::ControlFlow;
 
-use sim_core::nodes::NodeInput;
-use sim_core::nodes::erased::AnyNode;
-use sim_core::records::trace::Trace;
-use sim_core::{Fingerprint, Observer, Peer, Signal, SimEvent, Time, Violation};
+use sim_core::__private::{AnyNode, NodeInput, SimEvent, Trace};
+use sim_core::{Fingerprint, Observer, Peer, Signal, Time, Violation};
 
 /// The first event at which two runs with the same seed diverge.
 #[derive(Clone, Debug, PartialEq, Eq)]

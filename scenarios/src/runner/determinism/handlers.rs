@@ -3,10 +3,10 @@
 use std::fmt;
 use std::ops::{ControlFlow, Range};
 
-use sim_core::nodes::erased::{AnyMessage, AnyNode, AnyTimer};
-use sim_core::nodes::{Effect, NodeInput};
-use sim_core::records::fingerprint::content_hash;
-use sim_core::{Fingerprint, Observer, Peer, Record, Signal, SimEvent, Step, Time, Violation};
+use sim_core::__private::{
+    AnyMessage, AnyNode, AnyTimer, Effect, NodeInput, Record, SimEvent, Step, content_hash,
+};
+use sim_core::{Fingerprint, Observer, Peer, Signal, Time, Violation};
 
 use crate::format::escape::shortened;
 use crate::runner::panics::Panic;

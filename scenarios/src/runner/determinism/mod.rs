@@ -10,7 +10,8 @@ use std::fmt;
 use std::ops::Range;
 
 use models::Model;
-use sim_core::{Record, Time};
+use sim_core::__private::Record;
+use sim_core::Time;
 
 use crate::format::capsule::Capsule;
 use crate::format::limits;

@@ -9,15 +9,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use sim_core::faults::{ByzantineMode, PlannedFault};
-use sim_core::nodes::dispatch::EngineNode;
-use sim_core::nodes::erased::AnyNode;
-use sim_core::nodes::{Effect, NodeInput};
-use sim_core::records::fingerprint::content_hash;
-use sim_core::types::describe::Shape;
+use sim_core::__private::{
+    AnyNode, ByzantineMode, Effect, EngineNode, Fault, NodeInput, PlannedFault, Record, Shape, SimEvent,
+    Step, content_hash,
+};
 use sim_core::{
-    Crash, Describe, Fault, Fingerprint, Observer, Ratio, Record, SimDuration, SimEvent, Step, Target, Time,
-    Trigger, Violation,
+    Crash, Describe, Fingerprint, Observer, Ratio, SimDuration, Target, Time, Trigger, Violation,
 };
 
 use super::{scenarios, shortened, valid};
@@ -95,7 +92,7 @@ fn samples(shape: Shape, span: SimDuration) -> Vec<String> {
         let one = |n: usize| parts.iter().map(|part| &*part[n % part.len()]).collect::<Vec<_>>().join(", ");
         (0..count).map(one).collect()
     };
-    let fields = |members: &[sim_core::types::describe::Member]| {
+    let fields = |members: &[sim_core::__private::Member]| {
         let required =
             members.iter().filter(|field| !field.is_optional() || field.shape.to_string() == "f64");
         let field =
@@ -114,7 +111,7 @@ fn samples(shape: Shape, span: SimDuration) -> Vec<String> {
         Shape::Tuple(parts) => joined(parts.iter().map(|part| samples(*part, span)).collect()),
         Shape::Fields(members) => fields(members),
         Shape::Named(describe) if describe().is_enum => {
-            let variant = |member: &sim_core::types::describe::Member| {
+            let variant = |member: &sim_core::__private::Member| {
                 let values = samples(member.shape, span).into_iter();
                 let name = member.name;
                 values
@@ -197,7 +194,7 @@ fn check_law(per_model: usize, seeds: u64) {
     let mut tally = Tally::default();
     // Few scenarios depend on wall clocks, so one that does is always included.
     let name = "crdt/registers";
-    let timestamps = shortened(crate::load(name, &[]).expect(name).scenario).expect(name);
+    let timestamps = shortened(crate::resolve::load(name, &[]).expect(name).scenario).expect(name);
     for base in scenarios(per_model).into_iter().chain([(name, timestamps)]) {
         let duration = base.1.run.duration.0;
         let power_loss = Fault::Crash(Crash::LoseUnsynced);

@@ -1,12 +1,12 @@
 //! Tests that no model passes a run while silently ignoring an operation. Either the operation succeeds, loading
 //! rejects the scenario, or the `workload` check is inconclusive.
 
-use sim_core::clients::workload::OperationKind;
-use sim_core::{ClientConfig, Describe, Entry, Routing};
+use sim_core::__private::{ClientConfig, OperationKind};
+use sim_core::{Describe, Entry, Routing};
 
 use super::{scenarios, valid};
 use crate::format::unsupported_calls;
-use crate::load;
+use crate::resolve::load;
 use crate::runner::{RunOptions, run};
 
 #[test]

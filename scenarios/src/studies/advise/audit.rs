@@ -182,8 +182,8 @@ impl Registers<'_> {
 
 #[cfg(test)]
 mod tests {
+    use checks::__private::linearizability::{Model, check};
     use checks::Options;
-    use checks::consistency::linearizability::{Model, check};
     use sim_core::{
         Answer, Call, Entry, History, Key, Operation, Outcome, Reason, Rng, SimDuration, Time, Value,
     };

@@ -6,8 +6,7 @@
 use std::sync::Arc;
 
 use serde::Deserialize;
-use sim_core::faults::TriggerCondition;
-use sim_core::types::describe::Shape;
+use sim_core::__private::{Shape, TriggerCondition};
 use sim_core::{ClockConfig, Describe as _, DiskConfig, Distribution, ProcessorConfig, SimDuration};
 
 use super::failures;

@@ -1,6 +1,6 @@
 //! Exports the candidates as scenario files and comparison files, with the requirements as their checks.
 
-use checks::metric::services::cost;
+use checks::__private::cost;
 
 use super::candidates::Design;
 use super::requirements::{LOST, MetricNames, OUTAGE, Subject, check, up_to};

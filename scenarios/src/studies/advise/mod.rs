@@ -11,12 +11,12 @@ mod audit;
 mod candidates;
 mod failures;
 mod files;
-pub mod requirements;
-pub mod requirements_file;
-pub mod result;
+pub(crate) mod requirements;
+pub(crate) mod requirements_file;
+pub(crate) mod result;
 mod runs;
 mod sites;
-pub mod summary;
+pub(crate) mod summary;
 mod traffic;
 mod verification;
 

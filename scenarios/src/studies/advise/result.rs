@@ -1,8 +1,7 @@
 //! The result of `squall advise`: each candidate's measurements, the cheapest candidate that meets all requirements,
 //! and the requirement changes that would alter the choice.
 
-use checks::metric::direction::Better;
-use checks::metric::services::cost;
+use checks::__private::{Better, cost};
 use sim_core::SimDuration;
 
 use super::requirements::{

@@ -6,11 +6,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use checks::__private::cost;
 use checks::Metrics;
-use checks::metric::services::cost;
-use sim_core::clients::script::Scripted;
-use sim_core::clients::workload::OperationKind;
-use sim_core::{ClientConfig, Entry, Load, SimDuration, Time, WorkloadConfig};
+use sim_core::__private::{ClientConfig, OperationKind, Scripted};
+use sim_core::{Entry, Load, SimDuration, Time, WorkloadConfig};
 
 use super::candidates::{Design, START, loaded};
 use super::requirements::{MetricNames, OUTAGE, SERVED, audited};

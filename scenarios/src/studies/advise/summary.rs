@@ -1,8 +1,8 @@
 //! Formats the result of `squall advise` as text and as JSON.
 
 use serde_json::{Value, json};
+use sim_core::__private::milliseconds;
 use sim_core::SimDuration;
-use sim_core::types::number::milliseconds;
 
 use super::requirements::Subject;
 use super::requirements_file::Consistency;

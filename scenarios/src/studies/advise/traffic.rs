@@ -4,10 +4,9 @@
 //! measure an outage precisely, and low enough to simulate minutes. So neither the advice nor its running time depends
 //! much on the required rates.
 
-use sim_core::clients::load::Arrivals;
-use sim_core::clients::retry::{Backoff, Jitter, RetryConfig};
-use sim_core::clients::workload::{KeyDistribution, OperationKind};
-use sim_core::{ClientConfig, Load, Rate, Routing, SimDuration, WorkloadConfig};
+use sim_core::__private::clients::RetryConfig;
+use sim_core::__private::{Arrivals, Backoff, ClientConfig, Jitter, KeyDistribution, OperationKind};
+use sim_core::{Load, Rate, Routing, SimDuration, WorkloadConfig};
 
 use super::candidates::START;
 use super::requirements_file::Requirements;

@@ -1,8 +1,7 @@
 //! Statistical analysis of a comparison's finished runs. [`super::summary`] turns the results into sentences.
 
+use checks::__private::{Better, Difference, holm};
 use checks::Summary;
-use checks::metric::direction::Better;
-use checks::stats::paired::{Difference, holm};
 use indexmap::IndexMap;
 
 pub use super::comparison::{Bound, Comparison, MetricComparison};

@@ -1,8 +1,7 @@
 //! The result of a comparison and its JSON encoding.
 
+use checks::__private::{Better, Difference, LEVEL};
 use checks::Summary;
-use checks::metric::direction::Better;
-use checks::stats::paired::{Difference, LEVEL};
 use indexmap::IndexMap;
 use serde_json::{Value, json};
 

@@ -5,12 +5,10 @@
 //! larger in one field and smaller in another is neither larger nor smaller. If the scenarios define prices, cost
 //! decides instead.
 
-use checks::metric::direction::Better;
-use checks::metric::services::cost;
+use checks::__private::{Better, cost};
 use serde_json::Value;
+use sim_core::__private::{Bandwidth, Member, Shape};
 use sim_core::Describe as _;
-use sim_core::types::describe::{Member, Shape};
-use sim_core::types::units::Bandwidth;
 
 use super::RunTable;
 use super::comparison::{Comparison, MetricComparison};

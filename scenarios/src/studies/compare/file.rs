@@ -6,7 +6,7 @@
 use std::path::Path;
 
 use serde::Deserialize;
-use sim_core::types::describe::Shape;
+use sim_core::__private::Shape;
 use sim_core::{Describe, Ratio};
 
 use super::grid::Source;

@@ -7,8 +7,7 @@
 
 use std::str::FromStr;
 
-use checks::metric::direction::{Better, better};
-use checks::stats::paired::Difference;
+use checks::__private::{Better, Difference, better};
 
 use super::comparison::Comparison;
 pub use super::gate_result::GateResult;

@@ -1,6 +1,6 @@
 //! The result of evaluating one regression gate for one candidate.
 
-use checks::stats::paired::Difference;
+use checks::__private::Difference;
 use serde_json::{Value, json};
 
 /// The result of evaluating one gate for one candidate.

@@ -11,8 +11,8 @@ mod analyze;
 #[cfg(test)]
 mod calibration;
 pub(crate) mod comparison;
-pub mod dominance;
-pub mod file;
+pub(crate) mod dominance;
+pub(crate) mod file;
 mod gate;
 pub(crate) mod gate_result;
 pub(crate) mod grid;
@@ -22,7 +22,7 @@ pub(crate) mod validate_metrics;
 
 use std::ops::Range;
 
-use checks::stats::paired::stein_sample_size;
+use checks::__private::stein_sample_size;
 
 use crate::campaigns::Campaign;
 use crate::campaigns::seeds::{SeedShard, Seeds};
@@ -31,7 +31,7 @@ use crate::format::validated::ValidScenario;
 use crate::studies::options::goal::Requirement;
 
 pub use crate::campaigns::{Candidate, RunKey, RunSummary, RunTable};
-pub use crate::studies::options::metric::{self, Metric};
+pub use crate::studies::options::metric::Metric;
 pub use crate::studies::options::vary::Vary;
 pub use comparison::{Comparison, MetricComparison};
 pub use gate::Gate;

@@ -1,9 +1,7 @@
 //! Summarizes a comparison in sentences: the result for each metric, any caveats, and a recommendation.
 
-use checks::metric::direction::Better;
-use checks::stats::paired::LEVEL;
-use checks::stats::permutation_test::sign_test;
-use sim_core::types::number::{mean_with_interval, ungrouped};
+use checks::__private::{Better, LEVEL, sign_test};
+use sim_core::__private::{mean_with_interval, ungrouped};
 
 use super::Plan;
 use super::comparison::{Bound, Comparison, MetricComparison, pairs};

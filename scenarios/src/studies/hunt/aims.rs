@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::faults::TriggerCondition;
+use sim_core::__private::TriggerCondition;
 use sim_core::{Rng, SimDuration};
 
 use super::draws::{Weighted, duration, one_of};

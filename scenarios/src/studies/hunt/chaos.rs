@@ -2,8 +2,8 @@
 //!
 //! A correct system must tolerate all of them, so none loses or corrupts synced data.
 
-use sim_core::faults::{PlannedFault, TriggerCondition};
-use sim_core::{Crash, Distribution, Fault, PartitionShape, Ratio, Rng, SimDuration, Target, Trigger};
+use sim_core::__private::{Fault, PlannedFault, TriggerCondition};
+use sim_core::{Crash, Distribution, PartitionShape, Ratio, Rng, SimDuration, Target, Trigger};
 
 use super::aims::Aims;
 use super::draws::{duration, log_uniform, one_of, rounded};

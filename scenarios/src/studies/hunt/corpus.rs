@@ -6,7 +6,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sim_core::{Record, Rng, SimDuration};
+use sim_core::__private::Record;
+use sim_core::{Rng, SimDuration};
 
 use super::coverage::{Coverage, Feature};
 use super::draws::Weighted;

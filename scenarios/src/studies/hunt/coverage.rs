@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
-use sim_core::records::fingerprint::content_hash;
+use sim_core::__private::content_hash;
 
 /// Hash of one coverage feature of a run.
 pub(super) type Feature = u64;

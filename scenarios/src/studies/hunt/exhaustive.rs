@@ -7,11 +7,8 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use sim_core::faults::PlannedFault;
-use sim_core::faults::intervention::Change;
-use sim_core::records::fingerprint::content_hash;
-use sim_core::records::recording::Recording;
-use sim_core::{Crash, Fault, SimDuration, Target, Time, Trigger};
+use sim_core::__private::{Change, Fault, PlannedFault, Recording, content_hash};
+use sim_core::{Crash, SimDuration, Target, Time, Trigger};
 
 use super::trial::{Trial, without_bulk};
 use super::{Hunt, HuntOptions, with_safety_checks};
@@ -266,7 +263,7 @@ mod tests {
 
     #[test]
     fn two_messages_of_one_instant_may_both_be_lost() {
-        let loaded = crate::load("raft/two-operations", &[]).expect("a scenario");
+        let loaded = crate::resolve::load("raft/two-operations", &[]).expect("a scenario");
         let trial = Trial::new(loaded.scenario, 1);
         let outcome = trial.run().expect("a run");
         let run = recorded(trial).expect("a recording");

@@ -1,6 +1,6 @@
 //! A hunt in progress: generates each run from what the earlier rounds have shown.
 
-use sim_core::faults::intervention::{Change, Entity};
+use sim_core::__private::{Change, Entity};
 use sim_core::{Rng, SimDuration};
 
 use super::aims::Aims;
@@ -187,7 +187,8 @@ mod tests {
     /// Moving the end of the run, adding faults and reseeding must all leave the run as it was up to the moment.
     #[test]
     fn a_continued_run_reaches_the_state_that_it_continues_from() {
-        let loaded = crate::load("raft/healthy", &["clients[0].load.rate=5/s".into()]).expect("a scenario");
+        let loaded =
+            crate::resolve::load("raft/healthy", &["clients[0].load.rate=5/s".into()]).expect("a scenario");
         let options = HuntOptions { by: None, seed: 1, keeps_settings: false, lists_runs: false };
         let mut hunter = Hunter::new(&loaded, options).expect("a hunt");
         for number in 0..6 {

@@ -10,14 +10,14 @@ mod chaos;
 mod corpus;
 mod coverage;
 mod draws;
-pub mod exhaustive;
+pub(crate) mod exhaustive;
 mod hunter;
 mod listed_run;
 mod load;
 mod pct;
 mod processes;
 mod settings;
-pub mod shard;
+pub(crate) mod shard;
 mod states;
 pub(crate) mod strategy;
 mod trial;
@@ -235,8 +235,7 @@ fn with_safety_checks(loaded: &ValidScenario) -> Result<Scenario, String> {
 #[must_use]
 pub fn judges(loaded: &ValidScenario, check: &str) -> bool {
     let is_safety = |spec: &CheckSpec| spec.name() == check && holds_under_any_faults(spec);
-    let is_of_program =
-        check == models::interface::external::CHECK && loaded.scenario.model.external().is_some();
+    let is_of_program = check == models::__private::CHECK && loaded.scenario.model.external().is_some();
     check == panics::CHECK || is_of_program || loaded.scenario.checks.iter().any(is_safety)
 }
 

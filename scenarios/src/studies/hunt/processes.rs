@@ -1,7 +1,7 @@
 //! Fits a hunt's faults to nodes that are processes: to the crashes that they must survive, and to the cost of a start.
 
-use sim_core::faults::{PlannedFault, TriggerCondition};
-use sim_core::{Crash, Distribution, Fault, Rng, SimDuration, Target, Trigger};
+use sim_core::__private::{Fault, PlannedFault, TriggerCondition};
+use sim_core::{Crash, Distribution, Rng, SimDuration, Target, Trigger};
 
 use super::draws::{duration, rounded};
 use crate::format::schema::Scenario;

@@ -1,7 +1,7 @@
 //! The settings that a hunt must keep, and those in which one of its runs differs from the original scenario.
 
 use serde::Serialize;
-use sim_core::faults::PlannedFault;
+use sim_core::__private::PlannedFault;
 use sim_core::{Describe, SimDuration, Trigger};
 
 use super::load::is_timed;

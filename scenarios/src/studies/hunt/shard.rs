@@ -101,7 +101,8 @@ mod tests {
     /// Merging shards read back from a log gives exactly the failures that the shards found.
     #[test]
     fn the_whole_has_every_failure_once() {
-        let loaded = crate::load("quorum/r1w1-stale", &["run.duration=2s".into()]).expect("a scenario");
+        let loaded =
+            crate::resolve::load("quorum/r1w1-stale", &["run.duration=2s".into()]).expect("a scenario");
         let round = |seed| {
             let found =
                 hunt(&loaded, None, seed, &AtomicBool::new(false), &mut |found: &Hunt| found.runs < ROUND);

@@ -11,12 +11,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
-use sim_core::nodes::dispatch::EngineNode;
-use sim_core::nodes::erased::AnyNode;
-use sim_core::nodes::{Effect, NodeInput};
-use sim_core::records::ProcessEvent;
-use sim_core::records::fingerprint::content_hash;
-use sim_core::{Fingerprint, Observer, Peer, Reply, SimDuration, SimEvent, Step, Time, Violation};
+use sim_core::__private::{
+    AnyNode, Effect, EngineNode, NodeInput, ProcessEvent, SimEvent, Step, content_hash,
+};
+use sim_core::{Fingerprint, Observer, Peer, Reply, SimDuration, Time, Violation};
 
 use super::coverage::Feature;
 

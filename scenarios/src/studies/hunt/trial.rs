@@ -1,6 +1,6 @@
 //! One run of a hunt.
 
-use sim_core::faults::PlannedFault;
+use sim_core::__private::PlannedFault;
 use sim_core::{Ratio, SimDuration};
 
 use super::coverage::Feature;

@@ -11,7 +11,7 @@
 //! longer trigger can be easier to recover from, for example if it opens a circuit breaker. If the system recovers from
 //! the longest trigger, the search therefore tries shorter ones too.
 
-pub mod setup;
+pub(crate) mod setup;
 pub(crate) mod size;
 mod stability_map;
 

@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use checks::metric::direction::{Better, better};
+use checks::__private::{Better, better};
 use serde::{Deserialize, Serialize};
 
 use super::parameter::{Unit, quantity};

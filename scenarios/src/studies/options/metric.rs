@@ -3,7 +3,7 @@
 use std::convert::Infallible;
 use std::str::FromStr;
 
-use checks::metric::direction::{Better, better};
+use checks::__private::{Better, better};
 
 /// A metric and the direction in which it improves. A `least:` or `most:` prefix overrides the built-in direction.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! Parsers for the options of commands and comparison files: fields to vary ([`vary`]), parameter ranges
 //! ([`parameter`]), metrics ([`metric`]), and objectives and bounds ([`goal`]).
 
-pub mod goal;
-pub mod metric;
-pub mod parameter;
-pub mod vary;
+pub(crate) mod goal;
+pub(crate) mod metric;
+pub(crate) mod parameter;
+pub(crate) mod vary;

@@ -2,7 +2,7 @@
 //!
 //! A variant adds no fault and changes no setting of the model, so a system that is safe passes every variant.
 
-use sim_core::faults::intervention::Change;
+use sim_core::__private::Change;
 use sim_core::{Distribution, Load, Rng, SimDuration, Target, Trigger};
 
 use crate::format::schema::Scenario;

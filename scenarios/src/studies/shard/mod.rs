@@ -5,8 +5,7 @@
 //! unfinished or mismatched shards are rejected.
 
 pub(crate) mod manifest;
-pub mod merge;
+pub(crate) mod merge;
 
-pub use crate::campaigns::seeds::SeedShard;
 pub use manifest::{MANIFEST, Manifest};
 pub use merge::{Merged, MergedResult, merge, merge_stopped};

@@ -3,10 +3,8 @@
 
 use std::ops::Range;
 
+use checks::__private::{Better, Difference, first_order, regression};
 use checks::Summary;
-use checks::metric::direction::Better;
-use checks::stats::paired::Difference;
-use checks::stats::sensitivity::{first_order, regression};
 use indexmap::IndexMap;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
@@ -82,7 +80,7 @@ const LEVELS_MAX: usize = 8;
 
 fn mean(known: &RunTable, seeds: &Range<u64>, candidate: usize, metric: &str) -> Option<f64> {
     let values = values(known, seeds, candidate, metric);
-    (!values.is_empty()).then(|| checks::stats::mean_variance(&values).0)
+    (!values.is_empty()).then(|| checks::__private::mean_variance(&values).0)
 }
 
 /// Returns a candidate's values of a metric, skipping seeds that lack it.

@@ -4,8 +4,8 @@
 //! are points, and each stratum is used once. Each parameter shuffles its strata with a random stream keyed by its
 //! path, so adding a parameter does not change the others' values.
 
+use sim_core::__private::content_hash;
 use sim_core::Rng;
-use sim_core::records::fingerprint::content_hash;
 
 use crate::campaigns::Candidate;
 use crate::format::error::ScenarioError;

@@ -6,7 +6,7 @@
 //! With successive halving (Karnin, Koren and Somekh 2013; Jamieson and Talwalkar 2016), every point first runs on a
 //! few seeds. The better half continues with twice as many seeds, until one point is left.
 
-pub mod analyze;
+pub(crate) mod analyze;
 pub(crate) mod design;
 
 use std::ops::Range;
@@ -22,7 +22,6 @@ use crate::studies::options::goal::{Objective, Requirement};
 use crate::studies::options::parameter::Parameter;
 use design::Point;
 
-pub use crate::studies::options::{goal, parameter};
 pub use analyze::Sweep;
 
 /// A sweep's options as the user gave them, in the form that a shard's manifest stores.

@@ -9,7 +9,7 @@
 mod compiled_link;
 mod counters;
 mod impairment;
-pub mod link;
+pub(crate) mod link;
 mod message_overrides;
 pub(crate) mod partition;
 pub(crate) mod topology;

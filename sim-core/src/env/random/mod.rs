@@ -11,7 +11,7 @@
 pub(crate) mod distribution;
 pub(crate) mod fast;
 mod normal;
-pub mod zipf;
+pub(crate) mod zipf;
 
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Infallible, Rng as _, SeedableRng, TryRng, utils};

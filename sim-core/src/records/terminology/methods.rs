@@ -11,7 +11,7 @@ pub(super) const METHOD: &str = "squall: method ";
 /// The names that a model declares for the method numbers of [`Call::Invoke`].
 ///
 /// ```
-/// use sim_core::records::terminology::MethodNames;
+/// use sim_core::__private::MethodNames;
 /// use sim_core::{Call, Operation, Value};
 ///
 /// let names = MethodNames::new(vec!["shop/checkout".into()]);

@@ -13,7 +13,7 @@ pub use roles::{EpochName, RoleClass, Roles};
 /// The meaning of a model's names.
 ///
 /// ```
-/// use sim_core::records::terminology::{EpochName, RoleClass, Terminology};
+/// use sim_core::{EpochName, RoleClass, Terminology};
 ///
 /// let terminology = Terminology::new()
 ///     .role("chief", RoleClass::Leader)

@@ -4,8 +4,7 @@ use std::time::Instant;
 
 use anyhow::{Context, Result, bail, ensure};
 
-use crate::testbed::Testbed;
-use crate::testbed::cpu;
+use crate::testbed::{Testbed, cpu};
 
 const BUGS_PROGRAM: &str = "nodes/python/bugs.py";
 const SEEDS_TO_FIND: u32 = 100;

@@ -10,8 +10,8 @@ mod effects;
 mod own_writes;
 mod versions;
 
-use sim_core::records::audit::{Contract, Fact, FactKind, Obligations, RecordedFact, Subject, request_id};
-use sim_core::{Call, Entry, Peer, Record, SimDuration, Time};
+use sim_core::__private::{Contract, Fact, FactKind, Obligations, Record, RecordedFact, Subject, request_id};
+use sim_core::{Call, Entry, Peer, SimDuration, Time};
 
 use crate::consistency::intern::Table;
 use crate::consistency::weak::agreement::healed;

@@ -3,9 +3,9 @@
 //! Nodes are numbered from 0, and edges carry a bit set of labels. Graphs are immutable and unweighted. No algorithm
 //! recurses, because a history can contain a chain of a million operations.
 
-pub mod components;
+pub(crate) mod components;
 mod paths;
-pub mod topological;
+pub(crate) mod topological;
 
 pub use components::{Components, components};
 pub use paths::{Searcher, shortest_cycle};

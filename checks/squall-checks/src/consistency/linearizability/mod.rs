@@ -8,7 +8,7 @@
 
 mod anomaly;
 mod dead_ends;
-pub mod decide;
+pub(crate) mod decide;
 mod explain;
 mod fast;
 mod hash;

@@ -18,7 +18,7 @@ use crate::verdict::{Verdict, Witness, nothing_to_check};
 /// ```
 /// use checks::Object;
 /// use sim_core::Answer;
-/// use sim_core::types::value::{Call, Value};
+/// use sim_core::{Call, Value};
 ///
 /// /// A machine that issues the tickets 1, 2, 3 …
 /// struct Tickets;

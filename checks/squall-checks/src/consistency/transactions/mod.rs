@@ -21,7 +21,7 @@ mod log;
 mod order;
 mod registers;
 mod rw_register;
-pub mod version_search;
+pub(crate) mod version_search;
 mod versions;
 
 use crate::histories::key_names::NamedHistory;

@@ -2,7 +2,8 @@
 //! [`super::convergence`] checks only reads. With overlapping read and write quorums (R + W > N), reads can agree even
 //! if replicas are never repaired.
 
-use sim_core::{Entry, Measure, Record, SimDuration, Time};
+use sim_core::__private::Record;
+use sim_core::{Entry, Measure, SimDuration, Time};
 
 use crate::verdict::{Verdict, Witness, nothing_to_check};
 
@@ -88,8 +89,8 @@ fn diverged(record: &Record, headline: String, at_end: Option<&Measure>) -> Verd
 
 #[cfg(test)]
 mod tests {
-    use sim_core::records::ConvergedInterval;
-    use sim_core::{Injection, Measure, Peer, Record, SimDuration, Time, Value};
+    use sim_core::__private::{ConvergedInterval, Injection, Record};
+    use sim_core::{Measure, Peer, SimDuration, Time, Value};
 
     use super::check;
     use crate::verdict::Verdict;

@@ -12,15 +12,15 @@
 //! For registers, written values must be unique, so that a value identifies its writer.
 
 mod accesses;
-pub mod agreement;
-pub mod convergence;
-pub mod durability;
+pub(crate) mod agreement;
+pub(crate) mod convergence;
+pub(crate) mod durability;
 mod elements;
-pub mod isolation;
-pub mod lost_update;
+pub(crate) mod isolation;
+pub(crate) mod lost_update;
 pub(crate) mod lost_writes;
 pub(crate) mod reads_from;
-pub mod sequential;
-pub mod sessions;
-pub mod staleness;
+pub(crate) mod sequential;
+pub(crate) mod sessions;
+pub(crate) mod staleness;
 mod version_order;

@@ -8,7 +8,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::{Call, Entry, History, Key, Record, SimDuration, Time, Value};
+use sim_core::__private::Record;
+use sim_core::{Call, Entry, History, Key, SimDuration, Time, Value};
 
 use crate::consistency::intern::Table;
 use crate::consistency::weak::agreement::healed;

@@ -10,7 +10,8 @@ use std::cell::OnceCell;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap, VecDeque};
 
-use sim_core::{Call, Entry, Record, SimDuration, Time};
+use sim_core::__private::Record;
+use sim_core::{Call, Entry, SimDuration, Time};
 
 use crate::metric::availability::in_flight::{InFlight, is_open};
 
@@ -335,7 +336,8 @@ impl<'t> Sweep<'t> {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::{Answer, Call, Entry, Operation, Outcome, Reason, Record, Time, Value};
+    use sim_core::__private::Record;
+    use sim_core::{Answer, Call, Entry, Operation, Outcome, Reason, Time, Value};
 
     use super::{InFlight, Success, Successes, Timeline};
 

@@ -1,6 +1,7 @@
 //! Operations that were still in flight when a run ended. They have neither succeeded nor failed.
 
-use sim_core::{Entry, Outcome, Reason, Record, SimDuration, Time};
+use sim_core::__private::Record;
+use sim_core::{Entry, Outcome, Reason, SimDuration, Time};
 
 /// The operations that the end of a run cut off while a reply was still likely.
 ///

@@ -3,9 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::records::ProcessEvent;
-use sim_core::records::terminology::Roles;
-use sim_core::{Peer, Record, RoleClass, SimDuration, StatusChange, Time};
+use sim_core::__private::{ProcessEvent, Record, Roles};
+use sim_core::{Peer, RoleClass, SimDuration, StatusChange, Time};
 
 use crate::metric::services::service_of;
 use crate::metric::{MetricDescriptor, Metrics};

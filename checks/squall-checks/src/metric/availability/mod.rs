@@ -2,15 +2,16 @@
 //!
 //! Submodules measure downtime, outages, recovery, leadership and operations in flight.
 
-pub mod downtime;
-pub mod in_flight;
+pub(crate) mod downtime;
+pub(crate) mod in_flight;
 pub(crate) mod leadership;
-pub mod outage;
+pub(crate) mod outage;
 pub(crate) mod recovery;
 
 use std::ops::Range;
 
-use sim_core::{Entry, Record, Time};
+use sim_core::__private::Record;
+use sim_core::{Entry, Time};
 
 use super::MetricDescriptor;
 use crate::metric::scan::HistoryScan;

@@ -1,7 +1,8 @@
 //! Outage and recovery metrics. Recovery time is measured from the start of each fault and from the end of the last
 //! fault.
 
-use sim_core::{Entry, Record, SimDuration, Time};
+use sim_core::__private::Record;
+use sim_core::{Entry, SimDuration, Time};
 
 use crate::metric::availability::downtime::{Downtime, Timeline};
 use crate::metric::availability::in_flight::InFlight;

@@ -16,9 +16,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::collections::FxIndexSet;
-use sim_core::records::ProcessEvent;
-use sim_core::{Measure, Record, Time};
+use sim_core::__private::{FxIndexSet, ProcessEvent, Record};
+use sim_core::{Measure, Time};
 
 use crate::metric::{MetricDescriptor, Metrics};
 
@@ -276,8 +275,8 @@ fn first_probe(record: &Record, node: i64, from: Time, until: Time) -> Option<Ti
 
 #[cfg(test)]
 mod tests {
-    use sim_core::records::{ProcessChange, ProcessEvent};
-    use sim_core::{Measure, Peer, Record, SimDuration, Time};
+    use sim_core::__private::{ProcessChange, ProcessEvent, Record};
+    use sim_core::{Measure, Peer, SimDuration, Time};
 
     use super::measure;
     use crate::metric::Metrics;

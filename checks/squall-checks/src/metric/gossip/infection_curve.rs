@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use sim_core::records::ProcessEvent;
-use sim_core::{Record, Time};
+use sim_core::__private::{ProcessEvent, Record};
+use sim_core::Time;
 
 use super::first_hearings;
 
@@ -78,7 +78,7 @@ fn deaths(record: &Record) -> Option<(Vec<u64>, usize)> {
         .filter(|change| matches!(change.life, ProcessEvent::Crashed | ProcessEvent::Halted))
     {
         let node = i64::from(death.node.raw());
-        let back = |change: &&sim_core::records::ProcessChange| {
+        let back = |change: &&sim_core::__private::ProcessChange| {
             change.node == death.node && change.at > death.at && change.life == ProcessEvent::Up
         };
         let until = record.lives.iter().find(back).map_or(Time::NEVER, |change| change.at);
@@ -92,8 +92,8 @@ fn deaths(record: &Record) -> Option<(Vec<u64>, usize)> {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::records::{ProcessChange, ProcessEvent};
-    use sim_core::{Measure, Peer, Record, Time};
+    use sim_core::__private::{ProcessChange, ProcessEvent, Record};
+    use sim_core::{Measure, Peer, Time};
 
     use super::{Curve, SpreadKind};
 

@@ -5,13 +5,13 @@
 //! forgets a rumor in a crash and hears it again counts only the first time. Gossip averaging (Kempe, Dobra & Gehrke,
 //! FOCS'03, §2) is tracked by `error_ppb` and `settled` (recorded when a node enters or leaves the tolerance).
 
-pub mod detection;
-pub mod infection_curve;
+pub(crate) mod detection;
+pub(crate) mod infection_curve;
 
 use std::collections::BTreeMap;
 
-use sim_core::collections::FxIndexSet;
-use sim_core::{Measure, Peer, Record, Time};
+use sim_core::__private::{FxIndexSet, Record};
+use sim_core::{Measure, Peer, Time};
 
 use super::MetricDescriptor;
 use crate::metric::Metrics;

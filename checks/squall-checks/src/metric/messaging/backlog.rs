@@ -3,7 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use sim_core::{Measure, Peer, Record};
+use sim_core::__private::Record;
+use sim_core::{Measure, Peer};
 
 use crate::metric::{MetricDescriptor, Metrics};
 

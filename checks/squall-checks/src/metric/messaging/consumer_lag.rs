@@ -1,7 +1,8 @@
 //! Consumer-group metrics: the time from publishing a record until a group has processed it, consumer lag, and
 //! duplicate or unhandled records.
 
-use sim_core::{Entry, Record, Time};
+use sim_core::__private::Record;
+use sim_core::{Entry, Time};
 
 use crate::consistency::workloads::consumed::{self, EffectsByAppend};
 use crate::metric::{MetricDescriptor, Metrics};

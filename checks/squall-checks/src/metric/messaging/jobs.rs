@@ -1,7 +1,8 @@
 //! Job metrics that compare three ways to hand off work: a record for the consumers of a log, a task for the workers of
 //! a queue, and a synchronous call to a service.
 
-use sim_core::{Call, Entry, Record, Time, Value};
+use sim_core::__private::Record;
+use sim_core::{Call, Entry, Time, Value};
 
 use crate::consistency::intern::Table;
 use crate::consistency::workloads::effects::call_value;
@@ -84,8 +85,9 @@ pub(crate) fn measure(record: &Record, in_flight: InFlight, metrics: &mut Metric
 
 #[cfg(test)]
 mod tests {
+    use sim_core::__private::Record;
     use sim_core::{
-        Answer, Call, Entry, Measure, Operation, Outcome, Peer, Reason, Record, SimDuration, Time, Value,
+        Answer, Call, Entry, Measure, Operation, Outcome, Peer, Reason, SimDuration, Time, Value,
     };
 
     use super::measure;

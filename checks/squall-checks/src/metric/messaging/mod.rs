@@ -1,8 +1,8 @@
 //! Metrics of logs and queues: end-to-end delay, consumer lag and backlog.
 
-pub mod backlog;
+pub(crate) mod backlog;
 pub(crate) mod consumer_lag;
 pub(crate) mod jobs;
-pub mod progress;
+pub(crate) mod progress;
 pub(crate) mod subscriptions;
 pub(crate) mod tasks;

@@ -2,7 +2,8 @@
 //!
 //! A subscription is one of a topic in a service graph, a consumer group of a log, or the workers of a task queue.
 
-use sim_core::{Call, Measure, Record, SimDuration, Time, Value};
+use sim_core::__private::Record;
+use sim_core::{Call, Measure, SimDuration, Time, Value};
 
 use crate::consistency::intern::Table;
 use crate::consistency::workloads::consumed;

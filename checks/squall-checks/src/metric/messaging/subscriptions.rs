@@ -1,7 +1,7 @@
 //! Metrics of the subscriptions in a service graph, under the names of a consumer group's metrics. The group is
 //! `topic/subscription`.
 
-use sim_core::Record;
+use sim_core::__private::Record;
 
 use crate::metric::Metrics;
 use crate::stats::summary::select_percentiles;

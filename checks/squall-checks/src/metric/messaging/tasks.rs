@@ -2,7 +2,8 @@
 //!
 //! Nodes record the value of each task when its result is written, and the time that they worked on it.
 
-use sim_core::{Call, Measure, Record, Time, Value};
+use sim_core::__private::Record;
+use sim_core::{Call, Measure, Time, Value};
 
 use crate::consistency::intern::Table;
 use crate::metric::{MetricDescriptor, Metrics};
@@ -103,9 +104,8 @@ fn task_latencies(record: &Record, done: &[Measure]) -> Vec<u64> {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::{
-        Answer, Call, Entry, Measure, Operation, Outcome, Peer, Record, SimDuration, Time, Value,
-    };
+    use sim_core::__private::Record;
+    use sim_core::{Answer, Call, Entry, Measure, Operation, Outcome, Peer, SimDuration, Time, Value};
 
     use super::measure;
     use crate::metric::Metrics;

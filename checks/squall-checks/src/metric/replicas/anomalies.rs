@@ -7,7 +7,8 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::{Call, Entry, Injection, Key, Record, SimDuration, Time, Value};
+use sim_core::__private::{Injection, Record};
+use sim_core::{Call, Entry, Key, SimDuration, Time, Value};
 
 use super::lost_writes::stored;
 use crate::consistency::intern::Table;
@@ -192,9 +193,9 @@ fn check_session_reads(entries: &[Entry], source: &impl Fn(&Entry) -> Option<Ver
 
 #[cfg(test)]
 mod tests {
-    use sim_core::records::ConvergedInterval;
+    use sim_core::__private::{ConvergedInterval, Record};
     use sim_core::{
-        Answer, Call, Entry, Key, Operation, Outcome, Peer, Record, SimDuration, StatusChange, Time, Value,
+        Answer, Call, Entry, Key, Operation, Outcome, Peer, SimDuration, StatusChange, Time, Value,
     };
 
     use super::{longest_loss, measure};

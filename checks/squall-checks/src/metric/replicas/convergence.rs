@@ -1,7 +1,8 @@
 //! Convergence metrics: how long replicas differed after the last write and the last fault, measured from client reads
 //! and from sampled replica states.
 
-use sim_core::{Call, Entry, Record, SimDuration, Time};
+use sim_core::__private::Record;
+use sim_core::{Call, Entry, SimDuration, Time};
 
 use crate::consistency::intern::Keys;
 use crate::consistency::weak::agreement;

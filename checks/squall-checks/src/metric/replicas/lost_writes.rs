@@ -3,7 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use sim_core::{Entry, Measure, Peer, Record, SimDuration, Time};
+use sim_core::__private::Record;
+use sim_core::{Entry, Measure, Peer, SimDuration, Time};
 
 use crate::consistency::intern::Table;
 
@@ -50,7 +51,8 @@ pub(crate) fn stored(record: &Record) -> Option<Vec<(Time, Time)>> {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::{Answer, Call, Entry, Operation, Outcome, Reason, Record, SimDuration, Time, Value};
+    use sim_core::__private::Record;
+    use sim_core::{Answer, Call, Entry, Operation, Outcome, Reason, SimDuration, Time, Value};
 
     use super::{acknowledged, store, store_missing, stored};
     use crate::consistency::weak::durability::check_run;

@@ -2,6 +2,6 @@
 
 pub(crate) mod anomalies;
 pub(crate) mod convergence;
-pub mod lost_writes;
+pub(crate) mod lost_writes;
 pub(crate) mod staleness;
 pub(crate) mod visibility;

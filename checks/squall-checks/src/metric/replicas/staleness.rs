@@ -2,7 +2,8 @@
 //!
 //! They require registers with unique written values. Other histories do not reveal the age of a read.
 
-use sim_core::{Call, Entry, Key, Record, SimDuration, Value};
+use sim_core::__private::Record;
+use sim_core::{Call, Entry, Key, SimDuration, Value};
 
 use crate::consistency::intern::Table;
 use crate::consistency::weak::staleness::{self, Age};

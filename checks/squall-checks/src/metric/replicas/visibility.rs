@@ -1,7 +1,7 @@
 //! Metrics for t-visibility in Probabilistically Bounded Staleness (Bailis et al., VLDB'12, §3.3): how long after a
 //! write's acknowledgement a read must start to be sure to see it. Nodes record this delay for each write.
 
-use sim_core::Record;
+use sim_core::__private::Record;
 
 use crate::metric::{MetricDescriptor, Metrics};
 use crate::stats::summary::percentile;
@@ -43,7 +43,8 @@ pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::{Measure, Peer, Record, Time};
+    use sim_core::__private::Record;
+    use sim_core::{Measure, Peer, Time};
 
     use super::measure;
     use crate::metric::Metrics;

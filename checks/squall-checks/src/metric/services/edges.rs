@@ -1,8 +1,8 @@
 //! Per-edge and per-service metrics of a service graph. They are computed from counters that nodes record for each time
 //! window: `calls a→b`, `attempts a→b`, `failures a→b`, `lesser a→b` (degraded replies), `requests` and `errors`.
 
-use sim_core::collections::FxIndexMap;
-use sim_core::{Peer, Record};
+use sim_core::__private::{FxIndexMap, Record};
+use sim_core::Peer;
 
 use crate::metric::services::instance::service_of;
 use crate::metric::{MetricDescriptor, Metrics};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::records::terminology::MethodNames;
-use sim_core::{Call, Entry, Record, Value};
+use sim_core::__private::{MethodNames, Record};
+use sim_core::{Call, Entry, Value};
 
 use crate::metric::availability::in_flight::InFlight;
 use crate::metric::{MetricDescriptor, Metrics, latency, share_ok};

@@ -7,17 +7,18 @@
 //! `hosts open a→b`. Per-window percentiles cannot be combined, so the summary has those of the median window and the
 //! worst window. [`tables`] exports the data as CSV.
 
-pub mod cost;
-pub mod edges;
+pub(crate) mod cost;
+pub(crate) mod edges;
 pub(super) mod entry_points;
 mod instance;
-pub mod resources;
-pub mod tables;
+pub(crate) mod resources;
+pub(crate) mod tables;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::{IndexMap, IndexSet};
-use sim_core::{Measure, Peer, Record, Time};
+use sim_core::__private::Record;
+use sim_core::{Measure, Peer, Time};
 
 use crate::metric::critical_path;
 pub use instance::service_of;
@@ -236,8 +237,8 @@ fn mean_and_max(list: &[Measure]) -> Option<(f64, i64)> {
 
 #[cfg(test)]
 pub(crate) mod tests {
-    use sim_core::records::NodeInfo;
-    use sim_core::{Measure, Peer, Record, Time};
+    use sim_core::__private::{NodeInfo, Record};
+    use sim_core::{Measure, Peer, Time};
 
     use super::{graph_stats, served_until};
 

@@ -6,7 +6,8 @@
 use std::collections::BTreeMap;
 
 use indexmap::IndexSet;
-use sim_core::{Peer, Record, Time};
+use sim_core::__private::Record;
+use sim_core::{Peer, Time};
 
 use super::{measures_named, service_of, window};
 

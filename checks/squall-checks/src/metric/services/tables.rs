@@ -5,7 +5,8 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use sim_core::{Outcome, Peer, Record, Time};
+use sim_core::__private::Record;
+use sim_core::{Outcome, Peer, Time};
 
 use super::{EDGE_PREFIXES, SERVICE_MEASURES, edges, measures_named, service_of};
 use crate::metric::critical_path;

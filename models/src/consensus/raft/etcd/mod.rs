@@ -22,7 +22,8 @@ mod writes;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use sim_core::{Call, Involved, Node, NodeGroup, Observer, Peer, Step, Terminology, Violation};
+use sim_core::__private::Step;
+use sim_core::{Call, Involved, Node, NodeGroup, Observer, Peer, Terminology, Violation};
 
 pub use config::Etcd;
 use node::{Member, MemberConfig};

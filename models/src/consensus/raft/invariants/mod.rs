@@ -11,7 +11,8 @@ mod seen_entries;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
-use sim_core::{Involved, Observer, Peer, Step, Time, Violation};
+use sim_core::__private::Step;
+use sim_core::{Involved, Observer, Peer, Time, Violation};
 
 use super::log::entry::{Index, Payload, Position, Term};
 use super::node::{RaftNode, Role};

@@ -6,7 +6,7 @@ mod facts;
 use std::fmt::Write as _;
 
 use serde_json::{Value, json};
-use sim_core::records::recording::StateSnapshot;
+use sim_core::__private::StateSnapshot;
 use sim_core::{LogEntry, Peer};
 
 use super::log::Log;

@@ -4,7 +4,8 @@ use std::fmt;
 
 use sim_core::Peer;
 
-use crate::consensus::zab::{self, message::Candidate};
+use crate::consensus::zab::message::Candidate;
+use crate::consensus::zab::{self};
 
 /// A packet on the election port or on a connection between a follower and the leader.
 #[derive(Clone, PartialEq, Hash)]

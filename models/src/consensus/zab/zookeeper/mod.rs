@@ -11,7 +11,8 @@ mod quorum;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use sim_core::{Call, Involved, Node, NodeGroup, Observer, Peer, Step, Terminology, Violation};
+use sim_core::__private::Step;
+use sim_core::{Call, Involved, Node, NodeGroup, Observer, Peer, Terminology, Violation};
 
 use super::{NodeConfig, Zab};
 use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, compile_here};

@@ -3,7 +3,8 @@
 
 use std::collections::VecDeque;
 
-use sim_core::{NodeHarness, Peer, Rng, SyncId, SyncResult};
+use sim_core::__private::NodeHarness;
+use sim_core::{Peer, Rng, SyncId, SyncResult};
 
 use super::{Script, Text, sync_of};
 use crate::kit::wal::{Lsn, Recovery, Wal, frame};

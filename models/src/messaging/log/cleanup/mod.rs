@@ -10,7 +10,7 @@
 //! (`TopicConfig`); KIP-534 on when tombstones are removed.
 
 mod cleaner;
-pub mod config;
+pub(crate) mod config;
 mod segments;
 
 pub(super) use segments::compact;

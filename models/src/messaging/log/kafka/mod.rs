@@ -6,7 +6,8 @@ mod hosted;
 mod node;
 mod validate;
 
-use sim_core::{Call, ClientConfig, NodeGroup, Peer, SimDuration, Terminology, Time};
+use sim_core::__private::ClientConfig;
+use sim_core::{Call, NodeGroup, Peer, SimDuration, Terminology, Time};
 
 use super::groups::config::{Commit, ConsumerGroup};
 use super::options::{Backoff, Options};

@@ -5,8 +5,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use sim_core::nodes::Effect;
-use sim_core::records::recording::StateSnapshot;
+use sim_core::__private::{Effect, StateSnapshot};
 use sim_core::{Node, PayloadItem, Peer, Reply, Request, RequestId, SimDuration, SyncId, SyncResult, Value};
 
 use super::QueueNode;

@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use sim_core::nodes::Effect;
-use sim_core::records::recording::StateSnapshot;
+use sim_core::__private::{Effect, StateSnapshot};
 use sim_core::{
     Call, Context, Key, Node, Operation, PayloadItem, Peer, Reply, Request, RequestId, SimDuration, SyncId,
     SyncResult, Value,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim_core::nodes::Effect;
+use sim_core::__private::Effect;
 use sim_core::{Call, Node, Peer, Request, SimDuration, SyncId, SyncResult};
 
 use super::NodeConfig;

@@ -1,6 +1,6 @@
 //! Messages and timers of the RabbitMQ preset.
 
-use sim_core::nodes::Effect;
+use sim_core::__private::Effect;
 use sim_core::{Context, PayloadItem, Value};
 
 use super::fifo::{ChannelId, Command, Event, Operation};

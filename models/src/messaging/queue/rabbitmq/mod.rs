@@ -27,11 +27,8 @@ mod view;
 
 use std::sync::Arc;
 
-use sim_core::clients::workload::OperationKind;
-use sim_core::nodes::node_enum;
-use sim_core::{
-    Call, ClientConfig, Distribution, NodeGroup, Peer, Reply, Request, Routing, SimDuration, Terminology,
-};
+use sim_core::__private::{ClientConfig, OperationKind, node_enum};
+use sim_core::{Call, Distribution, NodeGroup, Peer, Reply, Request, Routing, SimDuration, Terminology};
 
 use crate::consensus::raft::{self, Raft, RaftConfig};
 use crate::interface::{Cluster, Knob, Model, NodeState, StateView, Vocabulary, compile_here};

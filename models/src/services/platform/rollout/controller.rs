@@ -6,7 +6,7 @@
 
 use std::cmp::Reverse;
 
-use sim_core::records::recording::StateSnapshot;
+use sim_core::__private::StateSnapshot;
 use sim_core::{Peer, SimDuration, Time};
 
 use super::config::Strategy;

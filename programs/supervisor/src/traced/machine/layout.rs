@@ -1,12 +1,11 @@
 //! The real folders behind a machine's writable folders, and its own files in `/etc`.
 
 use std::collections::BTreeSet;
-use std::fs;
-use std::io;
 use std::net::Ipv4Addr;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use crate::traced::calls::FOLDER;
 

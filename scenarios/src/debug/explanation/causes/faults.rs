@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use sim_core::faults::intervention::Change;
-use sim_core::{Fault, Time};
+use sim_core::__private::{Change, Fault};
+use sim_core::Time;
 
 use super::CURED;
 use crate::debug::explanation::draft::{Rank, Source};

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::Fault;
-use sim_core::env::network::DropReason;
+use sim_core::__private::{DropReason, Fault};
 
 use super::CURED;
 use super::faults::FaultTests;

@@ -1,7 +1,7 @@
 //! The facts that a node handled a message twice, or after one that was sent later.
 
-use sim_core::faults::intervention::Change;
-use sim_core::{Fault, Ratio, SimDuration, Time};
+use sim_core::__private::{Change, Fault};
+use sim_core::{Ratio, SimDuration, Time};
 
 use super::CURED;
 use crate::debug::explanation::explainer::Explainer;

@@ -1,8 +1,7 @@
 //! The facts that a write did not reach the nodes that a read relied on, and that a node answered without the others.
 
+use sim_core::__private::{ProcessEvent, counted};
 use sim_core::SimDuration;
-use sim_core::records::ProcessEvent;
-use sim_core::types::number::counted;
 
 use super::faults::FaultTests;
 use super::messages::delivery;

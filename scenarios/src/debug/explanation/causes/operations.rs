@@ -1,6 +1,6 @@
 //! Facts about the subject's operations: a request that was executed twice, clocks that disagree, and concurrent writes.
 
-use sim_core::types::number::duration;
+use sim_core::__private::duration;
 use sim_core::{ClockConfig, Time};
 
 use super::proof;

@@ -1,7 +1,6 @@
 //! The fact that a node acted after a pause, on what it knew before.
 
-use sim_core::Fault;
-use sim_core::records::ProcessEvent;
+use sim_core::__private::{Fault, ProcessEvent};
 
 use super::CURED;
 use super::faults::FaultTests;

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::records::ProcessEvent;
-use sim_core::{Crash, Fault, Time};
+use sim_core::__private::{Fault, ProcessEvent};
+use sim_core::{Crash, Time};
 
 use super::faults::FaultTests;
 use super::{CURED, proof, question_of};

@@ -1,7 +1,7 @@
 //! The fact that a node crashed before a write was durable, after it had answered the message that caused the write.
 
-use sim_core::records::ProcessEvent;
-use sim_core::{Crash, Fault, SyncResult};
+use sim_core::__private::{Fault, ProcessEvent};
+use sim_core::{Crash, SyncResult};
 
 use super::{proof, question_of};
 use crate::debug::explanation::explainer::Explainer;

@@ -1,7 +1,6 @@
 //! Adds the steps that need the classes of roles: elections, and nodes that hold an exclusive role at the same time.
 
-use sim_core::records::ProcessEvent;
-use sim_core::types::number::duration;
+use sim_core::__private::{ProcessEvent, duration};
 use sim_core::{SimDuration, Terminology, Time};
 
 use crate::debug::explanation::draft::{Rank, Source};

@@ -5,10 +5,8 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use models::StateView;
-use sim_core::nodes::Effect;
-use sim_core::nodes::erased::AnyNode;
-use sim_core::records::recording::{Field, StateSnapshot};
-use sim_core::{Observer, PayloadItem, Record, Step, Value, Violation};
+use sim_core::__private::{AnyNode, Effect, Field, Record, StateSnapshot, Step};
+use sim_core::{Observer, PayloadItem, Value, Violation};
 
 use crate::debug::explanation::index::{Event, Line, last_step};
 use crate::debug::explanation::steps;

@@ -4,20 +4,11 @@ use std::cell::RefCell;
 use std::ops::ControlFlow;
 
 use models::StateView;
-use sim_core::collections::{FxIndexMap, FxIndexSet};
-use sim_core::engine::observer::{CausalLink, stop};
-use sim_core::nodes::dispatch::EngineNode;
-use sim_core::nodes::erased::{AnyMessage, AnyNode, AnyTimer};
-use sim_core::nodes::{Effect, NodeInput};
-use sim_core::records::ProcessEvent;
-use sim_core::records::audit::request_id;
-use sim_core::records::debug_format::humanize;
-use sim_core::records::recording::StateSnapshot;
-use sim_core::records::trace::TraceLine;
-use sim_core::{
-    Entry, Fingerprint, Injection, Observer, PayloadItem, Peer, Record, RequestId, SimEvent, Step, Time,
-    Value, Violation,
+use sim_core::__private::{
+    AnyMessage, AnyNode, AnyTimer, CausalLink, Effect, EngineNode, FxIndexMap, FxIndexSet, Injection,
+    NodeInput, ProcessEvent, Record, SimEvent, StateSnapshot, Step, TraceLine, humanize, request_id, stop,
 };
+use sim_core::{Entry, Fingerprint, Observer, PayloadItem, Peer, RequestId, Time, Value, Violation};
 
 use super::log::{Cargo, Event, Log, NONE, What};
 use super::subject::Subject;

@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
-use sim_core::types::number::{counted, short};
-use sim_core::{Crash, Fault, Injection, SimDuration, Time};
+use sim_core::__private::{Fault, Injection, counted, short};
+use sim_core::{Crash, SimDuration, Time};
 
 use super::log::{Tally, What};
 use super::story::{Part, Story, span};

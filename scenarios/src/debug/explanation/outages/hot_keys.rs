@@ -1,7 +1,7 @@
 //! Tells whether only the operations on a few keys fail, and which interrupted operation used such a key before.
 
+use sim_core::__private::whole;
 use sim_core::Key;
-use sim_core::types::number::whole;
 
 use super::log::What;
 use super::story::{Part, Story};

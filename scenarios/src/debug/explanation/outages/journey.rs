@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use checks::verdict::Verdict;
-use sim_core::records::audit::FactKind;
+use sim_core::__private::FactKind;
 use sim_core::{Time, Value};
 
 use super::log::{Cargo, What};
@@ -128,7 +128,7 @@ impl Story<'_> {
         let entries = &self.log.record.history.entries;
         let writer = |read: &usize| {
             let Some(Value::List(items)) = entries[*read].value() else { return None };
-            let mut seen = sim_core::collections::FxIndexSet::default();
+            let mut seen = sim_core::__private::FxIndexSet::default();
             let duplicate = items.iter().find(|item| !seen.insert((*item).clone()))?;
             entries.iter().position(|entry| entry.operation.call.value() == Some(duplicate))
         };

@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use sim_core::records::terminology::Roles;
-use sim_core::types::number::{counted, whole};
+use sim_core::__private::{Roles, counted, whole};
 use sim_core::{Peer, RoleClass};
 
 use super::log::{Event, What, largest};

@@ -3,11 +3,8 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use sim_core::collections::{FxIndexMap, FxIndexSet};
-use sim_core::env::network::DropReason;
-use sim_core::records::recording::StateSnapshot;
-use sim_core::records::trace::TraceLine;
-use sim_core::{Peer, Record, RoleClass, Terminology, Time, Value};
+use sim_core::__private::{DropReason, FxIndexMap, FxIndexSet, Record, StateSnapshot, TraceLine};
+use sim_core::{Peer, RoleClass, Terminology, Time, Value};
 
 /// Stands for no position in [`Event::cause`] and [`Event::result`].
 pub(super) const NONE: u32 = u32::MAX;
@@ -238,7 +235,7 @@ impl Log<'_> {
 
     /// Returns whether a node's process is down at a time.
     pub(super) fn is_down(&self, node: Peer, at: Time) -> bool {
-        use sim_core::records::ProcessEvent::{Crashed, Halted};
+        use sim_core::__private::ProcessEvent::{Crashed, Halted};
         let last = self.record.lives.iter().rfind(|change| change.node == node && change.at <= at);
         last.is_some_and(|change| matches!(change.life, Crashed | Halted))
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_core::types::number::counted;
+use sim_core::__private::counted;
 use sim_core::{Peer, Time};
 
 use super::journey::Journey;

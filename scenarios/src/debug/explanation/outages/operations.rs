@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use sim_core::__private::counted;
 use sim_core::Time;
-use sim_core::types::number::counted;
 
 use super::log::{Event, Tally, TallyKey, What, largest};
 use super::repetition::Known;

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use checks::metric::IDENTITIES;
-use sim_core::types::number::{counted, whole};
+use checks::__private::IDENTITIES;
+use sim_core::__private::{counted, whole};
 use sim_core::{Measure, Peer, SimDuration, Time};
 
 use super::log::{Event, Tally, What, largest};

@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use sim_core::records::recording::{Field, StateSnapshot};
-use sim_core::types::number::{counted, whole};
+use sim_core::__private::{Field, StateSnapshot, counted, whole};
 use sim_core::{Peer, SimDuration, Time};
 
 use super::log::{What, largest};

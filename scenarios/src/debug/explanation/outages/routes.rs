@@ -1,6 +1,6 @@
 //! Counts how often each value takes each hop, so that one value's way can be compared with that of the others.
 
-use sim_core::collections::FxIndexMap;
+use sim_core::__private::FxIndexMap;
 
 use super::log::{Cargo, Log, TallyKey, median};
 

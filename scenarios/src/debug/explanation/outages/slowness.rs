@@ -1,6 +1,6 @@
 //! Tells where slow operations, and the slow work for a value, spend their time.
 
-use sim_core::types::number::{counted, whole};
+use sim_core::__private::{counted, whole};
 use sim_core::{Peer, SimDuration, Time};
 
 use super::journey::Journey;

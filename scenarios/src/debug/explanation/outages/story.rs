@@ -2,9 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_core::env::network::DropReason;
-use sim_core::records::terminology::MethodNames;
-use sim_core::types::number::{duration, whole};
+use sim_core::__private::{DropReason, MethodNames, duration, whole};
 use sim_core::{Peer, SimDuration, Time};
 
 use super::log::{Log, Tally, What};

@@ -1,10 +1,9 @@
 //! Decides from a failed check and the run's record what a story is about.
 
-use checks::metric::availability::in_flight::InFlight;
+use checks::__private::InFlight;
 use checks::verdict::{Verdict, Witness};
-use sim_core::records::audit::request_id;
-use sim_core::records::terminology::Roles;
-use sim_core::{Entry, Key, Measure, Peer, Record, SimDuration, Time, Value};
+use sim_core::__private::{Record, Roles, request_id};
+use sim_core::{Entry, Key, Measure, Peer, SimDuration, Time, Value};
 
 use crate::format::run_checks::{CheckResult, phases};
 use crate::format::schema::{CheckSpec, Scenario};
@@ -199,7 +198,7 @@ fn slow(record: &Record, bound: SimDuration) -> Symptom {
 
 /// Returns the operation whose work ended longest after it began.
 fn slowest_work(record: &Record) -> Option<usize> {
-    let mut done = sim_core::collections::FxIndexMap::default();
+    let mut done = sim_core::__private::FxIndexMap::default();
     for sample in DONE.iter().flat_map(|name| samples(record, name)) {
         done.entry(sample.value.cast_unsigned()).or_insert(sample.at);
     }
@@ -230,7 +229,7 @@ pub(super) fn samples<'r>(record: &'r Record, measure: &str) -> &'r [Measure] {
 pub(super) fn value_of(scenario: &Scenario, record: &Record, index: usize) -> Option<Value> {
     let entries = &record.history.entries;
     if scenario.model.get().constants().values {
-        return checks::consistency::workloads::effects::call_value(&entries[index].operation.call).cloned();
+        return checks::__private::call_value(&entries[index].operation.call).cloned();
     }
     let serial = entries[..=index].iter().filter(|entry| entry.process == entries[index].process).count();
     Some(Value::Int(request_id(entries[index].process, serial as u32).cast_signed()))

@@ -1,6 +1,6 @@
 //! Tells whether the node that takes over from a leader has a value that this leader had.
 
-use sim_core::records::recording::Field;
+use sim_core::__private::Field;
 
 use super::journey::Journey;
 use super::log::{Event, What};

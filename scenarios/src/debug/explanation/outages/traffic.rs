@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use sim_core::env::network::DropReason;
-use sim_core::types::number::{counted, whole};
+use sim_core::__private::{DropReason, counted, whole};
 use sim_core::{Peer, SimDuration};
 
 use super::log::{Tally, What, largest, median};

@@ -1,7 +1,8 @@
 //! Divides a run into intervals, and reduces events and samples to one value per interval.
 
-use checks::metric::services::window;
-use sim_core::{Record, SimDuration, Time};
+use checks::__private::window;
+use sim_core::__private::Record;
+use sim_core::{SimDuration, Time};
 
 use super::{Values, max};
 
@@ -126,7 +127,8 @@ impl Grid {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::{Record, SimDuration, Time};
+    use sim_core::__private::Record;
+    use sim_core::{SimDuration, Time};
 
     use super::Grid;
 

@@ -3,11 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use checks::metric::gossip::detection::suspicions;
-use checks::metric::gossip::{HEARD, first_hearings};
-use checks::metric::services::measures_named;
-use sim_core::records::ProcessEvent;
-use sim_core::{Peer, Record, Time};
+use checks::__private::{HEARD, first_hearings, measures_named, suspicions};
+use sim_core::__private::{ProcessEvent, Record};
+use sim_core::{Peer, Time};
 
 use super::{Curves, Grid};
 

@@ -1,9 +1,9 @@
 //! Curves of the clients' operations: rates by outcome, latency percentiles and stale reads.
 
-use checks::consistency::weak::staleness;
-use checks::metric::availability::in_flight::InFlight;
-use checks::stats::summary::percentile;
-use sim_core::{Call, Entry, Outcome, Reason, Record, Time, Value};
+use checks::__private::summary::percentile;
+use checks::__private::{InFlight, staleness};
+use sim_core::__private::Record;
+use sim_core::{Call, Entry, Outcome, Reason, Time, Value};
 
 use super::{Curves, Grid, Values, mean};
 

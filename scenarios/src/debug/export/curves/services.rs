@@ -3,10 +3,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use checks::metric::services::resources::resources;
-use checks::metric::services::{edges, measures_named, service_of, window};
+use checks::__private::{edges, measures_named, resources, service_of, window};
 use indexmap::IndexSet;
-use sim_core::{Measure, Peer, Record, Time};
+use sim_core::__private::Record;
+use sim_core::{Measure, Peer, Time};
 
 use super::{Curves, Grid, Values, max, mean};
 

@@ -4,7 +4,8 @@
 mod of_plan;
 mod of_timeline;
 
-use sim_core::{Fault, PartitionShape, Ratio, Rng, SimDuration};
+use sim_core::__private::Fault;
+use sim_core::{PartitionShape, Ratio, Rng, SimDuration};
 
 pub(super) use of_plan::edit_plan;
 pub(super) use of_timeline::TimelineEditor;

@@ -9,7 +9,7 @@ pub(crate) mod write;
 #[cfg(not(target_arch = "wasm32"))]
 mod yaml;
 
-use sim_core::types::describe::{Member, Shape};
+use sim_core::__private::{Member, Shape};
 
 use crate::format::syntax::error::ParseError;
 use crate::format::syntax::tree::Node;

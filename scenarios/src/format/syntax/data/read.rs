@@ -1,7 +1,7 @@
 //! Turns plain data into the tree of a typed value. Leaves unknown names and wrong values to the deserializer, so that
 //! all notations have the same errors.
 
-use sim_core::types::describe::{Member, Shape};
+use sim_core::__private::{Member, Shape};
 
 use super::{has_fields, variant};
 use crate::format::syntax::error::ParseError;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Serialize, Serializer};
 use serde_json::Value;
-use sim_core::types::describe::Shape;
+use sim_core::__private::Shape;
 
 use super::{has_fields, variant};
 use crate::format::syntax::de::parse_integer;

@@ -4,8 +4,9 @@ use std::io;
 use std::sync::LazyLock;
 
 use async_bench::{HEAD_START, LATENCY, PORT, Payload, Workload, echo, exchange, measure};
-use scenarios::format::schema::registry;
-use scenarios::{RunOptions, ValidScenario};
+use scenarios::__private::registry;
+use scenarios::RunOptions;
+use scenarios::__private::ValidScenario;
 use serde::{Deserialize, Serialize};
 use squall_tokio::net::{TcpListener, TcpStream};
 use squall_tokio::{Node, Service, Tokio};
@@ -60,5 +61,5 @@ fn main() {
         WORKLOAD.duration,
     );
     let scenario = ValidScenario::parse("echo", &text, &[]).unwrap_or_else(|error| panic!("{error}"));
-    measure(|seed| drop(scenarios::runner::run(&scenario, seed, &RunOptions::default())));
+    measure(|seed| drop(scenarios::__private::run(&scenario, seed, &RunOptions::default())));
 }

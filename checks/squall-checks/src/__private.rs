@@ -1,0 +1,187 @@
+//! The items that Squall's other crates and this crate's tests use. They are outside the promise of compatibility.
+
+pub use crate::consistency::anomalies::{all_anomalies, describe_anomaly};
+pub use crate::consistency::audit::Trail;
+pub use crate::consistency::linearizability::decide;
+pub use crate::consistency::transactions::version_search::{Isolation, LENGTH_MAX, OrderConstraint};
+pub use crate::consistency::transactions::{Analysis, Anomaly, AnomalySet, Options, Validity, Workload};
+pub use crate::consistency::weak::isolation::Level;
+pub use crate::consistency::weak::sessions::{ALL, Guarantee};
+pub use crate::consistency::weak::staleness::{Bound, measure};
+pub use crate::consistency::workloads::bank::Bank;
+pub use crate::consistency::workloads::consumed::{DeliveryGuarantee, check_run};
+pub use crate::consistency::workloads::effects::call_value;
+pub use crate::consistency::workloads::retained::Retention;
+pub use crate::histories::key_names::NamedHistory;
+pub use crate::histories::{
+    Clock, FileDetails, KeyNames, Method, NilReads, Reading, operation_line, operation_lines, operation_word,
+    read_bytes, read_value, spelling, unread_fields, workload_call, write_jepsen_edn_of, write_json_lines,
+    write_json_lines_of,
+};
+pub use crate::metric::availability::downtime::Downtime;
+pub use crate::metric::availability::in_flight::{InFlight, outcomes};
+pub use crate::metric::critical_path::{path, traces};
+pub use crate::metric::descriptor::Better;
+pub use crate::metric::direction::better;
+pub use crate::metric::gossip::detection::{Suspicion, suspicions};
+pub use crate::metric::gossip::infection_curve::{Curve, SpreadKind};
+pub use crate::metric::gossip::{HEARD, broadcast_hops, first_hearings};
+pub use crate::metric::maelstrom::SERVER_MESSAGES;
+pub use crate::metric::messaging::progress::{LAG_PREFIX, Progress, of_topics, subscriptions};
+pub use crate::metric::services::resources::{RESOURCE_PREFIXES, ResourceUse, resources};
+pub use crate::metric::services::tables::{Load, cell, loads};
+pub use crate::metric::services::{
+    EDGE_PREFIXES, EdgeStats, GraphStats, SERVICE_MEASURES, edges, graph_stats, measures_named, service_of,
+    window,
+};
+pub use crate::metric::{IDENTITIES, is_known, is_per_client, resolution};
+pub use crate::properties::bounds::{BurnWindow, Goal, burn_windows, in_days, periods};
+pub use crate::properties::custom::Finished;
+pub use crate::properties::error_budget::{BudgetReport, Cause, PlannedWork, budget_report};
+pub use crate::query::{
+    Bounds, CATALOGUE, MAELSTROM_WORKLOADS, Query, QueryArgs, QueryResult, UnsupportedOperation, infer,
+};
+pub use crate::stats::paired::{Difference, LEVEL, holm, stein_sample_size};
+pub use crate::stats::permutation_test::sign_test;
+pub use crate::stats::sensitivity::{first_order, regression};
+pub use crate::stats::summary::wilson;
+pub use crate::stats::warm_up::{SteadyState, steady_state};
+pub use crate::stats::{half_width, mean_variance};
+
+pub mod agreement {
+    pub use crate::consistency::weak::agreement::check;
+}
+
+pub mod anomalies {
+    pub use crate::consistency::anomalies::{all_anomalies, describe_anomaly};
+}
+
+pub mod backlog {
+    pub use crate::metric::messaging::backlog::store;
+}
+
+pub mod bank {
+    pub use crate::consistency::workloads::bank::check;
+}
+
+pub mod bounds {
+    pub use crate::properties::bounds::{count, metric_of_run, objective_over, share};
+}
+
+pub mod consumed {
+    pub use crate::consistency::workloads::consumed::check_run;
+}
+
+pub mod convergence {
+    pub use crate::consistency::weak::convergence::check;
+}
+
+pub mod cost {
+    pub use crate::metric::services::cost::NAME;
+}
+
+pub mod counter {
+    pub use crate::consistency::workloads::counter::check;
+}
+
+pub mod delivery {
+    pub use crate::consistency::workloads::delivery::{check, check_run};
+}
+
+pub mod durability {
+    pub use crate::consistency::weak::durability::{check, check_run};
+}
+
+pub mod effects {
+    pub use crate::consistency::workloads::effects::{check, check_run};
+}
+
+pub mod isolation {
+    pub use crate::consistency::weak::isolation::check;
+}
+
+pub mod keys {
+    pub use crate::query::keys::violated;
+}
+
+pub mod lattice {
+    pub use crate::consistency::transactions::Model;
+}
+
+pub mod linearizability {
+    pub use crate::consistency::linearizability::{Model, Options, check, decide, objects};
+}
+
+pub mod long_fork {
+    pub use crate::consistency::workloads::long_fork::check;
+}
+
+pub mod lost_update {
+    pub use crate::consistency::weak::lost_update::check;
+}
+
+pub mod lost_writes {
+    pub use crate::metric::replicas::lost_writes::{acknowledged, store_missing};
+}
+
+pub mod metric {
+    pub use crate::metric::{add, all, compute, compute_for_load, descriptor, is_extended, is_known};
+}
+
+pub mod outage {
+    pub use crate::metric::availability::outage::{longest, longest_per_client};
+}
+
+pub mod progress {
+    pub use crate::metric::messaging::progress::percentile;
+}
+
+pub mod properties {
+    pub use crate::properties::{available, latency, live, reaches, recovers, sometimes, steady};
+}
+
+pub mod retained {
+    pub use crate::consistency::workloads::retained::{check, check_run};
+}
+
+pub mod sequential {
+    pub use crate::consistency::weak::sequential::check;
+}
+
+pub mod sessions {
+    pub use crate::consistency::weak::sessions::check;
+}
+
+pub mod set_full {
+    pub use crate::consistency::workloads::set_full::check;
+}
+
+pub mod staleness {
+    pub use crate::consistency::weak::staleness::{Bound, check, measure};
+}
+
+pub mod summary {
+    pub use crate::stats::summary::percentile;
+}
+
+pub mod tables {
+    pub use crate::metric::services::tables::{edge_windows, goodput, objective, services, traces};
+}
+
+pub mod transactions {
+    pub use crate::consistency::transactions::{Options, check};
+}
+
+pub mod vacuity {
+    pub use crate::consistency::vacuity::{
+        freshness_vacuity, linearizability_vacuity, session_vacuity, unless_vacuous,
+    };
+}
+
+pub mod version_search {
+    pub use crate::consistency::transactions::version_search::check;
+}
+
+pub mod write_skew {
+    pub use crate::consistency::workloads::write_skew::check;
+}

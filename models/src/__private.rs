@@ -1,0 +1,111 @@
+//! The items that Squall's other crates and this crate's tests use. They are outside the promise of compatibility.
+
+#[cfg(feature = "consensus")]
+pub use crate::consensus::paxos::Proposers;
+#[cfg(feature = "consensus")]
+pub use crate::consensus::pbft::{ByzantineBehavior, Liar};
+#[cfg(feature = "consensus")]
+pub use crate::consensus::raft::invariants::ServerStep;
+#[cfg(feature = "consensus")]
+pub use crate::consensus::raft::{
+    Action, Admin, Invariants, MembershipChange, Persistence, RaftConfig, RaftNode, Snapshots,
+};
+#[cfg(feature = "coordination")]
+pub use crate::coordination::contention::ContentionNode;
+#[cfg(feature = "coordination")]
+pub use crate::coordination::transaction::{Protocol, Publish, ReplyPoint};
+#[cfg(feature = "epidemic")]
+pub use crate::epidemic::gossip::rumor::{CallSchedule, Exchange, Feedback, StopRule};
+#[cfg(feature = "epidemic")]
+pub use crate::epidemic::swim::formulas::{periods_to_first_probe, periods_to_first_probe_unsynchronised};
+pub use crate::interface::deadlock::{Deadlock, Deadlocks};
+pub use crate::interface::external::{CHECK, External};
+pub use crate::interface::prices::check_prices;
+pub use crate::interface::runnable::{
+    ClusterSample, Convergence, Ending, Runnable, SampleKind, Setup, Simulation, StopAt, StopTrigger,
+    TypedRun,
+};
+pub use crate::interface::spans::{SpanKind, TraceDetails};
+pub use crate::interface::surviving_writes::Acknowledged;
+pub use crate::interface::{Contents, IS_RELEASE_BUILD, Isolate, Loop, NodeCount, PAST_RECORDED_LOAD};
+#[cfg(feature = "messaging")]
+pub use crate::messaging::log::cleanup::config::Cleanup;
+#[cfg(feature = "messaging")]
+pub use crate::messaging::log::{Acks, Truncation};
+#[cfg(feature = "messaging")]
+pub use crate::messaging::queue::{Acknowledge, Promote, Queue};
+#[cfg(feature = "services")]
+pub use crate::services::caller::balancer::Balancer;
+#[cfg(feature = "services")]
+pub use crate::services::config::{Edge, ServiceSpec, Step, Subscription, TopicSpec};
+#[cfg(feature = "services")]
+pub use crate::services::node::ServiceNode;
+#[cfg(feature = "services")]
+pub use crate::services::policy::cache::CacheConfig;
+#[cfg(feature = "services")]
+pub use crate::services::policy::shed::ShedConfig;
+#[cfg(feature = "stores")]
+pub use crate::stores::primary_backup::{Commit, Member};
+
+pub mod chain {
+    #[cfg(feature = "stores")]
+    pub use crate::stores::chain::{Chain, Timer};
+}
+
+pub mod external {
+    pub use crate::interface::external::CHECK;
+}
+
+pub mod lock {
+    #[cfg(feature = "coordination")]
+    pub use crate::coordination::lock::LockService;
+}
+
+pub mod log {
+    #[cfg(feature = "messaging")]
+    pub use crate::messaging::log::{PartitionedLog, Timer};
+}
+
+pub mod paxos {
+    #[cfg(feature = "consensus")]
+    pub use crate::consensus::paxos::{Bug, Paxos, Timer};
+}
+
+pub mod pbft {
+    #[cfg(feature = "consensus")]
+    pub use crate::consensus::pbft::{Pbft, Timer};
+}
+
+pub mod primary_backup {
+    #[cfg(feature = "stores")]
+    pub use crate::stores::primary_backup::Replication;
+}
+
+pub mod queue {
+    #[cfg(feature = "messaging")]
+    pub use crate::messaging::queue::{TaskQueue, Timer};
+}
+
+pub mod raft {
+    #[cfg(feature = "consensus")]
+    pub use crate::consensus::raft::message::{Message, Timer};
+    #[cfg(feature = "consensus")]
+    pub use crate::consensus::raft::{Bug, Raft, Reads};
+}
+
+pub mod services {
+    #[cfg(feature = "services")]
+    pub use crate::services::Service;
+    #[cfg(feature = "services")]
+    pub use crate::services::message::Message;
+}
+
+pub mod transaction {
+    #[cfg(feature = "coordination")]
+    pub use crate::coordination::transaction::Timer;
+}
+
+pub mod zab {
+    #[cfg(feature = "consensus")]
+    pub use crate::consensus::zab::{Reads, Timer, Zab};
+}

@@ -1,0 +1,56 @@
+//! The items that Squall's other crates and this crate's tests use. They are outside the promise of compatibility.
+
+#[cfg(feature = "pictures")]
+pub use crate::charts::WITNESS_PLOTS;
+#[cfg(feature = "pictures")]
+pub use crate::charts::gossip::infection::infection;
+#[cfg(feature = "pictures")]
+pub use crate::charts::run_charts::run_pictures;
+#[cfg(feature = "pictures")]
+pub use crate::charts::studies::distributions::distributions;
+#[cfg(feature = "pictures")]
+pub use crate::charts::timeline::timeline;
+pub use crate::data::Run;
+#[cfg(feature = "pictures")]
+pub use crate::data::comparison::{ComparedMetric, ComparedPolicy, Comparison};
+pub use crate::data::phases::{Mean, Measure, PhaseTable, Unit};
+pub use crate::data::service_tables::{FigureTable, service_tables};
+#[cfg(feature = "pictures")]
+pub use crate::data::stability::{LoadPoint, Stability, TriggerThreshold};
+pub use crate::data::summary::story;
+#[cfg(feature = "pictures")]
+pub use crate::data::sweep::{Parameter, Point, Sensitivity, Sweep};
+pub use crate::data::validation::{RouteCurves, ValidationReport};
+pub use crate::data::violation_context::ViolationContext;
+#[cfg(feature = "pictures")]
+pub use crate::draw::axis::{Axis, Scale};
+pub use crate::draw::canvas::Canvas;
+#[cfg(feature = "pictures")]
+pub use crate::draw::chart::{Chart, Stroke};
+pub use crate::draw::heading::heading;
+pub use crate::draw::paint::{PAPER, Paint, Rect};
+pub use crate::draw::style::{BLUE, LABEL, MARGIN, MUTED, SMALL, VERMILLION, WIDTH};
+pub use crate::draw::text::width;
+pub use crate::pages::atomic_write::PAGE;
+#[cfg(feature = "pictures")]
+pub use crate::pages::fleet::{Fleet, FleetFailure, fleet_page};
+pub use crate::pages::player::source::engine_script;
+pub use crate::pages::player::{EngineLocation, Player, PlayerData, Source};
+#[cfg(feature = "pictures")]
+pub use crate::pages::run::run_page;
+#[cfg(feature = "pictures")]
+pub use crate::pages::write_reports::{
+    is_picture, write_comparison, write_run, write_stability, write_sweep,
+};
+
+pub mod markup {
+    pub use crate::draw::markup::finish;
+}
+
+pub mod write_reports {
+    #[cfg(feature = "pictures")]
+    pub use crate::pages::write_reports::{
+        write_comparison, write_comparison_slides, write_player, write_slides, write_stability, write_sweep,
+        write_validation, write_violation,
+    };
+}

@@ -1,0 +1,170 @@
+//! The items that Squall's other crates and this crate's tests use. They are outside the promise of compatibility.
+
+pub use crate::campaigns::folder::Folder;
+pub use crate::campaigns::log::{Log, RUNS, WORLDS};
+pub use crate::campaigns::manifest::{RUN_MANIFEST, RunManifest};
+pub use crate::campaigns::seeds::SeedShard;
+pub use crate::campaigns::{Candidate, MARK_PREFIX, Progress, RunKey, RunSummary, RunTable};
+pub use crate::catalog::field_paths::{FieldPath, of_scenario, standard};
+pub use crate::catalog::{GLOSSARY, Item, Kind, Term, explain, list, terms_named, types_in};
+#[cfg(not(target_arch = "wasm32"))]
+pub use crate::conversion::{FileKind, Notation, convert};
+pub use crate::debug::causal_history::past;
+pub use crate::debug::diagnose::{
+    CERTAIN_FAILURE_RATE, FUTURES, FUTURES_PER_ENTITY, FaultRole, diagnose, diagnose_with_causes,
+};
+pub use crate::debug::explanation::{Narrative, STEPS_MAX, Step, narrate, story, story_for_player};
+pub use crate::debug::export::spans::Traces;
+pub use crate::debug::export::{
+    ColumnNames, Format, INTERVALS_MAX, SampledFormat, TIMESERIES_HEAD, min_step, snake_case,
+};
+pub use crate::debug::inspect::inspect;
+pub use crate::debug::message_labels::label_messages;
+pub use crate::debug::shrink::{
+    LATENCIES, STEPS, ShrinkProgress, Shrunk, Size, SmallestSoFar, shrink, shrink_into,
+};
+pub use crate::format::build_id::command_name;
+pub use crate::format::capsule::{CAPSULE, Capsule};
+pub use crate::format::escape::{escaped_json, file_argument, panic_message, quoted, shortened, visible};
+pub use crate::format::header_comment::{Action, Header, Suggestion};
+pub use crate::format::input::{STDIN, read};
+pub use crate::format::library::{names, text, verb};
+pub use crate::format::limits::CHECK;
+pub use crate::format::schema::{
+    CheckSpec, ClusterSpec, CustomCheck, Expect, FILE_SHAPE, ModelSpec, Scenario,
+};
+pub use crate::format::validated::ValidScenario;
+pub use crate::resolve::load;
+pub use crate::runner::determinism::{Nondeterminism, check, check_model};
+pub use crate::runner::extrapolation::warning;
+pub use crate::runner::objectives::{goals, objectives};
+pub use crate::runner::panics::{install_hook, quietly};
+pub use crate::runner::parallel::with_jobs;
+pub use crate::runner::recording::{record, record_annotated};
+pub use crate::runner::replay::{
+    ReplayOptions, TraceFormat, chain, command, json, numbered, panic, write_trace,
+};
+pub use crate::runner::{Outcome, PartialRun, attempt, run, run_interruptible, run_with_pulse};
+pub use crate::studies::advise::requirements::Subject;
+pub use crate::studies::advise::requirements_file::Consistency;
+pub use crate::studies::advise::result::Evidence;
+pub use crate::studies::advise::summary::{consistency_name, format_cost, format_ms};
+pub use crate::studies::advise::{
+    Advice, Architecture, AuditResult, BasicRequirements, Requirements, STARTER, Study, Verification,
+};
+pub use crate::studies::compare::dominance::MARGIN;
+pub use crate::studies::compare::file::{SHAPE, sources};
+pub use crate::studies::compare::{
+    Comparison, Gate, MetricComparison, Source, candidates, reject_duplicates,
+};
+pub use crate::studies::explore::{PANIC, SeedRun, SeedSummary, causes, explore};
+pub use crate::studies::findings::RunFindings;
+pub use crate::studies::hunt::exhaustive::search;
+pub use crate::studies::hunt::shard::{HUNTS, seeds_of};
+pub use crate::studies::hunt::{
+    Bug, Changed, Hunt, HuntOptions, ListedRun, ROUND, Strategy, Unjudged, find, hunt, hunt_with, judges,
+};
+pub use crate::studies::metastable::setup::{SearchOptions, Setup};
+pub use crate::studies::metastable::{Probe, Region, StabilityMap, Threshold};
+pub use crate::studies::options::goal::Requirement;
+pub use crate::studies::options::metric::{Metric, direction_name};
+pub use crate::studies::options::parameter::{Parameter, Values};
+pub use crate::studies::options::vary::Vary;
+pub use crate::studies::regressions::{Failing, Failure, Recheck, Regressions, Review};
+pub use crate::studies::shard::{MANIFEST, Manifest, Merged, MergedResult};
+#[cfg(feature = "programs")]
+pub use crate::studies::suite::{Suite, SuiteTest};
+pub use crate::studies::sweep::analyze::PointResult;
+pub use crate::studies::sweep::{Spec, Sweep};
+pub use crate::studies::verify::{VerifyResult, capsule, repeat_across_builds};
+pub use crate::teaching::{Judgement, Link, Referee, World, for_player};
+
+pub mod catalog {
+    pub use crate::catalog::{explain, glossary_page, list, model_suffix, terms_named, types_in, words};
+}
+
+pub mod compare {
+    pub use crate::studies::compare::Plan;
+}
+
+pub mod determinism {
+    pub use crate::runner::determinism::{confirm, is_repeatable, sample, verify};
+}
+
+pub mod disk {
+    pub use crate::campaigns::disk::{RealDisk, replace, replace_by};
+}
+
+pub mod exhaustive {
+    pub use crate::studies::hunt::exhaustive::{Search, search_with};
+}
+
+pub mod export {
+    pub use crate::debug::export::{write, write_sampled, write_timeseries};
+}
+
+pub mod extrapolation {
+    pub use crate::runner::extrapolation::warning;
+}
+
+pub mod field_paths {
+    pub use crate::catalog::field_paths::{near, of_any, of_scenario, standard};
+}
+
+pub mod findings {
+    pub use crate::studies::findings::Cause;
+}
+
+pub mod goal {
+    pub use crate::studies::options::goal::Objective;
+}
+
+pub mod hunt {
+    pub use crate::studies::hunt::Cause;
+}
+
+pub mod input {
+    pub use crate::format::input::read;
+}
+
+pub mod library {
+    pub use crate::format::library::{
+        about, all_tags, comment, comparison, comparisons, either, listed, names, tags, text,
+    };
+}
+
+pub mod limits {
+    pub use crate::format::limits::{CHECK, of};
+}
+
+pub mod metastable {
+    pub use crate::studies::metastable::Search;
+}
+
+pub mod objectives {
+    pub use crate::runner::objectives::Objective;
+}
+
+pub mod panics {
+    pub use crate::runner::panics::CHECK;
+}
+
+pub mod recording {
+    pub use crate::runner::recording::record_annotated;
+}
+
+pub mod registry {
+    pub use crate::format::schema::registry::{add, is_built_in, is_extended, register};
+}
+
+pub mod replay {
+    pub use crate::runner::replay::{command, follow, text};
+}
+
+pub mod shard {
+    pub use crate::studies::shard::{merge, merge_stopped};
+}
+
+pub mod sweep {
+    pub use crate::studies::sweep::Plan;
+}
