@@ -80,8 +80,7 @@ pub mod testing;
 
 pub use checks;
 pub use models;
-pub use scenarios::__private::Scenario;
-pub use scenarios::register;
+pub use scenarios::{Scenario, register};
 pub use sim_core;
 
 #[cfg(feature = "cli")]

@@ -21,8 +21,8 @@ use std::sync::atomic::AtomicBool;
 use checks::verdict::Verdict;
 use models::Model;
 use scenarios::__private::{
-    Capsule, Expect, Failing, Failure, Nondeterminism, Outcome, Recheck, Regressions, Scenario, SeedRun,
-    ValidScenario, attempt, command, determinism, explore, panics, registry,
+    Capsule, Expect, Failing, Failure, Nondeterminism, Outcome, Recheck, Regressions, SeedRun, ValidScenario,
+    attempt, command, determinism, explore, panics, registry,
 };
 use scenarios::{Campaign, CheckResult, Exploration, Seeds};
 use sim_core::__private::counted;
@@ -46,7 +46,7 @@ pub fn check<M: Model>(scenario: &str, overrides: &[&str], seeds: u64) -> Explor
     let loaded = scenarios::__private::load(scenario, &overrides).unwrap_or_else(|reason| panic!("{reason}"));
     require(determinism::sample(&loaded, only_seed().unwrap_or(1)));
     // Skip the saved regression runs if a single seed was requested.
-    let kept = if only_seed().is_some() { Ok(None) } else { Regressions::beside(&loaded) };
+    let kept = if only_seed().is_some() { Ok(None) } else { Regressions::of_scenario(&loaded) };
     let mut kept = kept.unwrap_or_else(|reason| panic!("{reason}"));
     if let Some(kept) = &mut kept {
         assert_kept_runs_pass(&loaded, kept);
@@ -59,7 +59,7 @@ pub fn check<M: Model>(scenario: &str, overrides: &[&str], seeds: u64) -> Explor
 /// # Panics
 /// Panics if the scenario is invalid, the model is not deterministic, or the results differ from the scenario's
 /// expectation.
-pub fn check_scenario<M: Model>(name: &str, scenario: &Scenario, seeds: u64) -> Exploration {
+pub fn check_scenario<M: Model>(name: &str, scenario: &scenarios::Scenario, seeds: u64) -> Exploration {
     registry::add::<M>();
     let loaded =
         ValidScenario::parse(name, &scenario.to_text(), &[]).unwrap_or_else(|reason| panic!("{reason}"));
@@ -141,7 +141,7 @@ fn save_regressions(mut kept: Regressions, loaded: &ValidScenario, findings: &[F
     };
     let path = kept.path().display().to_string();
     let unexpected = findings.iter().filter(|finding| finding.capsule.check.as_ref() != expected);
-    let lines = unexpected.map(|finding| match kept.keep(finding.capsule.clone()) {
+    let lines = unexpected.map(|finding| match kept.add(finding.capsule.clone()) {
         Ok(name) => format!("kept:             {name}, which runs first from now on\n"),
         Err(reason) => format!("not kept:         {path}: {reason}\n"),
     });

@@ -1,7 +1,7 @@
-//! Repository lint tests: file and function lengths, crate dependencies, module docs, banned words and the header
+//! Repository lint tests: file and function lengths, module docs, banned words and the header
 //! comments of library scenarios.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -9,12 +9,12 @@ const FILE_LINES_MAX: usize = 600;
 const FUNCTION_LINES_MAX: usize = 70;
 const FOLDER_ENTRIES_MAX: usize = 24;
 
-fn root() -> PathBuf {
+pub fn root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
 }
 
 /// Returns the sorted paths under `folders` that end in `ending`.
-fn files(folders: &[&str], ending: &str) -> Vec<PathBuf> {
+pub fn files(folders: &[&str], ending: &str) -> Vec<PathBuf> {
     let mut found = Vec::new();
     let mut left: Vec<PathBuf> = folders.iter().map(|folder| root().join(folder)).collect();
     while let Some(folder) = left.pop() {
@@ -23,7 +23,7 @@ fn files(folders: &[&str], ending: &str) -> Vec<PathBuf> {
             let path = entry.expect("a readable entry").path();
             let name = path.file_name().expect("a name").to_string_lossy().into_owned();
             // The compatibility suite holds released code, which must not change.
-            if path == root().join("tests/compat") {
+            if path == root().join("tests/compat") || path.ends_with("node_modules") {
                 continue;
             }
             if path.is_dir() && name != "target" && !name.starts_with('.') {
@@ -39,29 +39,27 @@ fn files(folders: &[&str], ending: &str) -> Vec<PathBuf> {
 
 const CODE: &[&str] = &[
     "src",
-    "derive",
-    "files",
-    "import",
     "sim-core",
     "models",
     "checks",
     "scenarios",
-    "reports",
-    "supervisor",
-    "transport",
+    "reports/src",
+    "reports/tests",
+    "reports/examples",
     "squall-tokio",
     "programs/src",
-    "programs/servers/src",
+    "programs/servers",
+    "programs/supervisor",
     "tests",
-    "xtask",
+    "tools/xtask",
 ];
 
-fn shown(path: &Path) -> String {
+pub fn shown(path: &Path) -> String {
     path.strip_prefix(root()).unwrap_or(path).display().to_string()
 }
 
 /// Asserts that there are no complaints, and prints all of them otherwise.
-fn none(complaints: Vec<String>) {
+pub fn none(complaints: Vec<String>) {
     assert!(complaints.is_empty(), "\n{}\n", complaints.join("\n"));
 }
 
@@ -132,55 +130,6 @@ fn every_module_says_what_it_owns() {
 }
 
 #[test]
-fn crates_depend_one_way() {
-    let allowed: &[(&str, &[&str])] = &[
-        ("files", &[]),
-        ("derive", &[]),
-        ("transport", &[]),
-        ("supervisor", &["transport"]),
-        ("sim-core", &["files", "squall-derive"]),
-        ("models", &["sim-core"]),
-        ("import", &["checks", "files", "sim-core"]),
-        ("checks/squall-checks", &["files", "sim-core"]),
-        ("scenarios", &["files", "models", "checks", "sim-core", "programs", "servers"]),
-        ("servers", &["models", "checks", "sim-core", "programs", "supervisor", "transport"]),
-        ("programs", &["models", "checks", "sim-core", "supervisor"]),
-        ("reports", &["checks", "sim-core", "squall-player"]),
-        ("squall-tokio", &["models", "scenarios", "sim-core", "transport"]),
-        ("player", &[]),
-        (".", &["files", "import", "sim-core", "models", "checks", "scenarios", "reports"]),
-    ];
-    let crates = [
-        "squall-derive",
-        "files",
-        "import",
-        "sim-core",
-        "models",
-        "checks",
-        "scenarios",
-        "reports",
-        "squall-player",
-        "supervisor",
-        "programs",
-        "servers",
-        "transport",
-    ];
-    let mut complaints = Vec::new();
-    for (name, arrows) in allowed {
-        let text = fs::read_to_string(root().join(name).join("Cargo.toml")).expect("a manifest");
-        let dependencies =
-            text.split("[dependencies]").nth(1).unwrap_or("").split("\n[").next().unwrap_or("");
-        for other in crates {
-            let depends = dependencies.lines().any(|line| line.split(['.', ' ']).next() == Some(other));
-            if depends && !arrows.contains(&other) {
-                complaints.push(format!("{name} depends on {other}: ARCHITECTURE.md does not allow that"));
-            }
-        }
-    }
-    none(complaints);
-}
-
-#[test]
 fn folders_of_source_are_small() {
     let sources = files(CODE, ".rs");
     let folders: BTreeSet<&Path> = sources.iter().filter_map(|path| path.parent()).collect();
@@ -190,42 +139,6 @@ fn folders_of_source_are_small() {
             .then(|| format!("{}: {entries} entries; add a subfolder", shown(folder)))
     });
     none(large.collect());
-}
-
-/// Returns the top-level modules that `text` refers to through `crate::`, outside tests and comments.
-fn modules_named(text: &str) -> BTreeSet<String> {
-    let code = text.split("#[cfg(test)]\nmod tests").next().unwrap_or("");
-    let lines = code.lines().filter(|line| !line.trim_start().starts_with("//"));
-    let name = |rest: &str| rest.chars().take_while(|c| c.is_ascii_lowercase() || *c == '_').collect();
-    lines.flat_map(|line| line.split("crate::").skip(1).map(name).collect::<Vec<String>>()).collect()
-}
-
-#[test]
-fn top_level_modules_depend_one_way() {
-    for folder in ["scenarios/src", "models/src", "scenarios/import/src"] {
-        modules_depend_one_way(folder);
-    }
-}
-
-fn modules_depend_one_way(source: &str) {
-    let folder = root().join(source);
-    let mut arrows: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    let is_test = |path: &PathBuf| shown(path).ends_with("tests.rs") || shown(path).contains("/laws/");
-    for path in files(&[source], ".rs").into_iter().filter(|path| !is_test(path)) {
-        let below = path.strip_prefix(&folder).expect("below the folder").with_extension("");
-        let module = below.iter().next().expect("a name").to_string_lossy().into_owned();
-        let named = modules_named(&fs::read_to_string(&path).expect("text"));
-        arrows.entry(module.clone()).or_default().extend(named.into_iter().filter(|name| *name != module));
-    }
-    arrows.remove("lib");
-    arrows.remove("compat");
-    // Repeatedly remove modules with no remaining dependencies. Anything left is in a cycle or depends on one.
-    while let Some(free) =
-        arrows.iter().find(|(_, needs)| !needs.iter().any(|n| arrows.contains_key(n))).map(|(m, _)| m.clone())
-    {
-        arrows.remove(&free);
-    }
-    none(arrows.iter().map(|(module, needs)| format!("{module} is in a cycle through {needs:?}")).collect());
 }
 
 /// Without the macro, a model's event loop compiles in `scenarios`, which is optimised for size.
@@ -336,13 +249,13 @@ fn every_test_file_runs() {
     let mut forgotten = Vec::new();
     for folder in [
         ".",
-        "import",
+        "scenarios/import",
         "sim-core",
         "models",
         "checks/squall-checks",
         "scenarios",
         "reports",
-        "supervisor",
+        "programs/supervisor",
         "squall-tokio",
     ] {
         let manifest = fs::read_to_string(root().join(folder).join("Cargo.toml")).expect("a manifest");
@@ -369,8 +282,10 @@ fn every_test_file_runs() {
 fn the_template_of_a_crate_is_the_example() {
     let store = ["src/lib.rs", "src/main.rs", "tests/failover.rs", "failover.ron"];
     let notes = ["src/lib.rs", "src/main.rs", "src/service.rs", "tests/crashes.rs", "crashes.ron"];
-    let copies =
-        [("template", "examples/store", &store[..]), ("src/templates/async", "examples/async/notes", &notes)];
+    let copies = [
+        ("src/templates", "examples/store", &store[..]),
+        ("src/templates/async", "examples/async/notes", &notes),
+    ];
     for (template, example, files) in copies {
         for file in files {
             let read = |folder: &str| fs::read_to_string(root().join(folder).join(file)).expect("text");
@@ -390,9 +305,16 @@ fn included(text: &str) -> Vec<String> {
 #[test]
 fn packages_include_their_own_files_only() {
     let mut complaints = Vec::new();
-    for package in
-        ["files", "sim-core", "models", "checks/squall-checks", "scenarios", "reports", "player", "src"]
-    {
+    for package in [
+        "sim-core/files",
+        "sim-core",
+        "models",
+        "checks/squall-checks",
+        "scenarios",
+        "reports",
+        "reports/player",
+        "src",
+    ] {
         let (sources, is_root) =
             (if package == "src" { package.into() } else { format!("{package}/src") }, package == "src");
         let folder = root().join(if is_root { "" } else { package }).canonicalize().expect("a folder");

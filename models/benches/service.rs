@@ -49,17 +49,14 @@ fn main() {
         guards: Vec::new(),
     };
     let (start, stop, place, routing) = (SimDuration::ZERO, None, None, Routing::Node(0));
-    let clients = vec![ClientConfig {
-        count: 1,
-        load,
-        mix,
-        routing,
-        retry,
-        policies: Vec::new(),
-        place,
-        start,
-        stop,
-        levels: Default::default(),
+    let clients = vec![{
+        let mut group = ClientConfig::new(1, load, mix);
+        group.routing = routing;
+        group.retry = retry;
+        group.place = place;
+        group.start = start;
+        group.stop = stop;
+        group
     }];
     let link = LinkConfig::with_latency(Distribution::Fixed(SimDuration::us(100)));
     let tenths: u64 = std::env::args().find_map(|n| n.parse().ok()).unwrap_or(1000);
@@ -74,9 +71,9 @@ fn main() {
         schedule: Schedule { heal_at: end_at, stop_at, end_at },
         tie_break: None,
     };
-    let mut world: World<<Service as Model>::Node> = World::new(config).expect("a sound world");
+    let mut world: World<<Service as Model>::Node> = World::create(config).expect("a sound world");
     assert!(world.run(Time::ZERO + end_at, &mut ()).is_continue());
-    let record = world.finish();
+    let record = world.into_record();
     println!(
         "{} requests, {:?}, {} events",
         record.history.entries.len(),

@@ -71,7 +71,7 @@ fn one(nodes: u32, exchange: Exchange, freely: bool) {
         Distribution::ZERO
     };
     let start = std::time::Instant::now();
-    let mut world: World<<Rumor as Model>::Node> = World::new(WorldConfig {
+    let mut world: World<<Rumor as Model>::Node> = World::create(WorldConfig {
         seed: 1,
         groups: model.groups(&cluster),
         network: NetworkConfig {
@@ -91,7 +91,7 @@ fn one(nodes: u32, exchange: Exchange, freely: bool) {
         assert!(world.run(Time(round * second.0), &mut ()).is_continue());
     }
     let events = world.events();
-    let record = world.finish();
+    let record = world.into_record();
     let seconds = start.elapsed().as_secs_f64();
     let last = record.measures["heard_round"].iter().map(|measure| measure.value).max().unwrap_or(0);
     let (n, e) = (f64::from(nodes), events as f64);

@@ -47,6 +47,14 @@ pub use crate::services::policy::shed::ShedConfig;
 #[cfg(feature = "stores")]
 pub use crate::stores::primary_backup::{Commit, Member};
 
+pub use crate::interface::capabilities::{
+    Capabilities, ClientRules, FaultWarnings, LiveNodes, Probes, TotalsProbe,
+};
+
+pub mod compat {
+    pub use crate::compat::hooks::{check_clients, fault_warning};
+}
+
 pub mod chain {
     #[cfg(feature = "stores")]
     pub use crate::stores::chain::{Chain, Timer};

@@ -14,9 +14,9 @@ fn study(backoff: Backoff) -> (f64, f64) {
         let link = LinkConfig::with_latency(leg);
         let mut config = WorldConfig::new(seed, 11, Contention { backoff }, link, Vec::new());
         config.run_for(SimDuration::secs(100));
-        let mut world: World<ContentionNode> = World::new(config).expect("a sound world");
+        let mut world: World<ContentionNode> = World::create(config).expect("a sound world");
         assert!(world.run(Time::ZERO + SimDuration::secs(100), &mut ()).is_continue());
-        let record = world.finish();
+        let record = world.into_record();
         assert_eq!(record.marks["accepted"], 10);
         calls += record.marks["write"] as f64;
         time += record.measures["done us"].iter().map(|m| m.value).max().unwrap_or(0) as f64 / 1000.0;

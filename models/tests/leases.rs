@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use models::__private::{Commit, Member};
 use models::{Cluster, Model, Replication};
-use sim_core::__private::{Fault, FaultLine, WorldConfig};
+use sim_core::__private::{Fault, FaultSpec, WorldConfig};
 use sim_core::{
     ClockConfig, Crash, DiskConfig, Distribution, LinkConfig, ProcessorConfig, Rate, SimDuration, Target,
     Time, Trigger, World,
@@ -13,11 +13,11 @@ use sim_core::{
 use crate::common::{clients, network_chaos};
 
 /// Returns a fault that is injected into the primary every two seconds on average.
-fn strikes(fault: Fault) -> FaultLine {
+fn strikes(fault: Fault) -> FaultSpec {
     let rate = Rate::per_second(0.5).expect("a rate");
     let when = Trigger::Randomly { rate, from: SimDuration::ZERO, until: None };
-    let mut line = FaultLine::new(when, Target::Role("primary".into()), fault);
-    line.lasts = Some(Distribution::Uniform { min: SimDuration::ms(100), max: SimDuration::secs(2) });
+    let mut line = FaultSpec::new(when, Target::Role("primary".into()), fault);
+    line.duration = Some(Distribution::Uniform { min: SimDuration::ms(100), max: SimDuration::secs(2) });
     line
 }
 
@@ -54,7 +54,7 @@ fn primaries(seed: u64) -> BTreeSet<u32> {
     };
     let end = Time::ZERO + SimDuration::secs(20);
     config.run_for(SimDuration::secs(20));
-    let mut world: World<Member> = World::new(config).expect("a sound world");
+    let mut world: World<Member> = World::create(config).expect("a sound world");
     let mut found = BTreeSet::new();
     let mut now = Time::ZERO;
     while now < end {

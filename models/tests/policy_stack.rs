@@ -20,7 +20,7 @@ enum Due {
 /// attempt gets the next callee response in `script`; the last response repeats.
 fn play(layers: &[Layer], calls: &[(u64, u64)], deadline: Time, script: &str) -> String {
     let script: Vec<&str> = script.split_whitespace().collect();
-    let (mut stack, mut rng, mut acts) = (Stack::new(layers), Rng::from_key(1), PolicyActions::default());
+    let (mut stack, mut rng, mut acts) = (Stack::of(layers), Rng::from_key(1), PolicyActions::default());
     let mut due: BTreeMap<(Time, u32), Due> = BTreeMap::new();
     let (mut number, mut sent, mut log) = (0, 0, Vec::new());
     for (tag, (ms, key)) in calls.iter().enumerate() {
@@ -29,13 +29,15 @@ fn play(layers: &[Layer], calls: &[(u64, u64)], deadline: Time, script: &str) ->
     }
     while let Some(((now, _), what)) = due.pop_first() {
         match what {
-            Due::Answer(attempt, outcome) => drop(stack.ended(attempt, outcome, now, &mut rng, &mut acts)),
+            Due::Answer(attempt, outcome) => {
+                stack.end_attempt(attempt, outcome, now, &mut rng, &mut acts);
+            }
             Due::Wake(token) => stack.wake(token, now, &mut rng, &mut acts),
             Due::Begin(tag, key) => {
                 let _ = stack.begin(Call { tag, key, deadline }, now, &mut rng, &mut acts);
             }
         }
-        while let Some((_, act)) = acts.take() {
+        while let Some((_, act)) = acts.next_action() {
             let ms = now.0 / 1_000_000;
             number += 1;
             match act {

@@ -4,10 +4,10 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use checks::__private::SERVER_MESSAGES;
-use models::__private::External;
+use models::__private::{Capabilities, ClientRules, External, FaultWarnings, LiveNodes, Probes, TotalsProbe};
 use models::{Cluster, Delays, Knob, Model, NodeState, StateView};
 use sim_core::__private::{ClientConfig, Fault, MethodNames, Refiner, Step};
-use sim_core::{Call, ConfigError, Crash, NodeGroup, Observer, Peer, Routing, SimDuration, Violation};
+use sim_core::{Call, ConfigError, Crash, NodeGroup, Observer, Routing, SimDuration, Violation};
 
 use crate::config::Program;
 use crate::consent;
@@ -23,7 +23,7 @@ pub struct Watchdog;
 impl Observer<ProgramNode> for Watchdog {
     const NODES_ONLY: bool = true;
 
-    fn after(&mut self, step: &Step<'_, ProgramNode>) -> ControlFlow<Violation> {
+    fn on_step(&mut self, step: &Step<'_, ProgramNode>) -> ControlFlow<Violation> {
         let Some(ProgramNode::Host(host)) = step.states.get(step.node) else {
             return ControlFlow::Continue(());
         };
@@ -61,28 +61,6 @@ impl Model for Program {
         Err(("bin".into(), "all nodes run the same program; remove `cluster.versions`".into()))
     }
 
-    fn validate_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
-        for (index, group) in clients.iter().enumerate() {
-            if let Routing::Node(node) | Routing::OwnFrom(node) | Routing::StickyFrom(node) = group.routing
-                && node >= cluster.nodes
-            {
-                let reason =
-                    format!("node {node} hosts the services; the programs are 0 to {}", cluster.nodes - 1);
-                return Err((format!("clients[{index}].routing"), reason));
-            }
-        }
-        Ok(())
-    }
-
-    fn doubtful_fault(&self, _: &Cluster, fault: &Fault) -> Option<String> {
-        let is_of_disk = fault.destroys_data()
-            || matches!(
-                fault,
-                Fault::Crash(Crash::Torn) | Fault::SlowDisk { .. } | Fault::SyncFails(_) | Fault::SyncLies(_)
-            );
-        is_of_disk.then(|| "a program's files are real, so faults of the disk do not change them".into())
-    }
-
     fn time_passes(&self, delays: &Delays) -> bool {
         delays.waits || self.input_delay > SimDuration::ZERO
     }
@@ -95,16 +73,53 @@ impl Model for Program {
         self.workload.offers(call)
     }
 
-    fn final_marks<'n>(mut nodes: impl Iterator<Item = (Peer, &'n ProgramNode)>) -> Vec<(&'static str, u64)> {
-        let count = nodes.find_map(|(_, node)| match node {
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities {
+            clients: Some(self),
+            faults: Some(self),
+            external: Some(self),
+            ..Capabilities::default()
+        }
+    }
+
+    fn probes(&self) -> Probes<'_, ProgramNode> {
+        Probes { totals: Some(self), ..Probes::default() }
+    }
+}
+
+impl ClientRules for Program {
+    fn check_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
+        for (index, group) in clients.iter().enumerate() {
+            if let Routing::Node(node) | Routing::OwnFrom(node) | Routing::StickyFrom(node) = group.routing
+                && node >= cluster.nodes
+            {
+                let reason =
+                    format!("node {node} hosts the services; the programs are 0 to {}", cluster.nodes - 1);
+                return Err((format!("clients[{index}].routing"), reason));
+            }
+        }
+        Ok(())
+    }
+}
+
+impl FaultWarnings for Program {
+    fn warning(&self, _: &Cluster, fault: &Fault) -> Option<String> {
+        let is_of_disk = fault.destroys_data()
+            || matches!(
+                fault,
+                Fault::Crash(Crash::Torn) | Fault::SlowDisk { .. } | Fault::SyncFails(_) | Fault::SyncLies(_)
+            );
+        is_of_disk.then(|| "a program's files are real, so faults of the disk do not change them".into())
+    }
+}
+
+impl TotalsProbe<ProgramNode> for Program {
+    fn final_marks(&self, mut nodes: LiveNodes<'_, '_, ProgramNode>) -> Vec<(&'static str, u64)> {
+        let count = (&mut nodes).find_map(|(_, node)| match node {
             ProgramNode::Services(host) => Some(host.session.shared().server_messages),
             ProgramNode::Host(_) => None,
         });
         count.map(|count| (SERVER_MESSAGES, count)).into_iter().collect()
-    }
-
-    fn external(&self) -> Option<&dyn External> {
-        Some(self)
     }
 }
 

@@ -11,23 +11,23 @@ mod made;
 use std::path::PathBuf;
 
 use reports::__private::Run;
-use sim_core::__private::{Fault, FaultLine, Record};
+use sim_core::__private::{Fault, FaultSpec, Record};
 use sim_core::{Crash, Distribution, PartitionShape, Ratio, SimDuration, Target, Time, Trigger, Violation};
 
 use toy::Setting;
 
-fn partition(at: SimDuration, lasts: SimDuration, shape: PartitionShape, target: Target) -> FaultLine {
+fn partition(at: SimDuration, lasts: SimDuration, shape: PartitionShape, target: Target) -> FaultSpec {
     let fault = Fault::Partition { shape, clients: false, share: Ratio::ONE, only: None };
-    FaultLine::new(Trigger::At(at), target, fault).lasting(lasts)
+    FaultSpec::new(Trigger::At(at), target, fault).lasting(lasts)
 }
 
-fn often(gap_s: f64, lasts: SimDuration, fault: Fault) -> FaultLine {
+fn often(gap_s: f64, lasts: SimDuration, fault: Fault) -> FaultSpec {
     let gap = Distribution::Exponential { mean: SimDuration::from_secs_f64(gap_s) };
-    FaultLine::new(Trigger::Every { gap, from: SimDuration::ZERO, until: None }, Target::One, fault)
+    FaultSpec::new(Trigger::Every { gap, from: SimDuration::ZERO, until: None }, Target::One, fault)
         .lasting(lasts)
 }
 
-fn many_faults() -> Vec<FaultLine> {
+fn many_faults() -> Vec<FaultSpec> {
     let half = Ratio::new(0.3).expect("a ratio");
     vec![
         often(3.0, SimDuration::secs(2), Fault::Crash(Crash::LoseUnsynced)),
@@ -52,7 +52,11 @@ fn cases() -> Vec<(&'static str, Record)> {
     };
     let loops = |keep| {
         let line = often(1.2, SimDuration::ms(400), Fault::Crash(Crash::LoseUnsynced));
-        vec![FaultLine { keep_up: keep, ..line }]
+        vec![{
+            let mut value = line;
+            value.min_running = keep;
+            value
+        }]
     };
     let mut violated = run("raft/local-reads", 23, 5, SimDuration::secs(30), 20.0, minority());
     violated.violation = Some(Violation {

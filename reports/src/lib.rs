@@ -21,10 +21,13 @@ mod draw;
 mod pages;
 
 // Input types for the report of one run, or of an exploration (one scenario run with many seeds).
-pub use crate::data::{Distributions, Failure, Finding, MetricOverSeeds, Run};
+pub use crate::compat::released::Run;
+#[cfg(feature = "pictures")]
+pub use crate::compat::released::write_run;
+pub use crate::data::{Distributions, Failure, Finding, MetricOverSeeds};
 pub use crate::pages::atomic_write::ReportError;
 #[cfg(feature = "pictures")]
-pub use crate::pages::write_reports::{write_exploration, write_exploration_with, write_run};
+pub use crate::pages::write_reports::{write_exploration, write_exploration_with};
 
 // The paths of released versions.
 #[doc(hidden)]

@@ -5,7 +5,7 @@ use proptest::collection::vec;
 use proptest::prelude::{Just, Strategy, any, prop_oneof, proptest};
 use reports::__private::{Run, distributions, run_page, run_pictures};
 use reports::{Distributions, Failure, Finding, MetricOverSeeds};
-use sim_core::__private::{Injection, NodeInfo, ProcessChange, ProcessEvent, Record};
+use sim_core::__private::{FaultKind, Injection, NodeInfo, ProcessChange, ProcessEvent, Record};
 use sim_core::{
     Answer, Call, Entry, Key, MicroOp, Operation, Outcome, Peer, Reason, StatusChange, Time, Value, Violation,
 };
@@ -58,7 +58,11 @@ fn status() -> impl Strategy<Value = StatusChange> {
 fn fault() -> impl Strategy<Value = Injection> {
     let kind = prop_oneof![Just("Partition".to_string()), Just("Crash".to_string()), name()];
     (time(), proptest::option::of(time()), kind, vec(node(), 0..4), name()).prop_map(
-        |(at, until, fault, targets, detail)| Injection { at, until, fault, targets, detail, line: 0 },
+        |(at, until, fault, targets, detail)| {
+            let mut injection = Injection::new(FaultKind::named(&fault), at, until, targets);
+            injection.detail = detail;
+            injection
+        },
     )
 }
 
@@ -109,7 +113,12 @@ fn record() -> impl Strategy<Value = Record> {
     let ends = (time(), proptest::option::of(time()), proptest::option::of(violation), any::<bool>());
     (name(), nodes, parts, ends).prop_map(|(scenario, nodes, (lives, statuses, faults, entries), ends)| {
         let (ended, healed, violation, sorted) = ends;
-        let mut record = Record { scenario, nodes, lives, statuses, faults, ..Record::default() };
+        let mut record = Record::default();
+        record.scenario = scenario;
+        record.nodes = nodes;
+        record.lives = lives;
+        record.statuses = statuses;
+        record.faults = faults;
         record.history.entries = entries;
         (record.ended, record.healed, record.violation) = (ended, healed, violation);
         if sorted {

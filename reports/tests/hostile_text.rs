@@ -63,6 +63,14 @@ fn run_pages_with_and_without_the_player() {
     };
     let source = Source { text: HOSTILE, overrides: &texts, build: HOSTILE };
     check("run", |folder| reports::__private::write_run(&run, folder));
+    let released = record.clone().into();
+    let run = reports::Run {
+        findings: &findings,
+        metrics: &metrics,
+        replay: HOSTILE,
+        about: HOSTILE,
+        ..reports::Run::of(&released)
+    };
     check("live", |folder| reports::write_live(&run, &played, &source, folder));
 }
 

@@ -4,23 +4,23 @@
 use checks::verdict::{Verdict, Witness};
 use reports::__private::{Run, distributions, run_pictures, timeline, write_run};
 use reports::{Finding, write_exploration};
-use sim_core::__private::{Fault, FaultLine, Record};
+use sim_core::__private::{Fault, FaultSpec, Record};
 use sim_core::{
     Crash, Distribution, PartitionShape, Peer, Ratio, SimDuration, Target, Time, Trigger, Violation,
 };
 
 use crate::toy::Setting;
 
-fn minority(at: SimDuration, lasts: SimDuration) -> FaultLine {
+fn minority(at: SimDuration, lasts: SimDuration) -> FaultSpec {
     let shape = PartitionShape::Minority;
     let fault = Fault::Partition { shape, clients: false, share: Ratio::ONE, only: None };
-    FaultLine::new(Trigger::At(at), Target::Role("leader".into()), fault).lasting(lasts)
+    FaultSpec::new(Trigger::At(at), Target::Role("leader".into()), fault).lasting(lasts)
 }
 
-fn crashes(gap: SimDuration, lasts: SimDuration) -> FaultLine {
+fn crashes(gap: SimDuration, lasts: SimDuration) -> FaultSpec {
     let gap = Distribution::Exponential { mean: gap };
     let when = Trigger::Every { gap, from: SimDuration::ZERO, until: None };
-    FaultLine::new(when, Target::One, Fault::Crash(Crash::LoseUnsynced)).lasting(lasts)
+    FaultSpec::new(when, Target::One, Fault::Crash(Crash::LoseUnsynced)).lasting(lasts)
 }
 
 fn small() -> Record {

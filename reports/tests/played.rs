@@ -49,7 +49,8 @@ fn the_page_is_one_file_and_the_same_each_time() {
             fault_lines: &[],
             duration: sim_core::SimDuration::secs(1),
         };
-        let paths = write_played(&Run::of(&record), &played, &folder).expect("written");
+        let paths =
+            write_played(&reports::Run::of(&record.clone().into()), &played, &folder).expect("written");
         std::fs::read_to_string(&paths[0]).expect("the page")
     };
     let page = write();

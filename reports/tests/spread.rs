@@ -3,7 +3,7 @@
 use checks::__private::{Curve, SpreadKind};
 use reports::__private::{Run, infection, run_pictures};
 use reports::Distributions;
-use sim_core::__private::{Injection, ProcessChange, ProcessEvent, Record};
+use sim_core::__private::{FaultKind, Injection, ProcessChange, ProcessEvent, Record};
 use sim_core::{Measure, Peer, Time};
 
 fn at(ms: u64) -> Time {
@@ -11,7 +11,12 @@ fn at(ms: u64) -> Time {
 }
 
 fn record(name: &str, nodes: u32, end_ms: u64) -> Record {
-    Record { scenario: name.into(), seed: 1, node_count: nodes, ended: at(end_ms), ..Record::default() }
+    let mut record = Record::default();
+    record.scenario = name.into();
+    record.seed = 1;
+    record.node_count = nodes;
+    record.ended = at(end_ms);
+    record
 }
 
 fn tell(record: &mut Record, name: &str, ms: u64, node: u32, value: i64) {
@@ -57,13 +62,11 @@ fn members() -> Record {
     tell(&mut record, "suspected", 2_000, 0, 5);
     tell(&mut record, "trusted", 4_000, 0, 5);
     record.lives.push(ProcessChange { at: at(10_000), node: Peer::node(3), life: ProcessEvent::Crashed });
-    record.faults.push(Injection {
-        at: at(10_000),
-        until: Some(at(30_000)),
-        fault: "Crash".into(),
-        targets: vec![Peer::node(3)],
-        detail: "n3".into(),
-        line: 0,
+    record.faults.push({
+        let mut injection =
+            Injection::new(FaultKind::Crash, at(10_000), Some(at(30_000)), vec![Peer::node(3)]);
+        injection.detail = "n3".into();
+        injection
     });
     for node in (0..12).filter(|node| *node != 3) {
         tell(&mut record, "suspected", 11_000 + u64::from(node) * 100, node, 3);

@@ -43,12 +43,9 @@ pub use programs;
 pub use sim_core;
 
 // Loading a scenario.
-pub use crate::format::capsule::Capsule;
+pub use crate::compat::released::{Capsule, Scenario, ValidScenario, load};
 pub use crate::format::error::ScenarioError;
-pub use crate::format::schema::Scenario;
 pub use crate::format::schema::registry::register;
-pub use crate::format::validated::ValidScenario;
-pub use crate::resolve::load;
 
 // The identity of this program.
 pub use crate::format::build_id::{build, program};
@@ -56,20 +53,15 @@ pub use crate::format::build_id::{build, program};
 // The options and results of the commands.
 pub use crate::campaigns::Campaign;
 pub use crate::campaigns::seeds::Seeds;
+pub use crate::compat::released::{Bug, Hunt, Outcome, Shrunk};
 pub use crate::debug::diagnose::Diagnosis;
-pub use crate::debug::shrink::Shrunk;
 pub use crate::format::run_checks::CheckResult;
-pub use crate::runner::{Outcome, RunOptions};
+pub use crate::runner::RunOptions;
 pub use crate::studies::explore::Exploration;
-pub use crate::studies::hunt::{Bug, Hunt};
 
 /// The functions behind the commands of the same names.
 pub mod commands {
-    pub use crate::debug::diagnose::diagnose;
-    pub use crate::debug::shrink::shrink;
-    pub use crate::runner::run;
-    pub use crate::studies::explore::explore;
-    pub use crate::studies::hunt::hunt;
+    pub use crate::compat::released::{diagnose, explore, hunt, run, shrink};
 }
 
 // The paths of released versions.

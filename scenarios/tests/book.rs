@@ -26,7 +26,6 @@ use std::path::Path;
 use checks::__private::{Query, QueryArgs};
 use checks::{ReadOptions, read_file};
 use scenarios::__private::{Action, Header, ValidScenario, library, load};
-use sim_core::__private::Fault;
 
 use page::{Figure, Material};
 
@@ -176,10 +175,10 @@ fn every_fault_has_a_test_that_the_book_names() {
     ];
     let tests: String =
         files.iter().map(|file| fs::read_to_string(engine.join(file)).expect("a file of tests")).collect();
-    let named: Vec<&str> = Fault::ORIGINS.iter().map(|(name, ..)| *name).collect();
-    let all: Vec<&str> = Fault::CATALOGUE.iter().map(|(name, _)| *name).collect();
+    let named: Vec<&str> = sim_core::Fault::ORIGINS.iter().map(|(name, ..)| *name).collect();
+    let all: Vec<&str> = sim_core::Fault::CATALOGUE.iter().map(|(name, _)| *name).collect();
     assert_eq!(named, all);
-    for (fault, _, test) in Fault::ORIGINS {
+    for (fault, _, test) in sim_core::Fault::ORIGINS {
         assert!(tests.contains(&format!("#[test]\nfn {test}()")), "{fault}: there is no test {test}");
     }
     let page = vocabulary::vocabulary();

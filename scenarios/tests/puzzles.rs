@@ -203,7 +203,7 @@ fn a_link_reads_no_file() {
     // Tests run beside this file, and `explore` stores failing runs beside a scenario's file.
     let named =
         link(&["scenario=Cargo.toml", &format!("text={}", text())]).load(None, &[]).expect("a scenario");
-    assert!(Regressions::beside(&named).expect("no file to read").is_none());
+    assert!(Regressions::of_scenario(&named).expect("no file to read").is_none());
     assert!(Link::parse("notes#2.ron").is_none() && Link::parse("raft/healthy").is_none());
 }
 

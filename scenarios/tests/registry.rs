@@ -10,9 +10,9 @@ mod workloads;
 
 use std::ops::ControlFlow;
 
-use checks::__private::Finished;
+use checks::__private::{Check, Finished, MetricSet};
 use checks::verdict::{self, DetailedVerdict};
-use checks::{Check, MetricDescriptor, MetricSet, Metrics, Phases};
+use checks::{MetricDescriptor, Metrics, Phases};
 use models::{Cluster, Model};
 use scenarios::__private::{Kind, ModelSpec, Scenario, catalog, registry, run};
 use scenarios::RunOptions;
@@ -58,7 +58,7 @@ impl Node for OracleNode {
 pub struct NoDozen;
 
 impl Observer<OracleNode> for NoDozen {
-    fn after(&mut self, step: &Step<'_, OracleNode>) -> ControlFlow<Violation> {
+    fn on_step(&mut self, step: &Step<'_, OracleNode>) -> ControlFlow<Violation> {
         let replies = step.effects.iter().any(|effect| matches!(effect, Effect::Reply { .. }));
         if !replies || step.states.get(step.node).is_none_or(|node| node.0 != 12) {
             return ControlFlow::Continue(());

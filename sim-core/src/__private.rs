@@ -1,19 +1,20 @@
 //! The items that Squall's other crates and this crate's tests use. They are outside the promise of compatibility.
 
 pub use crate::clients::load::Arrivals;
-pub use crate::clients::retry::{Backoff, Jitter};
 pub use crate::clients::script::Scripted;
 pub use crate::clients::workload::{KeyDistribution, OperationKind, Values};
 pub use crate::clients::{ClientConfig, ConsistencyLevels, Refiner};
 pub use crate::collections::int_index::IntIndex;
 pub use crate::collections::int_map::IntMap;
 pub use crate::collections::{FxIndexMap, FxIndexSet};
-pub use crate::compat::fault_line::FaultLine;
 pub use crate::engine::WorldConfig;
 pub use crate::engine::limits::{Limits, ProgressHandle};
+pub use crate::engine::nodes::any_node::{AnyConfig, AnyMessage, AnyNode, AnyTimer, TypedObserver};
+pub use crate::engine::nodes::dispatch::{EngineNode, NodeInput};
 pub use crate::engine::observer::{CausalLink, DynObserver, ErasedObserver, SimEvent, Step, stop};
 pub use crate::env::cpu::Overflow;
 pub use crate::env::disk::LazyBytes;
+pub use crate::env::fingerprint::content_hash;
 pub use crate::env::network::link::GilbertElliott;
 pub use crate::env::network::{DropReason, LinkRngScope};
 pub use crate::env::random::zipf::Zipf;
@@ -22,11 +23,14 @@ pub use crate::faults::planned::identities;
 pub use crate::faults::target::Names;
 pub use crate::faults::validate_names::UndefinedName;
 pub use crate::faults::{ByzantineMode, Fault, FaultSpec, PlannedFault, TriggerCondition, WITHOUT_TARGET};
-pub use crate::nodes::dispatch::EngineNode;
-pub use crate::nodes::erased::{AnyConfig, AnyMessage, AnyNode, AnyTimer, TypedObserver};
 pub use crate::nodes::node_enum::{are_known, count, defined, is_default, join};
 pub use crate::nodes::test_harness::{Effects, NodeHarness};
-pub use crate::nodes::{ANY_KIND, Effect, NodeInput, ScheduledWork, Status};
+pub use crate::nodes::{Effect, ScheduledWork, Status};
+pub use crate::observers::recording::{
+    Annotations, Field, NODES_MAX, Recorder, Recording, RecordingRange, StateSnapshot,
+};
+pub use crate::observers::trace::{Trace, TraceLine};
+pub use crate::policy::backoff::{Backoff, Jitter};
 pub use crate::policy::breaker::{Breaker, BreakerConfig, State, TripCondition};
 pub use crate::policy::bucket::{LeakyBucket, LeakyBucketConfig, TokenBucket, TokenBucketConfig};
 pub use crate::policy::budget::{BudgetConfig, RetryBudget};
@@ -43,13 +47,8 @@ pub use crate::records::audit::{
     Contract, Fact, FactKind, Obligations, RecordedFact, Subject, SubscriptionTerms, request_id,
 };
 pub use crate::records::debug_format::{humanize, humanize_truncated};
-pub use crate::records::fingerprint::content_hash;
 pub use crate::records::history::DEGRADED;
-pub use crate::records::recording::{
-    Annotations, Field, NODES_MAX, Recorder, Recording, RecordingRange, StateSnapshot,
-};
 pub use crate::records::terminology::{MethodNames, Roles};
-pub use crate::records::trace::{Trace, TraceLine};
 pub use crate::records::{
     ConvergedInterval, Injection, NodeInfo, PartitionGroups, ProcessChange, ProcessEvent, Record,
 };
@@ -61,6 +60,7 @@ pub use crate::types::number::{
 };
 pub use crate::types::peer::with_group_name;
 pub use crate::types::units::Bandwidth;
+pub use crate::types::vocabulary::ANY_KIND;
 
 pub mod clients {
     pub use crate::clients::retry::RetryConfig;
@@ -68,10 +68,6 @@ pub mod clients {
 
 pub mod concurrency {
     pub use crate::policy::concurrency::Limit;
-}
-
-pub mod limits {
-    pub use crate::engine::limits::Limit;
 }
 
 pub mod node_enum {
@@ -88,4 +84,12 @@ pub mod policy {
 
 pub mod vec_growth {
     pub use crate::collections::vec_growth::reserve;
+}
+pub use crate::faults::{FaultArea, FaultKind};
+pub use crate::nodes::Connections;
+pub use crate::records::{Abort, DeadlockReport, Limit};
+
+/// For the `compat` modules of the other crates.
+pub mod compat {
+    pub use crate::compat::released::frozen::{Frozen, frozen_enum, frozen_struct, like_living};
 }

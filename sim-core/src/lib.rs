@@ -47,7 +47,7 @@
 //! assert!(world.run(Time(10_000_000_000), &mut ()).is_continue());
 //! let counts: Vec<u64> = world.states().live().map(|(_, node)| node.count).collect();
 //! assert!(counts.iter().all(|count| *count == counts[0]), "all nodes agree in the end: {counts:?}");
-//! let record = world.finish();
+//! let record = world.into_record();
 //! assert!(record.marks["learned"] > 0 && record.faults.len() == 1);
 //! ```
 //!
@@ -81,6 +81,8 @@ mod faults;
 #[doc(hidden)]
 mod nodes;
 #[doc(hidden)]
+mod observers;
+#[doc(hidden)]
 mod policy;
 pub mod prelude;
 #[doc(hidden)]
@@ -90,11 +92,12 @@ mod records;
 pub mod types;
 
 // Types for implementing a node.
+pub use crate::compat::released::{Effects, NodeHarness, Signal};
 pub use crate::nodes::payload::PayloadItem;
-pub use crate::nodes::test_harness::{Effects, NodeHarness};
-pub use crate::nodes::{Context, Node, Reply, Request, RequestId, Signal, Token, Vocabulary};
-pub use crate::records::recording::LogEntry;
+pub use crate::nodes::{Context, Node, Reply, Request, RequestId, Token};
+pub use crate::observers::recording::LogEntry;
 pub use crate::records::terminology::{EpochName, RoleClass, Terminology};
+pub use crate::types::vocabulary::Vocabulary;
 
 // Time, units, addresses and operations.
 pub use crate::types::describe::Describe;
@@ -114,21 +117,26 @@ pub use crate::env::random::Rng;
 pub use crate::env::random::distribution::Distribution;
 
 // Clients and faults.
-pub use crate::clients::consistency_level::ConsistencyLevel;
+pub use crate::clients::Routing;
 pub use crate::clients::load::Load;
 pub use crate::clients::workload::WorkloadConfig;
-pub use crate::clients::{ClientConfig, Routing};
-pub use crate::faults::{Crash, Fault, FaultSpec, PartitionShape, Target, Trigger};
+pub use crate::compat::released::{ClientConfig, Fault, FaultSpec};
+pub use crate::faults::{Crash, PartitionShape, Target, Trigger};
+pub use crate::nodes::consistency_level::ConsistencyLevel;
 pub use crate::policy::failures::{ConcurrentRetries, FailureKind, FailureRules, LateReplies};
 
 // Running and observing a simulation.
-pub use crate::engine::observer::{Involved, Observer, SimEvent, Step};
-pub use crate::engine::{ClockConfig, ConfigError, NodeGroup, Schedule, States, World, WorldConfig};
+pub use crate::compat::released::{SimEvent, Step, WorldConfig};
+pub use crate::engine::observer::Observer;
+pub use crate::engine::{ClockConfig, NodeGroup, Schedule, States, World};
+pub use crate::records::involved::Involved;
+pub use crate::types::config_error::ConfigError;
 
 // The result of a run.
-pub use crate::records::fingerprint::Fingerprint;
+pub use crate::compat::released::{Injection, Record};
+pub use crate::env::fingerprint::Fingerprint;
 pub use crate::records::history::{Answer, Entry, History, Outcome, Reason};
-pub use crate::records::{Injection, Measure, Record, StatusChange, TraceSpan, Violation};
+pub use crate::records::{Measure, StatusChange, TraceSpan, Violation};
 
 // The paths of released versions.
 #[doc(hidden)]

@@ -59,7 +59,7 @@ fn world(nodes: u32, draws: LinkRngScope, loss: bool) -> World<Passer> {
     }
     let mut config = WorldConfig::new(1, nodes, nodes, link, Vec::new());
     config.network.draws = draws;
-    World::new(config).expect("a sound configuration")
+    World::create(config).expect("a sound configuration")
 }
 
 fn run(world: &mut World<Passer>, until_ms: u64) -> u64 {

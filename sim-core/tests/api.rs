@@ -3,7 +3,8 @@
 
 use std::time::Duration;
 
-use sim_core::__private::{FaultLine, OperationKind, TriggerCondition};
+use sim_core::__private::{OperationKind, TriggerCondition};
+use sim_core::fault::FaultLine;
 use sim_core::{
     ClientConfig, ConfigError, Context, Distribution, Fault, LinkConfig, Load, Node, PartitionShape, Peer,
     Ratio, Record, Reply, Request, SimDuration, Target, Time, Trigger, Vocabulary, WorkloadConfig, World,

@@ -1,7 +1,7 @@
 //! Tests that each manual intervention (`Change`) affects its target and nothing else.
 
 use sim_core::__private::{
-    Change, Entity, Fault, FaultLine, OperationKind, ProcessEvent, Record, Scripted, WorldConfig,
+    Change, Entity, Fault, FaultSpec, OperationKind, ProcessEvent, Record, Scripted, WorldConfig,
 };
 use sim_core::{
     Call, Crash, Distribution, Key, Load, Peer, SimDuration, Target, Time, Trigger, Value, World,
@@ -13,12 +13,12 @@ use crate::common::{Beater, Config, at, clients, config, record};
 type Arrivals = Vec<(u64, Time)>;
 
 fn changed(config: WorldConfig<Config>, changes: &[Change]) -> (Arrivals, Record) {
-    let mut world: World<Beater> = World::new(config).expect("a sound configuration");
+    let mut world: World<Beater> = World::create(config).expect("a sound configuration");
     world.change(changes).expect("sound changes");
     assert!(world.run(at(10), &mut ()).is_continue());
     let node = world.states().get(Peer::node(1)).expect("it is up");
     let seen = node.seen.iter().filter(|(from, ..)| *from == Peer::node(0));
-    (seen.map(|(_, number, when)| (*number, *when)).collect(), world.finish())
+    (seen.map(|(_, number, when)| (*number, *when)).collect(), world.into_record())
 }
 
 fn message(number: u64) -> (String, String, String, u64) {
@@ -46,7 +46,7 @@ fn one_message_is_lost_late_or_doubled_and_the_others_are_as_before() {
         assert_eq!(arrival(&seen, other), arrival(&plain, other), "beat {other}");
     }
     let recorded: Vec<(&str, usize)> =
-        after.faults.iter().map(|fault| (fault.fault.as_str(), fault.line)).collect();
+        after.faults.iter().map(|fault| (fault.fault.name(), fault.line)).collect();
     assert_eq!(recorded, [("Drop", 0), ("Delay", 1), ("Duplicate", 2)], "each is in the record");
     assert_eq!(after.faults[0].detail, "message 4 from n0 to n1");
     assert_eq!((after.network.lost, after.network.duplicated), (1, 1));
@@ -85,15 +85,15 @@ fn a_fault_lines_luck_belongs_to_its_identity() {
         let gap = Distribution::Uniform { min: SimDuration::ms(gap), max: SimDuration::ms(2 * gap) };
         let fault = Fault::Delay(Distribution::Uniform { min: SimDuration::ms(1), max: SimDuration::ms(50) });
         let when = Trigger::Every { gap, from: SimDuration::ZERO, until: None };
-        FaultLine::new(when, Target::One, fault).lasting(SimDuration::ms(300))
+        FaultSpec::new(when, Target::One, fault).lasting(SimDuration::ms(300))
     };
     let run = |lines: &[(u32, u64)]| {
         let mut config = config(3, SimDuration::ms(100));
         config.faults = lines.iter().map(|(_, gap)| line(*gap)).collect();
-        let mut world: World<Beater> = World::new(config).expect("a sound configuration");
+        let mut world: World<Beater> = World::create(config).expect("a sound configuration");
         world.name_faults(&lines.iter().map(|(id, _)| *id).collect::<Vec<_>>());
         assert!(world.run(at(10), &mut ()).is_continue());
-        let faults = world.finish().faults;
+        let faults = world.into_record().faults;
         let strikes = faults.into_iter().filter(|fault| lines[fault.line].0 == 7);
         strikes.map(|fault| (fault.at, fault.targets)).collect::<Vec<_>>()
     };
@@ -123,7 +123,7 @@ fn the_next_timer_fires_early_and_once() {
         hastened[1..9].iter().map(|(number, at)| (*number, *at + SimDuration::ms(70))).collect();
     assert_eq!((hastened[0], later.as_slice()), (plain[0], &plain[1..9]));
     assert_eq!(
-        (record.faults[0].fault.as_str(), record.faults[0].at),
+        (record.faults[0].fault.name(), record.faults[0].at),
         ("Timeout", Time::ZERO + SimDuration::ms(130))
     );
 }
@@ -132,7 +132,7 @@ fn the_next_timer_fires_early_and_once() {
 fn a_fault_ends_before_its_time() {
     let run = |changes: &[Change]| {
         let mut config = config(3, SimDuration::ms(100));
-        let crash = FaultLine::new(
+        let crash = FaultSpec::new(
             Trigger::At(SimDuration::secs(2)),
             Target::Nodes(vec!["n2".into()]),
             Fault::Crash(Crash::LoseUnsynced),
@@ -185,7 +185,7 @@ fn scripted_clients_ask_what_is_written() {
 #[test]
 fn changes_of_what_does_not_exist_are_refused() {
     let mut world: World<Beater> =
-        World::new(config(3, SimDuration::ms(100))).expect("a sound configuration");
+        World::create(config(3, SimDuration::ms(100))).expect("a sound configuration");
     let (from, to, kind, _) = message(1);
     let drop = |from: &str, to: &str, kind: &str, number| Change::Drop {
         from: from.into(),

@@ -2,7 +2,7 @@
 
 use sim_core::__private::clients::RetryConfig;
 use sim_core::__private::{
-    Arrivals, ClientConfig, Fault, FaultLine, KeyDistribution, Layer, OperationKind, Record, Values,
+    Arrivals, ClientConfig, Fault, FaultSpec, KeyDistribution, Layer, OperationKind, Record, Values,
     WorldConfig,
 };
 use sim_core::{
@@ -52,7 +52,13 @@ fn group(rate: f64, ask: OperationKind, routing: Routing, text: &str) -> ClientC
     let (keys, popularity, values) = (1, KeyDistribution::Uniform, Values::Unique);
     let mix = WorkloadConfig { operations: vec![(ask, 1.0)], keys, popularity, values, value_bytes: 0 };
     let base = clients(1, rate, SimDuration::secs(1), 1);
-    ClientConfig { load, mix, routing, retry: RetryConfig::absent(), policies: layers(text), ..base }
+    let mut group = base;
+    group.load = load;
+    group.mix = mix;
+    group.routing = routing;
+    group.retry = RetryConfig::absent();
+    group.policies = layers(text);
+    group
 }
 
 fn config(group: ClientConfig, loss: f64) -> WorldConfig<SimDuration> {
@@ -64,9 +70,9 @@ fn config(group: ClientConfig, loss: f64) -> WorldConfig<SimDuration> {
 }
 
 fn run(config: WorldConfig<SimDuration>) -> Record {
-    let mut world: World<Counter> = World::new(config).expect("sound");
+    let mut world: World<Counter> = World::create(config).expect("sound");
     assert!(world.run(at(20), &mut ()).is_continue());
-    world.finish()
+    world.into_record()
 }
 
 /// Runs one client that reads from the fast node at `rate`, with the policies in `text`.
@@ -119,7 +125,7 @@ fn a_rejected_attempt_is_tried_again_and_did_nothing() {
         0.0,
     );
     let crash = Fault::Crash(Crash::LoseUnsynced);
-    config.faults.push(FaultLine::new(Trigger::At(SimDuration::ZERO), Target::All, crash));
+    config.faults.push(FaultSpec::new(Trigger::At(SimDuration::ZERO), Target::All, crash));
     config.schedule.heal_at = SimDuration::secs(5);
     let record = run(config);
     let rejected = |e: &&Entry| e.outcome == Outcome::Failed(Reason::Rejected);
@@ -161,7 +167,7 @@ fn a_breaker_stops_attempts_and_a_budget_retries() {
     let down = |text: &str| {
         let mut config = config(group(20.0, OperationKind::Read, Routing::Node(1), text), 0.0);
         let crash = Fault::Crash(Crash::LoseUnsynced);
-        config.faults.push(FaultLine::new(Trigger::At(SimDuration::ZERO), Target::All, crash));
+        config.faults.push(FaultSpec::new(Trigger::At(SimDuration::ZERO), Target::All, crash));
         config.schedule.heal_at = SimDuration::secs(20);
         run(config)
     };

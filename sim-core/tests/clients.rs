@@ -1,7 +1,7 @@
 //! Tests of clients: arrivals, retries and the ok, failed and unknown outcomes.
 
 use sim_core::__private::{
-    Arrivals, Backoff, ClientConfig, Fault, FaultLine, OperationKind, Record, WorldConfig,
+    Arrivals, Backoff, ClientConfig, Fault, FaultSpec, OperationKind, Record, WorldConfig,
 };
 use sim_core::{
     Call, Context, Crash, DiskConfig, Distribution, Load, Node, Outcome, PartitionShape, Peer, Rate, Ratio,
@@ -29,10 +29,8 @@ fn an_open_loop_keeps_its_rate_whatever_the_answers() {
     let times =
         |record: &Record| record.history.entries.iter().map(|entry| entry.invoked).collect::<Vec<_>>();
     assert_eq!(times(&plain), times(&slow));
-    let even = ClientConfig {
-        load: Load::Open { rate: Rate::per_second(10.0).expect("a rate"), arrivals: Arrivals::Even },
-        ..clients(1, 1.0, SimDuration::secs(1), 1)
-    };
+    let mut even = clients(1, 1.0, SimDuration::secs(1), 1);
+    even.load = Load::Open { rate: Rate::per_second(10.0).expect("a rate"), arrivals: Arrivals::Even };
     let record = asked(even, |_| ());
     assert!(
         record
@@ -46,10 +44,8 @@ fn an_open_loop_keeps_its_rate_whatever_the_answers() {
 
 #[test]
 fn a_closed_loop_waits_for_its_answers() {
-    let closed = ClientConfig {
-        load: Load::Closed { think: Distribution::Fixed(SimDuration::ms(100)) },
-        ..clients(1, 1.0, SimDuration::secs(5), 1)
-    };
+    let mut closed = clients(1, 1.0, SimDuration::secs(5), 1);
+    closed.load = Load::Closed { think: Distribution::Fixed(SimDuration::ms(100)) };
     let record = asked(closed, |config| {
         config.groups[0].disk =
             DiskConfig { sync: Distribution::Fixed(SimDuration::ms(300)), bandwidth: None };
@@ -74,7 +70,7 @@ fn what_may_have_landed_ends_unknown_and_a_new_process_takes_over() {
             only: None,
         };
         config.faults.push(
-            FaultLine::new(Trigger::At(SimDuration::secs(2)), Target::All, cut).lasting(SimDuration::secs(2)),
+            FaultSpec::new(Trigger::At(SimDuration::secs(2)), Target::All, cut).lasting(SimDuration::secs(2)),
         );
     });
     let during: Vec<_> = record
@@ -107,7 +103,7 @@ fn what_certainly_did_not_land_ends_failed() {
     let record = asked(clients(1, 10.0, SimDuration::ms(200), 3), |config| {
         let crash = Fault::Crash(Crash::KeepAll);
         config.faults.push(
-            FaultLine::new(Trigger::At(SimDuration::secs(2)), Target::All, crash)
+            FaultSpec::new(Trigger::At(SimDuration::secs(2)), Target::All, crash)
                 .lasting(SimDuration::secs(2)),
         );
     });
@@ -177,10 +173,12 @@ impl Node for Pointer {
 #[test]
 fn a_redirect_is_followed_and_remembered() {
     let link = config(3, SimDuration::ZERO).network.link;
-    let group = ClientConfig { routing: Routing::Sticky, ..clients(5, 20.0, SimDuration::secs(1), 1) };
-    let mut world: World<Pointer> = World::new(WorldConfig::new(3, 3, (), link, vec![group])).expect("sound");
+    let mut group = clients(5, 20.0, SimDuration::secs(1), 1);
+    group.routing = Routing::Sticky;
+    let mut world: World<Pointer> =
+        World::create(WorldConfig::new(3, 3, (), link, vec![group])).expect("sound");
     assert!(world.run(at(11), &mut ()).is_continue());
-    let record = world.finish();
+    let record = world.into_record();
     assert!(record.history.entries.iter().all(|e| e.is_ok() && e.answered_by == Some(Peer::node(2))));
     let redirected = record.history.entries.iter().filter(|e| e.attempts > 1).count();
     assert!((1..=60).contains(&redirected), "only until the clients know: {redirected}");
@@ -209,10 +207,13 @@ impl Node for Replica {
 fn reads_stay_near_while_updates_go_to_their_leader() {
     let link = config(3, SimDuration::ZERO).network.link;
     let mix = WorkloadConfig::new(vec![(OperationKind::Read, 0.5), (OperationKind::Write, 0.5)], 10);
-    let group = ClientConfig { routing: Routing::Near, mix, ..clients(3, 20.0, SimDuration::secs(1), 1) };
-    let mut world: World<Replica> = World::new(WorldConfig::new(3, 3, (), link, vec![group])).expect("sound");
+    let mut group = clients(3, 20.0, SimDuration::secs(1), 1);
+    group.routing = Routing::Near;
+    group.mix = mix;
+    let mut world: World<Replica> =
+        World::create(WorldConfig::new(3, 3, (), link, vec![group])).expect("sound");
     assert!(world.run(at(11), &mut ()).is_continue());
-    let record = world.finish();
+    let record = world.into_record();
     let (reads, writes): (Vec<_>, Vec<_>) =
         record.history.entries.iter().partition(|entry| entry.operation.call.is_read_only());
     assert!(reads.len() > 100 && reads.iter().all(|e| e.answered_by == Some(Peer::node(e.process % 3))));
@@ -237,7 +238,7 @@ fn guards_hold_back_what_a_client_would_send() {
         let mut asks = clients(1, 20.0, SimDuration::ms(100), 10);
         asks.retry.guards = guards;
         config.clients.push(asks);
-        config.faults.push(FaultLine::new(
+        config.faults.push(FaultSpec::new(
             Trigger::At(SimDuration::ZERO),
             Target::All,
             Fault::Crash(sim_core::Crash::LoseUnsynced),
@@ -289,12 +290,13 @@ impl Node for OneSlow {
 /// of attempts and the number of failed operations.
 fn with_guards(guards: Vec<sim_core::__private::Guard>) -> (Vec<u64>, u32, u64) {
     let link = config(2, SimDuration::ZERO).network.link;
-    let mut group =
-        ClientConfig { routing: Routing::RoundRobin, ..clients(1, 20.0, SimDuration::secs(5), 1) };
+    let mut group = clients(1, 20.0, SimDuration::secs(5), 1);
+    group.routing = Routing::RoundRobin;
     group.retry.guards = guards;
-    let mut world: World<OneSlow> = World::new(WorldConfig::new(5, 2, (), link, vec![group])).expect("sound");
+    let mut world: World<OneSlow> =
+        World::create(WorldConfig::new(5, 2, (), link, vec![group])).expect("sound");
     assert!(world.run(at(11), &mut ()).is_continue());
-    let record = world.finish();
+    let record = world.into_record();
     let done = record.history.entries.iter().filter(|entry| entry.is_ok());
     let mut list: Vec<u64> = done.map(|entry| entry.completed.since(entry.invoked).0 / 1_000_000).collect();
     list.sort_unstable_by_key(|ms| std::cmp::Reverse(*ms));
@@ -326,10 +328,11 @@ fn a_deadline_ends_an_operation_and_a_bulkhead_refuses_one() {
 
 #[test]
 fn a_skewed_workload_asks_for_one_thing_while_the_fault_lasts() {
-    let skew = FaultLine::new(Trigger::At(SimDuration::secs(1)), Target::Clients, Fault::HotKey(Ratio::ONE));
+    let skew = FaultSpec::new(Trigger::At(SimDuration::secs(1)), Target::Clients, Fault::HotKey(Ratio::ONE));
     let faults = vec![skew.lasting(SimDuration::secs(1))];
     let mix = WorkloadConfig::new(vec![(OperationKind::Read, 1.0), (OperationKind::Write, 1.0)], 9);
-    let group = ClientConfig { mix, ..clients(4, 100.0, SimDuration::secs(1), 1) };
+    let mut group = clients(4, 100.0, SimDuration::secs(1), 1);
+    group.mix = mix;
     let record = asked(group, |config| config.faults = faults);
     let things = |second: u64| {
         let (from, until) =

@@ -1,6 +1,6 @@
 //! Tests of disk corruption faults, checking the contents that the next boot finds.
 
-use sim_core::__private::{Fault, FaultLine, WorldConfig};
+use sim_core::__private::{Fault, FaultKind, FaultSpec, WorldConfig};
 use sim_core::{
     Bytes, Context, Crash, Distribution, LinkConfig, Node, Peer, Ratio, SimDuration, SyncId, SyncResult,
     Target, Time, Trigger, World,
@@ -47,10 +47,10 @@ fn found(fault: Fault, (from, lasts): (u64, u64), how: Crash) -> (usize, Vec<usi
     let link = LinkConfig::with_latency(Distribution::ZERO);
     let mut config = WorldConfig::new(1, 1, (), link, Vec::new());
     let line = |at, fault, lasts| {
-        FaultLine::new(Trigger::At(SimDuration::ms(at)), Target::All, fault).lasting(SimDuration::ms(lasts))
+        FaultSpec::new(Trigger::At(SimDuration::ms(at)), Target::All, fault).lasting(SimDuration::ms(lasts))
     };
     config.faults = vec![line(from, fault, lasts), line(1_005, Fault::Crash(how), 10)];
-    let mut world: World<Ledger> = World::new(config).expect("a sound configuration");
+    let mut world: World<Ledger> = World::create(config).expect("a sound configuration");
     let _ = world.run(Time::ZERO + SimDuration::ms(1_100), &mut ());
     let bytes = &world.states().get(Peer::node(0)).expect("it is up again").found;
     let sectors = bytes.chunks(SECTOR).enumerate();
@@ -104,17 +104,22 @@ fn the_last_whole_copy_is_spared() {
             from: SimDuration::ZERO,
             until: None,
         };
-        config.faults = vec![FaultLine { keep_up, ..FaultLine::new(every(100), target, Fault::BitFlips(1)) }];
+        config.faults = vec![{
+            let mut value = FaultSpec::new(every(100), target, Fault::BitFlips(1));
+            value.min_running = keep_up;
+            value
+        }];
         if restarts {
-            config.faults.push(FaultLine::new(
+            config.faults.push(FaultSpec::new(
                 Trigger::At(SimDuration::ms(150)),
                 Target::All,
                 Fault::Restart,
             ));
         }
-        let mut world: World<Ledger> = World::new(config).expect("a sound configuration");
+        let mut world: World<Ledger> = World::create(config).expect("a sound configuration");
         let _ = world.run(Time::ZERO + SimDuration::ms(1_000), &mut ());
-        let faults = world.finish().faults.into_iter().filter(|fault| fault.fault == "BitFlips");
+        let faults =
+            world.into_record().faults.into_iter().filter(|fault| fault.fault == FaultKind::BitFlips);
         let mut nodes: Vec<Peer> = faults.flat_map(|fault| fault.targets).collect();
         nodes.sort_unstable();
         nodes.dedup();

@@ -1,8 +1,7 @@
 //! Tests each fault's effect, duration and entry in the record.
 
 use sim_core::__private::{
-    Bandwidth, ByzantineMode, Fault, FaultLine, FaultSpec, GilbertElliott, ProcessEvent, TriggerCondition,
-    WorldConfig,
+    Bandwidth, ByzantineMode, Fault, FaultSpec, GilbertElliott, ProcessEvent, TriggerCondition, WorldConfig,
 };
 use sim_core::{
     Bytes, Crash, Distribution, Node, Outcome, PartitionShape, Peer, Rate, Ratio, SimDuration, Target, Time,
@@ -22,7 +21,7 @@ fn named(name: &str) -> Target {
 fn with(fault: Fault) -> WorldConfig<crate::common::Config> {
     let mut config = config(5, SimDuration::ms(100));
     config.faults.push(
-        FaultLine::new(Trigger::At(SimDuration::secs(2)), named("n0"), fault).lasting(SimDuration::secs(2)),
+        FaultSpec::new(Trigger::At(SimDuration::secs(2)), named("n0"), fault).lasting(SimDuration::secs(2)),
     );
     config
 }
@@ -43,7 +42,7 @@ fn a_crash_loses_memory_and_ends() {
     assert!(heard(&world, N0, N1, AFTER) >= 18);
     assert_eq!(world.states().boots(N0), 2);
     assert_eq!(world.states().get(N0).expect("up again").seen.iter().filter(|s| s.2 < at(4)).count(), 0);
-    let record = world.finish();
+    let record = world.into_record();
     let lives: Vec<_> = record.lives.iter().map(|change| (change.at, change.node, change.life)).collect();
     assert_eq!(lives, [(at(2), N0, ProcessEvent::Crashed), (at(4), N0, ProcessEvent::Up)]);
     assert_eq!((record.faults[0].at, record.faults[0].until), (at(2), Some(at(4))));
@@ -81,7 +80,7 @@ fn a_slow_node_is_late_even_where_work_is_free() {
 
 #[test]
 fn a_share_of_requests_ends_with_an_error_and_has_no_effect() {
-    let fault = Fault::errors(Ratio::new(0.25).expect("a ratio"));
+    let fault = Fault::Errors(Ratio::new(0.25).expect("a ratio"));
     let text = ron::to_string(&fault).expect("a fault");
     assert!(text.starts_with("Errors("), "{text}");
     assert_eq!(ron::from_str(&text), Ok(fault.clone()));
@@ -92,15 +91,15 @@ fn a_share_of_requests_ends_with_an_error_and_has_no_effect() {
     let world = world(config);
     let written: usize =
         (0..5).filter_map(|node| world.states().disk(Peer::node(node))).map(|disk| disk.len(0)).sum();
-    let record = world.finish();
+    let record = world.into_record();
     let (ok, failed): (Vec<_>, Vec<_>) =
         record.history.entries.iter().partition(|entry| matches!(entry.outcome, Outcome::Ok(_)));
     assert_eq!(written, ok.len());
     assert!((70..=130).contains(&failed.len()), "a quarter of 400: {}", failed.len());
     assert!(failed.iter().all(|entry| (at(2)..AFTER.0).contains(&entry.completed)));
-    assert_eq!((record.faults[0].fault.as_str(), record.faults[0].no_effect()), ("Errors", None));
-    let idle = crate::common::record(with(Fault::errors(Ratio::ONE)));
-    assert_eq!(idle.faults[0].no_effect(), Some("it failed no request"));
+    assert_eq!((record.faults[0].fault.name(), record.faults[0].no_effect.as_deref()), ("Errors", None));
+    let idle = crate::common::record(with(Fault::Errors(Ratio::ONE)));
+    assert_eq!(idle.faults[0].no_effect.as_deref(), Some("it failed no request"));
 }
 
 #[test]
@@ -108,7 +107,7 @@ fn an_isolated_node_hears_nobody_and_what_is_in_flight_is_lost() {
     let world = world(with(Fault::partition(PartitionShape::Isolate)));
     assert_eq!(heard(&world, N0, N1, DURING) + heard(&world, N1, N0, DURING), 0);
     assert!(heard(&world, N1, Peer::node(2), DURING) >= 18);
-    let record = world.finish();
+    let record = world.into_record();
     assert_eq!(record.faults[0].detail, "n0 | n1 n2 n3 n4");
     assert!(record.network.blocked >= 150);
 }
@@ -221,7 +220,7 @@ fn a_line_strikes_when_its_trigger_says() {
         let mut config = config(5, SimDuration::ms(100));
         config.groups[0].config.leader = true;
         config.schedule.heal_at = SimDuration::secs(9);
-        config.faults.push(FaultLine::new(when, Target::One, Fault::Restart));
+        config.faults.push(FaultSpec::new(when, Target::One, Fault::Restart));
         record(config).faults.iter().map(|injection| injection.at).collect::<Vec<_>>()
     };
     assert_eq!(strikes(Trigger::At(SimDuration::secs(3))), [at(3)]);
@@ -273,7 +272,7 @@ fn targets_are_found_by_role_count_and_cause() {
         } else {
             Trigger::At(SimDuration::secs(1))
         };
-        config.faults.push(FaultLine::new(when, target, Fault::Pause).lasting(SimDuration::secs(1)));
+        config.faults.push(FaultSpec::new(when, target, Fault::Pause).lasting(SimDuration::secs(1)));
         record(config).faults.first().map_or(Vec::new(), |injection| injection.targets.clone())
     };
     assert_eq!(hit(Target::Role("leader".into())), [N0]);
@@ -288,10 +287,18 @@ fn targets_are_found_by_role_count_and_cause() {
 #[test]
 fn a_swarm_leaves_lines_out_and_a_line_spares_a_quorum() {
     let mut config = config(5, SimDuration::ms(100));
-    let crash = FaultLine::new(Trigger::At(SimDuration::secs(1)), Target::All, Fault::Crash(Crash::KeepAll));
-    config.faults.push(FaultLine { keep_up: 3, ..crash.clone() });
+    let crash = FaultSpec::new(Trigger::At(SimDuration::secs(1)), Target::All, Fault::Crash(Crash::KeepAll));
+    config.faults.push({
+        let mut value = crash.clone();
+        value.min_running = 3;
+        value
+    });
     assert_eq!(record(config.clone()).faults[0].targets.len(), 2);
-    config.faults = vec![FaultLine { swarm: Ratio::new(0.5).expect("a ratio"), ..crash }];
+    config.faults = vec![{
+        let mut value = crash;
+        value.probability = Ratio::new(0.5).expect("a ratio");
+        value
+    }];
     let in_force = (0..200).filter(|seed| {
         config.seed = *seed;
         !record(config.clone()).faults.is_empty()
@@ -315,7 +322,7 @@ fn everything_heals_and_nothing_strikes_after() {
             from: SimDuration::ZERO,
             until: None,
         };
-        config.faults.push(FaultLine::new(every, Target::One, fault));
+        config.faults.push(FaultSpec::new(every, Target::One, fault));
     }
     let world = world(config);
     for from in 0..5 {
@@ -324,20 +331,20 @@ fn everything_heals_and_nothing_strikes_after() {
             assert!(beats >= 18, "{from} to {to}: {beats}");
         }
     }
-    let record = world.finish();
+    let record = world.into_record();
     assert_eq!(record.healed, Some(at(5)));
     assert!(record.faults.iter().all(|injection| injection.at < at(5) && injection.until <= Some(at(5))));
 }
 
 #[test]
 fn a_plan_that_makes_no_sense_is_refused_with_its_place() {
-    let refuse = |line: FaultLine, path: &str, part: &str| {
+    let refuse = |line: FaultSpec, path: &str, part: &str| {
         let mut config = config(3, SimDuration::ms(100));
         config.faults.push(line);
-        let error = World::<Beater>::new(config).err().expect(part);
+        let error = World::<Beater>::create(config).err().expect(part);
         assert!(error.path == path && error.message.contains(part), "{error}");
     };
-    let line = |target, fault| FaultLine::new(Trigger::At(SimDuration::ZERO), target, fault);
+    let line = |target, fault| FaultSpec::new(Trigger::At(SimDuration::ZERO), target, fault);
     refuse(line(named("n7"), Fault::Pause), "faults[0].target", "there are n0, n1, n2");
     refuse(line(Target::Some(4), Fault::Pause), "faults[0].target", "3 nodes");
     refuse(line(Target::Cause, Fault::Pause), "faults[0].target", "On(");
@@ -381,7 +388,7 @@ fn faults_wait_for_messages_and_for_events_in_order() {
     let times_of = |when: Trigger| -> Vec<Time> {
         let mut config = config(3, SimDuration::ms(100));
         config.groups[0].config.leader = true;
-        config.faults.push(FaultLine::new(when, Target::Cause, Fault::Pause).lasting(SimDuration::ms(1)));
+        config.faults.push(FaultSpec::new(when, Target::Cause, Fault::Pause).lasting(SimDuration::ms(1)));
         record(config).faults.iter().map(|injection| injection.at).collect()
     };
     let on =
@@ -406,16 +413,16 @@ fn faults_wait_for_messages_and_for_events_in_order() {
 #[test]
 fn a_fault_lasts_until_an_event() {
     let mut config = config(3, SimDuration::ms(100));
-    let isolate = FaultLine::new(
+    let isolate = FaultSpec::new(
         Trigger::At(SimDuration::ms(50)),
         named("n1"),
         Fault::partition(PartitionShape::Isolate),
     );
     config.faults.push(isolate);
-    let mut world: World<Beater> = World::new(config).expect("a sound configuration");
+    let mut world: World<Beater> = World::create(config).expect("a sound configuration");
     world.end_faults([Some(TriggerCondition::Mark("third beat".into()))]);
     let _ = world.run(Time(1_000_000_000), &mut ());
-    assert_eq!(world.finish().faults[0].until, Some(Time(300_000_000)));
+    assert_eq!(world.into_record().faults[0].until, Some(Time(300_000_000)));
 }
 
 #[test]
@@ -423,7 +430,7 @@ fn the_unusual_is_done_while_the_fault_lasts() {
     let world = world(with(Fault::Unusual(Ratio::ONE)));
     assert_eq!(heard(&world, N0, N1, DURING), 0);
     assert!(heard(&world, N0, N1, AFTER) >= 18);
-    assert!((19..=21).contains(&world.finish().marks["silent beat"]));
+    assert!((19..=21).contains(&world.into_record().marks["silent beat"]));
 }
 
 #[test]
@@ -437,7 +444,7 @@ fn a_fault_waits_for_the_first_answer_to_a_client() {
         times: 1,
         from: SimDuration::ZERO,
     };
-    config.faults.push(FaultLine::new(when, Target::Cause, Fault::Pause).lasting(SimDuration::ms(1)));
+    config.faults.push(FaultSpec::new(when, Target::Cause, Fault::Pause).lasting(SimDuration::ms(1)));
     let record = record(config);
     let (injection, first) = (&record.faults[0], &record.history.entries[0]);
     assert_eq!(Some(injection.targets[0]), first.answered_by);
@@ -452,11 +459,11 @@ fn a_calm_line_strikes_only_after_a_time_without_faults() {
         from: SimDuration::ZERO,
         until: None,
     };
-    config.faults.push(FaultLine::new(every, named("n1"), Fault::Restart));
-    let mut world: World<Beater> = World::new(config).expect("a sound configuration");
+    config.faults.push(FaultSpec::new(every, named("n1"), Fault::Restart));
+    let mut world: World<Beater> = World::create(config).expect("a sound configuration");
     world.space_faults([SimDuration::ZERO, SimDuration::ms(1_500)]);
     let _ = world.run(at(9), &mut ());
-    let injections = world.finish().faults.into_iter().filter(|fault| fault.line == 1);
+    let injections = world.into_record().faults.into_iter().filter(|fault| fault.line == 1);
     // The fault is injected at 1 s, skipped during and just after the pause from 2 s to 4 s, and then injected every
     // other second.
     assert_eq!(injections.map(|fault| fault.at).collect::<Vec<_>>(), [at(1), at(6), at(8)]);
@@ -470,7 +477,7 @@ fn nodes_are_struck_in_turn() {
         from: SimDuration::ZERO,
         until: None,
     };
-    config.faults.push(FaultLine::new(every, Target::InTurn, Fault::Restart));
+    config.faults.push(FaultSpec::new(every, Target::InTurn, Fault::Restart));
     let targets: Vec<Peer> = record(config).faults.iter().flat_map(|fault| fault.targets.clone()).collect();
     assert!(targets.len() >= 4, "{targets:?}");
     assert!(targets.iter().enumerate().all(|(turn, node)| node.index() == turn % 3), "{targets:?}");
@@ -480,31 +487,27 @@ fn nodes_are_struck_in_turn() {
 fn a_fault_spec_runs_like_a_line_with_its_setters() {
     let gap = Distribution::Uniform { min: SimDuration::ms(100), max: SimDuration::ms(900) };
     let when = Trigger::Every { gap, from: SimDuration::ZERO, until: None };
-    let line = FaultLine::new(when, Target::One, Fault::Pause).lasting(SimDuration::secs(1));
+    let line = FaultSpec::new(when, Target::One, Fault::Pause).lasting(SimDuration::secs(1));
     let (id, until, quiet_period) =
         (7, Some(TriggerCondition::Mark("third beat".into())), SimDuration::ms(700));
 
     let mut with_line = config(3, SimDuration::ms(100));
     with_line.faults.push(line.clone());
-    let mut world: World<Beater> = World::new(with_line).expect("a sound configuration");
+    let mut world: World<Beater> = World::create(with_line).expect("a sound configuration");
     world.name_faults(&[id]);
     world.end_faults([until.clone()]);
     world.space_faults([quiet_period]);
-    let expected = world.run_to_end();
+    let expected = world.run_to_record();
 
     let run = |spec: &FaultSpec| {
-        let world = World::<Beater>::with_faults(config(3, SimDuration::ms(100)), std::slice::from_ref(spec));
-        world.expect("a sound configuration").run_to_end()
+        let world = World::<Beater>::create(WorldConfig {
+            faults: vec![spec.clone()],
+            ..config(3, SimDuration::ms(100))
+        });
+        world.expect("a sound configuration").run_to_record()
     };
-    let mut spec = FaultSpec::from(line);
+    let mut spec = line;
     assert_ne!(run(&spec).faults, expected.faults);
     (spec.id, spec.until, spec.quiet_period) = (Some(id), until, quiet_period);
     assert_eq!(run(&spec), expected);
-}
-
-#[test]
-fn fault_specs_are_validated_after_the_faults_of_the_configuration() {
-    let spec = FaultSpec::new(Trigger::At(SimDuration::ZERO), named("n9"), Fault::Pause);
-    let error = World::<Beater>::with_faults(with(Fault::Pause), &[spec]).err().expect("there is no n9");
-    assert_eq!(error.path, "faults[1].target");
 }

@@ -1,6 +1,6 @@
 //! Golden fingerprints of runs that exercise every part of the engine, so that optimisations cannot change behaviour.
 
-use sim_core::__private::{Bandwidth, Fault, FaultLine, GilbertElliott, LinkRngScope, WorldConfig};
+use sim_core::__private::{Bandwidth, Fault, FaultSpec, GilbertElliott, LinkRngScope, WorldConfig};
 use sim_core::{Bytes, Crash, DiskConfig, Distribution, PartitionShape, Ratio, SimDuration, Target, Trigger};
 
 use crate::common::{Config, clients, config, record};
@@ -42,7 +42,7 @@ fn faults() -> WorldConfig<Config> {
     ];
     for (i, fault) in list.into_iter().enumerate() {
         config.faults.push(
-            FaultLine::new(every(700 + 100 * i as u64), Target::One, fault).lasting(SimDuration::ms(300)),
+            FaultSpec::new(every(700 + 100 * i as u64), Target::One, fault).lasting(SimDuration::ms(300)),
         );
     }
     config

@@ -1,6 +1,6 @@
 //! Tests that a fault's effect on work in progress ends with the fault, and that overlapping faults do not compound.
 
-use sim_core::__private::{Bandwidth, Fault, FaultLine, Record, WorldConfig};
+use sim_core::__private::{Bandwidth, Fault, FaultSpec, Record, WorldConfig};
 use sim_core::{
     DiskConfig, Distribution, Outcome, PartitionShape, Peer, ProcessorConfig, Ratio, SimDuration, Target,
     Time, Trigger, World,
@@ -20,7 +20,7 @@ fn with(fault: &Fault, in_order: bool) -> WorldConfig<crate::common::Config> {
     config.clients = vec![clients(3, 30.0, HOUR, 1)];
     (config.schedule.stop_at, config.schedule.heal_at) = (SimDuration::secs(6), SimDuration::secs(7));
     config.schedule.end_at = SimDuration::secs(8);
-    let line = FaultLine::new(Trigger::At(SimDuration::secs(2)), Target::All, fault.clone());
+    let line = FaultSpec::new(Trigger::At(SimDuration::secs(2)), Target::All, fault.clone());
     config.faults.push(line.lasting(SimDuration::secs(2)));
     config
 }
@@ -57,7 +57,7 @@ fn what_a_fault_held_up_goes_on_when_it_ends() {
                 !held_up || between >= 36,
                 "{fault:?}: two seconds' beats of two nodes arrive: {between}"
             );
-            let record = world.finish();
+            let record = world.into_record();
             let entries = &record.history.entries;
             assert!(
                 entries.len() > 400 && entries.iter().all(|e| matches!(e.outcome, Outcome::Ok(_))),
@@ -133,8 +133,8 @@ fn a_fault_that_changes_nothing_says_so() {
         let mut config = with(&fault, false);
         config.faults[0].target = target;
         let record = record(config);
-        assert_eq!(record.effective_faults().count(), usize::from(record.faults[0].no_effect().is_none()));
-        record.faults[0].no_effect().map(str::to_string)
+        assert_eq!(record.effective_faults().count(), usize::from(record.faults[0].no_effect.is_none()));
+        record.faults[0].no_effect.as_deref().map(str::to_string)
     };
     let groups = |groups: &[&[&str]]| {
         let owned = |group: &&[&str]| group.iter().map(ToString::to_string).collect();
@@ -158,9 +158,13 @@ fn a_fault_that_changes_nothing_says_so() {
     for fault in [Fault::SyncFails(Ratio::ONE), Fault::SlowDisk { factor: 2.0 }] {
         let mut config = with(&fault, false);
         config.groups[0].config.halts = true;
-        assert_eq!(record(config.clone()).faults[0].no_effect(), None, "{fault:?}");
+        assert_eq!(record(config.clone()).faults[0].no_effect.as_deref(), None, "{fault:?}");
         config.clients.clear();
-        assert_eq!(record(config).faults[0].no_effect(), Some("these nodes never sync"), "{fault:?}");
+        assert_eq!(
+            record(config).faults[0].no_effect.as_deref(),
+            Some("these nodes never sync"),
+            "{fault:?}"
+        );
     }
     let mut config = with(&Fault::Pause, false);
     config.faults[0].target = Target::Role("leader".into());
@@ -172,7 +176,7 @@ fn a_fault_that_changes_nothing_says_so() {
 #[test]
 fn a_process_that_gives_up_too_late_is_started_again() {
     let mut config = with(&Fault::SyncFails(Ratio::ONE), false);
-    config.faults[0].lasts = None;
+    config.faults[0].duration = None;
     config.groups[0].config.halts = true;
     config.groups[0].processor.synced = Distribution::Fixed(SimDuration::secs(1));
     config.clients = vec![clients(1, 20.0, HOUR, 1)];
@@ -182,7 +186,7 @@ fn a_process_that_gives_up_too_late_is_started_again() {
     let states = world.states();
     let again: Vec<u32> = (0..3).filter(|node| states.boots(Peer::node(*node)) > 1).collect();
     assert_eq!((states.live().count(), again.len()), (3, 1));
-    let record = world.finish();
+    let record = world.into_record();
     assert!(
         record.lives.iter().all(|change| change.at > at(7)),
         "after everything healed: {:?}",

@@ -1,6 +1,6 @@
 //! Tests the causal links between trace lines.
 
-use sim_core::__private::{Fault, FaultLine, Trace, TraceLine};
+use sim_core::__private::{Fault, FaultSpec, Trace, TraceLine};
 use sim_core::{
     Crash, DiskConfig, Distribution, ProcessorConfig, Ratio, SimDuration, Target, Time, Trigger, World,
 };
@@ -24,11 +24,11 @@ fn lines() -> Vec<TraceLine> {
     config.faults = (1..)
         .zip(faults)
         .map(|(second, fault)| {
-            FaultLine::new(Trigger::At(SimDuration::secs(second)), Target::One, fault)
+            FaultSpec::new(Trigger::At(SimDuration::secs(second)), Target::One, fault)
                 .lasting(SimDuration::ms(300))
         })
         .collect();
-    let mut world: World<Beater> = World::new(config).expect("sound");
+    let mut world: World<Beater> = World::create(config).expect("sound");
     world.enable_causal_links();
     let mut lines = Vec::new();
     let mut trace = Trace::new(Vec::new(), Time::ZERO, |line| lines.push(line));

@@ -1,6 +1,6 @@
 //! Tests of the simulated hardware: CPUs, disks, clocks and node placement.
 
-use sim_core::__private::{Bandwidth, Fault, FaultLine, Overflow, ProcessEvent, WorldConfig};
+use sim_core::__private::{Bandwidth, Fault, FaultSpec, Overflow, ProcessEvent, WorldConfig};
 use sim_core::{
     Context, Crash, DiskConfig, Distribution, LinkConfig, Node, NodeGroup, Peer, Ratio, SimDuration, Target,
     Time, Topology, Trigger, World,
@@ -90,7 +90,7 @@ fn an_answer_given_before_a_crash_is_on_disk_after_it() {
     config.groups[0].disk =
         DiskConfig { sync: Distribution::Exponential { mean: SimDuration::ms(5) }, bandwidth: None };
     config.clients = vec![clients(1, 200.0, SimDuration::secs(1), 1)];
-    config.faults.push(FaultLine::new(
+    config.faults.push(FaultSpec::new(
         Trigger::At(SimDuration::secs(5)),
         Target::All,
         Fault::Crash(Crash::LoseUnsynced),
@@ -98,7 +98,7 @@ fn an_answer_given_before_a_crash_is_on_disk_after_it() {
     config.schedule.heal_at = SimDuration::secs(6);
     let world = world(config);
     let found = world.states().get(Peer::node(0)).expect("up").found_on_disk.len();
-    let record = world.finish();
+    let record = world.into_record();
     let early = record.history.entries.iter().filter(|e| e.invoked < at(5));
     let (answered, asked) = (early.clone().filter(|e| e.is_ok()).count(), early.count());
     assert!(answered <= found && found < asked, "{answered} answered, {found} found, {asked} asked");
@@ -114,7 +114,7 @@ fn a_disk_is_as_fast_as_it_says_and_slower_when_it_is_slow() {
         config.groups[0].disk = DiskConfig { sync: Distribution::Fixed(SimDuration::ms(5)), bandwidth };
         config.clients = vec![clients(1, 1.0, SimDuration::secs(1), 1)];
         if slow {
-            config.faults.push(FaultLine::new(
+            config.faults.push(FaultSpec::new(
                 Trigger::At(SimDuration::ZERO),
                 Target::All,
                 Fault::SlowDisk { factor: 10.0 },
@@ -136,7 +136,7 @@ fn wiped_flushed_and_lost_disks_differ() {
             DiskConfig { sync: Distribution::Fixed(SimDuration::secs(3)), bandwidth: None };
         config.clients = vec![clients(1, 20.0, SimDuration::secs(1), 1)];
         config.faults.push(
-            FaultLine::new(Trigger::At(SimDuration::secs(5)), Target::All, Fault::Crash(how))
+            FaultSpec::new(Trigger::At(SimDuration::secs(5)), Target::All, Fault::Crash(how))
                 .lasting(SimDuration::ms(1)),
         );
         world(config).states().get(Peer::node(0)).expect("up").found_on_disk.len()
@@ -242,7 +242,7 @@ fn different_kinds_of_node_live_in_one_cluster() {
         ..plain
     });
     assert_eq!(config.names().nodes, ["n0", "n1", "db0"]);
-    let mut world: World<Mixed> = World::new(config).expect("sound");
+    let mut world: World<Mixed> = World::create(config).expect("sound");
     assert!(world.run(at(10), &mut ()).is_continue());
     let answers = |node| match world.states().get(Peer::node(node)) {
         Some(Mixed::Asker(asker)) => asker.answers,
@@ -290,12 +290,17 @@ fn a_sync_fails_while_the_fault_lasts_and_not_after() {
         config.groups[0].disk =
             DiskConfig { sync: Distribution::Fixed(SimDuration::secs(1)), bandwidth: None };
         let fault = Fault::SyncFails(Ratio::ONE);
-        let line = FaultLine::new(Trigger::At(SimDuration::ms(from_ms)), Target::All, fault);
+        let line = FaultSpec::new(Trigger::At(SimDuration::ms(from_ms)), Target::All, fault);
         config.faults.push(line.lasting(SimDuration::ms(for_ms)));
         (config.schedule.heal_at, config.schedule.end_at) = (SimDuration::secs(8), SimDuration::secs(10));
-        let mut world: World<failing::Careful> = World::new(config).expect("a sound configuration");
+        let mut world: World<failing::Careful> = World::create(config).expect("a sound configuration");
         let _ = world.run(at(10), &mut ());
-        world.finish().lives.iter().map(|change| (change.at.0 / 1_000_000, change.life)).collect::<Vec<_>>()
+        world
+            .into_record()
+            .lives
+            .iter()
+            .map(|change| (change.at.0 / 1_000_000, change.life))
+            .collect::<Vec<_>>()
     };
     assert_eq!(lives(1_500, 300), [], "over before the sync that began at 1 s ends, and none began under it");
     assert_eq!(lives(1_500, 800), [], "in force at 2 s, when one ends that had begun before it");

@@ -45,9 +45,9 @@ fn a_stored_record_without_groups_falls_back_on_names() {
 #[test]
 fn the_cost_belongs_to_no_node() {
     let mut record = Record::default();
-    assert_eq!(record.cost(), None);
+    assert_eq!(record.cost, None);
     record.set_cost(12.345);
-    assert_eq!(record.cost(), Some(12.345));
+    assert_eq!(record.cost, Some(12.345));
     assert!(record.measures.values().flatten().all(|measure| measure.node == Peer::ENGINE));
 }
 
@@ -56,7 +56,7 @@ fn a_stored_record_with_the_cost_at_node_0_keeps_it() {
     let mut record = Record::default();
     let stored = Measure { at: Time::ZERO, node: Peer::node(0), value: 2_500_000_000 };
     record.measures.insert("cost_billionths".into(), vec![stored]);
-    assert_eq!(record.cost(), Some(2.5));
+    assert_eq!(record.cost, Some(2.5));
 }
 
 /// Ends the run after one second, normally or with a violation.
@@ -66,7 +66,7 @@ struct EndsRun {
 }
 
 impl Observer<Beater> for EndsRun {
-    fn after(&mut self, step: &Step<'_, Beater>) -> ControlFlow<Violation> {
+    fn on_step(&mut self, step: &Step<'_, Beater>) -> ControlFlow<Violation> {
         if step.at < at(1) {
             return ControlFlow::Continue(());
         }
@@ -91,11 +91,11 @@ impl Observer<Beater> for EndsRun {
 fn a_normal_stop_ends_the_run_without_a_violation() {
     for is_normal in [true, false] {
         let mut world: World<Beater> =
-            World::new(config(3, SimDuration::ms(100))).expect("a sound configuration");
+            World::create(config(3, SimDuration::ms(100))).expect("a sound configuration");
         let mut ends_run = EndsRun { is_normal, has_stopped: false };
         assert!(world.run(at(5), &mut ((), Some(ErasedObserver(&mut ends_run)))).is_break());
         assert!(world.run(at(5), &mut ()).is_break(), "the run stays over");
-        let record = world.finish();
+        let record = world.into_record();
         assert_eq!((record.ended, record.violation.is_none()), (at(1), is_normal));
     }
 }

@@ -4,7 +4,7 @@
 use std::ops::ControlFlow;
 
 use sim_core::__private::{
-    Fault, FaultLine, Recorder, Recording, RecordingRange, StateSnapshot, Trace, TraceLine,
+    Fault, FaultSpec, Recorder, Recording, RecordingRange, StateSnapshot, Trace, TraceLine,
 };
 use sim_core::{Crash, Ratio, SimDuration, Target, Time, Trigger, World};
 
@@ -15,9 +15,9 @@ fn world() -> World<Beater> {
     config.network.link.loss = Ratio::new(0.1).expect("a ratio");
     config.clients = vec![clients(3, 30.0, SimDuration::ms(100), 3)];
     let crash =
-        FaultLine::new(Trigger::At(SimDuration::secs(1)), Target::One, Fault::Crash(Crash::LoseUnsynced));
+        FaultSpec::new(Trigger::At(SimDuration::secs(1)), Target::One, Fault::Crash(Crash::LoseUnsynced));
     config.faults = vec![crash.lasting(SimDuration::ms(300))];
-    let mut world = World::new(config).expect("sound");
+    let mut world = World::create(config).expect("sound");
     world.enable_causal_links();
     world
 }

@@ -54,9 +54,9 @@ fn run(keys: u64) -> Record {
         vec![(OperationKind::Read, 1.0), (OperationKind::Write, 1.0), (OperationKind::Cas, 2.0)];
     group.mix.keys = keys;
     config.clients = vec![group];
-    let mut world: World<Registers> = World::new(config).expect("a sound configuration");
+    let mut world: World<Registers> = World::create(config).expect("a sound configuration");
     assert!(world.run(Time(10_000_000_000), &mut ()).is_continue());
-    world.finish()
+    world.into_record()
 }
 
 /// Returns the register value that a completed operation revealed, if any.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use sim_core::__private::clients::RetryConfig;
-use sim_core::__private::{Arrivals, ClientConfig, SimEvent, WorldConfig};
+use sim_core::__private::{Arrivals, SimEvent, WorldConfig};
 use sim_core::{
     Context, Distribution, Fingerprint, LinkConfig, Load, Node, Observer, Peer, Rate, Reply, Request,
     RequestId, Routing, SimDuration, Time, Violation, World,
@@ -59,7 +59,7 @@ struct Paths {
 }
 
 impl Observer<Server> for Paths {
-    fn before(
+    fn on_event(
         &mut self,
         _: Time,
         _: Fingerprint,
@@ -98,8 +98,11 @@ fn check(
     for (form, seed) in forms.into_iter().flat_map(|form| (1..=5).map(move |seed| (form, seed))) {
         let load = Load::Open { rate: Rate::per_second(rate).expect("a rate"), arrivals: Arrivals::Even };
         let (retry, stop) = (RetryConfig::absent(), Some(SimDuration::secs(2)));
-        let mut group =
-            ClientConfig { load, routing, retry, stop, ..clients(1, rate, SimDuration::secs(1), 1) };
+        let mut group = clients(1, rate, SimDuration::secs(1), 1);
+        group.load = load;
+        group.routing = routing;
+        group.retry = retry;
+        group.stop = stop;
         if form.starts_with('[') {
             group.policies = ron::from_str(form).expect("layers");
         } else {
@@ -107,7 +110,7 @@ fn check(
         }
         let link = LinkConfig::with_latency(Distribution::Fixed(SimDuration::ms(1)));
         let config = WorldConfig::new(seed, 3, servers, link, vec![group]);
-        let (mut world, mut seen) = (World::<Server>::new(config).expect("a world"), Paths::default());
+        let (mut world, mut seen) = (World::<Server>::create(config).expect("a world"), Paths::default());
         assert!(world.run(at(4), &mut seen).is_continue());
         let paths = seen.paths;
         assert!(

@@ -68,10 +68,17 @@ fn run(handover: Handover, faults: &[FaultSpec]) -> Record {
     let latency = Distribution::Uniform { min: SimDuration::ms(1), max: SimDuration::ms(9) };
     let link = LinkConfig::with_latency(latency);
     let config = || WorldConfig::new(7, 3, WrappedConfig::Member(handover), link.clone(), Vec::new());
-    let record = World::<Wrapped>::with_faults(config(), faults).expect("valid").run_to_end();
+    let record = World::<Wrapped>::create(WorldConfig { faults: faults.to_vec(), ..config() })
+        .expect("valid")
+        .run_to_record();
     let groups = AnyConfig::groups::<Wrapped>(config().groups);
     let erased = WorldConfig::new(7, 3, groups[0].config.clone(), link.clone(), Vec::new());
-    assert_eq!(World::<AnyNode>::with_faults(erased, faults).expect("valid").run_to_end(), record);
+    assert_eq!(
+        World::<AnyNode>::create(WorldConfig { faults: faults.to_vec(), ..erased })
+            .expect("valid")
+            .run_to_record(),
+        record
+    );
     record
 }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
-use sim_core::__private::{ClientConfig, Fault, FaultLine, NodeInput, SimEvent, WorldConfig};
+use sim_core::__private::{Fault, FaultSpec, NodeInput, SimEvent, WorldConfig};
 use sim_core::{
     Distribution, Fingerprint, Load, Observer, Operation, Peer, Ratio, SimDuration, Target, Time, Trigger,
     Violation, World,
@@ -24,7 +24,7 @@ struct Drawn {
 struct Watch(Drawn);
 
 impl Observer<Beater> for Watch {
-    fn before(
+    fn on_event(
         &mut self,
         at: Time,
         _: Fingerprint,
@@ -40,12 +40,12 @@ impl Observer<Beater> for Watch {
 
 fn drawn(config: WorldConfig<crate::common::Config>) -> Drawn {
     let count = config.client_count();
-    let mut world: World<Beater> = World::new(config).expect("sound");
+    let mut world: World<Beater> = World::create(config).expect("sound");
     let mut watch = Watch::default();
     assert!(world.run(at(10), &mut watch).is_continue());
     let mut drawn = watch.0;
     drawn.nodes = world.states().live().map(|(peer, node)| (peer, node.draws.clone())).collect();
-    for entry in world.finish().history.entries {
+    for entry in world.into_record().history.entries {
         let client = entry.process % count;
         drawn.asked.entry(client).or_default().push((entry.invoked, entry.operation));
     }
@@ -94,7 +94,7 @@ fn a_fault_moves_no_draws_but_those_it_causes() {
     let before = drawn(base());
     let mut worse = base();
     let loss = Fault::Loss(Ratio::new(0.3).expect("a ratio"));
-    worse.faults.push(FaultLine::new(Trigger::At(SimDuration::secs(1)), Target::All, loss));
+    worse.faults.push(FaultSpec::new(Trigger::At(SimDuration::secs(1)), Target::All, loss));
     let after = drawn(worse);
     assert_eq!((&before.nodes, &before.asked), (&after.nodes, &after.asked));
     let mut lost = 0;
@@ -112,10 +112,10 @@ fn a_fault_moves_no_draws_but_those_it_causes() {
 #[test]
 fn an_observer_changes_nothing() {
     let run = |watch: bool| {
-        let mut world: World<Beater> = World::new(base()).expect("sound");
+        let mut world: World<Beater> = World::create(base()).expect("sound");
         let mut observer = watch.then(Watch::default);
         assert!(world.run(at(10), &mut observer).is_continue());
-        world.finish()
+        world.into_record()
     };
     assert_eq!(run(true), run(false));
 }
@@ -168,7 +168,7 @@ struct Order {
 }
 
 impl Observer<Beater> for Order {
-    fn before(
+    fn on_event(
         &mut self,
         _: Time,
         _: Fingerprint,
@@ -190,10 +190,14 @@ fn a_tie_break_explores_the_orders_of_time_outs() {
     let order = |tie_break| {
         let mut config = config(1, SimDuration::ZERO);
         let load = Load::Replay(vec![SimDuration::secs(1)]);
-        config.clients = vec![ClientConfig { load, ..clients(2, 1.0, SimDuration::secs(1), 1) }];
+        config.clients = vec![{
+            let mut group = clients(2, 1.0, SimDuration::secs(1), 1);
+            group.load = load;
+            group
+        }];
         config.network.link.latency = Distribution::Fixed(SimDuration::secs(30));
         config.tie_break = tie_break;
-        let mut world: World<Beater> = World::new(config).expect("sound");
+        let mut world: World<Beater> = World::create(config).expect("sound");
         let mut order = Order::default();
         assert!(world.run(at(10), &mut order).is_continue());
         (order.began, order.ended)

@@ -60,7 +60,7 @@ impl<S: Service> Host<S> {
         kernel
             .reports
             .drain(..)
-            .for_each(|effect| ctx.pass(effect.map(|()| unreachable!("a report is no message"), |()| ())));
+            .for_each(|effect| ctx.emit(effect.map(|()| unreachable!("a report is no message"), |()| ())));
         let wake_at = kernel.sockets.deadline().min(self.due);
         if wake_at < self.armed {
             self.armed = wake_at;

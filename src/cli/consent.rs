@@ -1,6 +1,6 @@
-//! The options with which the user lets a scenario start a program. Every command takes them.
+//! The options with which the user lets a scenario start a program. Every command accepts them.
 
-use clap::{Args, ValueHint};
+use clap::{Args, Command, ValueHint};
 use scenarios::programs::__private::Consent;
 
 /// The hidden option that gives a page's engine its consent.
@@ -18,6 +18,21 @@ pub struct ConsentArgs {
     allow_programs: bool,
     #[arg(long = PAGE_OPTION, global = true, hide = true, value_parser = |text: &str| serde_json::from_str::<Consent>(text))]
     page_consent: Option<Consent>,
+}
+
+/// The commands that never start a program.
+const WITHOUT_PROGRAMS: [&str; 11] =
+    ["advise", "check", "completions", "explain", "import", "lint", "list", "man", "new", "schema", "show"];
+
+/// Hides the options, and gives each command that can start a program a visible copy.
+pub(super) fn show_where_needed(command: Command) -> Command {
+    let is_consent = |argument: &&clap::Arg| argument.is_global_set() && !argument.is_hide_set();
+    let visible = Vec::from_iter(command.get_arguments().filter(is_consent).cloned());
+    let command =
+        visible.iter().fold(command, |command, own| command.mut_arg(own.get_id(), |own| own.hide(true)));
+    command.mut_subcommands(
+        |own| if WITHOUT_PROGRAMS.contains(&own.get_name()) { own } else { own.args(&visible) },
+    )
 }
 
 impl ConsentArgs {

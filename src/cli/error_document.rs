@@ -177,7 +177,7 @@ mod tests {
             ("run --set a=1 --metrics --json", true),
             ("run --unknown --json", true),
             ("replay x --why --json", true),
-            ("cluster --dir jobs explore x --json", true),
+            ("cluster --out jobs explore x --json", true),
             ("run x --set --json", false),
             ("run x --set=--json", false),
             ("hunt x --seeds --json", false),

@@ -11,11 +11,13 @@ pub(crate) mod consent;
 pub(crate) mod determinism_guard;
 pub(crate) mod error;
 pub(crate) mod error_document;
+mod help;
 pub(crate) mod memory_guard;
 pub(crate) mod signals;
 pub(crate) mod usage_errors;
 
 use clap::{Parser, Subcommand};
+pub(crate) use help::grammar;
 
 use crate::commands::advise::AdviseArgs;
 use crate::commands::check::CheckArgs;
@@ -26,6 +28,7 @@ use crate::commands::explain::ExplainArgs;
 use crate::commands::explore::ExploreArgs;
 use crate::commands::export::ExportArgs;
 use crate::commands::hunt::HuntArgs;
+use crate::commands::lint::LintArgs;
 use crate::commands::list::ListArgs;
 use crate::commands::merge::MergeArgs;
 use crate::commands::metastable::MetastableArgs;
@@ -55,9 +58,10 @@ pub struct Cli {
 
 const LONG: &str = "A deterministic simulator for distributed systems.\n\n\
     A scenario describes a system: model, cluster, network, clients, faults and checks. A run is a pure function of \
-    the scenario and a seed. It gives the same bytes on every machine.";
+    the scenario and a seed. A model gives the same bytes on every machine. Programs and servers repeat with the \
+    same binaries on the same machine.";
 
-const AFTER: &str = "Start with:\n  squall list scenarios\n  squall run raft/minority-partition --out out\n\n\
+const AFTER: &str = "Start with:\n  squall play\n  squall list scenarios\n  squall run raft/minority-partition --out out\n\n\
     Exit codes: 0 expected result, 1 unexpected result, 2 cannot run, 3 internal error or nondeterminism.";
 
 /// The subcommands of `squall`.
@@ -78,7 +82,7 @@ pub enum Command {
     Advise(AdviseArgs),
     /// Sweep a scenario's parameter space: best point, Pareto front, sensitivity
     Sweep(SweepArgs),
-    /// Find the smallest disturbance that a scenario does not recover from, and the loads at which that can happen
+    /// Find the smallest disturbance that a scenario does not recover from, at each load
     Metastable(MetastableArgs),
     /// Build a scenario from your traces (OTLP, Jaeger, Zipkin) and Kubernetes and Istio manifests
     #[cfg(feature = "services")]
@@ -112,6 +116,8 @@ pub enum Command {
     Explain(ExplainArgs),
     /// Copy a library scenario to a new file, or create a crate for your own protocol
     New(NewArgs),
+    /// Check scenario files for errors, without running them
+    Lint(LintArgs),
     /// Regenerate the charts and the HTML report in a directory written by `run --out`
     Report(ReportArgs),
     /// Print a shell completion script
@@ -160,16 +166,5 @@ impl Command {
             _ => return,
         };
         limits.set(set);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::Cli;
-    use clap::CommandFactory;
-
-    #[test]
-    fn the_grammar_is_sound() {
-        Cli::command().debug_assert();
     }
 }

@@ -3,15 +3,16 @@
 
 use std::path::Path;
 
-use clap::{CommandFactory as _, Parser as _};
+use clap::FromArgMatches as _;
 
-use crate::cli::Cli;
 use crate::cli::error_document::{self, ErrorDetails};
+use crate::cli::{Cli, grammar};
 
 /// Parses the process's arguments. Prints help, the version or a usage error and exits, as clap does.
 pub fn parse() -> Cli {
-    error_document::enable_if_requested(Cli::command);
-    Cli::try_parse().unwrap_or_else(|error| {
+    error_document::enable_if_requested(grammar);
+    let parsed = grammar().try_get_matches().and_then(|mut matches| Cli::from_arg_matches_mut(&mut matches));
+    parsed.unwrap_or_else(|error| {
         let text = error.render().to_string();
         let is_help = error.kind() == clap::error::ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand;
         let message = with_typo_hint(text.trim_end());

@@ -67,7 +67,7 @@ pub fn advise(args: &AdviseArgs) -> Result<ExitCode, CliError> {
     let (study, advice, worlds) = meter.follow(|| study.run(&mut runs));
     let verifications: Vec<Verification> =
         (0..advice.labels.len()).filter_map(|candidate| study.verification(candidate, &worlds)).collect();
-    let mut document = advice.to_json(&study);
+    let mut document = advice.document(&study);
     document["verification"] =
         json!(verifications.iter().find(|entry| entry.candidate == document["recommended"]));
     document["refuted"] = json!(verifications.iter().filter(|entry| !entry.holds).collect::<Vec<_>>());
@@ -161,7 +161,7 @@ fn summary(study: &Study, advice: &Advice, verifications: &[Verification]) -> St
     {
         text.push_str("\nThe recommendation is not verified: the second reading did not finish.\n");
     }
-    let changes = advice.changes.iter().map(|change| advice.change(study, change)).collect();
+    let changes = advice.changes.iter().map(|change| advice.describe_change(study, change)).collect();
     let products = |(architecture, _): &(Architecture, u32)| {
         format!("{}: {}", architecture.name, architecture.products.join("; "))
     };

@@ -69,7 +69,7 @@ pub fn explore(args: &ExploreArgs) -> Result<ExitCode, CliError> {
     }
     if let Some(folder) = folder.as_ref().filter(|_| part != SeedShard::WHOLE) {
         campaign.close()?;
-        let manifest = Manifest::explore(&args.scenario.scenario, &loaded, range, part);
+        let manifest = Manifest::of_exploration(&args.scenario.scenario, &loaded, range, part);
         return campaign::end_shard(folder, &manifest, result.stopped);
     }
     let written =

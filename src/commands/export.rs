@@ -23,7 +23,7 @@ pub struct ExportArgs {
     pub scenario: String,
     /// Format: perfetto, otlp, shiviz, mermaid, itf, prometheus (totals), openmetrics (Prometheus with timestamps),
     /// csv (events), timeseries (curves as CSV) or jepsen
-    #[arg(long, visible_alias = "format", value_name = "FORMAT", value_parser = target)]
+    #[arg(long = "format", alias = "to", value_name = "FORMAT", value_parser = target)]
     pub to: Target,
     /// Override a field, as in cluster.nodes=7; repeatable
     #[arg(long = "set", value_name = "PATH=VALUE", add = crate::cli::complete::fields())]
@@ -52,7 +52,7 @@ pub struct ExportArgs {
     pub out: Option<PathBuf>,
 }
 
-/// A value of `--to`.
+/// A value of `--format`.
 #[derive(Clone, Copy, Debug)]
 pub enum Target {
     Whole(Format),
@@ -93,15 +93,15 @@ fn start_ms(text: &str) -> Result<u64, String> {
     })
 }
 
-/// Returns the format that `--to`, `--start` and `--step` select together.
+/// Returns the format that `--format`, `--start` and `--step` select together.
 fn selected(args: &ExportArgs) -> Result<Target, CliError> {
     let dated = Target::Sampled(SampledFormat::OpenMetrics { start_ms: args.start.unwrap_or(0) });
     match args.to {
         Target::Sampled(SampledFormat::OpenMetrics { .. }) => Ok(dated),
         Target::Whole(Format::Prometheus) if args.start.is_some() || args.step.is_some() => Ok(dated),
-        _ if args.start.is_some() => Err(cli_error("--start requires --to openmetrics")),
+        _ if args.start.is_some() => Err(cli_error("--start requires --format openmetrics")),
         Target::Whole(_) if args.step.is_some() => {
-            Err(cli_error("--step requires --to timeseries or --to openmetrics"))
+            Err(cli_error("--step requires --format timeseries or --format openmetrics"))
         }
         target => Ok(target),
     }
@@ -161,7 +161,7 @@ pub fn export(args: &ExportArgs) -> Result<ExitCode, CliError> {
         say!("squall: {note}");
     }
     if let Target::Whole(Format::Prometheus) = target {
-        say!("squall: these are the run's totals; for samples with timestamps, use --to openmetrics");
+        say!("squall: these are the run's totals; for samples with timestamps, use --format openmetrics");
     }
     Ok(ExitCode::SUCCESS)
 }

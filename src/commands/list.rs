@@ -2,11 +2,10 @@
 
 use std::process::ExitCode;
 
-use clap::{Args, CommandFactory, ValueEnum};
+use clap::{Args, ValueEnum};
 use scenarios::__private::{Header, Item, Kind, catalog, library};
 use scenarios::ScenarioError;
 
-use crate::cli::Cli;
 use crate::cli::error::{CliError, cli_error};
 use crate::terminal::{self, table};
 
@@ -116,7 +115,7 @@ fn options() -> Vec<Item> {
         }
     }
     let mut found = Vec::new();
-    walk(&Cli::command(), "", &mut found);
+    walk(&crate::cli::grammar(), "", &mut found);
     found
 }
 

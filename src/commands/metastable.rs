@@ -93,7 +93,7 @@ pub fn metastable(args: &MetastableArgs) -> Result<ExitCode, CliError> {
         campaign::open((folder.as_ref(), None), WORLDS, (args.jobs, &meter, stopping), |_| true)?;
     let mut search = Search::new(&setup, &mut campaign);
     let found = meter.follow(|| search.run());
-    let panicked = campaign::report_panics(search.panics());
+    let panicked = campaign::report_panics(search.panicked_runs());
     let (probes, runs) = search.into_runs();
     runs.extrapolation_warning(&[]).inspect(|warning| say!("squall: {warning}"));
     let write = |out_dir: &Folder| {

@@ -14,6 +14,7 @@ pub(crate) mod export;
 pub(crate) mod hunt;
 #[cfg(feature = "services")]
 pub(crate) mod import;
+pub(crate) mod lint;
 pub(crate) mod list;
 pub(crate) mod merge;
 pub(crate) mod metastable;
@@ -37,7 +38,7 @@ use scenarios::program;
 
 use crate::cli::error::{self, CliError};
 use crate::cli::error_document::{self, ErrorDetails};
-use crate::cli::{Cli, Command, usage_errors};
+use crate::cli::{Command, usage_errors};
 use crate::out_dir::deferred_errors;
 use crate::terminal::dev_build;
 
@@ -45,12 +46,15 @@ use crate::terminal::dev_build;
 #[must_use]
 pub fn command_line() -> ExitCode {
     // If a shell is requesting completions, this prints them and exits.
-    clap_complete::CompleteEnv::with_factory(Cli::command).complete();
+    clap_complete::CompleteEnv::with_factory(crate::cli::grammar).complete();
     let cli = usage_errors::parse();
     #[cfg(feature = "programs")]
     cli.consent.grant();
     #[cfg(feature = "programs")]
-    if matches!(cli.command, Command::List(_) | Command::Show(_) | Command::Explain(_) | Command::New(_)) {
+    if matches!(
+        cli.command,
+        Command::List(_) | Command::Show(_) | Command::Explain(_) | Command::New(_) | Command::Lint(_)
+    ) {
         scenarios::programs::__private::only_read();
     }
     let mut command = cli.command;
@@ -103,6 +107,7 @@ fn dispatch(command: Command) -> Result<ExitCode, CliError> {
         Command::Cluster(args) => cluster::cluster(&args),
         Command::Shrink(args) => shrink::run(&args),
         Command::Diagnose(args) => with_jobs(args.jobs, || diagnose::run(&args)),
+        Command::Lint(args) => lint::lint(&args),
         Command::List(args) => list::list(&args),
         Command::Schema(args) => schema::schema(&args),
         Command::Show(args) => show::show(&args),

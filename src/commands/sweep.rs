@@ -104,7 +104,7 @@ pub fn sweep(args: &SweepArgs) -> Result<ExitCode, CliError> {
     let (result, worlds) = meter.follow(|| plan.run(&mut campaign));
     if let Some(folder) = folder.as_ref().filter(|_| plan.part != SeedShard::WHOLE) {
         campaign.close()?;
-        return campaign::end_shard(folder, &Manifest::sweep(&args.scenario.set, &plan), result.stopped);
+        return campaign::end_shard(folder, &Manifest::of_sweep(&args.scenario.set, &plan), result.stopped);
     }
     campaign::finish(&mut campaign, folder.as_ref(), |item| write_result(item, &plan, &result, &worlds));
     print(&plan, &result, args.json)?;
@@ -195,14 +195,14 @@ fn plan(args: &SweepArgs) -> Result<Plan, CliError> {
 
 /// Writes `sweep.json`, `runs.csv` and the sweep's report to `folder`.
 pub fn write_result(folder: &Folder, plan: &Plan, result: &Sweep, worlds: &RunTable) -> Result<(), CliError> {
-    folder.write("sweep.json", format!("{:#}\n", result.to_json(plan)).as_bytes())?;
+    folder.write("sweep.json", format!("{:#}\n", result.document(plan)).as_bytes())?;
     tables::write_candidates(folder.path(), &plan.candidates, &plan.metrics(), worlds);
     charts::write_sweep(plan, result, folder.path())
 }
 
 /// Prints a sweep as text or JSON.
 pub fn print(plan: &Plan, result: &Sweep, json: bool) -> Result<(), CliError> {
-    if json { terminal::print_json(&result.to_json(plan)) } else { terminal::print(&summary(plan, result)) }
+    if json { terminal::print_json(&result.document(plan)) } else { terminal::print(&summary(plan, result)) }
 }
 
 /// Maximum number of points listed. The rest are only counted.

@@ -161,7 +161,7 @@ impl Progress for ProgressMeter {
     fn planned(&self, runs: u64) {
         self.total.fetch_add(runs, Ordering::Relaxed);
     }
-    fn began(&self, loaded: &ValidScenario, pulse: &Arc<ProgressHandle>) {
+    fn run_began(&self, loaded: &ValidScenario, pulse: &Arc<ProgressHandle>) {
         let end = Time::ZERO + loaded.scenario.run.schedule().end_at;
         let mut running = self.running.lock().unwrap_or_else(PoisonError::into_inner);
         running.retain(|run| run.pulse.strong_count() > 0);

@@ -221,7 +221,7 @@ fn the_clients_of_the_starter_scenario_discard_late_replies() {
     let path = path.to_str().expect("a path");
     assert_eq!(code(&squall(&["new", path])), 0);
     let scenario = scenarios::__private::load(path, &[]).expect("a valid scenario").scenario;
-    assert_eq!(scenario.failure_rules(0).late_replies, Some(sim_core::LateReplies::Discard));
+    assert_eq!(scenario.clients[0].failures.late_replies, Some(sim_core::LateReplies::Discard));
 }
 
 #[test]

@@ -78,3 +78,15 @@ fn the_nearest_run_that_passes_is_shown_unless_only_a_timer_differs() {
     command.push("--json");
     assert!(out(&squall(&command)).contains("Reseed"), "the document keeps that run");
 }
+
+#[test]
+fn diagnose_describes_the_fault_errors_as_errors() {
+    let path = crate::common::folder("diagnose-errors").join("errors.ron");
+    let ron = r#"(model: Service(services: {"api": (workers: 4, steps: [Work("1ms")])}), load: {"api": "50/s"},
+        faults: [(when: At("1s"), target: All, fault: Errors("50%"), duration: "2s")],
+        run: (duration: "4s"), checks: [Available("99%")])"#;
+    std::fs::write(&path, ron).unwrap();
+    let story = out(&squall(&["diagnose", path.to_str().unwrap()]));
+    let story = story.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(story.contains("return errors for 50% of requests") && !story.contains("slows down"), "{story}");
+}

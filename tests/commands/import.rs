@@ -260,3 +260,30 @@ fn the_public_hotel_traces_match_at_their_own_load() {
         assert_eq!(code, 0, "{result:#}");
     }
 }
+
+/// `validate` replaces the client groups. Each must keep its own `failures`, whatever their order.
+#[test]
+fn a_validated_group_keeps_its_own_failures() {
+    let impatient = r#"(count: 1, routing: Node(0), load: Open(rate: "20/s", arrivals: Poisson),
+        workload: (operations: [(Invoke(1), 1)], keys: 1),
+        retry: (timeout: "10ms", attempts: 3, backoff: None), failures: (retry_on: [Refused]))"#;
+    let plain = r#"(count: 1, routing: Node(0), load: Open(rate: "40/s", arrivals: Poisson),
+        workload: (operations: [(Invoke(0), 1)], keys: 1))"#;
+    for (first, second) in [(impatient, plain), (plain, impatient)] {
+        let dir = folder("import/failures");
+        let (scenario, traces) = (dir.join("f.ron"), dir.join("t.json"));
+        let services =
+            r#"{"a": (workers: 50, steps: [Work("1ms")]), "b": (workers: 50, steps: [Work("50ms")])}"#;
+        let model = format!(
+            r#"Service(trace_every: 1, users: (calls: [(to: "a"), (to: "b")]), services: {services})"#
+        );
+        let ron = format!(r#"(model: {model}, clients: [{first}, {second}], run: (duration: "30s"))"#);
+        std::fs::write(&scenario, ron).unwrap();
+        assert_eq!(
+            code(&squall(&["export", text(&scenario), "--format", "otlp", "--out", text(&traces)])),
+            0
+        );
+        let (exit, document) = validate(&scenario, &traces, &["--seeds", "2"]);
+        assert_eq!(exit, 0, "{document:#}");
+    }
+}

@@ -11,6 +11,7 @@ mod glossary;
 #[cfg(feature = "services")]
 mod import;
 mod kubernetes;
+mod lint;
 mod maelstrom;
 #[cfg(feature = "programs")]
 mod programs;

@@ -114,8 +114,8 @@ fn a_wrong_step_or_start_is_refused_with_a_remedy() {
     for (arguments, remedy) in [
         (&["timeseries", "--step", "1us"][..], "100000 intervals; use --step 20us or longer"),
         (&["openmetrics", "--step", "0s"], "use --step 10ms or longer"),
-        (&["csv", "--step", "1s"], "--step requires --to timeseries"),
-        (&["timeseries", "--start", "now"], "--start requires --to openmetrics"),
+        (&["csv", "--step", "1s"], "--step requires --format timeseries"),
+        (&["timeseries", "--start", "now"], "--start requires --format openmetrics"),
         (&["openmetrics", "--start", "2026-02-30"], "such as 2026-03-01T12:00:00Z"),
         (&["openmetrics", "--start", "now-99years"], "now-4h"),
     ] {

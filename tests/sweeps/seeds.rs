@@ -83,7 +83,7 @@ fn every_scenario_goes_as_it_says() {
 fn unshown(loaded: &ValidScenario, found: &Exploration) -> Vec<String> {
     let (seed, scenario) = (loaded.seed(), &loaded.scenario);
     let known = found.runs.iter().find(|run| run.seed == seed).and_then(|run| run.result.clone().ok());
-    let result = known.unwrap_or_else(|| SeedSummary::of(run(loaded, seed, &RunOptions::default())));
+    let result = known.unwrap_or_else(|| SeedSummary::new(run(loaded, seed, &RunOptions::default())));
     let mut complaints = match &scenario.expect {
         Expect::Violates { check, .. } => {
             let shown = result.failed.iter().any(|result| result.name == *check && result.is_fail());

@@ -48,6 +48,10 @@ pub use crate::stats::summary::wilson;
 pub use crate::stats::warm_up::{SteadyState, steady_state};
 pub use crate::stats::{half_width, mean_variance};
 
+pub use crate::metric::custom::MetricSet;
+pub use crate::properties::custom::Check;
+pub use crate::stats::summary::select_percentile;
+
 pub mod agreement {
     pub use crate::consistency::weak::agreement::check;
 }

@@ -22,8 +22,8 @@ mod stats;
 pub mod verdict;
 
 // Types for writing a custom check or metric.
-pub use crate::metric::{MetricDescriptor, MetricSet, Metrics, Phases};
-pub use crate::properties::custom::{Check, Finished};
+pub use crate::compat::released::{Check, Finished, MetricSet};
+pub use crate::metric::{MetricDescriptor, Metrics, Phases};
 
 // Types and a function for checking the linearizability of a custom object.
 pub use crate::consistency::linearizability::{Object, Options, check_object};

@@ -12,7 +12,8 @@ use sim_core::{
 /// (succeeded), `-` (failed) or `?` (unknown). An effect is (value, time). Values are appended and handled in time
 /// order.
 fn run(appends: &[(i64, u64, u64, u64, char)], effects: &[(i64, u64)]) -> Record {
-    let mut record = Record { ended: Time(100), ..Record::default() };
+    let mut record = Record::default();
+    record.ended = Time(100);
     let nodes = ["billing0", "billing1"].map(|name| NodeInfo { name: name.into(), place: String::new() });
     record.nodes = nodes.into();
     for (value, key, from, until, end) in appends.iter().copied() {

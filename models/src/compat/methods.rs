@@ -348,3 +348,16 @@ impl crate::kit::kv_store::KvStore {
         self.cached_result(process, serial)
     }
 }
+
+impl<'a> crate::facts::Dependency<'a> {
+    /// Adds the edge's timeout and attempts, and the state of its breaker and retry budget. `stack` runs `layers`.
+    #[must_use]
+    pub fn policies(
+        self,
+        layers: &[sim_core::client::policy::Layer],
+        stack: &sim_core::__private::Stack,
+        now: sim_core::Time,
+    ) -> Self {
+        self.layers(&sim_core::__private::compat::Frozen::thaw(&layers.to_vec()), stack, now)
+    }
+}

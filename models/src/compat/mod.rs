@@ -1,7 +1,10 @@
 //! Keeps the paths and names from released versions available, so that existing programs still compile and stored data
 //! still opens.
 
+pub(crate) mod hooks;
 mod methods;
+#[cfg(feature = "services")]
+mod policies;
 #[cfg(feature = "services")]
 pub mod service;
 pub(crate) mod views;
@@ -272,20 +275,20 @@ pub mod pbft {
 #[cfg(feature = "services")]
 pub mod policy {
     pub use sim_core::__private::{
-        Backoff, Breaker, BreakerConfig, BudgetConfig, Call, CancelReason as Why, Jitter, Layer, LeakyBucket,
-        LeakyBucketConfig, Outcome, PolicyAction as Act, PolicyActions as Acts, RetryBudget, Stack,
-        State as BreakerState, Throttle, ThrottleConfig, TiedRequest as Twin, Token, TokenBucket,
-        TokenBucketConfig, TripCondition as Trip,
+        Backoff, Breaker, BreakerConfig, BudgetConfig, Call, CancelReason as Why, Jitter, LeakyBucket,
+        LeakyBucketConfig, PolicyActions as Acts, RetryBudget, Stack, State as BreakerState, Throttle,
+        ThrottleConfig, TiedRequest as Twin, Token, TokenBucket, TokenBucketConfig, TripCondition as Trip,
     };
     pub use sim_core::client::policy::{
-        bulkhead, coalesce, concurrency, concurrency_limits, hedge, outcome, retry,
+        Act, Layer, Outcome, bulkhead, coalesce, concurrency, concurrency_limits, hedge, outcome, retry,
     };
     pub mod cache {
         pub use crate::services::policy::cache::{Cache, CacheConfig, Lookup as Found};
         pub use crate::services::policy::eviction::Evict;
     }
     pub mod dedup {
-        pub use crate::services::policy::dedup::{Dedup, DedupConfig, KeyState as Known};
+        pub use crate::compat::policies::KeyState as Known;
+        pub use crate::services::policy::dedup::{Dedup, DedupConfig};
     }
     pub mod eviction {
         pub use crate::services::policy::eviction::Evict;

@@ -7,7 +7,7 @@
 //! of each accepted one. The nodes generate the load themselves, without clients.
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::Backoff;
+use sim_core::__private::{Backoff, Connections};
 use sim_core::{Call, Context, Describe, Node, NodeGroup, Peer, SimDuration};
 
 use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary, compile_here};
@@ -50,7 +50,7 @@ impl Node for ContentionNode {
     type Message = Message;
     type Timer = ();
 
-    const CONNECTED: bool = true;
+    const TRANSPORT: Connections = Connections::PER_CALL;
 
     fn boot(config: &Contention, ctx: &mut Ctx<'_>) -> ContentionNode {
         if ctx.me() != ROW {

@@ -1,6 +1,5 @@
 //! Coordination between services: locks with leases, atomic commit, and optimistic concurrency.
 
 pub(crate) mod contention;
-mod knobs;
 pub(crate) mod lock;
 pub(crate) mod transaction;

@@ -4,5 +4,4 @@
 pub(crate) mod crdt;
 pub(crate) mod detector_benchmark;
 pub(crate) mod gossip;
-mod knobs;
 pub(crate) mod swim;

@@ -3,6 +3,7 @@
 //!
 //! Built-in models and models in other crates implement the same trait. Most of its members have defaults.
 
+pub(crate) mod capabilities;
 pub(crate) mod deadlock;
 pub(crate) mod external;
 pub mod facts;
@@ -18,7 +19,7 @@ use std::ops::ControlFlow;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sim_core::__private::{ClientConfig, Contract, Fact, StateSnapshot};
+use sim_core::__private::StateSnapshot;
 use sim_core::{
     Call, Clock, ClockConfig, ConfigError, ConsistencyLevel, Describe, Disk, DiskConfig, Key, NetworkConfig,
     Node, NodeGroup, Observer, Peer, ProcessorConfig, SimDuration, Terminology, Time, TraceSpan, Value,
@@ -27,8 +28,7 @@ use sim_core::{
 
 pub use sim_core::Vocabulary;
 
-use deadlock::Deadlocks;
-use external::External;
+use capabilities::{Capabilities, Probes};
 pub use knob::Knob;
 pub use node_count::NodeCount;
 use runnable::Runnable;
@@ -89,6 +89,18 @@ pub trait Model:
     /// Returns the cluster's node groups, each with its boot configuration.
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<<Self::Node as Node>::Config>>;
 
+    // Capabilities, which only Squall's own models have
+
+    #[doc(hidden)]
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities::default()
+    }
+
+    #[doc(hidden)]
+    fn probes(&self) -> Probes<'_, Self::Node> {
+        Probes::default()
+    }
+
     // Names and state
 
     /// The names that the nodes use for roles, marks (counted events) and message kinds. Scenarios refer to these names
@@ -117,12 +129,6 @@ pub trait Model:
     /// Returns the kind of each trace span in `spans`, in the same order. Default: all are internal.
     fn span_kinds(&self, _cluster: &Cluster, spans: &[TraceSpan]) -> Vec<SpanKind> {
         vec![SpanKind::Internal; spans.len()]
-    }
-
-    /// Returns the sampling of `spans`, and their peers and routes. Default: none.
-    #[doc(hidden)]
-    fn trace_details(&self, _cluster: &Cluster, _spans: &[TraceSpan]) -> spans::TraceDetails {
-        spans::TraceDetails::default()
     }
 
     // Settings
@@ -170,9 +176,8 @@ pub trait Model:
     }
 
     /// Returns a warning about a fault to which this model reacts unlike the products that users may take it for.
-    fn doubtful_fault(&self, cluster: &Cluster, fault: &sim_core::__private::Fault) -> Option<String> {
-        let _ = (cluster, fault);
-        None
+    fn doubtful_fault(&self, cluster: &Cluster, fault: &sim_core::Fault) -> Option<String> {
+        crate::compat::hooks::doubtful_fault(self, cluster, fault)
     }
 
     /// Returns whether a node stays down for the duration of a `Restart`. If not, Squall warns of such a duration. That
@@ -186,24 +191,10 @@ pub trait Model:
         None
     }
 
-    /// A setting that counts the model's main kind of node. Squall derives `cluster.nodes` from it and from
-    /// [`other_nodes`](Model::other_nodes). Default: none.
+    /// A setting that counts the model's main kind of node. Squall derives `cluster.nodes` from it and from the
+    /// capability `Sizing`. Default: none.
     #[doc(hidden)]
     const NODE_COUNT: Option<NodeCount> = None;
-
-    /// Returns the number of nodes that [`NODE_COUNT`](Model::NODE_COUNT) does not count. The settings may be invalid.
-    #[doc(hidden)]
-    fn other_nodes(&self) -> u32 {
-        0
-    }
-
-    /// Returns the first node that `clients` use with the routing `Local`, if only the last nodes serve them. The settings
-    /// may be invalid. Default: 0.
-    #[doc(hidden)]
-    fn first_local_node(&self, cluster: &Cluster, clients: &ClientConfig) -> u32 {
-        let _ = (cluster, clients);
-        0
-    }
 
     /// Estimates the heap bytes that all nodes allocate at startup. Squall rejects a cluster whose estimate exceeds the
     /// run's memory limit. Return 0 if memory grows at most linearly with the cluster.
@@ -256,9 +247,12 @@ pub trait Model:
     ///
     /// # Errors
     /// Returns the invalid field as a path in the scenario (`clients[0].routing`), and the reason.
-    fn validate_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
-        let _ = (cluster, clients);
-        Ok(())
+    fn validate_clients(
+        &self,
+        cluster: &Cluster,
+        clients: &[sim_core::ClientConfig],
+    ) -> Result<(), (String, String)> {
+        crate::compat::hooks::validate_clients(self, cluster, clients)
     }
 
     /// Checks that clients may request this consistency level, for models that support levels.
@@ -325,66 +319,6 @@ pub trait Model:
         Self::Node: 'n,
     {
         let _ = nodes;
-        None
-    }
-
-    /// Returns whether these settings allow a deadlock. Squall then calls [`Model::deadlocks`] periodically.
-    #[doc(hidden)]
-    fn may_deadlock(&self) -> bool {
-        false
-    }
-
-    /// Returns the deadlocks among the nodes that are up. A run with a deadlock fails.
-    #[doc(hidden)]
-    #[must_use]
-    fn deadlocks<'n>(nodes: impl Iterator<Item = (Peer, &'n Self::Node)>) -> Deadlocks
-    where
-        Self::Node: 'n,
-    {
-        let _ = nodes;
-        Deadlocks::default()
-    }
-
-    /// Returns what each operation must do, for a model whose replies do not show it. `Durable`, `Effects`, `Consumed`
-    /// and `ReadYourWrites` then judge the facts that its nodes record, instead of the clients' history.
-    #[doc(hidden)]
-    fn contract(&self) -> Option<Contract> {
-        None
-    }
-
-    /// Like [`Model::groups`], for a run in which a check needs the facts of [`Model::contract`]. Recording them must
-    /// not change the run.
-    #[doc(hidden)]
-    fn audited_groups(&self, cluster: &Cluster) -> Vec<NodeGroup<<Self::Node as Node>::Config>> {
-        self.groups(cluster)
-    }
-
-    /// Returns the facts that the running nodes show at the end of a run with [`Model::audited_groups`]: the work that
-    /// remains, and the contents of the stores.
-    #[doc(hidden)]
-    #[must_use]
-    fn final_facts<'n>(nodes: impl Iterator<Item = (Peer, &'n Self::Node)>, at: Time) -> Vec<Fact>
-    where
-        Self::Node: 'n,
-    {
-        let _ = (nodes, at);
-        Vec::new()
-    }
-
-    /// Returns the totals that the running nodes have counted, as marks for the record.
-    #[doc(hidden)]
-    #[must_use]
-    fn final_marks<'n>(nodes: impl Iterator<Item = (Peer, &'n Self::Node)>) -> Vec<(&'static str, u64)>
-    where
-        Self::Node: 'n,
-    {
-        let _ = nodes;
-        Vec::new()
-    }
-
-    /// Returns the model itself if its nodes are processes outside Squall.
-    #[doc(hidden)]
-    fn external(&self) -> Option<&dyn External> {
         None
     }
 

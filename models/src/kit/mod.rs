@@ -7,21 +7,25 @@
 //! | `wal`, `sync_queue` | a write-ahead log, and messages that wait for its sync |
 //! | `agreement` | the agreement invariant of consensus protocols |
 //! | `dense_map`, `voters` | a map from log positions, and a set of votes |
+//! | `embedding` | the adapter that runs one node inside another |
 //! | `detector` | failure detectors |
 //! | `lease` | a leased lock |
 //! | `incarnation` | request IDs that stay unique across restarts |
+//! | `tcp` | the timeouts of TCP |
 //! | `hash` | hash functions for integer keys |
 
 pub(crate) mod agreement;
 mod command;
 mod dense_map;
 pub(crate) mod detector;
+pub(crate) mod embedding;
 pub(crate) mod hash;
 pub(crate) mod incarnation;
 pub(crate) mod kv_store;
 pub(crate) mod lease;
 pub(crate) mod replicated_log;
 mod sync_queue;
+pub(crate) mod tcp;
 mod voters;
 pub(crate) mod wal;
 

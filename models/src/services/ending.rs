@@ -4,10 +4,6 @@ use sim_core::FailureKind;
 
 use crate::services::policy::Outcome;
 
-/// The outcome in a reply that stands for a connection reset. [`Outcome`] is released and has no variant for a reset, so
-/// replies use one that only arises at a caller.
-pub(crate) const RESET: Outcome = Outcome::NoInstance;
-
 /// The end of an attempt.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Ending {
@@ -21,11 +17,11 @@ impl Ending {
     /// No reply in time.
     pub(crate) const TIMEOUT: Ending = Ending { outcome: Outcome::Timeout, unusual_kind: None };
 
-    /// Decodes the outcome in a reply.
+    /// Returns the end of an attempt whose reply has this outcome.
     #[inline]
     pub(crate) fn of_reply(outcome: Outcome) -> Ending {
         match outcome {
-            RESET => Ending { outcome: Outcome::Refused, unusual_kind: Some(FailureKind::Reset) },
+            Outcome::Reset => Ending { outcome: Outcome::Refused, unusual_kind: Some(FailureKind::Reset) },
             _ => Ending { outcome, unusual_kind: None },
         }
     }

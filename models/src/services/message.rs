@@ -8,7 +8,7 @@ use sim_core::{PayloadItem, Peer, SimDuration, Value};
 
 use super::broker::envelope::Envelope;
 use super::database::embedded::DbMessage;
-use super::ending::{Ending, RESET};
+use super::ending::Ending;
 use super::platform::autoscaling::desired_replicas::Load;
 use crate::services::policy::{Outcome, Token};
 
@@ -243,7 +243,7 @@ impl Message {
     pub(super) fn reset(&self) -> Option<Message> {
         match *self {
             Message::Call { attempt, edge, .. } => {
-                Some(Message::Return { attempt, edge, outcome: RESET, bytes: HEADER_BYTES })
+                Some(Message::Return { attempt, edge, outcome: Outcome::Reset, bytes: HEADER_BYTES })
             }
             // A broker's client reports the end of its own connections.
             Message::Broker(_) => None,
@@ -361,7 +361,9 @@ impl Debug for Message {
                 }
                 if *tie == Tie::No { Ok(()) } else { f.write_str(", tied") }
             }
-            Message::Return { attempt, outcome: RESET, .. } => write!(f, "return {}: reset", number(attempt)),
+            Message::Return { attempt, outcome: Outcome::Reset, .. } => {
+                write!(f, "return {}: reset", number(attempt))
+            }
             Message::Return { attempt, outcome, .. } => {
                 write!(f, "return {}: {}", number(attempt), humanize(outcome))
             }
@@ -380,7 +382,7 @@ impl Debug for Message {
             Message::Ask(asked) => {
                 write!(f, "call {} of {}, passed on", number(&asked.attempt), asked.caller)
             }
-            Message::Told { outcome: RESET, .. } => f.write_str("told: reset"),
+            Message::Told { outcome: Outcome::Reset, .. } => f.write_str("told: reset"),
             Message::Told { outcome, .. } => write!(f, "told: {}", humanize(outcome)),
             Message::Mail(mail) => mail.fmt(f),
             Message::Broker(envelope) => envelope.fmt(f),

@@ -35,6 +35,9 @@ use std::sync::Arc;
 use sim_core::__private::{ClientConfig, Contract, Fact};
 use sim_core::{NodeGroup, Peer, RoleClass, SimDuration, Terminology, Time, TraceSpan};
 
+use crate::interface::capabilities::{
+    AuditProbe, Capabilities, ClientRules, DeadlockProbe, LiveNodes, Probes, Tracing,
+};
 use crate::interface::deadlock::Deadlocks;
 use crate::interface::spans::{SpanKind, TraceDetails};
 use crate::interface::surviving_writes::SurvivingWrites;
@@ -91,10 +94,6 @@ impl Model for Service {
         plan.parts.iter().enumerate().map(group).collect()
     }
 
-    fn validate_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
-        config::validate_clients::validate(self, cluster.nodes, clients)
-    }
-
     fn validate_versions(&self) -> Result<(), (String, String)> {
         if let Some((name, _)) = self.services.iter().find(|(_, spec)| spec.shares_resources()) {
             let reason =
@@ -123,10 +122,6 @@ impl Model for Service {
     fn span_kinds(&self, cluster: &Cluster, spans: &[TraceSpan]) -> Vec<SpanKind> {
         let plan = Plan::compile(&self.with_proxies_as_services(), &cluster.places);
         spans.iter().map(|span| spans::kind(&plan, span)).collect()
-    }
-
-    fn trace_details(&self, cluster: &Cluster, spans: &[TraceSpan]) -> TraceDetails {
-        spans::details(&Plan::compile(&self.with_proxies_as_services(), &cluster.places), spans)
     }
 
     fn planned(&self) -> Vec<(String, SimDuration, SimDuration)> {
@@ -165,32 +160,12 @@ impl Model for Service {
         })
     }
 
-    fn contract(&self) -> Option<Contract> {
-        Some(audit::contract(self))
-    }
-
-    fn audited_groups(&self, cluster: &Cluster) -> Vec<NodeGroup<NodePlan>> {
-        Service { is_audited: true, ..self.clone() }.groups(cluster)
-    }
-
-    fn final_facts<'n>(nodes: impl Iterator<Item = (Peer, &'n ServiceNode)>, at: Time) -> Vec<Fact> {
-        node::final_facts::collect(nodes.collect(), at)
-    }
-
     fn backlog<'n>(nodes: impl Iterator<Item = (Peer, &'n ServiceNode)>) -> Option<Vec<(Peer, i64)>> {
         let held: Vec<(Peer, u64)> = nodes.filter_map(|(peer, node)| Some((peer, node.backlog()?))).collect();
         // The backlog lists each item by a client's value. Queued messages and deferred writes have none, so report 0
         // for each.
         let jobs = held.iter().flat_map(|(peer, count)| (0..*count).map(|_| (*peer, 0)));
         (!held.is_empty()).then(|| jobs.collect())
-    }
-
-    fn may_deadlock(&self) -> bool {
-        self.can_deadlock()
-    }
-
-    fn deadlocks<'n>(nodes: impl Iterator<Item = (Peer, &'n ServiceNode)>) -> Deadlocks {
-        server::deadlocks::find(nodes.filter_map(|(peer, node)| Some((peer, node.instance()?))))
     }
 
     fn terminology() -> Terminology {
@@ -232,4 +207,44 @@ impl Model for Service {
     crate::compat::views::deprecated_views!();
 
     compile_here!();
+
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities { clients: Some(self), tracing: Some(self), ..Capabilities::default() }
+    }
+
+    fn probes(&self) -> Probes<'_, ServiceNode> {
+        Probes { deadlocks: (self.can_deadlock()).then_some(self), audit: Some(self), ..Probes::default() }
+    }
+}
+
+impl ClientRules for Service {
+    fn check_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
+        config::validate_clients::validate(self, cluster.nodes, clients)
+    }
+}
+
+impl Tracing for Service {
+    fn trace_details(&self, cluster: &Cluster, spans: &[TraceSpan]) -> TraceDetails {
+        spans::details(&Plan::compile(&self.with_proxies_as_services(), &cluster.places), spans)
+    }
+}
+
+impl DeadlockProbe<ServiceNode> for Service {
+    fn deadlocks(&self, nodes: LiveNodes<'_, '_, ServiceNode>) -> Deadlocks {
+        server::deadlocks::find(nodes.filter_map(|(peer, node)| Some((peer, node.instance()?))))
+    }
+}
+
+impl AuditProbe<ServiceNode> for Service {
+    fn contract(&self) -> Contract {
+        audit::contract(self)
+    }
+
+    fn audited_groups(&self, cluster: &Cluster) -> Vec<NodeGroup<NodePlan>> {
+        Service { is_audited: true, ..self.clone() }.groups(cluster)
+    }
+
+    fn final_facts(&self, nodes: LiveNodes<'_, '_, ServiceNode>, at: Time) -> Vec<Fact> {
+        node::final_facts::collect(nodes.collect(), at)
+    }
 }

@@ -103,10 +103,13 @@ impl Users {
             Outcome::Ok => Reply::done(),
             Outcome::Degraded => Reply::value(Value::from(DEGRADED)),
             Outcome::Timeout => Reply::Failed(Reason::Timeout),
-            Outcome::Refused if was_reset => return ctx.reply_reset(pending.id),
+            Outcome::Refused if was_reset => {
+                ctx.reply_reset(pending.id);
+                return ctx.mark("reset");
+            }
             Outcome::Refused | Outcome::NoInstance => Reply::Failed(Reason::Unreachable),
-            Outcome::Failed | Outcome::Fatal | Outcome::TakenBack => Reply::Failed(Reason::Aborted),
             Outcome::Rejected | Outcome::ShortCircuit | Outcome::Limited => Reply::Failed(Reason::Rejected),
+            _ => Reply::Failed(Reason::Aborted),
         };
         ctx.reply(pending.id, reply);
     }

@@ -13,12 +13,12 @@ use models::__private::{RaftConfig, RaftNode};
 use models::{Cluster, Model as _, Raft};
 use sim_core::__private::clients::RetryConfig;
 use sim_core::__private::{
-    AnyConfig, AnyNode, Backoff, ClientConfig, Fault, FaultLine, KeyDistribution, OperationKind, Record,
+    AnyConfig, AnyNode, Backoff, ClientConfig, Fault, FaultSpec, KeyDistribution, OperationKind, Record,
     Values, WorldConfig,
 };
 use sim_core::{
     ClockConfig, Crash, DiskConfig, Distribution, LinkConfig, Load, PartitionShape, ProcessorConfig, Rate,
-    Ratio, Routing, SimDuration, Target, Time, Trigger, WorkloadConfig, World,
+    Ratio, SimDuration, Target, Time, Trigger, WorkloadConfig, World,
 };
 
 pub type Config = WorldConfig<Arc<RaftConfig>>;
@@ -40,29 +40,24 @@ pub fn clients(count: u32, rate: f64) -> ClientConfig {
         values: Values::Unique,
         value_bytes: 16,
     };
-    ClientConfig {
+    let mut group = ClientConfig::new(
         count,
-        load: Load::Open { rate: Rate::per_second(rate).expect("a rate"), arrivals: Default::default() },
+        Load::Open { rate: Rate::per_second(rate).expect("a rate"), arrivals: Default::default() },
         mix,
-        routing: Routing::Sticky,
-        levels: Default::default(),
-        retry: RetryConfig {
-            timeout: SimDuration::ms(300),
-            attempts: 5,
-            backoff: Backoff::Fixed(SimDuration::ms(20)),
-            guards: Vec::new(),
-        },
-        policies: Vec::new(),
-        place: None,
-        start: SimDuration::ZERO,
-        stop: None,
-    }
+    );
+    group.retry = RetryConfig {
+        timeout: SimDuration::ms(300),
+        attempts: 5,
+        backoff: Backoff::Fixed(SimDuration::ms(20)),
+        guards: Vec::new(),
+    };
+    group
 }
 
 /// Returns a LAN cluster with disks and ten clients. A run has 8 s of faults, 4 s of recovery, then 2 s in which the
 /// cluster must be healthy. Recovery leaves time for admin actions that faults delayed: each leader removal or transfer
 /// costs an election, about 3 s in total.
-pub fn cluster(raft: Raft, nodes: u32, seed: u64, faults: Vec<FaultLine>) -> Config {
+pub fn cluster(raft: Raft, nodes: u32, seed: u64, faults: Vec<FaultSpec>) -> Config {
     let cluster = Cluster {
         nodes,
         processor: ProcessorConfig::default(),
@@ -87,17 +82,17 @@ pub fn cluster(raft: Raft, nodes: u32, seed: u64, faults: Vec<FaultLine>) -> Con
     }
 }
 
-fn often(rate: f64, target: Target, fault: Fault, ms: (u64, u64)) -> FaultLine {
+fn often(rate: f64, target: Target, fault: Fault, ms: (u64, u64)) -> FaultSpec {
     let rate = Rate::per_second(rate).expect("a rate");
     let mut line =
-        FaultLine::new(Trigger::Randomly { rate, from: SimDuration::ZERO, until: None }, target, fault);
-    line.lasts = Some(Distribution::Uniform { min: SimDuration::ms(ms.0), max: SimDuration::ms(ms.1) });
-    line.swarm = ratio(0.6);
+        FaultSpec::new(Trigger::Randomly { rate, from: SimDuration::ZERO, until: None }, target, fault);
+    line.duration = Some(Distribution::Uniform { min: SimDuration::ms(ms.0), max: SimDuration::ms(ms.1) });
+    line.probability = ratio(0.6);
     line
 }
 
 /// Returns network faults: partitions, loss, duplication and reordering.
-pub fn network_chaos() -> Vec<FaultLine> {
+pub fn network_chaos() -> Vec<FaultSpec> {
     let leader = || Target::Role("leader".into());
     vec![
         often(0.3, leader(), Fault::partition(PartitionShape::Isolate), (200, 2_000)),
@@ -115,7 +110,7 @@ pub fn network_chaos() -> Vec<FaultLine> {
 }
 
 /// Returns the network faults plus crashes, pauses, slow disks and clock errors.
-pub fn chaos() -> Vec<FaultLine> {
+pub fn chaos() -> Vec<FaultSpec> {
     let mut faults = network_chaos();
     let crash = |how| Fault::Crash(how);
     let leader = || Target::Role("leader".into());
@@ -148,9 +143,9 @@ pub fn run(mut config: Config) -> Record {
     };
     // The loop of type-erased nodes is compiled in the engine, so it is optimised in every profile.
     let groups = AnyConfig::groups::<RaftNode>(std::mem::take(&mut config.groups));
-    let mut world: World<AnyNode> = World::new(config.with_groups(groups)).expect("a sound configuration");
+    let mut world: World<AnyNode> = World::create(config.with_groups(groups)).expect("a sound configuration");
     let _ = world.run_erased(end, Some(&mut *raft.runnable().erased_invariants(&cluster)));
-    world.finish()
+    world.into_record()
 }
 
 /// Returns a description of the linearizability violation in `record`, if there is one.

@@ -279,6 +279,7 @@ impl Stage {
                     None => syncs.push(sync),
                 },
                 Effect::Arm { .. } | Effect::Disarm { .. } | Effect::Measure(..) | Effect::Span(_) => {}
+                other => panic!("a script cannot play {other:?}"),
             }
         }
         for sync in syncs {

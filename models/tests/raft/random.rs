@@ -4,7 +4,7 @@
 use models::__private::raft::Reads;
 use models::__private::{Action, Admin, MembershipChange, Persistence, Snapshots};
 use models::Raft;
-use sim_core::__private::{Fault, FaultLine, OperationKind};
+use sim_core::__private::{Fault, FaultSpec, OperationKind};
 use sim_core::{Crash, PartitionShape, Routing, SimDuration, Target, Trigger};
 
 use crate::common::{Config, Sum, chaos, clients, cluster, network_chaos, not_linearizable, run};
@@ -106,7 +106,7 @@ fn leases_hold_while_clocks_keep_the_bound() {
     let mut sum = Sum::default();
     for seed in 0..100 {
         let faults = chaos();
-        let tame = |line: &FaultLine| !matches!(line.fault, Fault::ClockDrift { .. });
+        let tame = |line: &FaultSpec| !matches!(line.fault, Fault::ClockDrift { .. });
         let faults = faults.into_iter().filter(tame).collect();
         let raft = Raft { reads: Reads::Lease { drift_ppm: 200.0 }, ..Raft::default() };
         sum.add(seed, run(cluster(raft, 5, seed, faults)));
@@ -153,8 +153,8 @@ fn a_lease_beyond_its_bound_is_found() {
             let at = |ms| Trigger::At(SimDuration::ms(ms));
             let slow = Fault::ClockDrift { ppm: -900_000.0 };
             let faults = vec![
-                FaultLine::new(at(2_000), leader(), slow).lasting(SimDuration::secs(4)),
-                FaultLine::new(at(3_000), leader(), Fault::partition(PartitionShape::Isolate))
+                FaultSpec::new(at(2_000), leader(), slow).lasting(SimDuration::secs(4)),
+                FaultSpec::new(at(3_000), leader(), Fault::partition(PartitionShape::Isolate))
                     .lasting(SimDuration::secs(2)),
             ];
             let raft = Raft { reads: Reads::Lease { drift_ppm }, check_quorum: false, ..Raft::default() };

@@ -14,7 +14,7 @@ use models::__private::ServiceNode;
 use models::{Cluster, Model, Service};
 use sim_core::__private::clients::RetryConfig;
 use sim_core::__private::{
-    Arrivals, Backoff, ClientConfig, FaultLine, KeyDistribution, Layer, LinkRngScope, OperationKind, Record,
+    Arrivals, Backoff, ClientConfig, FaultSpec, KeyDistribution, Layer, LinkRngScope, OperationKind, Record,
     Values, WorldConfig,
 };
 use sim_core::{
@@ -32,7 +32,7 @@ pub struct Run {
     /// Seconds before the end at which clients stop sending.
     pub drain: u64,
     pub latency: Distribution,
-    pub faults: Vec<FaultLine>,
+    pub faults: Vec<FaultSpec>,
     pub routing: Routing,
     /// Client policies. With none, clients wait forever.
     pub policies: Vec<Layer>,
@@ -93,24 +93,20 @@ impl Run {
             backoff: Backoff::None,
             guards: Vec::new(),
         };
-        let client = ClientConfig {
-            count: self.clients,
-            load: self.load,
-            mix: WorkloadConfig {
+        let mut client = ClientConfig::new(
+            self.clients,
+            self.load,
+            WorkloadConfig {
                 operations: vec![(OperationKind::Invoke(0), 1.0)],
                 keys: self.keys,
                 popularity: KeyDistribution::Uniform,
                 values: Values::Unique,
                 value_bytes: 0,
             },
-            routing: self.routing,
-            levels: Default::default(),
-            retry: if self.policies.is_empty() { patient } else { RetryConfig::absent() },
-            policies: self.policies,
-            place: None,
-            start: SimDuration::ZERO,
-            stop: None,
-        };
+        );
+        client.routing = self.routing;
+        client.retry = if self.policies.is_empty() { patient } else { RetryConfig::absent() };
+        client.policies = self.policies;
         let end_at = SimDuration::secs(self.seconds);
         let stop_at = SimDuration::secs(self.seconds - self.drain);
         WorldConfig {
@@ -136,9 +132,9 @@ impl Run {
         let service = graph(text);
         let config = self.config(&service);
         let end = Time::ZERO + config.schedule.end_at;
-        let mut world: World<<Service as Model>::Node> = World::new(config).expect("a sound world");
+        let mut world: World<<Service as Model>::Node> = World::create(config).expect("a sound world");
         assert!(world.run(end, observer).is_continue());
-        world.finish()
+        world.into_record()
     }
 }
 

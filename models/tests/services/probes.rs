@@ -6,7 +6,7 @@ use std::ops::ControlFlow;
 
 use models::__private::ServiceNode;
 use models::Model;
-use sim_core::__private::{Effect, FaultLine, Record, Step};
+use sim_core::__private::{Effect, FaultSpec, PlannedFault, Record, Step};
 use sim_core::{Distribution, Observer, Peer, SimDuration, Violation};
 
 use crate::services::{Run, cluster, even, graph, mark, success};
@@ -28,7 +28,7 @@ const MARKS: [&str; 9] = [
 ];
 
 impl Observer<ServiceNode> for Life {
-    fn after(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
+    fn on_step(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
         for effect in step.effects.iter().filter(|_| step.node == Peer::node(1)) {
             if let Effect::Mark(mark) = effect
                 && MARKS.contains(mark)
@@ -50,7 +50,7 @@ fn run(instances: u32, settings: &str) -> (String, Record) {
         "(users: (calls: [(to: \"api\", policies: [Timeout(\"1s\")], cancels: true)]), services: {{ \"api\": (instances: {instances}, {settings}) }})"
     );
     let restart = "(when: At(\"10s\"), target: Nodes([\"api0\"]), fault: Restart)";
-    let faults = vec![ron::from_str::<FaultLine>(restart).expect("a fault")];
+    let faults = vec![ron::from_str::<PlannedFault>(restart).map(FaultSpec::from).expect("a fault")];
     let mut life = Life::default();
     let latency = Distribution::Fixed(SimDuration::us(100));
     let record = Run { faults, latency, drain: 2, ..Run::new(even(2.0), 100) }.observed(&text, &mut life);
@@ -184,7 +184,7 @@ fn a_probe_with_calls_fails_with_what_it_calls() {
     };
     let lost = "(when: At(\"20s\"), target: Nodes([\"db0\"]), fault: Pause, lasts: Some(Fixed(\"20s\")))";
     let record = |check_of: &str| {
-        let faults = vec![ron::from_str::<FaultLine>(lost).expect("a fault")];
+        let faults = vec![ron::from_str::<PlannedFault>(lost).map(FaultSpec::from).expect("a fault")];
         Run { faults, drain: 1, ..Run::new(even(10.0), 60) }.record(&text(check_of))
     };
     let deep = record("Route(\"health\")");

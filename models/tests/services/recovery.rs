@@ -1,7 +1,7 @@
 //! Tests of how circuit breakers, outlier ejection and panic thresholds affect a service's recovery from a fault.
 
 use models::__private::Balancer;
-use sim_core::__private::{FaultLine, Outcome};
+use sim_core::__private::{FaultSpec, Outcome, PlannedFault};
 use sim_core::{Distribution, Rng, SimDuration, Time};
 
 use crate::services::{Run, poisson, success};
@@ -10,8 +10,12 @@ use crate::services::{Run, poisson, success};
 fn answered(calls: &str, services: &str, faults: &[&str], from: u64, until: u64) -> f64 {
     let graph = format!("(users: (calls: [{calls}]), services: {{ {services} }}, window: Some(\"1s\"))");
     let options = ron::Options::default().with_default_extension(ron::extensions::Extensions::IMPLICIT_SOME);
-    let fault =
-        |text: &&str| options.from_str::<FaultLine>(text).unwrap_or_else(|reason| panic!("{text}: {reason}"));
+    let fault = |text: &&str| {
+        options
+            .from_str::<PlannedFault>(text)
+            .map(FaultSpec::from)
+            .unwrap_or_else(|reason| panic!("{text}: {reason}"))
+    };
     let latency = Distribution::Fixed(SimDuration::us(250));
     let faults = faults.iter().map(fault).collect();
     let share = success(
@@ -82,7 +86,7 @@ fn idle(balancer: &mut Balancer, rng: &mut Rng, hour: u64) -> f64 {
         let now = Time((hour * calls + call) * 5_000_000);
         let Some(instance) = balancer.pick(0, None, now, rng) else { continue };
         let outcome = if rng.chance(1e-4) { Outcome::Failed } else { Outcome::Ok };
-        balancer.ended(instance, Some(outcome), SimDuration::ms(20), now);
+        balancer.end_call(instance, Some(outcome), SimDuration::ms(20), now);
         out += (0..6).filter(|i| balancer.is_ejected(*i, now)).count() as f64;
     }
     out / calls as f64
@@ -107,7 +111,7 @@ fn callers_of_a_killed_process_learn_it_at_once() {
         let text = format!(
             "(when: At(\"10s\"), target: Group(\"api\"), fault: {fault}, lasts: Some(Fixed(\"1s\")))"
         );
-        let faults = vec![ron::from_str::<FaultLine>(&text).expect("a fault")];
+        let faults = vec![ron::from_str::<PlannedFault>(&text).map(FaultSpec::from).expect("a fault")];
         let latency = Distribution::Fixed(SimDuration::ms(1));
         let record = Run { faults, latency, drain: 40, ..Run::new(poisson(50.0), 60) }.record(&graph);
         let took = record.history.entries.iter().map(|entry| entry.completed.since(entry.invoked));
@@ -145,7 +149,12 @@ fn instances_are_ejected_when_envoy_ejects_them() {
         let now = Time((ms + 121) * 1_000_000);
         let host = balancer.pick(0, None, now, &mut rng).expect("a host");
         let bad = fails.iter().any(|(when, who)| when.contains(&ms) && *who == host);
-        balancer.ended(host, Some(if bad { Outcome::Failed } else { Outcome::Ok }), SimDuration::ms(1), now);
+        balancer.end_call(
+            host,
+            Some(if bad { Outcome::Failed } else { Outcome::Ok }),
+            SimDuration::ms(1),
+            now,
+        );
         calls.push((ms, host));
         for host in all.clone() {
             let (is_out, since) = (balancer.is_ejected(host, now), &mut out[host as usize]);

@@ -4,7 +4,7 @@
 use std::ops::ControlFlow;
 
 use models::__private::ServiceNode;
-use sim_core::__private::{Effect, FaultLine, Record, Step};
+use sim_core::__private::{Effect, FaultSpec, PlannedFault, Record, Step};
 use sim_core::{Distribution, Observer, SimDuration, Violation};
 
 use crate::services::{Run, even, graph, mark, success};
@@ -17,7 +17,7 @@ struct Seen {
 }
 
 impl Observer<ServiceNode> for Seen {
-    fn after(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
+    fn on_step(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
         for effect in step.effects {
             let Effect::Mark(mark) = effect else { continue };
             let change = match *mark {
@@ -152,7 +152,7 @@ fn writes_that_are_put_off_are_lost_with_a_crash_and_not_with_a_rollout() {
         "(users: (calls: [(to: \"api\", policies: [Timeout(\"1s\")])]), services: {{ \"api\": (workers: 4, {back}) }})"
     );
     let crash = "(when: At(\"20s\"), target: Nodes([\"api0\"]), fault: Restart)";
-    let faults = vec![ron::from_str::<FaultLine>(crash).expect("a fault")];
+    let faults = vec![ron::from_str::<PlannedFault>(crash).map(FaultSpec::from).expect("a fault")];
     let record = Run { faults, ..Run::new(even(10.0), 60) }.record(&text);
     // The writes of the last 5 s before the crash are lost.
     assert!((49..=51).contains(&mark(&record, "write lost")), "{}", mark(&record, "write lost"));

@@ -1,6 +1,6 @@
 //! Tests of autoscaling against the Kubernetes documentation: instance counts over time, and which calls succeed.
 
-use sim_core::__private::{FaultLine, Record};
+use sim_core::__private::{FaultSpec, PlannedFault, Record};
 use sim_core::{Distribution, Load, SimDuration};
 
 use crate::services::{Run, even, latencies};
@@ -11,8 +11,11 @@ fn record(load: Load, seconds: u64, service: &str, autoscale: &str, faults: &[&s
         "(users: (calls: [(to: \"api\", policies: [Timeout(\"10s\")], balancer: (choose: LeastConnections))]), \
          services: {{ \"api\": ({service}, steps: [Work(Fixed(\"50ms\"))], autoscale: ({autoscale})) }})"
     );
-    let fault =
-        |text: &&str| ron::from_str::<FaultLine>(text).unwrap_or_else(|reason| panic!("{text}: {reason}"));
+    let fault = |text: &&str| {
+        ron::from_str::<PlannedFault>(text)
+            .map(FaultSpec::from)
+            .unwrap_or_else(|reason| panic!("{text}: {reason}"))
+    };
     let faults = faults.iter().map(fault).collect();
     Run { faults, drain: 15, latency: Distribution::Fixed(SimDuration::us(100)), ..Run::new(load, seconds) }
         .record(&graph)

@@ -1,7 +1,6 @@
 //! Jepsen's bank workload: transfers between accounts, whose total every read must show.
 
-use checks::__private::{Bounds, Finished, QueryArgs};
-use checks::Check;
+use checks::__private::{Bounds, Check, Finished, QueryArgs};
 use checks::verdict::{self, DetailedVerdict};
 use serde::{Deserialize, Serialize};
 use sim_core::__private::Refiner;

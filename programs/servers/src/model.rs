@@ -3,12 +3,12 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use models::__private::External;
+use models::__private::{Capabilities, ClientRules, External, FaultWarnings, LiveNodes, Probes, TotalsProbe};
 use models::{Cluster, Delays, Model, NodeState, StateView};
 use programs::__private::consent;
 use programs::{MaelstromWorkload, Program};
 use sim_core::__private::{ClientConfig, Fault, MethodNames, Refiner, Step};
-use sim_core::{Call, ConfigError, Crash, NodeGroup, Observer, Peer, Value, Violation};
+use sim_core::{Call, ConfigError, Crash, NodeGroup, Observer, Value, Violation};
 
 use crate::bank::Transfers;
 use crate::config::{ServerClient, ServerWorkload, Servers, invalid};
@@ -23,7 +23,7 @@ pub struct Watchdog;
 impl Observer<Host> for Watchdog {
     const NODES_ONLY: bool = true;
 
-    fn after(&mut self, step: &Step<'_, Host>) -> ControlFlow<Violation> {
+    fn on_step(&mut self, step: &Step<'_, Host>) -> ControlFlow<Violation> {
         let violation = step.states.get(step.node).and_then(|host| host.violation(step.at));
         violation.map_or(ControlFlow::Continue(()), ControlFlow::Break)
     }
@@ -70,7 +70,38 @@ impl Model for Servers {
         ))
     }
 
-    fn validate_clients(&self, _: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
+    fn has_planned_stops(&self) -> bool {
+        true
+    }
+
+    fn size(&self) -> Option<u32> {
+        self.groups.iter().all(|group| group.count.is_some()).then(|| self.stated_nodes())
+    }
+
+    fn time_passes(&self, delays: &Delays) -> bool {
+        delays.waits
+    }
+
+    fn offers(&self, call: &Call) -> bool {
+        Function::of(call, self.workload).is_some_and(|function| self.has_request(function))
+    }
+
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities {
+            clients: Some(self),
+            faults: Some(self),
+            external: Some(self),
+            ..Capabilities::default()
+        }
+    }
+
+    fn probes(&self) -> Probes<'_, Host> {
+        Probes { totals: Some(self), ..Probes::default() }
+    }
+}
+
+impl ClientRules for Servers {
+    fn check_clients(&self, _: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
         for (index, group) in clients.iter().enumerate() {
             for (kind, _) in &group.mix.operations {
                 let reason = match Function::of(&kind.call(Value::Nil, 0), self.workload) {
@@ -89,35 +120,19 @@ impl Model for Servers {
         }
         Ok(())
     }
+}
 
-    fn doubtful_fault(&self, _: &Cluster, fault: &Fault) -> Option<String> {
+impl FaultWarnings for Servers {
+    fn warning(&self, _: &Cluster, fault: &Fault) -> Option<String> {
         let corrupts = fault.destroys_data() && *fault != Fault::Crash(Crash::Wipe);
         corrupts.then(|| format!("{} does not change a server's files", fault.name()))
     }
+}
 
-    fn has_planned_stops(&self) -> bool {
-        true
-    }
-
-    fn size(&self) -> Option<u32> {
-        self.groups.iter().all(|group| group.count.is_some()).then(|| self.stated_nodes())
-    }
-
-    fn time_passes(&self, delays: &Delays) -> bool {
-        delays.waits
-    }
-
-    fn offers(&self, call: &Call) -> bool {
-        Function::of(call, self.workload).is_some_and(|function| self.has_request(function))
-    }
-
-    fn final_marks<'n>(mut nodes: impl Iterator<Item = (Peer, &'n Host)>) -> Vec<(&'static str, u64)> {
-        let reason = nodes.find_map(|(_, host)| host.total_failure());
+impl TotalsProbe<Host> for Servers {
+    fn final_marks(&self, mut nodes: LiveNodes<'_, '_, Host>) -> Vec<(&'static str, u64)> {
+        let reason = (&mut nodes).find_map(|(_, host)| host.total_failure());
         reason.map(|reason| (programs::intern(&format!("no success: {reason}")), 1)).into_iter().collect()
-    }
-
-    fn external(&self) -> Option<&dyn External> {
-        Some(self)
     }
 }
 

@@ -4,8 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use checks::__private::{Finished, QueryArgs};
-use checks::Check;
+use checks::__private::{Check, Finished, QueryArgs};
 use checks::verdict::{self, DetailedVerdict, Verdict, Witness};
 use serde::{Deserialize, Serialize};
 use sim_core::__private::{Record, counted};
@@ -172,9 +171,9 @@ fn lost_element(record: &Record, value: &Value, element: &Element, read: usize, 
 
 #[cfg(test)]
 mod tests {
-    use checks::__private::Finished;
-    use checks::{Check, Metrics, Phases};
-    use sim_core::__private::{Injection, Record};
+    use checks::__private::{Check, Finished};
+    use checks::{Metrics, Phases};
+    use sim_core::__private::{FaultKind, Injection, Record};
     use sim_core::{Answer, Call, Entry, Operation, Outcome, Reason, Time, Value};
 
     use super::{FinalSum, RECOVERY, SetFull};
@@ -198,15 +197,8 @@ mod tests {
                 answered_by: None,
             });
         }
-        let (at, until, fault) = (Time::ZERO, Some(Time(healed * SECOND)), "Partition".into());
-        record.faults.push(Injection {
-            at,
-            until,
-            fault,
-            targets: Vec::new(),
-            detail: String::new(),
-            line: 0,
-        });
+        let (at, until, fault) = (Time::ZERO, Some(Time(healed * SECOND)), FaultKind::Partition);
+        record.faults.push(Injection::new(fault, at, until, Vec::new()));
         let phases = Phases { heal_at: at, calm_from: at, stop_at: at };
         let (verdict, detail) = check.judge(&Finished::new(&record, &Metrics::new(), phases));
         format!("{}: {detail}", verdict.word())

@@ -4,11 +4,11 @@ mod final_reads;
 
 use std::collections::BTreeMap;
 
-use checks::__private::{Finished, KeyNames, Method, Query, QueryArgs};
+use checks::__private::{Check, Finished, KeyNames, Method, Query, QueryArgs};
 use checks::verdict::{self, DetailedVerdict, Verdict};
-use checks::{Check, Format, ParsedHistory};
+use checks::{Format, ParsedHistory};
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{MethodNames, Record, counted};
+use sim_core::__private::{Record, counted};
 use sim_core::{Call, Describe, Entry, MicroOp, Outcome, Reason, Value};
 
 use crate::workload::kafka;
@@ -49,7 +49,7 @@ impl Check for Answered {
     const SAFETY: bool = false;
 
     fn judge(&self, run: &Finished<'_>) -> DetailedVerdict {
-        let (names, entries) = (MethodNames::of(run.record), &run.record.history.entries);
+        let (names, entries) = (run.record.methods.clone(), &run.record.history.entries);
         let mut kinds: BTreeMap<&str, (u64, u64)> = BTreeMap::new();
         for entry in entries {
             let call = &entry.operation.call;
@@ -72,7 +72,7 @@ impl Check for Answered {
 
 /// Says what became of the first request of a kind.
 fn first_failure(record: &Record, kind: &str) -> String {
-    let names = MethodNames::of(record);
+    let names = record.methods.clone();
     let is_of_kind = |call: &Call| names.name_of(call).unwrap_or(call.name()) == kind;
     let Some(entry) = record.history.entries.iter().find(|entry| is_of_kind(&entry.operation.call)) else {
         return String::new();

@@ -104,9 +104,7 @@ fn percentile(sorted: &[u64], share: f64) -> Option<u64> {
     if n * (1.0 - share) < 0.999 && share > 0.5 {
         return None;
     }
-    // Subtract an epsilon so that floating-point error cannot round 0.9 × 10 up to rank 10.
-    let rank = (share * n - 1e-9).ceil().max(1.0) as usize;
-    sorted.get(rank - 1).copied()
+    checks::__private::summary::percentile(sorted, share)
 }
 
 /// Returns the curve's points, downsampled to even steps on the percentile axis.

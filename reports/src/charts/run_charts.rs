@@ -15,7 +15,7 @@ pub(crate) const WITNESSES_MAX: usize = 9;
 pub fn run_pictures(run: &Run<'_>) -> Vec<Picture> {
     let mut pictures: Vec<Picture> =
         RUN_PLOTS.iter().filter_map(|(name, plot)| plot(run).map(|svg| ((*name).to_string(), svg))).collect();
-    let mut case = ViolationContext::of_run(run.record);
+    let mut case = ViolationContext::for_run(run.record);
     case.width = run.width();
     for (i, (check, witness)) in run.witnesses().take(WITNESSES_MAX).enumerate() {
         for (stem, plot) in WITNESS_PLOTS {

@@ -39,7 +39,7 @@ pub fn throughput(run: &Run<'_>) -> Option<String> {
     let mut y = heading(&mut canvas, "throughput", &run_name(record), &summary);
     let time = Axis::time(end, 10);
     let width = canvas.width() - LEFT - MARGIN;
-    let strip = FaultStrip::of(record, end, width);
+    let strip = FaultStrip::new(&record.faults, end, width);
     let strip_top = y + 6.0;
     y += strip.height() + 12.0;
     let ok =

@@ -4,7 +4,7 @@
 //! In large clusters only the busiest nodes get lanes, and a stacked chart counts all nodes by role.
 
 use checks::__private::outcomes;
-use sim_core::__private::Roles;
+use sim_core::__private::{FaultKind, Roles};
 
 use crate::charts::frames::fault_strip::{FaultStrip, IsolatedNodes, fault_end_ns, isolated_nodes};
 use crate::charts::frames::lanes::{LanePainter, isolated_swatch, paused_swatch, role_key};
@@ -31,7 +31,7 @@ const LEFT: f64 = 156.0;
 #[must_use]
 pub fn timeline(run: &Run<'_>) -> String {
     let record = run.record;
-    let (lanes, roles) = (Lanes::of(record), Roles::of(record));
+    let (lanes, roles) = (Lanes::new(record), Roles::of(record));
     let mut canvas = Canvas::new("timeline", run.width());
     let description = summary(run, &lanes, &roles);
     let subtitle =
@@ -47,7 +47,7 @@ pub fn timeline(run: &Run<'_>) -> String {
     let notice_top = y;
     y += Marker::height(&notices);
     let cuts = isolated_nodes(record, lanes.end_ns);
-    let strip = FaultStrip::of(record, lanes.end_ns, chart.rect.w);
+    let strip = FaultStrip::new(&record.faults, lanes.end_ns, chart.rect.w);
     let strip_top = y;
     y += strip.height() + if strip.height() > 0.0 { 6.0 } else { 0.0 };
     let lanes_top = y;
@@ -161,11 +161,11 @@ fn lane_background(
     let end = paint.lanes.end_ns;
     let mut tinted_to = f64::MIN;
     for (location, fault) in
-        run.record.faults.iter().enumerate().filter(|(_, fault)| fault.no_effect().is_none())
+        run.record.faults.iter().enumerate().filter(|(_, fault)| fault.no_effect.is_none())
     {
         let x = paint.chart.at_x(fault.at.0 as f64);
         let right = paint.chart.at_x(fault_end_ns(fault, end) as f64);
-        if right - x < 0.3 || right < tinted_to + 0.3 && fault.fault != "Partition" {
+        if right - x < 0.3 || right < tinted_to + 0.3 && fault.fault != FaultKind::Partition {
             continue;
         }
         let band = Rect::new(x, rect.y, right - x, rect.h);
@@ -223,7 +223,7 @@ fn legend(run: &Run<'_>, lanes: &Lanes, roles: &Roles) -> Vec<LegendEntry> {
     if !run.record.parted.is_empty() && !isolated_nodes(run.record, lanes.end_ns).is_empty() {
         legend.push(LegendEntry { paint: isolated_swatch(), word: "cut off from the larger side".into() });
     }
-    if FaultStrip::of(run.record, lanes.end_ns, 1.0).spans().iter().any(|(from, to)| from < to) {
+    if FaultStrip::new(&run.record.faults, lanes.end_ns, 1.0).spans().iter().any(|(from, to)| from < to) {
         let paint = Paint::solid(UNDER_FAULT).outlined(MUTED, 0.8);
         legend.push(LegendEntry { paint, word: "under a fault".into() });
     }

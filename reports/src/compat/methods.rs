@@ -1,5 +1,7 @@
 //! Method names from released versions, kept for compatibility. Each forwards to the method's current name.
 
+use sim_core::__private::compat::Frozen;
+
 impl crate::draw::canvas::Canvas {
     #[doc(hidden)]
     #[deprecated = "renamed to `with_tooltip`"]
@@ -39,30 +41,16 @@ impl<'a> crate::data::violation_context::ViolationContext<'a> {
     }
 }
 
-#[cfg(feature = "pictures")]
-impl<'a> crate::charts::frames::fault_strip::FaultStrip<'a> {
-    #[doc(hidden)]
-    #[deprecated = "renamed to `draw_background`"]
-    pub fn ground(
-        &self,
-        canvas: &mut crate::draw::canvas::Canvas,
-        chart: &crate::draw::chart::Chart,
-        top: f64,
-    ) {
-        self.draw_background(canvas, chart, top)
-    }
-}
-
 impl crate::data::operations::Bins {
     #[doc(hidden)]
     #[deprecated = "renamed to `by_completion`"]
     pub fn round(record: &sim_core::Record, end_ns: u64, max_bins: usize) -> crate::data::operations::Bins {
-        Self::by_completion(record, end_ns, max_bins)
+        Self::by_completion(&record.thaw(), end_ns, max_bins)
     }
 
     #[doc(hidden)]
     #[deprecated = "renamed to `by_invocation`"]
     pub fn exactly(record: &sim_core::Record, end_ns: u64, many: usize) -> crate::data::operations::Bins {
-        Self::by_invocation(record, end_ns, many)
+        Self::by_invocation(&record.thaw(), end_ns, many)
     }
 }

@@ -3,14 +3,18 @@
 pub(crate) mod escape;
 mod methods;
 pub(crate) mod player;
+pub(crate) mod released;
 pub(crate) mod roles;
 
 #[cfg(feature = "pictures")]
 #[doc(hidden)]
-pub use crate::charts::run_charts::run_pictures;
+pub use crate::compat::player::{write_live, write_played};
 #[cfg(feature = "pictures")]
 #[doc(hidden)]
-pub use crate::compat::player::{write_live, write_played};
+pub use crate::compat::released::run_pictures;
+#[cfg(feature = "pictures")]
+#[doc(hidden)]
+pub use crate::compat::released::write_slides;
 #[cfg(feature = "pictures")]
 #[doc(hidden)]
 pub use crate::data::comparison::{ComparedMetric, ComparedPolicy, Comparison};
@@ -38,8 +42,7 @@ pub use crate::pages::table::Table;
 #[cfg(feature = "pictures")]
 #[doc(hidden)]
 pub use crate::pages::write_reports::{
-    is_picture, write_comparison, write_comparison_slides, write_slides, write_stability, write_sweep,
-    write_violation,
+    is_picture, write_comparison, write_comparison_slides, write_stability, write_sweep, write_violation,
 };
 
 pub mod arrow {
@@ -71,18 +74,17 @@ pub mod comparison {
 }
 
 pub mod cuts {
-    pub use crate::data::partitions::{
-        IsolatedNodes as CutOff, fault_end_ns as until, isolated_nodes as cut_off,
-    };
+    pub use crate::compat::released::{fault_end_ns as until, isolated_nodes as cut_off};
+    pub use crate::data::partitions::IsolatedNodes as CutOff;
 }
 
 #[cfg(feature = "pictures")]
 pub mod entry {
-    pub use crate::charts::run_charts::run_pictures;
     pub use crate::compat::player::{write_live, write_played};
+    pub use crate::compat::released::{run_pictures, write_run, write_slides};
     pub use crate::pages::write_reports::{
-        is_picture, write_comparison, write_comparison_slides, write_exploration, write_run, write_slides,
-        write_stability, write_sweep, write_violation,
+        is_picture, write_comparison, write_comparison_slides, write_exploration, write_stability,
+        write_sweep, write_violation,
     };
 }
 
@@ -95,10 +97,10 @@ pub mod evidence {
 
 #[cfg(feature = "pictures")]
 pub mod faults {
-    pub use crate::charts::frames::fault_strip::FaultStrip as Strip;
-    pub use crate::data::partitions::{
-        IsolatedNodes as CutOff, fault_end_ns as until, isolated_nodes as cut_off,
+    pub use crate::compat::released::{
+        FaultStrip as Strip, fault_end_ns as until, isolated_nodes as cut_off,
     };
+    pub use crate::data::partitions::IsolatedNodes as CutOff;
 }
 
 #[cfg(feature = "pictures")]
@@ -107,11 +109,13 @@ pub mod fleet {
 }
 
 pub mod heading {
-    pub use crate::draw::heading::{LegendEntry as Key, draw_legend as keys, heading, run_name, violation};
+    pub use crate::compat::released::run_name;
+    pub use crate::draw::heading::{LegendEntry as Key, draw_legend as keys, heading, violation};
 }
 
 pub mod input {
-    pub use crate::data::{Distributions, Failure, Finding, MetricOverSeeds, Run};
+    pub use crate::compat::released::Run;
+    pub use crate::data::{Distributions, Failure, Finding, MetricOverSeeds};
 }
 
 pub mod labels {
@@ -125,14 +129,15 @@ pub mod lane_paint {
 }
 
 pub mod lanes {
+    pub use crate::compat::released::end_ns;
     pub use crate::data::lanes::{
-        Lane, Lanes, ProcessState as Running, Segment, completion_time as ended, end_ns, end_of_history,
+        Lane, Lanes, ProcessState as Running, Segment, completion_time as ended, end_of_history,
         outcome_kind as end_of,
     };
 }
 
 pub mod news {
-    pub use crate::data::infection_state::statuses;
+    pub use crate::compat::released::statuses;
 }
 
 pub mod number {
@@ -148,7 +153,8 @@ pub mod operations {
 pub mod page {
     pub use crate::charts::run_charts::Picture;
     pub use crate::compat::player::{live_page, played_page};
-    pub use crate::pages::run::{exploration_page, run_page};
+    pub use crate::compat::released::run_page;
+    pub use crate::pages::run::exploration_page;
 }
 
 pub mod paint {
@@ -168,12 +174,13 @@ pub mod play {
 
 #[cfg(feature = "pictures")]
 pub mod plots {
-    pub use crate::charts::{RUN_PLOTS, RunPlot, WITNESS_PLOTS, WitnessPlot};
+    pub use crate::charts::{WITNESS_PLOTS, WitnessPlot};
+    pub use crate::compat::released::{RUN_PLOTS, RunPlot};
     pub mod amplification {
-        pub use crate::charts::services::amplification::amplification;
+        pub use crate::compat::released::amplification;
     }
     pub mod breakers {
-        pub use crate::charts::services::breakers::breakers;
+        pub use crate::compat::released::breakers;
     }
     pub mod candidates {
         pub use crate::charts::studies::candidates::candidates;
@@ -188,70 +195,69 @@ pub mod plots {
         pub use crate::charts::studies::effect::effect;
     }
     pub mod goodput {
-        pub use crate::charts::services::goodput::goodput;
+        pub use crate::compat::released::goodput;
     }
     pub mod heatmap {
         pub use crate::charts::studies::heatmap::{heatmap, shade};
     }
     pub mod hops {
-        pub use crate::charts::gossip::hops::hops;
+        pub use crate::compat::released::hops;
     }
     pub mod infection {
         pub use crate::charts::gossip::infection::infection;
     }
     pub mod latency {
-        pub use crate::charts::latency::latency;
+        pub use crate::compat::released::latency;
     }
     pub mod over_time {
-        pub use crate::charts::frames::time_series::{
-            ChartOptions as Words, Line, highest, over_time, over_time_with_axis as over_time_along,
-        };
+        pub use crate::charts::frames::time_series::{ChartOptions as Words, Line, highest};
+        pub use crate::compat::released::{over_time, over_time_with_axis as over_time_along};
     }
     pub mod pareto {
         pub use crate::charts::studies::pareto::pareto;
     }
     pub mod percentiles {
-        pub use crate::charts::percentiles::percentiles;
+        pub use crate::compat::released::percentiles;
     }
     pub mod phases {
         pub use crate::charts::studies::phases::{phases, slide};
         pub use crate::data::phases::{Mean, Measure, PhaseTable, Unit};
     }
     pub mod queues {
-        pub use crate::charts::services::queues::queues;
+        pub use crate::compat::released::queues;
     }
     pub mod replicas {
-        pub use crate::charts::replicas::{replica_lag as behind, siblings};
+        pub use crate::compat::released::{replica_lag as behind, siblings};
     }
     pub mod sensitivity {
         pub use crate::charts::studies::sensitivity::sensitivity;
     }
     pub mod service_graph {
-        pub use crate::charts::services::service_graph::service_graph;
+        pub use crate::compat::released::service_graph;
     }
     pub mod stability {
         pub use crate::charts::studies::stability::stability;
     }
     pub mod staleness {
-        pub use crate::charts::staleness::staleness;
+        pub use crate::compat::released::staleness;
     }
     pub mod suspicions {
-        pub use crate::charts::gossip::suspicions::suspicions_over_time;
+        pub use crate::compat::released::suspicions_over_time;
     }
     pub mod throughput {
-        pub use crate::charts::throughput::throughput;
+        pub use crate::compat::released::throughput;
     }
     pub mod timeline {
-        pub use crate::charts::timeline::timeline;
+        pub use crate::compat::released::timeline;
     }
     pub mod visibility {
-        pub use crate::charts::visibility::visibility;
+        pub use crate::compat::released::visibility;
     }
     pub mod waterfall {
-        pub use crate::charts::services::waterfall::waterfall;
+        pub use crate::compat::released::waterfall;
     }
     pub mod who_heard {
-        pub use crate::charts::gossip::dissemination::dissemination as who_heard;
+        pub use crate::compat::released::dissemination as who_heard;
     }
     pub mod witness {
         pub use crate::charts::witness::witness;
@@ -264,7 +270,8 @@ pub mod stability {
 }
 
 pub mod story {
-    pub use crate::data::summary::{Moment, Story, story};
+    pub use crate::compat::released::story;
+    pub use crate::data::summary::{Moment, Story};
 }
 
 #[cfg(feature = "pictures")]
@@ -276,12 +283,13 @@ pub mod study {
 }
 
 pub mod style {
+    pub use crate::compat::released::fault_fill;
     pub use crate::compat::roles::{epoch_word, leads, rises};
     pub use crate::draw::paint::{Color, FONTS, INK, PAPER};
     pub use crate::draw::style::{
         ALARM, BLUE, CUT_OFF, GREEN, GRID, HEADLINE, LABEL, LANE_BG as GROUND, MARGIN, MUTED, ORANGE,
         OutcomeKind as End, PAUSED, PLUM, PURPLE, RoleStyle, SERIES, SKY, SLIDE_WIDTH as SLIDE, SMALL,
-        SUBTITLE, TITLE, UNDER_FAULT, VERMILLION, WIDTH, YELLOW, fault_fill, in_epoch,
+        SUBTITLE, TITLE, UNDER_FAULT, VERMILLION, WIDTH, YELLOW, in_epoch,
     };
 }
 

@@ -54,7 +54,9 @@ mod tests {
 
     #[test]
     fn a_member_is_suspected_as_long_as_anyone_suspects_it() {
-        let mut record = Record { ended: Time(100), node_count: 3, ..Record::default() };
+        let mut record = Record::default();
+        record.ended = Time(100);
+        record.node_count = 3;
         for (name, at, by) in [
             ("watches", 0, 0),
             ("suspected", 10, 0),

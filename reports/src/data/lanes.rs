@@ -65,7 +65,7 @@ impl Lanes {
     /// Builds the lanes from a record. Nodes that the record leaves unnamed (in very large clusters) are called `n0`,
     /// `n1`, ….
     #[must_use]
-    pub fn of(record: &Record) -> Lanes {
+    pub fn new(record: &Record) -> Lanes {
         let mut end_ns = end_ns(record);
         // If the run ends on a role change, such as an election, extend the axis so that the final role is visible.
         if record.statuses.last().is_some_and(|status| status.at.0 == end_ns) {
@@ -245,21 +245,17 @@ mod tests {
         let node = Peer::node(0);
         let life = |at, life| ProcessChange { at: Time(at), node, life };
         let status = |at, role: &str, epoch| StatusChange { at: Time(at), node, role: role.into(), epoch };
-        Record {
-            ended: Time(100),
-            lives: vec![
-                life(40, ProcessEvent::Crashed),
-                life(40, ProcessEvent::Up),
-                life(90, ProcessEvent::Paused),
-            ],
-            statuses: vec![status(0, "follower", 1), status(20, "leader", 2), status(40, "follower", 2)],
-            ..Record::default()
-        }
+        let mut record = Record::default();
+        record.ended = Time(100);
+        record.lives =
+            vec![life(40, ProcessEvent::Crashed), life(40, ProcessEvent::Up), life(90, ProcessEvent::Paused)];
+        record.statuses = vec![status(0, "follower", 1), status(20, "leader", 2), status(40, "follower", 2)];
+        record
     }
 
     #[test]
     fn a_node_that_restarts_in_an_instant_has_no_hole() {
-        let lanes = Lanes::of(&record());
+        let lanes = Lanes::new(&record());
         let actual: Vec<String> = lanes.lanes[0]
             .segments
             .iter()
@@ -280,7 +276,7 @@ mod tests {
         let status =
             |at, role: &str| StatusChange { at: Time(at), node: Peer::node(0), role: role.into(), epoch: 3 };
         ended.statuses = vec![status(0, "follower"), status(60, "leader")];
-        let lanes = Lanes::of(&ended);
+        let lanes = Lanes::new(&ended);
         assert_eq!(lanes.elections().len(), 1);
         assert_eq!(lanes.lanes[0].segments.last().map(|s| (s.from, s.to)), Some((60, 62)));
     }
@@ -289,7 +285,7 @@ mod tests {
     fn what_lies_beyond_the_end_is_left_out() {
         let mut early = record();
         early.ended = Time(30);
-        let lanes = Lanes::of(&early);
+        let lanes = Lanes::new(&early);
         assert_eq!(lanes.lanes[0].segments.last().map(|s| (s.to, s.running)), Some((30, ProcessState::Up)));
     }
 
@@ -301,7 +297,7 @@ mod tests {
         watched.statuses.retain(|status| status.at.0 < 40);
         let role = "suspected by someone".to_string();
         watched.statuses.push(StatusChange { at: Time(60), node: Peer::node(0), role, epoch: 0 });
-        let lanes = Lanes::of(&watched);
+        let lanes = Lanes::new(&watched);
         let down: Vec<(u64, u64)> = lanes.lanes[0]
             .segments
             .iter()

@@ -26,7 +26,7 @@ pub struct IsolatedNodes {
 #[must_use]
 pub fn isolated_nodes(record: &Record, end_ns: u64) -> Vec<IsolatedNodes> {
     let of = |parted: &PartitionGroups| {
-        let fault = record.faults.get(parted.fault).filter(|fault| fault.no_effect().is_none())?;
+        let fault = record.faults.get(parted.fault).filter(|fault| fault.no_effect.is_none())?;
         let nodes = |group: &Vec<Peer>| -> BTreeSet<usize> {
             group.iter().filter(|peer| !peer.is_client()).map(|peer| peer.index()).collect()
         };
@@ -41,28 +41,30 @@ pub fn isolated_nodes(record: &Record, end_ns: u64) -> Vec<IsolatedNodes> {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::{Injection, PartitionGroups, Record};
+    use sim_core::__private::{FaultKind, Injection, PartitionGroups, Record};
     use sim_core::{Peer, Time};
 
     use super::isolated_nodes;
 
     #[test]
     fn cut_off_is_who_is_not_on_the_largest_side() {
-        let of = |groups: &[&[u32]], detail: &str| {
-            let (at, fault, detail) = (Time::ZERO, "Partition".to_string(), detail.to_string());
-            let faults = vec![Injection { at, until: None, fault, targets: Vec::new(), detail, line: 0 }];
+        let of = |groups: &[&[u32]], no_effect: Option<&str>| {
+            let mut faults = vec![Injection::new(FaultKind::Partition, Time::ZERO, None, Vec::new())];
+            faults[0].no_effect = no_effect.map(String::from);
             let groups = groups.iter().map(|group| group.iter().map(|node| Peer::node(*node)).collect());
             let parted = vec![PartitionGroups { fault: 0, groups: groups.collect() }];
-            let record = Record { faults, parted, ..Record::default() };
+            let mut record = Record::default();
+            record.faults = faults;
+            record.parted = parted;
             let found = isolated_nodes(&record, 9);
             found.first().map(|cut| cut.nodes.iter().copied().collect::<Vec<usize>>())
         };
-        assert_eq!(of(&[&[0], &[1, 2]], "n0 | n1 n2"), Some(vec![0]));
+        assert_eq!(of(&[&[0], &[1, 2]], None), Some(vec![0]));
         assert_eq!(
-            of(&[&[3, 1], &[0, 2], &[4]], ""),
+            of(&[&[3, 1], &[0, 2], &[4]], None),
             Some(vec![1, 3, 4]),
             "the last of equals is the largest"
         );
-        assert_eq!(of(&[&[0, 1], &[]], "n0 n1 (no effect: nobody is on the other side)"), None);
+        assert_eq!(of(&[&[0, 1], &[]], Some("nobody is on the other side")), None);
     }
 }

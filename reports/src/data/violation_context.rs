@@ -32,15 +32,24 @@ pub struct ViolationContext<'a> {
 impl<'a> ViolationContext<'a> {
     /// Creates the context for a simulated run.
     #[must_use]
-    pub fn of_run(record: &'a Record) -> ViolationContext<'a> {
+    pub fn for_run(record: &'a Record) -> ViolationContext<'a> {
+        ViolationContext::for_parts(record, &record.history, &record.nodes)
+    }
+
+    /// Borrows only `history` and `nodes`, which must be those of `record`.
+    pub(crate) fn for_parts(
+        record: &Record,
+        history: &'a History,
+        nodes: &'a [NodeInfo],
+    ) -> ViolationContext<'a> {
         ViolationContext {
             title: run_name(record),
-            history: &record.history,
+            history,
             width: WIDTH,
-            nodes: &record.nodes,
+            nodes,
             clients: record.clients.len(),
             names: None,
-            methods: MethodNames::of(record),
+            methods: record.methods.clone(),
             end_ns: end_ns(record),
             counts_events: false,
         }

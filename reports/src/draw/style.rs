@@ -3,7 +3,7 @@
 //! The colors are the colorblind-safe Okabe-Ito palette. Each is paired with a pattern, shape or label, so that charts
 //! also work in grayscale. Charts are always drawn dark on white.
 
-use sim_core::__private::Roles;
+use sim_core::__private::{FaultArea, FaultKind, Roles};
 use sim_core::RoleClass;
 
 use crate::draw::paint::{Fill, Hatch, Paint, Type};
@@ -154,49 +154,13 @@ impl OutcomeKind {
 
 /// Returns the fill of a fault's bar by category: process faults, clock and disk faults, or network faults.
 #[must_use]
-pub fn fault_fill(fault: &str) -> Fill {
-    let listed = FAULT_COLORS.iter().find(|(_, faults)| faults.contains(&fault));
-    Fill::Solid(listed.map_or(NETWORK_FAULT, |(color, _)| *color))
+pub fn fault_fill(fault: &FaultKind) -> Fill {
+    Fill::Solid(match fault.area() {
+        FaultArea::Process => Color(0xf6c9a6),
+        FaultArea::Machine => Color(0xe6c6d9),
+        FaultArea::Traffic => Color(0xf3e58a),
+    })
 }
-
-/// The colour of network faults and manual interventions.
-const NETWORK_FAULT: Color = Color(0xf3e58a);
-/// The colour of each fault, by the name that records give it.
-const FAULT_COLORS: [(Color, &[&str]); 3] = [
-    (Color(0xf6c9a6), &["Crash", "Restart", "Pause", "Slow", "Errors"]),
-    (
-        Color(0xe6c6d9),
-        &[
-            "ClockForward",
-            "ClockBack",
-            "ClockDrift",
-            "SlowDisk",
-            "SyncFails",
-            "SyncLies",
-            "BitFlips",
-            "Truncate",
-            "Misdirect",
-            "Stale",
-        ],
-    ),
-    (
-        NETWORK_FAULT,
-        &[
-            "Partition",
-            "Loss",
-            "Delay",
-            "Duplicate",
-            "Reorder",
-            "Bandwidth",
-            "BurstLoss",
-            "Corrupt",
-            "Mtu",
-            "HotKey",
-            "Unusual",
-            "Lie",
-        ],
-    ),
-];
 
 /// Color and dash pattern for each series in a chart, by series index.
 pub const SERIES: [(Color, &str); 6] =
@@ -204,15 +168,15 @@ pub const SERIES: [(Color, &str); 6] =
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::Fault;
+    use sim_core::__private::FaultKind;
 
-    use super::{FAULT_COLORS, fault_fill};
+    use super::fault_fill;
 
     #[test]
-    fn every_fault_has_a_colour_by_its_whole_name() {
-        for (name, _) in Fault::CATALOGUE {
-            assert!(FAULT_COLORS.iter().any(|(_, faults)| faults.contains(name)), "{name}");
-        }
-        assert_ne!(fault_fill("SlowLink"), fault_fill("Slow"));
+    fn a_fault_has_its_colour_by_its_whole_name() {
+        let fill = |name| fault_fill(&FaultKind::named(name));
+        assert_eq!(fill("Errors"), fill("Crash"));
+        assert_ne!(fill("SlowDisk"), fill("Slow"));
+        assert_ne!(fill("SlowLink"), fill("Slow"));
     }
 }

@@ -242,7 +242,7 @@ fn checks(run: &Run<'_>) -> Markup {
     if record.violation.is_none() && run.findings.is_empty() {
         return Markup::default();
     }
-    let case = ViolationContext::of_run(record);
+    let case = ViolationContext::for_run(record);
     let items = html! {
         @if let Some(violation) = &record.violation {
             li.fail {
@@ -309,7 +309,12 @@ fn faults(record: &Record) -> Markup {
             Some(until) => instant(until.0, end),
             None => "end".into(),
         };
-        vec![instant(fault.at.0, end), until, split_camel_case(&fault.fault), fault.detail.clone()]
+        vec![
+            instant(fault.at.0, end),
+            until,
+            split_camel_case(fault.fault.name()),
+            fault.description().into_owned(),
+        ]
     };
     let rows: Vec<Vec<String>> = record.faults.iter().map(row).collect();
     table("Faults", &["from", "until", "fault", "on"], &rows, &[0, 1])

@@ -24,7 +24,9 @@ pub fn entry(process: u32, call: Call, from_ms: u64, to_ms: Option<u64>, answer:
 /// Builds a three-node record with the given history.
 pub fn record(name: &str, end_ms: u64, entries: Vec<Entry>) -> Record {
     let node = |i: u32| NodeInfo { name: format!("n{i}"), place: String::new() };
-    let mut record = Record { scenario: name.into(), seed: 42, ..Record::default() };
+    let mut record = Record::default();
+    record.scenario = name.into();
+    record.seed = 42;
     record.ended = Time(end_ms * 1_000_000);
     record.nodes = (0..3).map(node).collect();
     record.history.entries = entries;

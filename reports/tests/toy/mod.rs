@@ -5,13 +5,13 @@
 
 use sim_core::__private::clients::RetryConfig;
 use sim_core::__private::{
-    Arrivals, Backoff, ClientConfig, FaultLine, KeyDistribution, LinkRngScope, OperationKind, Record, Values,
+    Arrivals, Backoff, ClientConfig, FaultSpec, KeyDistribution, LinkRngScope, OperationKind, Record, Values,
     WorldConfig,
 };
 use sim_core::{
     Call, ClockConfig, Context, DiskConfig, Distribution, LinkConfig, Load, NetworkConfig, Node, NodeGroup,
-    Peer, ProcessorConfig, Rate, Ratio, Reply, Request, RequestId, Routing, Schedule, SimDuration, Time,
-    Value, WorkloadConfig, World,
+    Peer, ProcessorConfig, Rate, Ratio, Reply, Request, RequestId, Schedule, SimDuration, Time, Value,
+    WorkloadConfig, World,
 };
 
 /// A node of the toy protocol.
@@ -194,35 +194,29 @@ pub struct Setting {
     /// Operations per second for each of five clients, or 0 for no clients.
     pub rate: f64,
     /// Faults to inject.
-    pub faults: Vec<FaultLine>,
+    pub faults: Vec<FaultSpec>,
 }
 
 /// Runs the toy protocol and returns the record.
 pub fn run(setting: Setting) -> Record {
     let unit = SimDuration((setting.end.0 / 100).min(50_000_000));
     let rate = Rate::per_second(setting.rate.max(0.001)).expect("a rate");
-    let clients = ClientConfig {
-        count: 5,
-        load: Load::Open { rate, arrivals: Arrivals::Poisson },
-        mix: WorkloadConfig {
+    let mut clients = ClientConfig::new(
+        5,
+        Load::Open { rate, arrivals: Arrivals::Poisson },
+        WorkloadConfig {
             operations: vec![(OperationKind::Read, 1.0), (OperationKind::Write, 1.0)],
             keys: 1,
             popularity: KeyDistribution::Uniform,
             values: Values::Unique,
             value_bytes: 8,
         },
-        routing: Routing::Sticky,
-        levels: Default::default(),
-        retry: RetryConfig {
-            timeout: unit.times(6.0),
-            attempts: 3,
-            backoff: Backoff::Fixed(unit),
-            guards: Vec::new(),
-        },
-        policies: Vec::new(),
-        place: None,
-        start: SimDuration::ZERO,
-        stop: None,
+    );
+    clients.retry = RetryConfig {
+        timeout: unit.times(6.0),
+        attempts: 3,
+        backoff: Backoff::Fixed(unit),
+        guards: Vec::new(),
     };
     let config = WorldConfig {
         seed: setting.seed,
@@ -262,9 +256,9 @@ pub fn run(setting: Setting) -> Record {
         },
         tie_break: None,
     };
-    let mut world: World<Toy> = World::new(config).expect("a valid world");
+    let mut world: World<Toy> = World::create(config).expect("a valid world");
     let _ = world.run(Time::ZERO + setting.end, &mut ());
-    let mut record = world.finish();
+    let mut record = world.into_record();
     record.scenario = setting.name.into();
     record
 }

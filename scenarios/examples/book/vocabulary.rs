@@ -38,7 +38,7 @@ pub fn vocabulary() -> String {
     for Item { name, about } in engine {
         let is_this = |alias: &str| Fault::SHAPE.member(alias).is_some_and(|fault| fault.name == name);
         let (_, others, test) =
-            Fault::ORIGINS.iter().find(|(alias, ..)| is_this(alias)).copied().unwrap_or_default();
+            sim_core::Fault::ORIGINS.iter().find(|(alias, ..)| is_this(alias)).copied().unwrap_or_default();
         page += &format!("| `{name}` | {about} | {others} | `{test}` |\n");
     }
     page += "\n## Fault plans\n\n| name | what happens |\n|---|---|\n";

@@ -23,19 +23,19 @@ impl Coverage {
     pub fn add(&mut self, record: &Record) {
         self.worlds += 1;
         let live: Vec<&Injection> = record.effective_faults().collect();
-        let names: BTreeSet<&String> = live.iter().map(|fault| &fault.fault).collect();
-        names.into_iter().for_each(|name| *self.faults.entry(name.clone()).or_default() += 1);
+        let names: BTreeSet<&str> = live.iter().map(|fault| fault.fault.name()).collect();
+        names.into_iter().for_each(|name| *self.faults.entry(name.into()).or_default() += 1);
         let mut pairs = BTreeSet::new();
         for (index, one) in live.iter().enumerate() {
             let until = one.until.unwrap_or(record.ended);
             // Faults are sorted by start time.
             for other in live[index + 1..].iter().take_while(|other| other.at <= until) {
-                let (a, b) = (&one.fault, &other.fault);
+                let (a, b) = (one.fault.name(), other.fault.name());
                 pairs.insert(if a <= b { (a, b) } else { (b, a) });
             }
         }
         for (a, b) in pairs {
-            *self.pairs.entry((a.clone(), b.clone())).or_default() += 1;
+            *self.pairs.entry((a.into(), b.into())).or_default() += 1;
         }
         for name in record.marks.keys() {
             *self.marks.entry(name.clone()).or_default() += 1;
@@ -52,8 +52,7 @@ impl Coverage {
         let names: Vec<&String> = self.faults.keys().collect();
         let all =
             names.iter().enumerate().flat_map(|(index, a)| names[index..].iter().map(move |b| (*a, *b)));
-        let count =
-            |(a, b): (&String, &String)| self.pairs.get(&(a.clone(), b.clone())).copied().unwrap_or(0);
+        let count = |(a, b): (&String, &String)| self.pairs.get(&(a.into(), b.into())).copied().unwrap_or(0);
         let mut pairs: Vec<(u64, (&String, &String))> = all.map(|pair| (count(pair), pair)).collect();
         pairs.sort();
         let rare = pairs.iter().take(5).map(|(count, (a, b))| format!("{a} with {b} {count}"));

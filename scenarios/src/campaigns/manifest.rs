@@ -76,7 +76,7 @@ impl RunManifest {
     }
 
     /// Adds a scenario. Returns true if it is new.
-    pub fn add(&mut self, loaded: &ValidScenario) -> bool {
+    pub fn insert(&mut self, loaded: &ValidScenario) -> bool {
         if self.scenarios.contains_key(&loaded.hash) {
             return false;
         }
@@ -104,7 +104,7 @@ impl RunManifest {
     ///
     /// # Errors
     /// If the manifest has no such scenario, or this build cannot run it.
-    pub fn load(&self, hash: &str) -> Result<ValidScenario, ScenarioError> {
+    pub fn scenario(&self, hash: &str) -> Result<ValidScenario, ScenarioError> {
         let variant = self.scenarios.get(hash);
         let Some((variant, text)) = variant.and_then(|entry| Some((entry, self.texts.get(&entry.text)?)))
         else {

@@ -23,6 +23,7 @@ use rayon::iter::{ParallelBridge, ParallelIterator};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use crate::compat;
 use crate::format::error::ScenarioError;
 use crate::format::escape::panic_message;
 use crate::format::limits::ProgressHandle;
@@ -60,7 +61,11 @@ pub trait Progress: Sync {
     /// Reports that `runs` more runs are planned.
     fn planned(&self, runs: u64);
     /// Reports that a run has started. `pulse` tracks its progress.
-    fn began(&self, loaded: &ValidScenario, pulse: &Arc<ProgressHandle>) {
+    fn run_began(&self, loaded: &ValidScenario, pulse: &Arc<ProgressHandle>) {
+        self.began(&compat::released::ValidScenario::from(loaded), pulse);
+    }
+    /// Like `run_began`, for the released type of scenario.
+    fn began(&self, loaded: &compat::released::ValidScenario, pulse: &Arc<ProgressHandle>) {
         let _ = (loaded, pulse);
     }
     /// Reports that a run has finished after processing `events` events.
@@ -70,6 +75,7 @@ pub trait Progress: Sync {
 /// Ignores all progress reports.
 impl Progress for () {
     fn planned(&self, _: u64) {}
+    fn run_began(&self, _: &ValidScenario, _: &Arc<ProgressHandle>) {}
     fn ended(&self, _: bool, _: u64) {}
 }
 
@@ -128,7 +134,7 @@ impl<'a> Campaign<'a> {
 
     /// Runs each scenario with each seed, reusing logged runs. `scenarios` pairs each scenario with an index; the
     /// results are sorted by seed, then by that index. If the campaign is stopped, the results are partial.
-    pub fn run<T: Summarize>(
+    pub fn run_all<T: Summarize>(
         &mut self,
         scenarios: &[(usize, &ValidScenario)],
         seeds: &Seeds,
@@ -151,7 +157,7 @@ impl<'a> Campaign<'a> {
         }
         if let Some(out) = &mut self.out {
             // Write the manifest before running anything. If that fails, `close` retries and reports the error.
-            scenarios.iter().for_each(|(_, loaded)| out.is_dirty |= out.recipe.add(loaded));
+            scenarios.iter().for_each(|(_, loaded)| out.is_dirty |= out.recipe.insert(loaded));
             let _ = out.write_manifest();
         }
         let log = self.log();
@@ -166,7 +172,7 @@ impl<'a> Campaign<'a> {
                 return (key, summary);
             }
             let pulse = Arc::new(ProgressHandle::default());
-            self.progress.began(loaded, &pulse);
+            self.progress.run_began(loaded, &pulse);
             // `AssertUnwindSafe` is sound because a run owns all the state that it mutates.
             let ended = catch_unwind(AssertUnwindSafe(|| {
                 let outcome = run_one(loaded, seed, &pulse);

@@ -49,8 +49,7 @@ fn product_setting(name: &str) -> Option<String> {
     let quotes = |text: &str| ["`", "=", " ="].iter().any(|end| text.contains(&format!("`{name}{end}")));
     let mut found = IndexSet::new();
     for own in types::types_in(&[FILE_SHAPE]).iter().filter(|own| !types::is_model_enum(own)) {
-        let (_, gaps) = own.text.split_once("Not modeled:\n").unwrap_or_default();
-        let gaps = gaps.lines().map_while(|line| line.strip_prefix("- ")).filter(|gap| quotes(gap));
+        let gaps = own.gaps().filter(|gap| quotes(gap));
         found.extend(gaps.map(|gap| format!("not modeled in {}: {gap}", own.name)));
         for member in own.members.iter() {
             let fields = types::variant_fields(member).iter().map(|field| (field, member.name));

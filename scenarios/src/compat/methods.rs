@@ -3,8 +3,8 @@
 impl crate::studies::advise::result::Advice {
     #[doc(hidden)]
     #[deprecated = "renamed to `rejections`"]
-    pub fn unfit(&self, study: &crate::studies::advise::Study) -> Vec<String> {
-        self.rejections(study)
+    pub fn unfit(&self, study: &super::released::Study) -> Vec<String> {
+        self.rejections(&sim_core::__private::compat::Frozen::thaw(study))
     }
 }
 
@@ -72,18 +72,18 @@ impl crate::format::header_comment::Header {
     }
 }
 
-impl crate::runner::Outcome {
+impl super::released::Outcome {
     #[doc(hidden)]
     #[deprecated = "renamed to `rare_pass_note`"]
-    pub fn seldom_passed(&self, loaded: &crate::format::validated::ValidScenario) -> Option<String> {
+    pub fn seldom_passed(&self, loaded: &super::released::ValidScenario) -> Option<String> {
         self.rare_pass_note(loaded)
     }
 }
 
-impl crate::format::schema::Scenario {
+impl super::released::Scenario {
     #[doc(hidden)]
     #[deprecated = "renamed to `all_checks`"]
-    pub fn judged(&self) -> impl Iterator<Item = &crate::format::schema::CheckSpec> {
+    pub fn judged(&self) -> impl Iterator<Item = &super::released::CheckSpec> {
         self.all_checks()
     }
 }

@@ -1,13 +1,13 @@
 //! Paths and names from released versions, kept so that existing programs still compile and stored data still loads.
 
-pub(crate) mod fault_lines;
 mod methods;
+pub(crate) mod released;
 pub(crate) mod sizes;
 
 #[doc(hidden)]
-pub use crate::compat::schema::registry;
+pub use crate::compat::released::ValidScenario as Loaded;
 #[doc(hidden)]
-pub use crate::format::validated::ValidScenario as Loaded;
+pub use crate::compat::schema::registry;
 #[doc(hidden)]
 pub use checks::verdict;
 #[doc(hidden)]
@@ -20,10 +20,9 @@ pub use sim_core::time;
 pub use sim_core::units;
 
 pub mod advise {
+    pub use crate::compat::released::Study;
     pub use crate::studies::advise::requirements_file::{BasicRequirements as Needs, Requirements};
-    pub use crate::studies::advise::{
-        Advice, Architecture, AuditResult as Reading, STARTER, Study, Verification,
-    };
+    pub use crate::studies::advise::{Advice, Architecture, AuditResult as Reading, STARTER, Verification};
     pub mod answer {
         pub use crate::studies::advise::Advice;
         pub use crate::studies::advise::result::{Change, Evidence};
@@ -45,9 +44,9 @@ pub mod advise {
 
 pub mod campaign {
     pub use crate::campaigns::{
-        Campaign, Candidate, Progress, RunKey as WorldKey, RunSummary as World, RunTable as Worlds,
-        Summarize as Kept,
+        Campaign, Progress, RunKey as WorldKey, RunSummary as World, RunTable as Worlds,
     };
+    pub use crate::compat::released::{Candidate, Summarize as Kept};
     pub mod disk {
         pub use crate::campaigns::disk::{Disk, RealDisk as System, replace, replace_by};
     }
@@ -74,7 +73,8 @@ pub mod campaign {
 }
 
 pub mod capsule {
-    pub use crate::format::capsule::{CAPSULE, Capsule};
+    pub use crate::compat::released::Capsule;
+    pub use crate::format::capsule::CAPSULE;
 }
 
 pub mod catalogue {
@@ -82,11 +82,12 @@ pub mod catalogue {
 }
 
 pub mod compare {
-    pub use crate::campaigns::{Candidate, RunKey as WorldKey, RunSummary as World, RunTable as Worlds};
+    pub use crate::campaigns::{RunKey as WorldKey, RunSummary as World, RunTable as Worlds};
     pub use crate::compat::options::metric;
-    pub use crate::studies::compare::{
-        Comparison, Gate, MetricComparison, Plan, Source, candidates, reject_duplicates as refuse_equal,
+    pub use crate::compat::released::{
+        Candidate, Plan, grid_candidates as candidates, reject_duplicates as refuse_equal,
     };
+    pub use crate::studies::compare::{Comparison, Gate, MetricComparison, Source};
     pub use crate::studies::options::metric::Metric;
     pub use crate::studies::options::vary::Vary;
     pub mod available {}
@@ -98,8 +99,9 @@ pub mod compare {
         pub use crate::studies::compare::gate_result::GateResult as Passage;
     }
     pub mod grid {
+        pub use crate::compat::released::{grid_candidates as candidates, reject_duplicates as refuse_equal};
+        pub use crate::studies::compare::Source;
         pub use crate::studies::compare::grid::CANDIDATES_MAX;
-        pub use crate::studies::compare::{Source, candidates, reject_duplicates as refuse_equal};
     }
     pub mod judge {
         pub use crate::studies::compare::comparison::Bound;
@@ -112,15 +114,15 @@ pub mod compare {
 }
 
 pub mod determinism {
-    pub use crate::runner::determinism::{
-        Difference, Nondeterminism, check, check_model, confirm, sample, verify,
-    };
+    pub use crate::compat::released::{check_model, determinism_check as check};
+    pub use crate::runner::determinism::{Difference, Nondeterminism, confirm, sample, verify};
 }
 
 pub mod diagnose {
+    pub use crate::compat::released::diagnose;
     pub use crate::debug::diagnose::{
         Diagnosis, FUTURES, FUTURES_PER_ENTITY as FUTURES_EACH, FaultRole as Part, NearestPass as Passing,
-        TippingPoint as Decision, diagnose,
+        TippingPoint as Decision,
     };
 }
 
@@ -129,26 +131,29 @@ pub mod error {
 }
 
 pub mod explore {
+    pub use crate::compat::released::explore;
     pub use crate::studies::explore::{
-        Exploration, FailedCheck as NotPassed, PANIC, SeedRun, SeedSummary, causes, explore,
+        Exploration, FailedCheck as NotPassed, PANIC, SeedRun, SeedSummary, causes,
     };
     pub use checks::Summary;
 }
 
 pub mod export {
-    pub use crate::debug::export::{Exported, Format, export, write};
+    pub use crate::compat::released::{Format, export};
+    pub use crate::debug::export::{Exported, write};
 }
 
 pub mod found {
-    pub use crate::studies::findings::{Cause, RunFindings as Found};
+    pub use crate::compat::released::{Cause, RunFindings as Found};
 }
 
 pub mod hunt {
+    pub use crate::compat::released::{Bug, Hunt, hunt, judges};
     pub use crate::studies::hunt::{
-        Bug, Cause, Changed, Hunt, ROUND, Strategy, Unjudged, find, hunt, judges, mark_coverage as reached,
+        Cause, Changed, ROUND, Strategy, Unjudged, find, mark_coverage as reached,
     };
     pub mod exhaustive {
-        pub use crate::studies::hunt::exhaustive::{Search, search};
+        pub use crate::compat::released::{Search, search};
     }
     pub mod part {
         pub use crate::studies::hunt::shard::{HUNTS, seeds_of};
@@ -156,7 +161,8 @@ pub mod hunt {
 }
 
 pub mod inspect {
-    pub use crate::debug::inspect::{InspectedNode as Inspected, Inspection, inspect};
+    pub use crate::compat::released::{Inspection, inspect};
+    pub use crate::debug::inspect::InspectedNode as Inspected;
 }
 
 pub mod library {
@@ -166,12 +172,13 @@ pub mod library {
 }
 
 pub mod limits {
-    pub use crate::format::limits::{CHECK, of};
+    pub use crate::compat::released::limits_of as of;
+    pub use crate::format::limits::CHECK;
     pub use sim_core::__private::ProgressHandle as Pulse;
 }
 
 pub mod load {
-    pub use crate::format::validated::ValidScenario as Loaded;
+    pub use crate::compat::released::ValidScenario as Loaded;
 }
 
 pub mod memory {
@@ -192,11 +199,12 @@ pub mod metastable {
 }
 
 pub mod objectives {
-    pub use crate::runner::objectives::{Objective, goals, objectives};
+    pub use crate::compat::released::{goals, objectives};
+    pub use crate::runner::objectives::Objective;
 }
 
 pub mod one_request {
-    pub use crate::runner::probe::one_request;
+    pub use crate::compat::released::one_request;
 }
 
 pub mod opening {
@@ -228,11 +236,12 @@ pub mod parallel {
 }
 
 pub mod past {
-    pub use crate::debug::causal_history::past;
+    pub use crate::compat::released::past;
 }
 
 pub mod paths {
-    pub use crate::catalog::field_paths::{FieldPath, near, of_any, of_scenario};
+    pub use crate::catalog::field_paths::{FieldPath, of_any};
+    pub use crate::compat::released::{near, of_scenario};
 }
 
 pub mod plain {
@@ -244,41 +253,42 @@ pub mod presets {
 }
 
 pub mod recording {
-    pub use crate::runner::recording::record;
+    pub use crate::compat::released::record;
     pub use sim_core::__private::Recording;
 }
 
 pub mod regressions {
-    pub use crate::studies::regressions::{Failing, Failure, Regressions, ReplayResult as Repeated};
+    pub use crate::compat::released::{Failing, Failure, ReplayResult as Repeated};
+    pub use crate::studies::regressions::Regressions;
 }
 
 pub mod repeat {
-    pub use crate::studies::verify::{
-        Difference, VerifyResult as Repeated, capsule, repeat, repeat_across_builds,
-    };
+    pub use crate::compat::released::capsule;
+    pub use crate::studies::verify::{Difference, VerifyResult as Repeated, repeat, repeat_across_builds};
 }
 
 pub mod replay {
+    pub use crate::compat::released::{panic, write_trace as tell};
     pub use crate::runner::replay::{
-        ReplayOptions as TellOptions, TraceFormat as Form, chain, command, json, numbered, panic,
-        write_trace as tell,
+        ReplayOptions as TellOptions, TraceFormat as Form, chain, command, json, numbered,
     };
 }
 
 pub mod run {
-    pub use crate::format::run_checks::CheckResult;
-    pub use crate::runner::{
-        Outcome, PartialRun as Part, RunOptions, attempt, run, run_interruptible as run_in_part,
-        run_with_pulse,
+    pub use crate::compat::released::{
+        Outcome, PartialRun as Part, run, run_interruptible as run_in_part, run_with_pulse,
     };
+    pub use crate::format::run_checks::CheckResult;
+    pub use crate::runner::{RunOptions, attempt};
     pub use sim_core::__private::WITHOUT_TARGET;
     pub use sim_core::{History, Injection, Record};
 }
 
 pub mod schema {
+    pub use crate::compat::released::{CheckSpec, Scenario};
     pub use crate::format::schema::{
-        CheckSpec, ClusterSpec, CustomCheck as OwnCheck, Expect, LimitsSpec, ModelSpec, NetworkSpec, Prices,
-        RunSpec, Scenario, Stop, Version,
+        ClusterSpec, CustomCheck as OwnCheck, Expect, LimitsSpec, ModelSpec, NetworkSpec, Prices, RunSpec,
+        Stop, Version,
     };
     pub mod registry {
         pub use crate::format::schema::registry::{
@@ -290,30 +300,34 @@ pub mod schema {
 pub mod shard {
     pub use self::merge::merge;
     pub use crate::campaigns::seeds::SeedShard as Part;
-    pub use crate::studies::shard::{MANIFEST, Manifest, Merged, MergedResult as Found, merge_stopped};
+    pub use crate::compat::released::{Merged, MergedResult as Found, merge_stopped};
+    pub use crate::studies::shard::{MANIFEST, Manifest};
     pub mod manifest {
         pub use crate::studies::shard::manifest::{ComparisonJob, Job};
         pub use crate::studies::shard::{MANIFEST, Manifest};
     }
     pub mod merge {
-        pub use crate::studies::shard::merge::merge;
-        pub use crate::studies::shard::{Merged, MergedResult as Found, merge_stopped};
+        pub use crate::compat::released::{Merged, MergedResult as Found, merge, merge_stopped};
     }
 }
 
 pub mod shrink {
-    pub use crate::debug::shrink::{LATENCIES, STEPS, ShrinkProgress as News, Shrunk, Size, shrink};
+    pub use crate::compat::released::{ShrinkProgress as News, Shrunk, shrink};
+    pub use crate::debug::shrink::{LATENCIES, STEPS, Size};
 }
 
 pub mod story {
-    pub use crate::debug::explanation::{Explanation as Story, STEPS_MAX, Step, story};
+    pub use crate::compat::released::story;
+    pub use crate::debug::explanation::{Explanation as Story, STEPS_MAX, Step};
 }
 
 pub mod sweep {
     pub use crate::compat::options::{goal, parameter};
-    pub use crate::studies::sweep::{Plan, Spec, Sweep};
+    pub use crate::compat::released::SweepPlan as Plan;
+    pub use crate::studies::sweep::{Spec, Sweep};
     pub mod design {
-        pub use crate::studies::sweep::design::{Point, candidates, grid, latin, numbers};
+        pub use crate::compat::released::design_candidates as candidates;
+        pub use crate::studies::sweep::design::{Point, grid, latin, numbers};
     }
     pub mod verdict {
         pub use crate::studies::sweep::Sweep;

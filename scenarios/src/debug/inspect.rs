@@ -78,7 +78,7 @@ pub fn inspect(loaded: &ValidScenario, seed: u64, at: Time) -> Inspection {
         }
     });
     let mut nodes: Vec<InspectedNode> = nodes.collect();
-    let record = world.finish();
+    let record = world.into_record();
     for (index, node) in nodes.iter_mut().enumerate().filter(|(_, node)| !node.is_up) {
         let mut lives = record.lives.iter().rev().filter(|change| change.node.index() == index);
         node.down = lives.next().map(|change| (change.at, change.life));
@@ -94,7 +94,7 @@ impl Inspection {
         let faults = self
             .faults
             .iter()
-            .map(|fault| json!({ "fault": fault.fault, "since_ns": fault.at.0, "detail": fault.detail }));
+            .map(|fault| json!({ "fault": fault.fault.name(), "since_ns": fault.at.0, "detail": fault.description() }));
         let nodes = self.nodes.iter().map(|node| {
             let down = node.down.as_ref();
             json!({
@@ -131,7 +131,13 @@ impl fmt::Display for Inspection {
             self.events
         )?;
         for fault in &self.faults {
-            writeln!(f, "fault {} since {:.6} s: {}", fault.fault, fault.at.as_secs_f64(), fault.detail)?;
+            writeln!(
+                f,
+                "fault {} since {:.6} s: {}",
+                fault.fault,
+                fault.at.as_secs_f64(),
+                fault.description()
+            )?;
         }
         for node in &self.nodes {
             writeln!(f)?;

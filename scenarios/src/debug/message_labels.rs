@@ -40,7 +40,7 @@ struct Kinds<'a> {
 }
 
 impl Observer<AnyNode> for Kinds<'_> {
-    fn before(
+    fn on_event(
         &mut self,
         _: Time,
         _: Fingerprint,

@@ -1,28 +1,19 @@
 //! Turns the deadlocks in a run's record into a verdict.
 
 use checks::verdict::{Verdict, Witness};
-use sim_core::__private::Record;
+use sim_core::__private::{DeadlockReport, Record};
 
 use crate::format::run_checks::CheckResult;
 use crate::format::schema::{CheckSpec, Scenario};
 
 /// Name of the mark that counts deadlocks, and of the check that a run with a deadlock fails.
 pub(crate) const CHECK: &str = "deadlock";
-/// Prefix of the name of the empty measure that stores the report. The report's lines follow the prefix.
-pub(crate) const REPORT: &str = "squall: deadlock\n";
 
 /// Reports a run's deadlocks among the `results` of its checks. They fail the check [`CHECK`], unless the scenario has a
 /// check of that mark, which then decides.
 pub(crate) fn report(scenario: &Scenario, record: &Record, results: &mut Vec<CheckResult>) {
-    let Some(report) = record.measures.keys().find_map(|name| name.strip_prefix(REPORT)) else { return };
-    let mut lines = report.lines().map(str::to_string);
-    let headline = lines.next().unwrap_or_default();
-    let witness = Witness {
-        anomaly: CHECK.into(),
-        headline: headline.clone(),
-        story: lines.collect(),
-        ..Witness::default()
-    };
+    let Some(DeadlockReport { headline, story }) = record.deadlock.clone() else { return };
+    let witness = Witness { anomaly: CHECK.into(), headline: headline.clone(), story, ..Witness::default() };
     let failure = Verdict::Fail(Box::new(witness));
     let mut is_judged = false;
     for (check, result) in scenario.all_checks().zip(results.iter_mut()) {

@@ -1,9 +1,8 @@
 //! Default resource limits for a run, and the result reported when a run hits a limit.
 
 use checks::verdict::Verdict;
-use sim_core::__private::limits::Limit;
-use sim_core::__private::{Limits, Record};
-use sim_core::{Bytes, Time};
+use sim_core::__private::{Abort, Limit, Limits, Record};
+use sim_core::{Bytes, Time, Violation};
 
 use crate::format::run_checks::CheckResult;
 use crate::format::schema::Scenario;
@@ -40,7 +39,7 @@ pub fn of(scenario: &Scenario) -> Limits {
 
 /// Describes where and why a run was interrupted, and how to stop another run at the same event.
 pub(crate) fn interruption_note(scenario: &Scenario, record: &Record, events: u64) -> String {
-    let reason = match record.violation.as_ref().and_then(Limit::of) {
+    let reason = match record.limit() {
         Some(Limit::Machine) => "before the machine ran out of memory",
         _ => "by --max-time or Ctrl-C",
     };
@@ -53,14 +52,17 @@ pub(crate) fn interruption_note(scenario: &Scenario, record: &Record, events: u6
 
 /// Relabels an interrupted run's record as having hit the event limit.
 pub(crate) fn as_event_limit(mut record: Record) -> Record {
-    record.violation.iter_mut().for_each(|violation| violation.property = Limit::Events.name().to_string());
+    if let Some(Violation { at, node, detail, .. }) = record.violation.take() {
+        record.set_abort(Abort::Limit(Limit::Events), at, node, detail);
+    }
     record
 }
 
 /// Returns the record to report for a run that hit a limit. If wall-clock time or the machine's memory stopped the run,
 /// the result is not reproducible, so only the scenario, seed, nodes and clients are kept.
 pub(crate) fn reproducible_record(mut record: Record) -> Record {
-    let reason = record.violation.take().as_ref().and_then(Limit::of);
+    let reason = record.limit();
+    (record.violation, record.abort) = (None, None);
     if !matches!(reason, Some(Limit::Stopped | Limit::Machine)) {
         return record;
     }
@@ -69,15 +71,11 @@ pub(crate) fn reproducible_record(mut record: Record) -> Record {
 
 /// Returns a record with only the identifying fields: scenario, seed, nodes and clients.
 pub(crate) fn header_only(record: &Record) -> Record {
-    Record {
-        scenario: record.scenario.clone(),
-        scenario_hash: record.scenario_hash.clone(),
-        seed: record.seed,
-        node_count: record.node_count,
-        nodes: record.nodes.clone(),
-        clients: record.clients.clone(),
-        ..Record::default()
-    }
+    let mut header = Record::default();
+    (header.scenario, header.scenario_hash) = (record.scenario.clone(), record.scenario_hash.clone());
+    (header.seed, header.node_count) = (record.seed, record.node_count);
+    (header.nodes, header.clients) = (record.nodes.clone(), record.clients.clone());
+    header
 }
 
 /// Returns a check result that says which limit the run hit, when, and how to raise it. Returns `None` if it hit no
@@ -87,7 +85,7 @@ pub(crate) fn reached(scenario: &Scenario, record: &Record) -> Option<CheckResul
     let limits = of(scenario);
     let end = Time::ZERO + scenario.run.schedule().end_at;
     let after = format!("at {} of {end}", violation.at);
-    let message = match Limit::of(violation)? {
+    let message = match record.limit()? {
         Limit::Events => format!(
             "stopped {after}, at the limit of {} events; raise it with --max-events or run.limits.events",
             limits.events

@@ -10,7 +10,7 @@ use crate::format::schema::{CheckSpec, Scenario, Stop};
 
 /// Checks the names used in faults, the stop condition and checks against the model's vocabulary.
 pub(crate) fn validate(scenario: &Scenario, words: &Vocabulary) -> Result<(), UndefinedName> {
-    words.check_fault_specs(&scenario.fault_specs())?;
+    words.check_plan(&scenario.fault_specs())?;
     check_groups_of_roles(scenario, words)?;
     match &scenario.run.stop {
         Some(Stop::Mark(name) | Stop::Times(name, _) | Stop::All(name)) => {

@@ -294,7 +294,12 @@ pub(crate) fn with_model_size(mut scenario: Scenario) -> Scenario {
         scenario.cluster.nodes = scenario.model.get().size().unwrap_or(0);
     }
     for group in scenario.clients.iter_mut().filter(|group| group.routing == Routing::Own) {
-        let first = scenario.model.get().first_local_node(&scenario.cluster.machines(), group);
+        let first = scenario
+            .model
+            .get()
+            .capabilities()
+            .clients
+            .map_or(0, |rules| rules.first_local_node(&scenario.cluster.machines(), group));
         if first > 0 {
             group.routing = Routing::OwnFrom(first);
         }

@@ -76,7 +76,7 @@ fn validate_model(scenario: &Scenario, model: &dyn AnyModel) -> Result<(), Inval
         .map_err(|error| InvalidSetting { error, names: Vec::new() })?;
     model.validate_network(&scenario.network.config()).map_err(of_model)?;
     let world = scenario.world_config(model.runnable().erased_groups(&machines), 0);
-    world.validate_with_faults(&scenario.fault_specs()).map_err(|error| {
+    world.validate().map_err(|error| {
         let path = file_path(&error.path);
         let names = world.names();
         let mut known = names.nodes;
@@ -234,7 +234,7 @@ fn validate_clients(scenario: &Scenario) -> Result<(), ConfigError> {
                            instant, forever; use a think time above 0";
             return fail(format!("clients[{i}].load"), message);
         }
-        if let Err((field, reason)) = scenario.failure_rules(i).validate_for_clients(group) {
+        if let Err((field, reason)) = group.failures.validate_for_group(group) {
             return fail(format!("clients[{i}].failures.{field}"), reason);
         }
         if let Some(stop) = group.stop

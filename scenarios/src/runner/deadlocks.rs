@@ -5,10 +5,10 @@
 use std::collections::BTreeSet;
 
 use models::__private::{Deadlock, Deadlocks};
-use sim_core::__private::Record;
+use sim_core::__private::{DeadlockReport, Record};
 use sim_core::{Measure, Peer, SimDuration, Time};
 
-use crate::format::deadlock_check::{CHECK, REPORT};
+use crate::format::deadlock_check::CHECK;
 use crate::format::schema::Scenario;
 
 /// Interval between searches.
@@ -85,8 +85,8 @@ impl DeadlockWatch {
             None => "it lasted until the end of the run".into(),
         });
         let others = if self.count > 1 { format!(" (the first of {})", self.count) } else { String::new() };
-        let report = format!("{REPORT}{summary}, found at {}{others}\n{}", seconds(at), story.join("\n"));
-        record.measures.insert(report, Vec::new());
+        let headline = format!("{summary}, found at {}{others}", seconds(at));
+        record.deadlock = Some(DeadlockReport { headline, story });
         record.marks.insert(CHECK.into(), self.count);
         for (name, measure) in self.series {
             record.measures.entry(name).or_default().push(measure);

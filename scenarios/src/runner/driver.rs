@@ -20,7 +20,7 @@ use sim_core::{Fingerprint, LateReplies, Observer, Peer, Time, Violation, World}
 use crate::format::schema::{AnyModel, CheckSpec, Scenario, Stop};
 use crate::format::{limits, mixed_versions};
 use crate::runner::convergence_sampler::ReplicaSampler;
-use crate::runner::panics::{catch, isolated};
+use crate::runner::panics::{Panic, catch, isolated};
 
 /// An optional observer of a run.
 pub(crate) type OptionalObserver<'a> = Option<&'a mut dyn DynObserver<AnyNode>>;
@@ -95,21 +95,21 @@ pub(crate) fn drive_until_panic(
 ) -> Record {
     let mut looks = ReplicaSampler::of(scenario);
     let (world, panic) = drive_to_panic(scenario, model, seed, until, (observer, &mut looks));
-    if panic.is_some() {
+    if let Some((panic, node)) = panic {
         // The panic may have left a node inconsistent, so do not let the model inspect the final state.
-        return Record { violation: panic, ..world.finish() };
+        return panic.end(world.into_record(), node);
     }
     record(scenario, ending(scenario, model, world), looks)
 }
 
-/// Like [`drive_to`], but catches a panic and returns it as a violation, attributed to the last node called.
+/// Like [`drive_to`], but catches a panic and returns it, with the last node called.
 pub(crate) fn drive_to_panic(
     scenario: &Scenario,
     model: &dyn AnyModel,
     seed: u64,
     until: Time,
     watchers: (OptionalObserver<'_>, &mut ReplicaSampler),
-) -> (World<AnyNode>, Option<Violation>) {
+) -> (World<AnyNode>, Option<(Panic, Peer)>) {
     let mut world = build_world(scenario, model, seed, None);
     let panic = advance_to_panic(&mut world, scenario, model, until, watchers);
     (world, panic)
@@ -123,7 +123,7 @@ pub(crate) fn run_with_message_log(scenario: &Scenario, seed: u64) -> (Record, V
     world.note_messages();
     advance_to_panic(&mut world, scenario, model, Time::NEVER, (None, &mut ReplicaSampler::of(scenario)));
     let noted = world.noted_messages();
-    (world.finish(), noted)
+    (world.into_record(), noted)
 }
 
 fn advance_to_panic(
@@ -132,17 +132,17 @@ fn advance_to_panic(
     model: &dyn AnyModel,
     until: Time,
     (observer, looks): (OptionalObserver<'_>, &mut ReplicaSampler),
-) -> Option<Violation> {
+) -> Option<(Panic, Peer)> {
     let mut both = (observer.map(ErasedObserver), LastCalled(Peer::node(0)));
     let ended = catch(|| advance(world, scenario, model, until, (Some(&mut both), looks)));
-    ended.err().map(|panic| panic.violation(world.now(), both.1.0))
+    ended.err().map(|panic| (panic, both.1.0))
 }
 
 /// Remembers the node whose handler was called last.
 struct LastCalled(Peer);
 
 impl Observer<AnyNode> for LastCalled {
-    fn before(
+    fn on_event(
         &mut self,
         _: Time,
         _: Fingerprint,
@@ -240,17 +240,14 @@ fn build_world(
 }
 
 fn setup<'a>(scenario: &'a Scenario, seed: u64, pulse: Option<&Arc<ProgressHandle>>) -> Setup<'a> {
-    let rules = |group: usize| {
-        let mut rules = scenario.failure_rules(group);
-        if scenario.model.get().discards_late_replies() {
-            rules.late_replies.get_or_insert(LateReplies::Discard);
+    let mut config = scenario.world_config(Vec::new(), seed);
+    if scenario.model.get().discards_late_replies() {
+        for group in &mut config.clients {
+            group.failures.late_replies.get_or_insert(LateReplies::Discard);
         }
-        rules
-    };
+    }
     Setup {
-        config: scenario.world_config(Vec::new(), seed),
-        faults: scenario.fault_specs(),
-        failure_rules: (0..scenario.clients.len()).map(rules).collect(),
+        config,
         refiner: scenario.model.external().map(|external| external.refiner()),
         changes: &scenario.changes,
         limits: limits::of(scenario),
@@ -281,7 +278,7 @@ fn ending(scenario: &Scenario, model: &dyn AnyModel, world: World<AnyNode>) -> E
     Ending {
         state: model.runnable().final_state(world.states(), world.now(), scenario.is_audited()),
         bytes_between_regions: world.bytes_between_regions(),
-        record: world.finish(),
+        record: world.into_record(),
     }
 }
 

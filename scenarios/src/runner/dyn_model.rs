@@ -2,7 +2,7 @@
 
 use std::any::TypeId;
 
-use models::__private::{External, Runnable, SpanKind, TraceDetails};
+use models::__private::{Capabilities, External, Runnable, SpanKind, compat};
 use models::{Cluster, Delays, Knob, Model};
 use sim_core::__private::{ClientConfig, Contract, MethodNames};
 use sim_core::{Call, ConsistencyLevel, NetworkConfig, Node, SimDuration, Terminology, TraceSpan};
@@ -29,7 +29,7 @@ impl<M: Model> AnyModel for M {
         Model::validate_network(self, network)
     }
     fn validate_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
-        Model::validate_clients(self, cluster, clients)
+        compat::check_clients(self, cluster, clients)
     }
     fn validate_versions(&self) -> Result<(), (String, String)> {
         Model::validate_versions(self)
@@ -47,7 +47,7 @@ impl<M: Model> AnyModel for M {
         Model::doubtful(self)
     }
     fn doubtful_fault(&self, cluster: &Cluster, fault: &sim_core::__private::Fault) -> Option<String> {
-        Model::doubtful_fault(self, cluster, fault)
+        compat::fault_warning(self, cluster, fault)
     }
     fn has_planned_stops(&self) -> bool {
         Model::has_planned_stops(self)
@@ -58,12 +58,6 @@ impl<M: Model> AnyModel for M {
     fn size(&self) -> Option<u32> {
         Model::size(self)
     }
-    fn other_nodes(&self) -> u32 {
-        Model::other_nodes(self)
-    }
-    fn first_local_node(&self, cluster: &Cluster, clients: &ClientConfig) -> u32 {
-        Model::first_local_node(self, cluster, clients)
-    }
     fn time_passes(&self, delays: &Delays) -> bool {
         Model::time_passes(self, delays)
     }
@@ -71,7 +65,10 @@ impl<M: Model> AnyModel for M {
         Model::memory(self, cluster)
     }
     fn may_deadlock(&self) -> bool {
-        Model::may_deadlock(self)
+        self.probes().deadlocks.is_some()
+    }
+    fn capabilities(&self) -> Capabilities<'_> {
+        Model::capabilities(self)
     }
     fn planned(&self) -> Vec<(String, SimDuration, SimDuration)> {
         Model::planned(self)
@@ -79,20 +76,16 @@ impl<M: Model> AnyModel for M {
     fn span_kinds(&self, cluster: &Cluster, spans: &[TraceSpan]) -> Vec<SpanKind> {
         Model::span_kinds(self, cluster, spans)
     }
-    fn trace_details(&self, cluster: &Cluster, spans: &[TraceSpan]) -> TraceDetails {
-        Model::trace_details(self, cluster, spans)
-    }
     fn contract(&self) -> Option<Contract> {
-        Model::contract(self)
-    }
-    fn external(&self) -> Option<&dyn External> {
-        Model::external(self)
+        Some(self.probes().audit?.contract())
     }
     fn terminology(&self) -> Terminology {
         M::terminology()
     }
     fn methods(&self) -> MethodNames {
-        Model::external(self).map_or_else(|| MethodNames::new(Model::methods(self)), External::method_names)
+        Model::capabilities(self)
+            .external
+            .map_or_else(|| MethodNames::new(Model::methods(self)), External::method_names)
     }
     fn runnable(&self) -> &dyn Runnable {
         Model::runnable(self)

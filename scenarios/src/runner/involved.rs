@@ -19,5 +19,5 @@ pub(crate) fn involved(loaded: &ValidScenario, outcome: &Outcome) -> Involved {
     let model = scenario.model.get();
     let mut invariants = model.runnable().erased_invariants(&scenario.cluster.machines());
     drive_until_panic(scenario, model, record.seed, violation.at, Some(&mut *invariants));
-    invariants.see_involved().unwrap_or_else(|| Involved::named_in(record))
+    invariants.see_involved().unwrap_or_else(|| Involved::from_violation_text(record))
 }

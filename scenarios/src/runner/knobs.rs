@@ -51,7 +51,7 @@ impl Knobs {
         let (name, model) = (scenario.model.name(), scenario.model.get());
         let declared = model.knobs(&scenario.cluster.machines());
         let has_nodes = declared.iter().flat_map(Knob::settings).any(|(path, _)| path == Knob::NODES);
-        let declares_nodes = has_nodes || model.size().is_some() || model.other_nodes() > 0;
+        let declares_nodes = has_nodes || model.size().is_some() || model.capabilities().other_nodes() > 0;
         let (model, nodes) = (text_of(&scenario.model), scenario.cluster.nodes);
         let mut knobs = Knobs { settings: Vec::new(), declares_nodes, model, nodes };
         for knob in declared.iter().filter(|_| scenario.cluster.versions.is_empty()) {
@@ -171,7 +171,7 @@ impl Knobs {
             document(&self.model, &of_model).and_then(|document| document.read()).map_err(|wrong| {
                 wrong.help.iter().fold(wrong.message.clone(), |message, help| format!("{message}; {help}"))
             })?;
-        scenario.replace_model(model);
+        scenario.model = model;
         Ok(())
     }
 }
@@ -307,8 +307,8 @@ mod tests {
         let (scenario, knobs) = turned("product/kafka", &["model.Kafka.broker_session_timeout_ms=900"]);
         let values: Vec<String> = knobs.changed(&scenario).into_iter().map(|(_, _, to)| to).collect();
         assert_eq!(values, ["900", "200"]);
-        assert_eq!(scenario.failure_rules(0), loaded("product/kafka", &[]).0.failure_rules(0));
-        assert_ne!(scenario.failure_rules(0), sim_core::FailureRules::default());
+        assert_eq!(scenario.clients[0].failures, loaded("product/kafka", &[]).0.clients[0].failures);
+        assert_ne!(scenario.clients[0].failures, sim_core::FailureRules::default());
         let (_, knobs) = loaded("product/kafka", &["model.broker_heartbeat_interval_ms=100"]);
         assert_eq!(choice(&knobs, "model.Kafka.broker_session_timeout_ms=900"), None);
     }

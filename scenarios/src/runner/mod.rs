@@ -77,7 +77,7 @@ impl Outcome {
     pub(crate) fn of(loaded: &ValidScenario, mut record: Record, options: &RunOptions) -> Outcome {
         let scenario = &loaded.scenario;
         Roles::store(&scenario.model.get().terminology(), &mut record);
-        scenario.model.get().methods().store(&mut record);
+        record.methods = scenario.model.get().methods();
         if let Some(panic) = Panic::of(&record) {
             return Outcome::of_panic(loaded, record, &panic);
         }
@@ -193,8 +193,7 @@ impl Outcome {
     /// Returns the marks named by `Sometimes` checks that did not occur in this run.
     #[must_use]
     pub fn never_fired(&self) -> Vec<&str> {
-        let unseen = self.checks.iter().filter(|check| check.verdict.word() == "unknown");
-        unseen.filter_map(|check| CheckSpec::sometimes_mark(&check.name)).collect()
+        never_fired(&self.checks)
     }
 
     /// Returns the JSON document that `run --json` prints.
@@ -207,13 +206,13 @@ impl Outcome {
             .iter()
             .map(|fault| {
                 json!({
-                    "fault": fault.fault,
+                    "fault": fault.fault.name(),
                     "at_ns": fault.at.0,
                     "until_ns": fault.until.map(|until| until.0),
                     "targets": fault.targets.iter().map(name).collect::<Vec<_>>(),
-                    "detail": fault.detail,
+                    "detail": fault.description(),
                     "line": fault.line,
-                    "no_effect": fault.no_effect(),
+                    "no_effect": fault.no_effect.as_deref(),
                 })
             })
             .collect();
@@ -240,6 +239,11 @@ impl Outcome {
             }),
         })
     }
+}
+
+pub(crate) fn never_fired(checks: &[CheckResult]) -> Vec<&str> {
+    let unseen = checks.iter().filter(|check| check.verdict.word() == "unknown");
+    unseen.filter_map(|check| CheckSpec::sometimes_mark(&check.name)).collect()
 }
 
 /// Encodes a check result as JSON, including the witness of a failure.
@@ -331,7 +335,8 @@ pub fn run_interruptible(
     let Some(part) = truncated_run::truncated(loaded, &record, events) else {
         return (Outcome::of(loaded, record, options), None);
     };
-    let bare = Record { violation: record.violation.clone(), ..limits::header_only(&record) };
+    let mut bare = limits::header_only(&record);
+    (bare.violation, bare.abort) = (record.violation.clone(), record.abort.clone());
     let outcome = Outcome::of(loaded, bare, options);
     let reason = limits::interruption_note(&part.scenario, &record, events);
     let mut ended = Outcome::of(&part, with_scenario_id(&part, limits::as_event_limit(record)), options);
@@ -349,16 +354,15 @@ fn record(loaded: &ValidScenario, seed: u64, pulse: Option<&Arc<ProgressHandle>>
     let record = catch(whole).unwrap_or_else(|panic| {
         let record = until_panic(loaded, seed);
         // Report the panic even if the second run does not repeat it.
-        let repeated = Panic::of(&record).and(record.violation.clone());
-        let violation = repeated.unwrap_or_else(|| panic.violation(record.ended, Peer::node(0)));
-        Record { violation: Some(violation), ..record }
+        if Panic::of(&record).is_some() { record } else { panic.end(record, Peer::node(0)) }
     });
     with_scenario_id(loaded, record)
 }
 
 /// Sets the scenario's name and hash in a record.
-pub(crate) fn with_scenario_id(loaded: &ValidScenario, record: Record) -> Record {
-    Record { scenario: loaded.name.clone(), scenario_hash: loaded.hash.clone(), ..record }
+pub(crate) fn with_scenario_id(loaded: &ValidScenario, mut record: Record) -> Record {
+    (record.scenario, record.scenario_hash) = (loaded.name.clone(), loaded.hash.clone());
+    record
 }
 
 /// Like [`attempt`], but with an observer.

@@ -10,8 +10,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use checks::verdict::{Verdict, Witness};
 use models::__private::Isolate;
-use sim_core::__private::Record;
-use sim_core::{Peer, Time, Violation};
+use sim_core::__private::{Abort, Record};
+use sim_core::Peer;
 
 use crate::format::escape::{panic_message, shortened};
 use crate::format::run_checks::CheckResult;
@@ -19,8 +19,6 @@ use crate::format::run_checks::CheckResult;
 /// The name of the check that a panic fails. The failure's `anomaly` is the source line, such as `src/main.rs:14`.
 pub const CHECK: &str = "panic";
 
-/// Prefix of the violation's property name when a panic ends a run. The source line follows it.
-const PROPERTY: &str = "panic at ";
 /// Maximum length of a panic message, in characters. A failed `assert_eq!` can print a whole log.
 const MESSAGE_MAX: usize = 400;
 
@@ -113,14 +111,14 @@ fn portable(file: &str) -> &str {
 impl Panic {
     /// Returns the panic that ended the recorded run, if any.
     pub(crate) fn of(record: &Record) -> Option<Panic> {
-        let violation = record.violation.as_ref()?;
-        let line = violation.property.strip_prefix(PROPERTY)?;
-        Some(Panic { line: line.into(), message: violation.detail.clone() })
+        let Some(Abort::Panic(line)) = &record.abort else { return None };
+        Some(Panic { line: line.clone(), message: record.violation.as_ref()?.detail.clone() })
     }
 
-    /// Converts the panic to a violation for the run's record.
-    pub(crate) fn violation(self, at: Time, node: Peer) -> Violation {
-        Violation { at, node, property: format!("{PROPERTY}{}", self.line), detail: self.message }
+    /// Notes in a record that this panic in `node` ended the run.
+    pub(crate) fn end(self, mut record: Record, node: Peer) -> Record {
+        record.set_abort(Abort::Panic(self.line), record.ended, node, self.message);
+        record
     }
 
     /// Converts the panic to a failed check result. Includes the time and node if the panic ended the recorded run. A

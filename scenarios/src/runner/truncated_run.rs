@@ -1,7 +1,6 @@
 //! Makes an interrupted run reproducible by giving its scenario an event limit that stops at the same point.
 
-use sim_core::__private::Record;
-use sim_core::__private::limits::Limit;
+use sim_core::__private::{Limit, Record};
 
 use crate::format::validated::ValidScenario;
 
@@ -11,7 +10,7 @@ const EVENTS_PATH: &str = "run.limits.events";
 /// Returns the scenario with an event limit that stops the run where it was interrupted, or `None` if it was not
 /// interrupted. `events` is the count from the run's progress handle.
 pub(crate) fn truncated(loaded: &ValidScenario, record: &Record, events: u64) -> Option<ValidScenario> {
-    let reason = record.violation.as_ref().and_then(Limit::of);
+    let reason = record.limit();
     if !matches!(reason, Some(Limit::Stopped | Limit::Machine)) {
         return None;
     }

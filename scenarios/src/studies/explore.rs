@@ -34,7 +34,7 @@ pub(crate) struct LoggedRun {
 
 impl Summarize for LoggedRun {
     fn of(outcome: Outcome) -> LoggedRun {
-        LoggedRun { panic: None, run: Some(SeedSummary::of(outcome)) }
+        LoggedRun { panic: None, run: Some(SeedSummary::new(outcome)) }
     }
 
     fn panicked(message: String) -> LoggedRun {
@@ -330,7 +330,7 @@ impl SeedRun {
 /// Runs a scenario once per seed. If the campaign is interrupted, returns the runs finished so far.
 #[must_use]
 pub fn explore(loaded: &ValidScenario, seeds: &Seeds, campaign: &mut Campaign) -> Exploration {
-    let runs = campaign.run::<LoggedRun>(&[(0, loaded)], seeds);
+    let runs = campaign.run_all::<LoggedRun>(&[(0, loaded)], seeds);
     let stopped = (runs.len() as u64) < seeds.count();
     Exploration::of(
         loaded,
@@ -342,7 +342,7 @@ pub fn explore(loaded: &ValidScenario, seeds: &Seeds, campaign: &mut Campaign) -
 impl SeedSummary {
     /// Summarizes a run's outcome.
     #[must_use]
-    pub fn of(outcome: Outcome) -> SeedSummary {
+    pub fn new(outcome: Outcome) -> SeedSummary {
         let verdict = outcome.verdict().to_string();
         let Outcome { record, checks, mut metrics, as_expected } = outcome;
         // JSON cannot represent NaN or infinity.
@@ -358,7 +358,7 @@ impl SeedSummary {
                 .map(|c| FailedCheck { name: c.name, verdict: c.verdict.word().into(), detail: c.detail })
                 .collect(),
             metrics,
-            curve: Curve::of(&record),
+            curve: Curve::from_record(&record),
             marks: record.marks,
         }
     }

@@ -69,7 +69,7 @@ impl RunFindings {
                 };
                 for (name, detail) in reasons {
                     found.add(name, (1, events), || {
-                        Ok(Cause { detail, runs: 1, seed, events, loaded: recipe.load(hash)? })
+                        Ok(Cause { detail, runs: 1, seed, events, loaded: recipe.scenario(hash)? })
                     })?;
                 }
             }

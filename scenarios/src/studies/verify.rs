@@ -75,7 +75,7 @@ pub fn capsule(folder: &Folder, seed: u64, set: &[String]) -> Result<Capsule, Sc
         let run = lines.get::<Value>(hash, seed).unwrap_or_default();
         fingerprint = fingerprint.or(fingerprint_of(&run).and_then(|text| text.parse().ok()));
     }
-    Ok(Capsule { loaded: recipe.load(hash)?, seed, fingerprint, check: None, build: None })
+    Ok(Capsule { loaded: recipe.scenario(hash)?, seed, fingerprint, check: None, build: None })
 }
 
 /// Maximum number of scenarios listed in an error message.
@@ -181,9 +181,9 @@ fn rerun_log<T: Summarize>(
             found.lost += seeds.count() as u64;
             continue;
         }
-        let loaded = recipe.load(hash)?;
+        let loaded = recipe.scenario(hash)?;
         for seeds in seed_ranges(seeds) {
-            for (key, run) in campaign.run::<T>(&[(0, &loaded)], &Seeds::all(seeds)) {
+            for (key, run) in campaign.run_all::<T>(&[(0, &loaded)], &Seeds::all(seeds)) {
                 found.runs += 1;
                 let then = lines.get::<Value>(hash, key.seed).unwrap_or_default();
                 // Compare both results in their JSON log form.

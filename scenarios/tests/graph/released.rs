@@ -59,9 +59,9 @@ fn run_plan(edit: impl FnOnce(&mut Plan)) -> (Arc<Plan>, Record) {
     let (network, schedule) = (scenario.network.config(), scenario.run.schedule());
     let clients = scenario.clients.clone();
     let config = WorldConfig { seed: 1, groups, network, clients, faults: vec![], schedule, tie_break: None };
-    let mut world: World<ServiceNode> = World::new(config).expect("a sound world");
+    let mut world: World<ServiceNode> = World::create(config).expect("a sound world");
     assert!(world.run(Time::ZERO + scenario.run.duration, &mut ()).is_continue());
-    (plan, world.finish())
+    (plan, world.into_record())
 }
 
 #[test]
@@ -71,7 +71,7 @@ fn released_settings_give_the_same_run_verdicts_and_metrics() {
     let released: Service = loaded.scenario.model.settings().cloned().expect("released settings");
     loaded.scenario.model = ModelSpec::new(released);
     let frozen = run(&loaded, 1, &RunOptions::default());
-    assert!(living.record.audit_trail().count() > 0);
+    assert!(living.record.audit_trail.iter().copied().count() > 0);
     assert_eq!(frozen.record.fingerprint, living.record.fingerprint);
     for key in ["checks", "metrics", "marks"] {
         assert!(!living.to_json()[key].is_null(), "{key}");

@@ -195,9 +195,9 @@ fn a_clients_rules_are_part_of_the_scenario() {
     let mut ruled = load(&text, &["clients[0].failures.retry_on=[Reset]"]).expect("valid").scenario;
     assert!(ruled != plain && !plain.to_text().contains("failures"));
     let replaced = load(&ruled.to_text(), &["model=Raft()"]).expect("valid").scenario;
-    assert_eq!(replaced.failure_rules(0), ruled.failure_rules(0));
+    assert_eq!(replaced.clients[0].failures, ruled.clients[0].failures);
     assert_eq!(load(&ruled.to_text(), &[]).expect("valid").scenario, ruled);
-    ruled.set_failure_rules(0, FailureRules::default());
+    ruled.clients[0].failures = FailureRules::default();
     assert_eq!(ruled, plain);
 }
 

@@ -3,7 +3,7 @@
 
 use scenarios::__private::{Outcome, ValidScenario, library, load, run};
 use scenarios::RunOptions;
-use sim_core::__private::{Fault, FaultLine};
+use sim_core::__private::{Fault, PlannedFault};
 use sim_core::{Ratio, SimDuration, Target, Trigger};
 
 /// Runs a small cluster. The arguments are RON fragments for the model, the cluster, the clients and the rest of the
@@ -100,7 +100,7 @@ fn over_links_that_deliver_twice_every_scenario_sends_about_as_much() {
         let plain = load(name, &[]).unwrap_or_else(|error| panic!("{error}"));
         let mut scenario = plain.scenario.clone();
         let duplicate = Fault::Duplicate(Ratio::new(0.8).expect("a ratio"));
-        scenario.faults.push(FaultLine::new(Trigger::At(SimDuration::ZERO), Target::All, duplicate).into());
+        scenario.faults.push(PlannedFault::new(Trigger::At(SimDuration::ZERO), Target::All, duplicate));
         let twice =
             ValidScenario::parse(name, &scenario.to_text(), &[]).unwrap_or_else(|error| panic!("{error}"));
         // Compare rates, because a violation can end the two runs at different times.

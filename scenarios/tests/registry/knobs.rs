@@ -104,11 +104,11 @@ fn a_kept_run_fails_with_the_value_that_the_hunt_chose() {
     let kept = |declares| {
         std::fs::write(&path, text(declares)).expect("a file");
         let loaded = load(&path.display().to_string(), &[]).expect("a scenario");
-        let kept = Regressions::beside(&loaded).expect("a readable file").expect("a scenario file");
-        (kept.repeat().failing.len(), kept.changed_settings(&loaded), kept)
+        let kept = Regressions::of_scenario(&loaded).expect("a readable file").expect("a scenario file");
+        (kept.replay().failing.len(), kept.changes_from(&loaded), kept)
     };
     let (_, found) = hunted(SIZES, &[]).expect("a hunt");
-    kept(SIZES).2.keep(found.bugs[0].capsule.clone()).expect("a writable file");
+    kept(SIZES).2.add(found.bugs[0].capsule.clone()).expect("a writable file");
     assert!(matches!(kept(SIZES), (1, changed, _) if changed.is_empty()));
     // A value that the model does not declare gives way to the scenario's own.
     let (failing, changed, file) = kept(r#"("size", ["2"])"#);

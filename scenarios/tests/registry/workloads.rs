@@ -1,9 +1,9 @@
 //! Tests of custom operations from another crate. The model lends out a key, which the built-in lock checker verifies,
 //! and issues tickets, which a custom sequential specification verifies. One client operation triggers a fault.
 
-use checks::__private::Finished;
+use checks::__private::{Check, Finished};
 use checks::verdict::{self, DetailedVerdict};
-use checks::{Check, Object, Options, check_object};
+use checks::{Object, Options, check_object};
 use models::{Cluster, Model};
 use scenarios::__private::{Outcome, ValidScenario, registry, run};
 use scenarios::RunOptions;

@@ -96,7 +96,7 @@ fn a_requirement_that_decides_is_named_with_the_value_that_tips() {
     assert_eq!(change(true), Some(("32s".into(), Some("Raft, 3 nodes".into()))));
     assert_eq!(change(false), Some(("880ms".into(), None)));
     let raft = advice.labels.iter().position(|label| label == "Raft, 3 nodes").expect("a candidate");
-    assert_eq!(advice.reasons(&study, raft), ["32 s without service (limit: 30s)"]);
+    assert_eq!(advice.reasons_against(&study, raft), ["32 s without service (limit: 30s)"]);
 }
 
 #[test]

@@ -189,10 +189,10 @@ fn a_kept_run_that_stops_at_a_limit_proves_nothing() {
     let path = folder.join("mine.ron").display().to_string();
     std::fs::write(&path, small(&[]).text).expect("a file");
     let loaded = load(&path, &["run.limits.events=20".into()]).expect("a scenario");
-    let mut kept = Regressions::beside(&loaded).expect("no file yet").expect("a scenario with a file");
+    let mut kept = Regressions::of_scenario(&loaded).expect("no file yet").expect("a scenario with a file");
     let check = Some("linearizable".into());
-    kept.keep(Capsule { loaded, seed: 1, fingerprint: None, check, build: None }).expect("written");
-    let repeated = kept.repeat();
+    kept.add(Capsule { loaded, seed: 1, fingerprint: None, check, build: None }).expect("written");
+    let repeated = kept.replay();
     assert!(
         repeated.failing.is_empty() && repeated.stale[0].1[0].contains("limit of 20 events"),
         "{repeated:?}"

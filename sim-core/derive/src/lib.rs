@@ -179,8 +179,7 @@ fn prose(lines: &[String]) -> Option<String> {
     (!text.is_empty() && !cfg!(feature = "no-docs")).then(|| text.trim_start().to_string())
 }
 
-/// Returns the sentence that lists `aliases` in a description. `sim_core::types::describe` parses the aliases from that
-/// sentence.
+/// Returns the sentence that lists `aliases` in a description. sim-core's `describe_notes` reads it.
 fn also_accepted(aliases: &[String]) -> String {
     format!("Also accepted: `{}`.", aliases.join("`, `"))
 }

@@ -13,7 +13,7 @@ pub(crate) struct Layers {
 impl Layers {
     /// Builds the policy stack. Returns `None` if `layers` is empty.
     pub(crate) fn new(layers: &[Layer]) -> Option<Box<Layers>> {
-        let fresh = || Box::new(Layers { stack: Stack::new(layers), acts: PolicyActions::default() });
+        let fresh = || Box::new(Layers { stack: Stack::of(layers), acts: PolicyActions::default() });
         (!layers.is_empty()).then(fresh)
     }
 }

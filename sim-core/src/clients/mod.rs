@@ -10,7 +10,7 @@
 //! timeouts and retries. `session` has the state of a client, `operation` the state of an operation, `route` chooses
 //! nodes, and `timeouts` tracks timeouts.
 
-pub(crate) mod consistency_level;
+pub(crate) mod failures;
 mod hot_key;
 pub(crate) mod load;
 pub(crate) mod middleware;
@@ -20,17 +20,19 @@ pub(crate) mod retry;
 pub(crate) mod route;
 pub(crate) mod script;
 pub(crate) mod session;
+mod text;
 pub(crate) mod timeouts;
 mod unique_values;
 pub(crate) mod workload;
 
 use serde::{Deserialize, Serialize};
 
+pub use crate::nodes::consistency_level::ConsistencyLevels;
 use crate::policy::Layer;
+use crate::policy::failures::FailureRules;
 use crate::policy::layer::validate_for_clients;
 use crate::types::describe::Describe;
 use crate::types::time::SimDuration;
-pub use consistency_level::ConsistencyLevels;
 use load::Load;
 use retry::RetryConfig;
 #[doc(hidden)]
@@ -39,7 +41,8 @@ use workload::WorkloadConfig;
 
 /// A group of identically configured clients.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
-#[serde(deny_unknown_fields)]
+#[serde(from = "text::GroupText", into = "text::GroupText")]
+#[non_exhaustive]
 pub struct ClientConfig {
     /// Number of clients.
     pub count: u32,
@@ -52,16 +55,16 @@ pub struct ClientConfig {
     #[serde(default)]
     pub routing: Routing,
     /// Consistency levels of operations, for models with replicas. Default: the levels in the model's settings.
-    #[serde(default, skip_serializing_if = "ConsistencyLevels::is_empty", alias = "consistency")]
+    #[serde(default, alias = "consistency")]
     #[describe(prefer_alias)]
     pub levels: ConsistencyLevels,
     /// Timeout, retries and backoff. Default in a scenario file without `policies`: one attempt with a timeout of 1 s.
-    #[serde(default = "RetryConfig::absent", skip_serializing_if = "RetryConfig::is_absent")]
+    #[serde(default)]
     pub retry: RetryConfig,
     /// Resilience policies such as timeouts and retries, outermost first. Replaces `retry`. Calls between services use
     /// the same syntax. Each client has its own policy state. Without a `Timeout`, a client waits for a lost request
     /// until the run ends.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default)]
     pub policies: Vec<Layer>,
     /// Topology zone of the clients. Default: spread over all zones, round-robin.
     #[serde(default, rename = "zone", alias = "place")]
@@ -72,6 +75,9 @@ pub struct ClientConfig {
     /// Time from which the clients issue no new operations. Default: the start of `run.drain`.
     #[serde(default)]
     pub stop: Option<SimDuration>,
+    /// Rules for the kinds of failure, and for late replies. Default: all kinds are treated alike.
+    #[serde(default)]
+    pub failures: FailureRules,
 }
 
 impl ClientConfig {
@@ -89,6 +95,7 @@ impl ClientConfig {
             place: None,
             start: SimDuration::ZERO,
             stop: None,
+            failures: FailureRules::default(),
         }
     }
 

@@ -1,8 +1,8 @@
 //! The state of one client operation from invocation to completion: its attempts, and which of them may have taken
 //! effect. `session` and `World` decide when and where to send the next attempt.
 
-use crate::clients::consistency_level::ConsistencyLevel;
 use crate::clients::middleware::OperationTokens;
+use crate::nodes::consistency_level::ConsistencyLevel;
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
 use crate::types::value::{Key, Operation};

@@ -1,18 +1,20 @@
 //! Method names from earlier releases, kept for compatibility. Each forwards to the method with the current name.
 
-impl crate::engine::World<crate::nodes::erased::AnyNode> {
+impl crate::engine::World<crate::engine::nodes::any_node::AnyNode> {
     #[doc(hidden)]
     #[deprecated = "renamed to `run_erased`"]
     pub fn go_on(
         &mut self,
         until: crate::types::time::Time,
-        observer: Option<&mut dyn crate::engine::observer::DynObserver<crate::nodes::erased::AnyNode>>,
+        observer: Option<
+            &mut dyn crate::engine::observer::DynObserver<crate::engine::nodes::any_node::AnyNode>,
+        >,
     ) -> std::ops::ControlFlow<crate::records::Violation> {
         self.run_erased(until, observer)
     }
 }
 
-impl crate::clients::ClientConfig {
+impl super::released::ClientConfig {
     #[doc(hidden)]
     #[deprecated = "renamed to `validate_retry`"]
     pub fn validate_patience(&self) -> Result<(), (String, String)> {
@@ -36,14 +38,14 @@ impl crate::policy::coalesce::Coalesce {
     }
 }
 
-impl<M, T> crate::nodes::context::Effect<M, T> {
+impl<M, T> super::released::Effect<M, T> {
     #[doc(hidden)]
     #[deprecated = "renamed to `map`"]
     pub fn turn<M2, T2>(
         self,
         message: impl FnOnce(M) -> M2,
         timer: impl FnOnce(T) -> T2,
-    ) -> crate::nodes::context::Effect<M2, T2> {
+    ) -> super::released::Effect<M2, T2> {
         self.map(message, timer)
     }
 }
@@ -72,7 +74,7 @@ impl<M, T> crate::nodes::context::Context<'_, M, T> {
     }
 }
 
-impl crate::faults::kind::Fault {
+impl super::released::Fault {
     #[doc(hidden)]
     #[deprecated = "renamed to `affects_links`"]
     pub fn is_of_links(&self) -> bool {
@@ -130,7 +132,7 @@ impl crate::engine::limits::ProgressHandle {
     }
 }
 
-impl<N: crate::nodes::dispatch::EngineNode> crate::engine::World<N> {
+impl<N: crate::engine::nodes::dispatch::EngineNode> crate::engine::World<N> {
     #[doc(hidden)]
     #[deprecated = "renamed to `enable_causal_links`"]
     pub fn tell_links(&mut self) {

@@ -1,13 +1,12 @@
 //! The paths and names of released versions. Existing programs keep compiling, and stored data keeps opening.
 
-pub(crate) mod errors_fault;
-pub(crate) mod fault_line;
-pub(crate) mod groups;
 mod methods;
-pub(crate) mod signal;
+pub(crate) mod released;
 
 pub mod any {
-    pub use crate::nodes::erased::{AnyConfig, AnyMessage, AnyNode, AnyTimer, TypedObserver as Typed};
+    pub use crate::engine::nodes::any_node::{
+        AnyConfig, AnyMessage, AnyNode, AnyTimer, TypedObserver as Typed,
+    };
 }
 
 pub mod carried {
@@ -19,17 +18,19 @@ pub mod change {
 }
 
 pub mod client {
-    pub use crate::clients::{ClientConfig, Routing};
+    pub use crate::clients::Routing;
+    pub use crate::compat::released::ClientConfig;
     pub mod level {
-        pub use crate::clients::consistency_level::{ConsistencyLevel as Level, ConsistencyLevels as Levels};
+        pub use crate::nodes::consistency_level::{ConsistencyLevel as Level, ConsistencyLevels as Levels};
     }
     pub mod load {
         pub use crate::clients::load::{Arrivals, Load};
     }
     pub mod policy {
+        pub use crate::compat::released::{Layer, Outcome, PolicyAction as Act};
         pub use crate::policy::{
-            Call, CancelReason as Why, Guard, Guards, Layer, Outcome, PolicyAction as Act,
-            PolicyActions as Acts, Stack, TiedRequest as Twin, Token,
+            Call, CancelReason as Why, Guard, Guards, PolicyActions as Acts, Stack, TiedRequest as Twin,
+            Token,
         };
         pub mod breaker {
             pub use crate::policy::breaker::{Breaker, BreakerConfig, State, TripCondition as Trip};
@@ -56,11 +57,10 @@ pub mod client {
             pub use crate::policy::hedge::{Hedge, HedgeConfig, HedgeDelay as After};
         }
         pub mod layer {
-            pub use crate::policy::Layer;
-            pub use crate::policy::layer::validate_for_clients;
+            pub use crate::compat::released::{Layer, validate_for_clients};
         }
         pub mod outcome {
-            pub use crate::policy::Outcome;
+            pub use crate::compat::released::Outcome;
         }
         pub mod resilience4j {
             pub use crate::policy::resilience4j::{Resilience4j, SlidingWindowType};
@@ -76,7 +76,8 @@ pub mod client {
         }
     }
     pub mod retry {
-        pub use crate::clients::retry::{Backoff, Jitter, RetryConfig};
+        pub use crate::clients::retry::RetryConfig;
+        pub use crate::policy::backoff::{Backoff, Jitter};
     }
     pub mod script {
         pub use crate::clients::script::Scripted;
@@ -101,17 +102,17 @@ pub mod disk {
 }
 
 pub mod fault {
-    pub use crate::compat::fault_line::FaultLine;
+    pub use crate::compat::released::{Fault, FaultLine, PlannedFault};
     pub use crate::faults::{
-        ByzantineMode as Lie, Crash, Fault, PartitionShape as Shape, PlannedFault, Target, Trigger,
-        TriggerCondition as Event, WITHOUT_TARGET,
+        ByzantineMode as Lie, Crash, PartitionShape as Shape, Target, Trigger, TriggerCondition as Event,
+        WITHOUT_TARGET,
     };
     pub mod kind {
-        pub use crate::faults::{ByzantineMode as Lie, Crash, Fault, PartitionShape as Shape};
+        pub use crate::compat::released::Fault;
+        pub use crate::faults::{ByzantineMode as Lie, Crash, PartitionShape as Shape};
     }
     pub mod planned {
-        pub use crate::faults::PlannedFault;
-        pub use crate::faults::planned::identities;
+        pub use crate::compat::released::{PlannedFault, identities};
     }
     pub mod target {
         pub use crate::faults::Target;
@@ -126,7 +127,7 @@ pub mod fault {
 }
 
 pub mod fingerprint {
-    pub use crate::records::fingerprint::{Fingerprint, content_hash as content};
+    pub use crate::env::fingerprint::{Fingerprint, content_hash as content};
 }
 
 pub mod history {
@@ -141,11 +142,11 @@ pub mod kinds {
 pub mod lists;
 
 pub mod lone {
-    pub use crate::nodes::test_harness::{Effects, NodeHarness as Lone};
+    pub use crate::compat::released::{Effects, NodeHarness as Lone};
 }
 
 pub mod machine {
-    pub use crate::nodes::dispatch::{EngineNode as Machine, NodeTraits as Manner};
+    pub use crate::engine::nodes::dispatch::{EngineNode as Machine, NodeTraits as Manner};
 }
 
 pub mod network {
@@ -164,10 +165,11 @@ pub mod network {
 }
 
 pub mod node {
+    pub use crate::compat::released::{Effect, NodeInput as Work};
     pub use crate::nodes::{
-        Context, Effect, Node, NodeInput as Work, Reply, Request, RequestId, ScheduledWork as OwnWork,
-        Status, Token, Vocabulary as Words,
+        Context, Node, Reply, Request, RequestId, ScheduledWork as OwnWork, Status, Token,
     };
+    pub use crate::types::vocabulary::Vocabulary as Words;
 }
 
 pub mod numbered {
@@ -175,9 +177,9 @@ pub mod numbered {
 }
 
 pub mod observer {
+    pub use crate::compat::released::{SimEvent as Happening, Step};
     pub use crate::engine::observer::{
         CausalLink as Link, DynObserver as Watcher, ErasedObserver as Erased, Observer,
-        SimEvent as Happening, Step,
     };
 }
 
@@ -191,11 +193,11 @@ pub mod places {
 
 pub(crate) mod prelude {
     #[doc(hidden)]
-    pub use crate::nodes::Vocabulary as Words;
-    #[doc(hidden)]
     pub use crate::nodes::payload::PayloadItem as Carried;
     #[doc(hidden)]
     pub use crate::types::time::SimDuration as Span;
+    #[doc(hidden)]
+    pub use crate::types::vocabulary::Vocabulary as Words;
 }
 
 pub mod processor {
@@ -217,14 +219,16 @@ pub mod random {
 }
 
 pub mod record {
+    pub use crate::compat::released::{Injection, Record};
+    pub use crate::env::network::counts::NetworkCounts;
     pub use crate::records::{
-        ConvergedInterval as Agreed, Injection, Measure, NetworkCounts, NodeInfo, PartitionGroups as Parted,
-        ProcessChange as LifeChange, ProcessEvent as Life, Record, StatusChange, TraceSpan, Violation,
+        ConvergedInterval as Agreed, Measure, NodeInfo, PartitionGroups as Parted,
+        ProcessChange as LifeChange, ProcessEvent as Life, StatusChange, TraceSpan, Violation,
     };
 }
 
 pub mod recording {
-    pub use crate::records::recording::{
+    pub use crate::observers::recording::{
         Events, NODES_MAX, Recorder, Recording, RecordingRange as Part, StateSnapshot as Glance, Track,
     };
 }
@@ -241,7 +245,7 @@ pub mod time {
 }
 
 pub mod trace {
-    pub use crate::records::trace::{Trace, TraceLine as Line};
+    pub use crate::observers::trace::{Trace, TraceLine as Line};
 }
 
 pub mod units {
@@ -257,11 +261,16 @@ pub mod words {
 }
 
 pub mod world {
-    pub use crate::engine::{ClockConfig, ConfigError, NodeGroup, Schedule, States, World, WorldConfig};
+    pub use crate::compat::released::WorldConfig;
+    pub use crate::engine::{ClockConfig, NodeGroup, Schedule, States, World};
+    pub use crate::types::config_error::ConfigError;
     pub mod config {
-        pub use crate::engine::{ClockConfig, ConfigError, NodeGroup, Schedule, WorldConfig};
+        pub use crate::compat::released::WorldConfig;
+        pub use crate::engine::{ClockConfig, NodeGroup, Schedule};
+        pub use crate::types::config_error::ConfigError;
     }
     pub mod limits {
-        pub use crate::engine::limits::{Limit, Limits, ProgressHandle as Pulse};
+        pub use crate::engine::limits::{Limits, ProgressHandle as Pulse};
+        pub use crate::records::Limit;
     }
 }

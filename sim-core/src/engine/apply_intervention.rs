@@ -5,15 +5,16 @@ use std::ops::ControlFlow;
 
 use crate::engine::erased::Injector;
 use crate::engine::event_encoding::FaultEvent;
+use crate::engine::nodes::dispatch::EngineNode;
 use crate::engine::observer::SimEvent;
-use crate::engine::{ConfigError, Core, Flow, Kind, World};
+use crate::engine::{Core, Flow, Kind, World};
+use crate::env::fingerprint::content_hash;
 use crate::env::network::{MessageKey, MessageOverride, OverrideAction};
 use crate::env::random::{Purpose, Streams};
-use crate::faults::FaultSpec;
 use crate::faults::intervention::{Change, Entity};
-use crate::nodes::dispatch::EngineNode;
-use crate::records::fingerprint::content_hash;
+use crate::faults::{FaultKind, FaultSpec};
 use crate::records::{Injection, Record};
+use crate::types::config_error::ConfigError;
 use crate::types::peer::Peer;
 use crate::types::time::Time;
 
@@ -97,7 +98,8 @@ impl Injector<'_> {
         self.core.record.faults.push(Injection {
             at: self.core.now,
             until: Some(self.core.now),
-            fault: "Timeout".into(),
+            fault: FaultKind::Timeout,
+            no_effect: None,
             targets: vec![node],
             detail: format!("timer \"{timer}\" of {}", self.core.plan.names.name(node)),
             line,
@@ -147,7 +149,8 @@ impl Injector<'_> {
         self.core.record.faults.push(Injection {
             at: self.core.now,
             until: Some(self.core.now),
-            fault: "Reseed".into(),
+            fault: FaultKind::Reseed,
+            no_effect: None,
             targets,
             detail: format!("{} draws from seed {seed}", entity.label()),
             line,
@@ -223,7 +226,8 @@ impl Core {
             record.faults.push(Injection {
                 at,
                 until: Some(at),
-                fault: touch.act.name().into(),
+                fault: touch.act.kind(),
+                no_effect: None,
                 targets: vec![from, to],
                 detail: format!("{kind} {number} from {sender} to {receiver}"),
                 line: touch.line,
@@ -259,4 +263,15 @@ fn message_override(
     };
     let message = MessageKey { from: peer(from)?, to: peer(to)?, kind: kind.to_string(), number };
     Some(MessageOverride { message, act, applied: None, line })
+}
+
+impl OverrideAction {
+    fn kind(self) -> FaultKind {
+        match self {
+            OverrideAction::Drop => FaultKind::Drop,
+            OverrideAction::Delay(_) => FaultKind::Delay,
+            OverrideAction::Deliver(_) => FaultKind::Deliver,
+            OverrideAction::Duplicate(_) => FaultKind::Duplicate,
+        }
+    }
 }

@@ -5,11 +5,12 @@ use std::ops::ControlFlow;
 
 use crate::clients::session::Clients;
 use crate::collections::slab::Slab;
-use crate::engine::config::{ClockConfig, ConfigError, WorldConfig};
+use crate::engine::config::{ClockConfig, WorldConfig};
 use crate::engine::core::{Counts, Group};
 use crate::engine::erased::AnyWorld;
 use crate::engine::event_encoding::FaultEvent;
 use crate::engine::injection::plan::Plan;
+use crate::engine::nodes::dispatch::{EngineNode, NodeTraits};
 use crate::engine::observer::CausalLink;
 use crate::engine::queue::Queue;
 use crate::engine::slots::Hardware;
@@ -19,17 +20,15 @@ use crate::env::cpu::Processor;
 use crate::env::network::Network;
 use crate::env::network::topology::Placement;
 use crate::env::random::{Purpose, Streams};
-use crate::faults::FaultSpec;
 use crate::faults::target::Names;
 use crate::nodes::context::ChanceFaults;
-use crate::nodes::dispatch::{EngineNode, NodeTraits};
 use crate::records::Record;
+use crate::types::config_error::ConfigError;
 use crate::types::peer::Peer;
 use crate::types::time::Time;
 
 /// The results of validating a configuration.
 struct Validated {
-    faults: Vec<FaultSpec>,
     traits: NodeTraits,
     streams: Streams,
     placement: Placement,
@@ -43,20 +42,10 @@ impl<N: EngineNode> World<N> {
     /// # Errors
     /// Fails if [`WorldConfig::validate`] does, or if a fault names a role, mark or message kind that is missing from
     /// `Node::WORDS`.
-    pub fn new(config: WorldConfig<N::Config>) -> Result<World<N>, ConfigError> {
-        World::with_faults(config, &[])
-    }
-
-    /// Creates a simulation like `World::new`, with `faults` appended to those of the configuration.
-    ///
-    /// # Errors
-    /// Returns the errors of `World::new`.
-    pub fn with_faults(
-        config: WorldConfig<N::Config>,
-        faults: &[FaultSpec],
-    ) -> Result<World<N>, ConfigError> {
+    #[doc(hidden)]
+    pub fn create(config: WorldConfig<N::Config>) -> Result<World<N>, ConfigError> {
         let (config, configs) = config.split();
-        let validated = Validated::new(&config, faults, &|| N::manner(&configs[0]))?;
+        let validated = Validated::new(&config, &|| N::manner(&configs[0]))?;
         let mut slots = Vec::with_capacity(config.node_count() as usize);
         for group in &config.groups {
             let is_plain = group.processor.is_free() && group.clock.is_perfect();
@@ -81,32 +70,21 @@ impl<N: EngineNode> World<N> {
 
 impl Validated {
     /// Calls `traits` only for a valid configuration.
-    fn new(
-        config: &WorldConfig<()>,
-        faults: &[FaultSpec],
-        traits: &dyn Fn() -> NodeTraits,
-    ) -> Result<Validated, ConfigError> {
-        let (faults, layout) = (config.fault_plan(faults), config.layout());
-        let (placement, names) = layout.validate(&faults)?;
+    fn new(config: &WorldConfig<()>, traits: &dyn Fn() -> NodeTraits) -> Result<Validated, ConfigError> {
+        let layout = config.layout();
+        let (placement, names) = layout.validate(&config.faults)?;
         let traits = traits();
         if let Some(vocabulary) = traits.words {
-            vocabulary.check_fault_specs(&faults).map_err(|unknown| unknown.error)?;
+            vocabulary.check_plan(&config.faults).map_err(|unknown| unknown.error)?;
         }
         let streams = Streams::new(config.seed);
-        Ok(Validated {
-            record: layout.record(config.seed, &names),
-            faults,
-            traits,
-            streams,
-            placement,
-            names,
-        })
+        Ok(Validated { record: layout.record(config.seed, &names), traits, streams, placement, names })
     }
 }
 
 impl Core {
     fn new(config: WorldConfig<()>, validated: Validated) -> Core {
-        let Validated { faults, traits, streams, placement, names, record } = validated;
+        let Validated { traits, streams, placement, names, record } = validated;
         let count = config.node_count();
         let mut cold_slots = Vec::with_capacity(count as usize);
         let mut groups = Vec::with_capacity(config.groups.len());
@@ -121,6 +99,7 @@ impl Core {
         let contacts = traits.first_contact..count - traits.managed_nodes;
         let mut clients = Clients::new(config.clients, config.schedule.stop_at, &contacts, &streams);
         clients.one_token = traits.one_token;
+        clients.apply_configured_rules();
         Core {
             now: Time::ZERO,
             end: Time::ZERO + config.schedule.end_at,
@@ -136,7 +115,7 @@ impl Core {
             groups,
             network,
             clients,
-            plan: Plan::new(faults, names, config.schedule.heal_at),
+            plan: Plan::new(config.faults, names, config.schedule.heal_at),
             streams,
             tie_break: config.tie_break,
             engine_seq: 0,

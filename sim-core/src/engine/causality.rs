@@ -6,10 +6,10 @@
 use std::ops::ControlFlow;
 
 use crate::engine::erased::AnyObserver;
+use crate::engine::nodes::dispatch::EngineNode;
 use crate::engine::observer::{CausalLink, Observer};
 use crate::engine::slots::Seq;
 use crate::engine::{Core, Flow, World};
-use crate::nodes::dispatch::EngineNode;
 use crate::types::peer::Peer;
 
 /// How many events one node and the engine had each scheduled at some moment, in that order.
@@ -42,7 +42,7 @@ impl<N: EngineNode> World<N> {
             }
             self.core.link_since((node, self.slots[node.index()].seq), before, observer);
         }
-        halted.map_or(ControlFlow::Continue(()), |reason| self.halt(reason, node, observer))
+        halted.map_or(ControlFlow::Continue(()), |end| self.halt(end, node, observer))
     }
 }
 

@@ -4,14 +4,15 @@ use crate::clients::load::Load;
 use crate::clients::workload::{OperationKind, WorkloadConfig};
 use crate::clients::{ClientConfig, Routing};
 use crate::engine::layout::{GroupLayout, Layout};
-pub use crate::engine::shared_config::{ClockConfig, ConfigError, Schedule};
+pub use crate::engine::shared_config::{ClockConfig, Schedule};
 use crate::env::cpu::ProcessorConfig;
 use crate::env::disk::DiskConfig;
 use crate::env::network::link::LinkConfig;
 use crate::env::network::{LinkRngScope, NetworkConfig};
 use crate::env::random::distribution::Distribution;
+use crate::faults::FaultSpec;
 use crate::faults::target::Names;
-use crate::faults::{FaultLine, FaultSpec};
+use crate::types::config_error::ConfigError;
 use crate::types::time::SimDuration;
 
 /// Configuration of a run. `C` is the configuration type of the model's nodes.
@@ -25,8 +26,8 @@ pub struct WorldConfig<C> {
     pub network: NetworkConfig,
     /// Client groups that generate the load; can be empty.
     pub clients: Vec<ClientConfig>,
-    /// Faults to inject. [`World::with_faults`](crate::World::with_faults) adds faults with more settings.
-    pub faults: Vec<FaultLine>,
+    /// Faults to inject.
+    pub faults: Vec<FaultSpec>,
     /// Times at which faults heal, clients stop and the run ends.
     pub schedule: Schedule,
     /// Seed that shuffles the order of simultaneous events. With `None`, they are ordered by the node or client that
@@ -163,19 +164,6 @@ impl<C> WorldConfig<C> {
     /// # Errors
     /// Returns the path of the first invalid field and the reason.
     pub fn validate(&self) -> Result<(), ConfigError> {
-        self.validate_with_faults(&[])
-    }
-
-    /// Validates the whole configuration, with `faults` appended to its own.
-    ///
-    /// # Errors
-    /// Returns the path of the first invalid field and the reason.
-    pub fn validate_with_faults(&self, faults: &[FaultSpec]) -> Result<(), ConfigError> {
-        self.layout().validate(&self.fault_plan(faults)).map(drop)
-    }
-
-    /// Returns this configuration's faults, followed by `more`.
-    pub(super) fn fault_plan(&self, more: &[FaultSpec]) -> Vec<FaultSpec> {
-        self.faults.iter().cloned().map(FaultSpec::from).chain(more.iter().cloned()).collect()
+        self.layout().validate(&self.faults).map(drop)
     }
 }

@@ -5,6 +5,7 @@ use std::ops::ControlFlow;
 
 use crate::engine::erased::{Adapter, AnyObserver};
 use crate::engine::injection::plan::TriggerEvent;
+use crate::engine::nodes::dispatch::EngineNode;
 use crate::engine::observer::Observer;
 use crate::engine::sending::DroppedMessage;
 use crate::engine::slots::Seq;
@@ -14,9 +15,9 @@ use crate::env::disk::{SyncId, SyncResult};
 use crate::env::random::Purpose;
 use crate::env::usage::Activity;
 use crate::faults::Crash;
-use crate::nodes::context::EXIT;
-use crate::nodes::dispatch::EngineNode;
 use crate::nodes::{Effect, Reply};
+use crate::policy::failures::FailureKind;
+use crate::records::history::Reason;
 use crate::records::{Measure, ProcessEvent, StatusChange, Violation};
 use crate::types::peer::Peer;
 use crate::types::time::SimDuration;
@@ -25,6 +26,13 @@ use crate::types::time::SimDuration;
 /// all observers.
 pub(super) enum Interruption {
     Dropped(DroppedMessage),
+    End(ProcessEnd),
+}
+
+/// The way in which a node ends its own process.
+#[derive(Clone, Copy)]
+pub(super) enum ProcessEnd {
+    Exit,
     Halt(&'static str),
 }
 
@@ -62,7 +70,7 @@ impl<N: EngineNode> World<N> {
             self.on_interruption(interruption, &mut halted, node, observer)?;
             next = self.apply_down_to(0, node);
         }
-        halted.map_or(ControlFlow::Continue(()), |reason| self.halt(reason, node, observer))
+        halted.map_or(ControlFlow::Continue(()), |end| self.halt(end, node, observer))
     }
 
     /// Reports a drop, or notes a halt in `halted`: a node halts only after all other effects of its handler. If the
@@ -70,12 +78,12 @@ impl<N: EngineNode> World<N> {
     pub(super) fn on_interruption(
         &mut self,
         interruption: Interruption,
-        halted: &mut Option<&'static str>,
+        halted: &mut Option<ProcessEnd>,
         node: Peer,
         observer: &mut AnyObserver<'_>,
     ) -> Flow {
         match interruption {
-            Interruption::Halt(reason) => *halted = Some(reason),
+            Interruption::End(end) => *halted = Some(end),
             Interruption::Dropped(dropped) => {
                 if let ControlFlow::Break(violation) = self.core.report_drop(&dropped, observer) {
                     self.effects.reverse();
@@ -127,7 +135,7 @@ impl<N: EngineNode> World<N> {
                     self.discard_last();
                     self.core.sync((node, &mut self.slots[node.index()].seq), sync);
                 }
-                Effect::Reply { .. } => self.reply_last(node),
+                Effect::Reply { .. } | Effect::ReplyReset(_) => self.reply_last(node),
                 &Effect::Mark(name) => {
                     self.discard_last();
                     self.core.mark(node, name);
@@ -138,9 +146,15 @@ impl<N: EngineNode> World<N> {
                 }
                 &Effect::Halt(reason) => {
                     self.discard_last();
-                    return Some(Interruption::Halt(reason));
+                    return Some(Interruption::End(ProcessEnd::Halt(reason)));
                 }
-                Effect::Status(_) | Effect::Span(_) => self.record_last(node),
+                Effect::Exit => {
+                    self.discard_last();
+                    return Some(Interruption::End(ProcessEnd::Exit));
+                }
+                Effect::Status(_) | Effect::Span(_) | Effect::Log(_) | Effect::Audit(_) => {
+                    self.record_last(node)
+                }
             }
         }
         None
@@ -162,7 +176,11 @@ impl<N: EngineNode> World<N> {
                 if self.core.plan.watches_messages && matches!(reply, Reply::Done(_) | Reply::Told(..)) {
                     self.core.check_triggers(TriggerEvent::Answers, node);
                 }
-                let kind = self.stated_kind(&reply);
+                self.core.send_reply_as((node, &mut self.slots[node.index()].seq), id, reply, None);
+            }
+            Some(Effect::ReplyReset(id)) => {
+                cold_path();
+                let (reply, kind) = (Reply::Failed(Reason::Unreachable), Some(FailureKind::Reset));
                 self.core.send_reply_as((node, &mut self.slots[node.index()].seq), id, reply, kind);
             }
             // Unreachable. Without drop code, the reply moves straight to its destination.
@@ -170,23 +188,24 @@ impl<N: EngineNode> World<N> {
         }
     }
 
-    /// Pops a status or a span, and adds it to the record.
+    /// Pops an effect that only the record or an observer needs.
     #[inline(never)]
     fn record_last(&mut self, node: Peer) {
         match self.effects.pop() {
             Some(Effect::Status(status)) => self.core.status(node, status.role, status.epoch),
-            Some(Effect::Span(span)) if !span.is_log_line() => self.core.record.spans.push(*span),
+            Some(Effect::Span(span)) => self.core.record.spans.push(*span),
+            Some(Effect::Audit(fact)) => self.core.record.add_fact(fact, self.core.now, node),
             _ => {}
         }
     }
 
     #[cold]
     #[inline(never)]
-    pub(super) fn halt(&mut self, reason: &'static str, node: Peer, observer: &mut AnyObserver<'_>) -> Flow {
-        if reason == EXIT {
+    pub(super) fn halt(&mut self, end: ProcessEnd, node: Peer, observer: &mut AnyObserver<'_>) -> Flow {
+        let ProcessEnd::Halt(reason) = end else {
             self.reset_connections(node, observer)?;
             return self.injector(observer).exit(node);
-        }
+        };
         self.core.counts.mark(reason);
         if self.core.node_traits.connections {
             self.reset_connections(node, observer)?;

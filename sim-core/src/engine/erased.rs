@@ -7,14 +7,13 @@ use std::ops::ControlFlow;
 
 use crate::engine::core::Core;
 use crate::engine::injection::byzantine::{ByzantineNode, Liar};
+use crate::engine::nodes::any_node::AnyNode;
+use crate::engine::nodes::dispatch::{EngineNode, NodeInput};
+use crate::engine::nodes::inbox::Task;
 use crate::engine::observer::{CausalLink, Observer, SimEvent};
 use crate::engine::slots::AnySlots;
 use crate::engine::{Flow, World};
-use crate::env::cpu::Task;
-use crate::nodes::dispatch::EngineNode;
-use crate::nodes::erased::AnyNode;
-use crate::nodes::{NodeInput, Signal};
-use crate::records::fingerprint::Fingerprint;
+use crate::env::fingerprint::Fingerprint;
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
 
@@ -65,7 +64,7 @@ pub(super) enum SpeedChange {
 
 /// The object-safe part of [`Observer`] behind an [`AnyObserver`].
 trait Listener {
-    fn before(&mut self, at: Time, fingerprint: Fingerprint, event: &SimEvent<'_, AnyNode>) -> Flow;
+    fn on_event(&mut self, at: Time, fingerprint: Fingerprint, event: &SimEvent<'_, AnyNode>) -> Flow;
     fn link(&mut self, link: CausalLink);
 }
 
@@ -94,7 +93,7 @@ impl Core {
     ) -> Flow {
         let Some(listener) = &mut observer.0 else { return ControlFlow::Continue(()) };
         cold_path();
-        listener.before(self.now, self.counts.fingerprint, event)
+        listener.on_event(self.now, self.counts.fingerprint, event)
     }
 
     #[inline(always)]
@@ -139,11 +138,15 @@ impl<'a, N: EngineNode, O: Observer<N>> Adapter<'a, N, O> {
 }
 
 impl<N: EngineNode, O: Observer<N>> Listener for Adapter<'_, N, O> {
-    fn before(&mut self, at: Time, fingerprint: Fingerprint, event: &SimEvent<'_, AnyNode>) -> Flow {
+    fn on_event(&mut self, at: Time, fingerprint: Fingerprint, event: &SimEvent<'_, AnyNode>) -> Flow {
         if !O::WANTS_DETAILS {
             return self.0.before_any(at);
         }
-        self.0.before(at, fingerprint, &event.with_node_type(|_| unreachable!("handlers have typed events")))
+        self.0.on_event(
+            at,
+            fingerprint,
+            &event.with_node_type(|_| unreachable!("handlers have typed events")),
+        )
     }
 
     fn link(&mut self, link: CausalLink) {
@@ -176,7 +179,7 @@ impl<N: EngineNode, O: Observer<N>> AnyWorld for Observed<'_, N, O> {
         if !has_grace && world.effects.is_empty() {
             return ControlFlow::Continue(());
         }
-        match world.notify_before(observer, &SimEvent::Work { node, work: &Signal::Stop.into() }) {
+        match world.notify_before(observer, &SimEvent::Work { node, work: &NodeInput::Stop }) {
             ControlFlow::Break(violation) => world.apply_unobserved(node, violation),
             ControlFlow::Continue(()) => world.finish_rare_handler(node, observer),
         }
@@ -187,7 +190,7 @@ impl<N: EngineNode, O: Observer<N>> AnyWorld for Observed<'_, N, O> {
     }
 
     fn submit_disconnect(&mut self, tie: u64, node: Peer, from: Peer) -> Flow {
-        self.world.submit_task(node, (tie, Task::Input(Signal::Disconnect(from).into())), self.adapter.0)
+        self.world.submit_task(node, (tie, Task::Input(NodeInput::Disconnect(from))), self.adapter.0)
     }
 
     fn notify_speed_change(&mut self, node: Peer, change: SpeedChange) -> Flow {

@@ -16,12 +16,12 @@
 use std::hint::cold_path;
 
 use crate::collections::slab;
+use crate::engine::nodes::dispatch::EngineNode;
 use crate::engine::queue::Entry;
 use crate::engine::{Core, World, clients};
 use crate::env::disk::{SyncId, SyncResult};
 use crate::env::random::{mix, unmix};
 use crate::nodes::Effect;
-use crate::nodes::dispatch::EngineNode;
 use crate::types::peer::Peer;
 use crate::types::time::Time;
 

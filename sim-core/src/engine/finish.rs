@@ -1,8 +1,8 @@
 //! The end of a run: closes pending operations and returns the record.
 
 use crate::engine::erased::AnyObserver;
+use crate::engine::nodes::dispatch::EngineNode;
 use crate::engine::{Core, World};
-use crate::nodes::dispatch::EngineNode;
 use crate::records::Record;
 use crate::records::history::{Outcome, Reason};
 use crate::types::time::Time;
@@ -15,17 +15,19 @@ impl<N: EngineNode> World<N> {
     }
 
     /// Runs to the scheduled end without an observer and returns the record. To use an observer, call [`World::run`].
+    #[doc(hidden)]
     #[must_use]
-    pub fn run_to_end(mut self) -> Record {
+    pub fn run_to_record(mut self) -> Record {
         // Without an observer, only a resource limit can stop the run early, and the record reports that.
         let _ = self.run(self.core.end, &mut ());
-        self.finish()
+        self.into_record()
     }
 
     /// Ends the run and returns its record. A pending operation gets an unknown outcome if it may have taken effect,
     /// and fails otherwise.
+    #[doc(hidden)]
     #[must_use]
-    pub fn finish(mut self) -> Record {
+    pub fn into_record(mut self) -> Record {
         self.injector(&mut AnyObserver::none()).mark_unnoticed_faults();
         self.core.finish()
     }
@@ -48,7 +50,7 @@ impl Core {
         record.measures.extend(std::mem::take(&mut self.counts.measures).into_owned());
         self.record_overrides(&mut record);
         record.set_groups(&self.plan.names.groups);
-        record.set_managed_nodes(self.node_traits.managed_nodes);
+        record.managed_nodes = self.node_traits.managed_nodes;
         record.ended = self.now;
         record.events = self.counts.events;
         record.fingerprint = self.counts.fingerprint;

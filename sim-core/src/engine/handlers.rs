@@ -5,12 +5,12 @@ use std::ops::ControlFlow;
 
 use crate::collections::slab::Slab;
 use crate::engine::effects::Interruption;
+use crate::engine::nodes::dispatch::{EngineNode, NodeInput};
 use crate::engine::observer::{Observer, SimEvent, Step};
 use crate::engine::slots::Hardware;
 use crate::engine::{Flow, World};
 use crate::nodes::context::Conditions;
-use crate::nodes::dispatch::EngineNode;
-use crate::nodes::{Context, NodeInput, Request};
+use crate::nodes::{Context, Request};
 use crate::records::Violation;
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
@@ -58,7 +58,7 @@ impl<N: EngineNode> World<N> {
                     state.handle_request(request, ctx);
                 });
             }
-            work => self.call_if_up(node, work, N::work),
+            work => self.call_if_up(node, work, N::handle),
         }
         self.finish_rare_handler(node, observer)
     }
@@ -157,7 +157,7 @@ impl<N: EngineNode> World<N> {
     ) -> Flow {
         if O::ACTIVE {
             let step = Step { at: self.core.now, node, effects: &self.effects, states: self.states() };
-            if let ControlFlow::Break(violation) = observer.after(&step) {
+            if let ControlFlow::Break(violation) = observer.on_step(&step) {
                 return self.apply_unobserved(node, violation);
             }
         }

@@ -3,7 +3,7 @@
 
 use crate::clients::load::Load;
 use crate::clients::{ClientConfig, Routing, script};
-use crate::engine::shared_config::{ClockConfig, ConfigError, Schedule};
+use crate::engine::shared_config::{ClockConfig, Schedule};
 use crate::env::cpu::ProcessorConfig;
 use crate::env::disk::DiskConfig;
 use crate::env::network::NetworkConfig;
@@ -11,6 +11,7 @@ use crate::env::network::topology::{Placement, Topology};
 use crate::faults::FaultSpec;
 use crate::faults::target::Names;
 use crate::records::{NodeInfo, Record};
+use crate::types::config_error::ConfigError;
 use crate::types::peer::Peer;
 
 /// Largest cluster in which nodes have names.

@@ -10,12 +10,13 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
+use crate::engine::nodes::dispatch::EngineNode;
+use crate::engine::nodes::inbox::Task;
 use crate::engine::{ColdSlot, Core, Event, Flow, Slot, World, queue};
-use crate::env::cpu::Task;
-use crate::nodes::dispatch::EngineNode;
 use crate::nodes::{Reply, Request};
+use crate::records::audit::RecordedFact;
 use crate::records::history::Entry;
-use crate::records::{Injection, Measure, ProcessChange, StatusChange, TraceSpan, Violation};
+use crate::records::{Abort, Injection, Limit, Measure, ProcessChange, StatusChange, TraceSpan};
 use crate::types::peer::Peer;
 use crate::types::time::Time;
 
@@ -38,21 +39,6 @@ pub struct Limits {
     pub at_once: u64,
     /// Maximum growth, in bytes, of the record, the pending events and the disks since the start of the run.
     pub memory: u64,
-}
-
-/// The limit that ended a run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Limit {
-    /// The run reached [`Limits::events`].
-    Events,
-    /// The run reached [`Limits::at_once`].
-    AtOnce,
-    /// The run reached [`Limits::memory`].
-    Memory,
-    /// Another thread stopped the run through its [`ProgressHandle`].
-    Stopped,
-    /// Another thread stopped the run because the host was low on memory.
-    Machine,
 }
 
 /// A handle through which other threads read a run's progress or stop the run.
@@ -81,28 +67,6 @@ pub(super) struct LimitChecker {
     base: Option<u64>,
     disks: u64,
     next_disk_check: u64,
-}
-
-impl Limit {
-    const ALL: [Limit; 5] = [Limit::Events, Limit::AtOnce, Limit::Memory, Limit::Stopped, Limit::Machine];
-
-    /// Returns the name under which the record reports reaching this limit as a violation.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        match self {
-            Limit::Events => "limit of events",
-            Limit::AtOnce => "limit of events at one instant",
-            Limit::Memory => "limit of memory",
-            Limit::Stopped => "stopped from outside",
-            Limit::Machine => "memory of the machine",
-        }
-    }
-
-    /// Returns the limit that `violation` records, or `None` if it is a violation of a model's property.
-    #[must_use]
-    pub fn of(violation: &Violation) -> Option<Limit> {
-        Limit::ALL.into_iter().find(|limit| limit.name() == violation.property)
-    }
 }
 
 impl ProgressHandle {
@@ -175,7 +139,7 @@ impl LimitChecker {
 
 impl<N: EngineNode> World<N> {
     /// Sets the run's limits. Call this before or between calls to [`World::run`]. A run that reaches a limit ends with
-    /// a violation that [`Limit::of`] recognizes. Other threads can follow or stop the run through `pulse`.
+    /// a violation, and its record names the limit. Other threads can follow or stop the run through `pulse`.
     pub fn limit(&mut self, limits: Limits, pulse: Option<Arc<ProgressHandle>>) {
         let step = CHECK_INTERVAL.min(limits.events).max(1);
         self.core.limit_checker = Some(Box::new(LimitChecker {
@@ -211,8 +175,7 @@ impl Core {
         self.limit_checker = Some(watch);
         let Some(limit) = reached else { return ControlFlow::Continue(()) };
         let detail = format!("{} events", self.counts.events);
-        let property = limit.name().to_string();
-        ControlFlow::Break(Violation { at: self.now, node: Peer::node(0), property, detail })
+        ControlFlow::Break(self.record.set_abort(Abort::Limit(limit), self.now, Peer::node(0), detail))
     }
 
     /// Estimates the bytes used by the record, the pending events and the node slots. Excludes disks and the nodes'
@@ -234,6 +197,7 @@ impl Core {
             (record.faults.len(), size_of::<Injection>() + 2 * SHORT_TEXT_BYTES),
             (record.spans.len(), size_of::<TraceSpan>() + SHORT_TEXT_BYTES),
             (measures, size_of::<Measure>()),
+            (record.audit_trail.len(), size_of::<RecordedFact>()),
         ];
         lists.into_iter().map(|(count, each)| (count * each) as u64).sum()
     }

@@ -22,7 +22,7 @@ mod handlers;
 mod injection;
 mod layout;
 pub(crate) mod limits;
-mod nodes;
+pub(crate) mod nodes;
 pub(crate) mod observer;
 mod prefetch;
 pub(crate) mod queue;
@@ -35,13 +35,13 @@ use std::ops::ControlFlow;
 
 use self::core::{Core, Kind};
 use crate::collections::slab::Slab;
+use crate::engine::nodes::any_node::AnyNode;
+use crate::engine::nodes::dispatch::EngineNode;
+use crate::engine::nodes::inbox::QueuedTask;
 use crate::env::clock::Clock;
-use crate::env::cpu::QueuedTask;
 use crate::env::disk::Disk;
+use crate::env::fingerprint::Fingerprint;
 use crate::nodes::Effect;
-use crate::nodes::dispatch::EngineNode;
-use crate::nodes::erased::AnyNode;
-use crate::records::fingerprint::Fingerprint;
 use crate::records::{NodeInfo, Violation};
 use crate::types::peer::Peer;
 use crate::types::time::Time;
@@ -51,7 +51,7 @@ use handlers::{Handled, finished};
 use observer::{CausalLink, Observer, SimEvent};
 use slots::{ColdSlot, Slot};
 
-pub use config::{ClockConfig, ConfigError, NodeGroup, Schedule, WorldConfig};
+pub use config::{ClockConfig, NodeGroup, Schedule, WorldConfig};
 
 /// The state of a running simulation whose nodes have one type. It is `Send` if the nodes, their messages and their
 /// settings are.
@@ -287,7 +287,7 @@ impl<N: EngineNode> World<N> {
     #[inline(always)]
     fn notify_before<O: Observer<N>>(&self, observer: &mut O, happening: &SimEvent<'_, N>) -> Flow {
         if O::WANTS_DETAILS {
-            observer.before(self.core.now, self.core.counts.fingerprint, happening)
+            observer.on_event(self.core.now, self.core.counts.fingerprint, happening)
         } else {
             observer.before_any(self.core.now)
         }

@@ -4,17 +4,17 @@
 //! optional with `Option`. [`ErasedObserver`] uses dynamic dispatch, so that observers can share one compiled event
 //! loop.
 
-use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
+use crate::compat::released as compat;
 use crate::engine::States;
+use crate::engine::nodes::dispatch::{EngineNode, NodeInput};
+use crate::env::fingerprint::Fingerprint;
 use crate::env::network::DropReason;
-use crate::nodes::dispatch::EngineNode;
-use crate::nodes::{Effect, NodeInput, RequestId};
-use crate::records::fingerprint::Fingerprint;
+use crate::nodes::{Effect, RequestId};
 use crate::records::history::Entry;
-use crate::records::terminology::conventions;
-use crate::records::{Injection, ProcessEvent, Record, Violation};
+use crate::records::involved::Involved;
+use crate::records::{Injection, ProcessEvent, Violation};
 use crate::types::peer::Peer;
 use crate::types::time::Time;
 
@@ -117,7 +117,7 @@ pub trait Observer<N: EngineNode> {
     /// False if the observer ignores all events, which lets the engine skip reporting them.
     const ACTIVE: bool = true;
     /// True if the observer only inspects node state after each handler. The engine then need not call
-    /// [`Observer::before`] or [`Observer::link`], and with type-erased nodes, [`Step::effects`] is empty.
+    /// [`Observer::before`] or [`Observer::link`], and the `effects` of a step are empty, which makes a run faster.
     const NODES_ONLY: bool = false;
     /// False if the engine may call `before_any` in place of [`Observer::before`], and report no links.
     #[doc(hidden)]
@@ -143,16 +143,35 @@ pub trait Observer<N: EngineNode> {
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
-        event: &SimEvent<'_, N>,
+        event: &compat::SimEvent<'_, N>,
     ) -> ControlFlow<Violation> {
         let _ = (at, fingerprint, event);
         ControlFlow::Continue(())
     }
 
     /// Called after a handler has run. Returning a violation stops the run.
-    fn after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+    fn after(&mut self, step: &compat::Step<'_, N>) -> ControlFlow<Violation> {
         let _ = step;
         ControlFlow::Continue(())
+    }
+
+    /// The engine calls this method, and Squall's own observers implement it. The default converts the event for `before`.
+    #[doc(hidden)]
+    #[inline]
+    fn on_event(
+        &mut self,
+        at: Time,
+        fingerprint: Fingerprint,
+        event: &SimEvent<'_, N>,
+    ) -> ControlFlow<Violation> {
+        compat::SimEvent::with_frozen(event, |event| self.before(at, fingerprint, event))
+    }
+
+    /// Like `on_event`, for `after`.
+    #[doc(hidden)]
+    #[inline]
+    fn on_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+        compat::Step::with_frozen(step, !Self::NODES_ONLY, |step| self.after(step))
     }
 
     /// Called with each causal link between events, if links are enabled.
@@ -179,41 +198,26 @@ pub fn stop(at: Time) -> ControlFlow<Violation> {
     ControlFlow::Break(Violation { at, node: Peer::ENGINE, property: String::new(), detail: String::new() })
 }
 
-/// The nodes and log entries that a violation is about.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Involved {
-    /// The nodes, in ascending order.
-    pub nodes: Vec<Peer>,
-    /// The indexes of the log entries, in ascending order.
-    pub entries: Vec<u64>,
-}
-
-impl Involved {
-    /// Sorts both lists and removes duplicates.
-    pub fn new(nodes: impl IntoIterator<Item = Peer>, entries: impl IntoIterator<Item = u64>) -> Involved {
-        let (nodes, entries) = (BTreeSet::from_iter(nodes), BTreeSet::from_iter(entries));
-        Involved { nodes: nodes.into_iter().collect(), entries: entries.into_iter().collect() }
-    }
-
-    /// Extracts the nodes and log entries from the text of a record's violation. This is the fallback for an observer
-    /// that does not implement `Observer::involved`.
-    #[must_use]
-    pub fn named_in(record: &Record) -> Involved {
-        let named = |violation: &Violation| conventions::involved(record, &violation.detail);
-        record.violation.as_ref().map(named).unwrap_or_default()
-    }
-}
-
 /// Object-safe version of [`Observer`], implemented for every observer.
 pub trait DynObserver<N: EngineNode> {
     fn see_before(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
-        event: &SimEvent<'_, N>,
+        event: &compat::SimEvent<'_, N>,
     ) -> ControlFlow<Violation>;
-    fn see_after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation>;
+    fn see_after(&mut self, step: &compat::Step<'_, N>) -> ControlFlow<Violation>;
+    fn see_event(
+        &mut self,
+        at: Time,
+        fingerprint: Fingerprint,
+        event: &SimEvent<'_, N>,
+    ) -> ControlFlow<Violation> {
+        compat::SimEvent::with_frozen(event, |event| self.see_before(at, fingerprint, event))
+    }
+    fn see_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+        compat::Step::with_frozen(step, true, |step| self.see_after(step))
+    }
     fn see_link(&mut self, link: CausalLink);
     fn see_involved(&self) -> Option<Involved> {
         None
@@ -228,12 +232,23 @@ impl<N: EngineNode, O: Observer<N>> DynObserver<N> for O {
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
-        event: &SimEvent<'_, N>,
+        event: &compat::SimEvent<'_, N>,
     ) -> ControlFlow<Violation> {
         self.before(at, fingerprint, event)
     }
-    fn see_after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+    fn see_after(&mut self, step: &compat::Step<'_, N>) -> ControlFlow<Violation> {
         self.after(step)
+    }
+    fn see_event(
+        &mut self,
+        at: Time,
+        fingerprint: Fingerprint,
+        event: &SimEvent<'_, N>,
+    ) -> ControlFlow<Violation> {
+        self.on_event(at, fingerprint, event)
+    }
+    fn see_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+        self.on_step(step)
     }
     fn see_link(&mut self, link: CausalLink) {
         self.link(link);
@@ -252,16 +267,17 @@ impl<N: EngineNode, O: Observer<N>> DynObserver<N> for O {
 pub struct ErasedObserver<'a, N: EngineNode>(pub &'a mut dyn DynObserver<N>);
 
 impl<N: EngineNode> Observer<N> for ErasedObserver<'_, N> {
-    fn before(
+    crate::released_observer!(N);
+    fn on_event(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
         event: &SimEvent<'_, N>,
     ) -> ControlFlow<Violation> {
-        self.0.see_before(at, fingerprint, event)
+        self.0.see_event(at, fingerprint, event)
     }
-    fn after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
-        self.0.see_after(step)
+    fn on_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+        self.0.see_step(step)
     }
     fn link(&mut self, link: CausalLink) {
         self.0.see_link(link);
@@ -276,9 +292,18 @@ impl<N: EngineNode> Observer<N> for ErasedObserver<'_, N> {
 
 impl<N: EngineNode> Observer<N> for () {
     const ACTIVE: bool = false;
+    #[inline(always)]
+    fn on_event(&mut self, _: Time, _: Fingerprint, _: &SimEvent<'_, N>) -> ControlFlow<Violation> {
+        ControlFlow::Continue(())
+    }
+    #[inline(always)]
+    fn on_step(&mut self, _: &Step<'_, N>) -> ControlFlow<Violation> {
+        ControlFlow::Continue(())
+    }
 }
 
 impl<N: EngineNode, A: Observer<N>, B: Observer<N>> Observer<N> for (A, B) {
+    crate::released_observer!(N);
     const ACTIVE: bool = A::ACTIVE || B::ACTIVE;
     const WANTS_DETAILS: bool = A::WANTS_DETAILS || B::WANTS_DETAILS;
     #[inline(always)]
@@ -291,19 +316,19 @@ impl<N: EngineNode, A: Observer<N>, B: Observer<N>> Observer<N> for (A, B) {
         self.1.before_any(at)
     }
     #[inline]
-    fn before(
+    fn on_event(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
         event: &SimEvent<'_, N>,
     ) -> ControlFlow<Violation> {
-        self.0.before(at, fingerprint, event)?;
-        self.1.before(at, fingerprint, event)
+        self.0.on_event(at, fingerprint, event)?;
+        self.1.on_event(at, fingerprint, event)
     }
     #[inline(always)]
-    fn after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
-        self.0.after(step)?;
-        self.1.after(step)
+    fn on_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+        self.0.on_step(step)?;
+        self.1.on_step(step)
     }
     #[inline]
     fn link(&mut self, link: CausalLink) {
@@ -319,6 +344,7 @@ impl<N: EngineNode, A: Observer<N>, B: Observer<N>> Observer<N> for (A, B) {
 }
 
 impl<N: EngineNode, A: Observer<N>> Observer<N> for Option<A> {
+    crate::released_observer!(N);
     const ACTIVE: bool = A::ACTIVE;
     const WANTS_DETAILS: bool = A::WANTS_DETAILS;
     #[inline(always)]
@@ -330,18 +356,18 @@ impl<N: EngineNode, A: Observer<N>> Observer<N> for Option<A> {
         self.as_mut().map_or(ControlFlow::Continue(()), |observer| observer.before_any(at))
     }
     #[inline]
-    fn before(
+    fn on_event(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
         event: &SimEvent<'_, N>,
     ) -> ControlFlow<Violation> {
-        self.as_mut().map_or(ControlFlow::Continue(()), |observer| observer.before(at, fingerprint, event))
+        self.as_mut().map_or(ControlFlow::Continue(()), |observer| observer.on_event(at, fingerprint, event))
     }
     #[inline(always)]
-    fn after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+    fn on_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
         match self {
-            Some(observer) if A::ACTIVE => observer.after(step),
+            Some(observer) if A::ACTIVE => observer.on_step(step),
             _ => ControlFlow::Continue(()),
         }
     }
@@ -360,6 +386,7 @@ impl<N: EngineNode, A: Observer<N>> Observer<N> for Option<A> {
 }
 
 impl<N: EngineNode, A: Observer<N>> Observer<N> for &mut A {
+    crate::released_observer!(N);
     const ACTIVE: bool = A::ACTIVE;
     const WANTS_DETAILS: bool = A::WANTS_DETAILS;
     #[inline(always)]
@@ -371,17 +398,17 @@ impl<N: EngineNode, A: Observer<N>> Observer<N> for &mut A {
         (**self).before_any(at)
     }
     #[inline]
-    fn before(
+    fn on_event(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
         event: &SimEvent<'_, N>,
     ) -> ControlFlow<Violation> {
-        (**self).before(at, fingerprint, event)
+        (**self).on_event(at, fingerprint, event)
     }
     #[inline(always)]
-    fn after(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
-        (**self).after(step)
+    fn on_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+        (**self).on_step(step)
     }
     #[inline]
     fn link(&mut self, link: CausalLink) {

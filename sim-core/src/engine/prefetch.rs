@@ -5,9 +5,9 @@
 //! nothing.
 
 use crate::engine::event_encoding::{MESSAGE, TIMER};
+use crate::engine::nodes::dispatch::EngineNode;
 use crate::engine::queue::Entry;
 use crate::engine::{Slot, World};
-use crate::nodes::dispatch::EngineNode;
 use crate::types::peer::Peer;
 
 /// Minimum number of nodes for which prefetching is enabled.

@@ -4,12 +4,12 @@ use std::hint::cold_path;
 
 use crate::engine::erased::AnyObserver;
 use crate::engine::injection::plan::TriggerEvent;
+use crate::engine::nodes::dispatch::EngineNode;
 use crate::engine::observer::SimEvent;
 use crate::engine::slots::Seq;
 use crate::engine::{Core, Flow, World};
 use crate::env::in_progress::LATEST_TIME;
 use crate::env::network::{DropReason, MessageDelivery};
-use crate::nodes::dispatch::EngineNode;
 use crate::nodes::{Effect, Reply, RequestId};
 use crate::policy::failures::FailureKind;
 use crate::types::peer::Peer;
@@ -136,7 +136,7 @@ impl<N: EngineNode> World<N> {
     fn check_kind(&self, message: &N::Message) {
         let known = self.core.node_traits.message_kinds;
         debug_assert!(
-            known.contains(&N::kind(message)) || known == [crate::nodes::ANY_KIND],
+            known.contains(&N::kind(message)) || known == [crate::types::vocabulary::ANY_KIND],
             "`message_kind` returned \"{}\", which `MESSAGE_KINDS` does not list: {known:?}",
             N::kind(message)
         );

@@ -1,12 +1,13 @@
 //! The engine's state of each node, and the interface through which code that is compiled once reaches it.
 
+use crate::engine::nodes::dispatch::EngineNode;
+use crate::engine::nodes::inbox::Inbox;
 use crate::engine::timers::{Timers, next_arming};
 use crate::env::clock::Clock;
-use crate::env::cpu::{Inbox, Processor};
+use crate::env::cpu::Processor;
 use crate::env::disk::Disk;
 use crate::env::random::Rng;
 use crate::nodes::context::ChanceFaults;
-use crate::nodes::dispatch::EngineNode;
 use crate::records::debug_format::humanize;
 use crate::types::peer::Peer;
 use crate::types::time::Time;

@@ -4,18 +4,13 @@
 //! completions wait in the same inbox as messages, so a busy node sends its heartbeats late. A full inbox rejects only
 //! messages and requests.
 
-use std::collections::VecDeque;
-
 use serde::{Deserialize, Serialize};
 
 use crate::env::in_progress::InProgress;
 use crate::env::random::Rng;
 use crate::env::random::distribution::Distribution;
 use crate::env::usage::{self, Activity, ActivityCounters};
-use crate::nodes::NodeInput;
-use crate::nodes::dispatch::EngineNode;
 use crate::types::describe::Describe;
-use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
 
 /// CPU model of a node. By default, all work takes no time.
@@ -104,19 +99,6 @@ impl ProcessorConfig {
     }
 }
 
-/// A unit of work in a node's inbox.
-#[derive(Debug)]
-pub(crate) enum Task<N: EngineNode> {
-    /// An input to handle.
-    Input(NodeInput<N>),
-    /// A timer, identified by the id that it got when it was set. Only when the task is served does the engine look up
-    /// the timer's value and check that it is still pending.
-    Timer(u32),
-}
-
-/// A task, with the id of the event that delivered it.
-pub(crate) type QueuedTask<N> = (u64, Task<N>);
-
 /// An active CPU slowdown: (fault id, factor, extra time).
 pub(crate) type CpuSlowdown = (u32, f64, SimDuration);
 
@@ -152,15 +134,6 @@ pub(crate) struct Processor {
     pub(crate) is_for_faults: bool,
 }
 
-/// The tasks that wait for a node's CPU.
-pub(crate) struct Inbox<N: EngineNode> {
-    pub(crate) queued: VecDeque<QueuedTask<N>>,
-    /// Tasks that finished their service time during a pause. Their handlers run when the node resumes.
-    pub(crate) served: VecDeque<QueuedTask<N>>,
-    /// Number of messages and requests in `queued`.
-    pub(crate) droppable: u32,
-}
-
 impl Processor {
     pub(crate) fn new(rng: Rng) -> Processor {
         Processor {
@@ -186,55 +159,9 @@ impl Processor {
         self.slow.iter().filter(move |slow| apply_slowdowns([*slow], cost) > cost).map(|(id, ..)| *id)
     }
 
-    /// Draws a task's service time without faults. The number of random draws does not depend on the result.
-    pub(crate) fn cost<N: EngineNode>(&mut self, config: &ProcessorConfig, task: &Task<N>) -> SimDuration {
-        let distribution = match task {
-            Task::Input(NodeInput::Message { .. }) => &config.message,
-            Task::Input(NodeInput::Request(_)) => &config.request,
-            Task::Input(NodeInput::Synced(..)) => &config.synced,
-            Task::Input(NodeInput::Timer(_)) | Task::Timer(_) => &config.timer,
-            Task::Input(NodeInput::Boot | NodeInput::Faster | NodeInput::Slower { .. }) => {
-                return SimDuration::ZERO;
-            }
-        };
-        distribution.sample(&mut self.rng)
-    }
-
     /// Discards the running tasks after a crash.
     pub(crate) fn clear(&mut self) {
         self.busy = 0;
         self.slowed.clear();
-    }
-}
-
-impl<N: EngineNode> Default for Inbox<N> {
-    fn default() -> Inbox<N> {
-        Inbox { queued: VecDeque::new(), served: VecDeque::new(), droppable: 0 }
-    }
-}
-
-impl<N: EngineNode> Inbox<N> {
-    #[inline(always)]
-    pub(crate) fn push(&mut self, task: QueuedTask<N>) {
-        self.droppable += u32::from(task.1.is_droppable());
-        self.queued.push_back(task);
-    }
-
-    /// Returns a "connection refused" reply (see `Node::refusal`) and its recipient for each queued message that has
-    /// one. Used when the process crashes but its machine stays up.
-    pub(crate) fn refusals(&self) -> impl Iterator<Item = (Peer, N::Message)> {
-        self.served.iter().chain(&self.queued).filter_map(|(_, task)| match task {
-            Task::Input(NodeInput::Message { from, message }) => {
-                N::refuse(message).map(|refusal| (*from, refusal))
-            }
-            _ => None,
-        })
-    }
-}
-
-impl<N: EngineNode> Task<N> {
-    /// Returns true if the task is a message or a request, which a full inbox rejects.
-    pub(crate) fn is_droppable(&self) -> bool {
-        matches!(self, Task::Input(NodeInput::Message { .. } | NodeInput::Request(_)))
     }
 }

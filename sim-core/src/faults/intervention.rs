@@ -210,7 +210,10 @@ impl Change {
             if sender == receiver {
                 return Err(("to", "no link leads from a node to itself".into(), names.nodes.clone()));
             }
-            if !known.iter().any(|known_kind| known_kind == kind || known_kind == crate::nodes::ANY_KIND) {
+            if !known
+                .iter()
+                .any(|known_kind| known_kind == kind || known_kind == crate::types::vocabulary::ANY_KIND)
+            {
                 return Err(("kind", format!("{from} sends {to} no \"{kind}\" messages"), known));
             }
             if number == 0 {

@@ -1,459 +1,115 @@
-//! The `Fault` enum, which lists every fault that a scenario can inject.
+//! The kinds of fault, without their settings. A record's injections have a kind, and so do interventions.
 
-use serde::{Deserialize, Serialize};
+use std::fmt;
 
-use crate::compat::errors_fault;
-use crate::env::network::link::GilbertElliott;
-use crate::env::random::distribution::Distribution;
-use crate::faults::target::{Names, unknown_name_error};
-use crate::types::describe::{Describe, Shape};
-use crate::types::time::SimDuration;
-use crate::types::units::{Bandwidth, Bytes, Ratio};
+use super::Fault;
 
-/// Kind of fault to inject into the targets.
-// The fault `Errors` has no variant: see `Fault::errors`.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
-#[serde(deny_unknown_fields, remote = "Self")]
-pub enum Fault {
-    /// The process crashes, and restarts when the fault ends.
-    Crash(Crash),
-    /// A planned stop and a new start. In a model with planned stops, the process hands over its work, exits, and stays
-    /// down for `duration` (default: 0). In the other models, it stops and boots at once, and only synced data
-    /// survives.
-    Restart,
-    /// The process is suspended, as in a long GC pause. Incoming messages wait, and its clock keeps running.
-    Pause,
-    /// All CPU work takes longer. If faults overlap, the largest factor and the largest extra time apply.
-    Slow {
-        /// Multiplier of each service time. Default: 1.
-        #[serde(default = "one")]
-        factor: f64,
-        /// Time added to each handler, even one with no service time. Default: 0.
-        #[serde(default)]
-        extra: SimDuration,
-    },
-    /// Messages between groups of nodes are blocked.
-    Partition {
-        /// How the nodes are split into groups that cannot reach each other.
-        shape: PartitionShape,
-        /// Also cut off clients. With `Halves` and `Minority`, clients cannot reach the smaller side. With `Groups`,
-        /// they cannot reach the first group. With all other shapes, they cannot reach the targets. Default: false.
-        #[serde(default)]
-        clients: bool,
-        /// Share of messages blocked. Default: 100%.
-        #[serde(default = "whole")]
-        share: Ratio,
-        /// Block only this kind of message. Default: all kinds.
-        #[serde(default, alias = "message_kind")]
-        #[describe(prefer_alias)]
-        only: Option<String>,
-    },
-    /// Links to and from the targets lose this share of messages.
-    Loss(Ratio),
-    /// Links to and from the targets add this latency. If faults overlap, the longest delay applies.
-    Delay(Distribution),
-    /// Links to and from the targets deliver this share of messages twice.
-    Duplicate(Ratio),
-    /// Links to and from the targets hold back some messages, so that later ones overtake them.
-    Reorder {
-        /// Share of messages held back.
-        share: Ratio,
-        /// Maximum time for which a message is held back.
-        by: SimDuration,
-    },
-    /// Links to and from the targets carry at most this bandwidth.
-    Bandwidth(Bandwidth),
-    /// Links to and from the targets lose messages in bursts.
-    BurstLoss(GilbertElliott),
-    /// Links to and from the targets corrupt this share of messages. A checksum detects the corruption, so the message
-    /// is dropped.
-    Corrupt(Ratio),
-    /// Links to and from the targets silently drop messages larger than this size (an MTU black hole).
-    Mtu(Bytes),
-    /// The wall clock jumps forwards by this much, and back when the fault ends.
-    ClockForward(SimDuration),
-    /// The wall clock jumps backwards by this much, and forwards when the fault ends.
-    ClockBack(SimDuration),
-    /// The clock runs fast, or slow if the drift is negative. The wall clock is corrected when the fault ends.
-    ClockDrift {
-        /// Drift in parts per million. −1,000,000 freezes the clock.
-        ppm: f64,
-    },
-    /// Disk syncs take longer. If faults overlap, the largest factor applies.
-    SlowDisk {
-        /// Multiplier of the sync time, at least 1.
-        factor: f64,
-    },
-    /// This share of disk syncs fails. A process that halts on such a failure restarts when the fault ends.
-    SyncFails(Ratio),
-    /// The disk acknowledges this share of syncs while the data is still in its volatile cache. The next real sync
-    /// makes that data durable; a power loss before then loses it.
-    SyncLies(Ratio),
-    /// This many random bits flip on the disk. The process reads the corrupted data at its next boot.
-    BitFlips(u32),
-    /// The longest file on the disk loses this many bytes from its end. The process reads the shortened file at its
-    /// next boot.
-    Truncate(Bytes),
-    /// Misdirected writes: this many random 512-byte sectors are overwritten with other sectors. The process reads the
-    /// corrupted data at its next boot.
-    Misdirect(u32),
-    /// Lost writes: when the fault ends, this share of disk sectors reverts to its contents from when the fault began.
-    /// The process reads the stale data at its next boot. Requires `duration`.
-    Stale(Ratio),
-    /// A hot key: this share of client operations uses one operation kind and one key. Each client group draws that
-    /// kind and key from its workload when the fault starts. Requires `target: Clients`.
-    HotKey(Ratio),
-    /// With this probability, the targets take legal but rare code paths, such as a small batch, an early timeout or an
-    /// extra retry (like FoundationDB's BUGGIFY). A correct system tolerates this. Each path taken is recorded as a
-    /// mark.
-    #[serde(alias = "Buggify")]
-    #[describe(prefer_alias)]
-    Unusual(Ratio),
-    /// A Byzantine fault: the targets send false messages to other nodes. Their own state and their replies to clients
-    /// stay correct.
-    Lie {
-        /// Kind of Byzantine behavior.
-        #[serde(alias = "kind")]
-        #[describe(prefer_alias)]
-        how: ByzantineMode,
-        /// Share of messages affected. Default: 100%.
-        #[serde(default = "whole")]
-        share: Ratio,
-    },
+/// The part of a system that a fault disturbs. Charts have one colour for each.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FaultArea {
+    Process,
+    /// Clock or disk.
+    Machine,
+    /// Links, messages and requests.
+    Traffic,
 }
 
-impl Describe for Fault {
-    const SHAPE: Shape = Shape::Named(|| {
-        let mut all = Fault::DERIVED.description().expect("an enum");
-        all.members.to_mut().push(errors_fault::ERRORS);
-        all
-    });
-}
-
-/// Byzantine behavior that works with any protocol.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[serde(deny_unknown_fields)]
-#[serde(rename = "Lie")]
-pub enum ByzantineMode {
-    /// Replace the message with one of the last 64 messages that the node sent, to any receiver.
-    Replay,
-    /// Claim that the message comes from a random node.
-    Forge,
-    /// Send the true message to even-numbered nodes, and the previous message of the same kind to the others.
-    Equivocate,
-}
-
-/// Effect of a crash on the disk.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[serde(deny_unknown_fields)]
-pub enum Crash {
-    /// Power loss: only synced data survives. New requests to the node are refused, as when the machine has rebooted
-    /// but the process has not.
-    #[default]
-    LoseUnsynced,
-    /// Process crash: the operating system still flushes all writes, and resets the connections of callers that are
-    /// waiting for a reply.
-    KeepAll,
-    /// Power loss during a write: of the unsynced data, random sectors of 512 bytes reach the disk, in any order.
-    /// Synced data survives. Files have their new lengths; missing parts read as zeros.
-    Torn,
-    /// Disk loss: all data is gone.
-    Wipe,
-}
-
-/// Shape of a partition.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[serde(deny_unknown_fields)]
-#[serde(rename = "Shape")]
-pub enum PartitionShape {
-    /// The targets, as one group, are cut off from all other nodes.
-    Isolate,
-    /// Each target is cut off from all other nodes, the other targets included.
-    Shatter,
-    /// Two random halves. With an odd number of nodes, one half is larger by one.
-    Halves,
-    /// The largest possible minority, including the targets, is cut off from the rest. If the targets are more than a
-    /// minority, only the first ones are cut off.
-    Minority,
-    /// Two halves that cannot reach each other, with the first target as a bridge that reaches both.
-    Bridge,
-    /// Overlapping majorities: each node reaches a different majority. Nodes form a ring in random order, and each
-    /// reaches its nearest neighbours.
-    MajoritiesRing,
-    /// One-way partition: messages from the targets are lost; messages to them arrive.
-    Outbound,
-    /// One-way partition: messages to the targets are lost; messages from them arrive.
-    Inbound,
-    /// Explicit groups of node names that cannot reach each other. A node in no group reaches every node.
-    Groups(Vec<Vec<String>>),
-    /// Clients and the targets cannot reach each other.
-    Clients,
-}
-
-fn one() -> f64 {
-    1.0
-}
-
-fn whole() -> Ratio {
-    Ratio::ONE
-}
-
-impl Fault {
-    /// Returns the fault's name as shown in records and charts.
-    #[must_use]
-    pub fn name(&self) -> &'static str {
-        match self {
-            _ if self.error_share().is_some() => "Errors",
-            Fault::Crash(_) => "Crash",
-            Fault::Restart => "Restart",
-            Fault::Pause => "Pause",
-            Fault::Slow { .. } => "Slow",
-            Fault::Partition { .. } => "Partition",
-            Fault::Loss(_) => "Loss",
-            Fault::Delay(_) => "Delay",
-            Fault::Duplicate(_) => "Duplicate",
-            Fault::Reorder { .. } => "Reorder",
-            Fault::Bandwidth(_) => "Bandwidth",
-            Fault::BurstLoss(_) => "BurstLoss",
-            Fault::Corrupt(_) => "Corrupt",
-            Fault::Mtu(_) => "Mtu",
-            Fault::ClockForward(_) => "ClockForward",
-            Fault::ClockBack(_) => "ClockBack",
-            Fault::ClockDrift { .. } => "ClockDrift",
-            Fault::SlowDisk { .. } => "SlowDisk",
-            Fault::SyncFails(_) => "SyncFails",
-            Fault::SyncLies(_) => "SyncLies",
-            Fault::BitFlips(_) => "BitFlips",
-            Fault::Truncate(_) => "Truncate",
-            Fault::Misdirect(_) => "Misdirect",
-            Fault::Stale(_) => "Stale",
-            Fault::HotKey(_) => "HotKey",
-            Fault::Unusual(_) => "Unusual",
-            Fault::Lie { .. } => "Lie",
+/// Declares each fault's kind, area and summary, and then the kinds that only interventions have.
+macro_rules! fault_kinds {
+    ($($fault:ident: $area:ident, $summary:literal;)* @interventions $($intervention:ident),*) => {
+        #[derive(Clone, Debug, PartialEq, Eq)]
+        pub enum FaultKind {
+            $($fault,)*
+            $($intervention,)*
+            /// A name that this build does not know, from a record of another program.
+            Other(Box<str>),
         }
-    }
 
-    /// Creates a partition that blocks all messages between its groups. Clients still reach every node.
-    #[must_use]
-    pub fn partition(shape: PartitionShape) -> Fault {
-        Fault::Partition { shape, clients: false, share: Ratio::ONE, only: None }
-    }
+        impl FaultKind {
+            /// The name and a one-line description of each fault, for listings.
+            pub const CATALOGUE: &[(&str, &str)] = &[$((stringify!($fault), $summary)),*];
 
-    /// Returns true if the fault happens at one instant and so takes no duration. A `Restart` can take time, but
-    /// only in a model with planned stops.
-    #[must_use]
-    pub fn is_momentary(&self) -> bool {
-        matches!(self, Fault::Restart | Fault::BitFlips(_) | Fault::Truncate(_) | Fault::Misdirect(_))
-    }
-
-    /// Returns true if the fault destroys durable data.
-    #[must_use]
-    pub fn destroys_data(&self) -> bool {
-        matches!(
-            self,
-            Fault::Crash(Crash::Wipe)
-                | Fault::BitFlips(_)
-                | Fault::Truncate(_)
-                | Fault::Misdirect(_)
-                | Fault::Stale(_)
-        )
-    }
-
-    /// Returns true if the fault affects network links, including those of clients.
-    #[must_use]
-    pub fn affects_links(&self) -> bool {
-        matches!(
-            self,
-            Fault::Partition { .. }
-                | Fault::Loss(_)
-                | Fault::Delay(_)
-                | Fault::Duplicate(_)
-                | Fault::Reorder { .. }
-                | Fault::Bandwidth(_)
-                | Fault::BurstLoss(_)
-                | Fault::Corrupt(_)
-                | Fault::Mtu(_)
-        )
-    }
-
-    /// Returns true if the fault can target clients.
-    #[must_use]
-    pub fn can_target_clients(&self) -> bool {
-        self.affects_links() || matches!(self, Fault::HotKey(_))
-    }
-
-    /// Returns the setting that makes the fault a no-op, such as "a share of 0", if any.
-    pub(crate) fn no_op_reason(&self) -> Option<&'static str> {
-        if let Some(share) = self.error_share() {
-            return (share.get() <= 0.0).then_some("a share of 0");
-        }
-        match self {
-            Fault::Slow { factor, extra: SimDuration::ZERO } | Fault::SlowDisk { factor }
-                if *factor <= 1.0 =>
-            {
-                Some("a factor of 1")
-            }
-            Fault::Loss(share)
-            | Fault::Duplicate(share)
-            | Fault::Corrupt(share)
-            | Fault::SyncFails(share)
-            | Fault::SyncLies(share)
-            | Fault::Reorder { share, .. }
-            | Fault::Partition { share, .. }
-            | Fault::Stale(share)
-            | Fault::HotKey(share)
-            | Fault::Unusual(share)
-            | Fault::Lie { share, .. }
-                if share.get() <= 0.0 =>
-            {
-                Some("a share of 0")
-            }
-            Fault::Delay(delay) if delay.mean() == Some(SimDuration::ZERO) => Some("a delay of 0"),
-            Fault::ClockForward(SimDuration::ZERO) | Fault::ClockBack(SimDuration::ZERO) => {
-                Some("a step of 0")
-            }
-            Fault::ClockDrift { ppm } if *ppm == 0.0 => Some("a drift of 0"),
-            _ => None,
-        }
-    }
-
-    /// Returns true if the fault needs at least one target to have any effect.
-    pub(crate) fn needs_targets(&self) -> bool {
-        let whole = [PartitionShape::Halves, PartitionShape::MajoritiesRing, PartitionShape::Minority];
-        !matches!(self, Fault::Partition { shape, .. } if whole.contains(shape) || matches!(shape, PartitionShape::Groups(_)))
-    }
-
-    /// The name and a one-line description of each fault, for listings.
-    pub const CATALOGUE: &'static [(&'static str, &'static str)] = &[
-        (
-            "Crash",
-            "the process stops, and boots again when the fault ends: LoseUnsynced, KeepAll, Torn writes, or Wipe the disk",
-        ),
-        ("Restart", "a planned stop: the process hands over if its model can, stops, and boots again"),
-        ("Pause", "the process is suspended; incoming messages wait"),
-        ("Slow", "all CPU work takes longer: factor, extra"),
-        (
-            "Partition",
-            "messages between groups are stopped: Isolate, Shatter, Halves, Minority, Bridge, MajoritiesRing, Outbound, Inbound, Groups, Clients",
-        ),
-        ("Loss", "links to and from the target lose a share of messages"),
-        ("Delay", "links to and from the target take longer"),
-        ("Duplicate", "links to and from the target deliver a share of messages twice"),
-        ("Reorder", "links to and from the target hold back a share of messages"),
-        ("Bandwidth", "links to and from the target have limited bandwidth"),
-        ("BurstLoss", "links to and from the target lose messages in bursts"),
-        ("Corrupt", "links to and from the target damage a share of messages, which are dropped"),
-        ("Mtu", "links to and from the target drop large messages"),
-        ("ClockForward", "the wall clock jumps forwards"),
-        ("ClockBack", "the wall clock jumps backwards"),
-        ("ClockDrift", "the clock runs fast or slow, by parts per million"),
-        ("SlowDisk", "syncs take a multiple of their time"),
-        ("SyncFails", "a share of syncs fails"),
-        ("SyncLies", "a share of syncs is reported as done, and the data is still in a volatile cache"),
-        ("BitFlips", "random bits flip on the disk; the next boot reads them"),
-        ("Truncate", "the end of the longest file is lost"),
-        ("Misdirect", "sectors of the disk are overwritten with other sectors"),
-        ("Stale", "disk sectors revert to their contents from when the fault began"),
-        ("HotKey", "a share of the clients' operations is of one kind and on one key"),
-        ("Unusual", "the target takes legal but rare code paths: small batches, early timeouts"),
-        ("Lie", "the target lies to other nodes: Replay old messages, Forge the sender, or Equivocate"),
-        ("Errors", "the target answers a share of requests with an error"),
-    ];
-
-    /// One row per fault: its name, the other testing tools that document such a fault, and our test that shows the
-    /// fault starting and ending.
-    pub const ORIGINS: &'static [(&'static str, &'static str, &'static str)] = &[
-        ("Crash", "Jepsen, VOPR, FoundationDB, Chaos Mesh, turmoil", "a_crash_loses_memory_and_ends"),
-        ("Restart", "Jepsen, VOPR, FoundationDB, moonpool", "a_dead_lifes_timers_do_not_fire_in_the_next"),
-        (
-            "Pause",
-            "Jepsen, VOPR, Antithesis, FoundationDB",
-            "a_pause_holds_everything_back_and_loses_nothing",
-        ),
-        ("Slow", "Antithesis, Chaos Mesh, stability-sim", "a_slow_node_is_late_even_where_work_is_free"),
-        (
-            "Partition",
-            "Jepsen, VOPR, FoundationDB, Antithesis, Chaos Mesh",
-            "an_isolated_node_hears_nobody_and_what_is_in_flight_is_lost",
-        ),
-        ("Loss", "Jepsen, Chaos Mesh, VOPR, Antithesis", "links_lose_delay_repeat_hold_back_and_narrow"),
-        (
-            "Delay",
-            "Jepsen, Chaos Mesh, Toxiproxy, FoundationDB",
-            "links_lose_delay_repeat_hold_back_and_narrow",
-        ),
-        ("Duplicate", "Jepsen, Chaos Mesh", "links_lose_delay_repeat_hold_back_and_narrow"),
-        ("Reorder", "Jepsen, Chaos Mesh", "links_lose_delay_repeat_hold_back_and_narrow"),
-        ("Bandwidth", "Jepsen, Chaos Mesh, Toxiproxy", "links_lose_delay_repeat_hold_back_and_narrow"),
-        ("BurstLoss", "Jepsen, Chaos Mesh", "links_lose_in_bursts_damage_and_turn_large_messages_away"),
-        (
-            "Corrupt",
-            "Jepsen, Chaos Mesh, moonpool",
-            "links_lose_in_bursts_damage_and_turn_large_messages_away",
-        ),
-        ("Mtu", "", "links_lose_in_bursts_damage_and_turn_large_messages_away"),
-        (
-            "ClockForward",
-            "Jepsen, Antithesis, Chaos Mesh",
-            "clocks_step_and_drift_and_timers_follow_the_clock",
-        ),
-        ("ClockBack", "Jepsen, Antithesis, Chaos Mesh", "clocks_step_and_drift_and_timers_follow_the_clock"),
-        ("ClockDrift", "Jepsen, VOPR", "clocks_step_and_drift_and_timers_follow_the_clock"),
-        (
-            "SlowDisk",
-            "FoundationDB, moonpool, Chaos Mesh",
-            "what_is_left_of_a_sync_proceeds_at_the_usual_speed",
-        ),
-        ("SyncFails", "moonpool", "a_sync_fails_while_the_fault_lasts_and_not_after"),
-        ("SyncLies", "moonpool", "a_sync_that_was_not_carried_out_loses_what_it_covered"),
-        ("BitFlips", "Jepsen, FoundationDB", "flipped_bits_show_at_the_next_boot"),
-        ("Truncate", "Jepsen", "the_end_of_a_file_is_lost"),
-        ("Misdirect", "VOPR, moonpool", "misdirected_writes_replace_other_sectors"),
-        ("Stale", "Jepsen", "sectors_return_to_what_they_held_when_the_fault_began"),
-        ("HotKey", "", "a_skewed_workload_asks_for_one_thing_while_the_fault_lasts"),
-        ("Unusual", "FoundationDB", "the_unusual_is_done_while_the_fault_lasts"),
-        ("Lie", "", "a_liar_repeats_itself_and_uses_other_names"),
-        ("Errors", "", "a_share_of_requests_ends_with_an_error_and_has_no_effect"),
-    ];
-
-    /// Validates the settings.
-    ///
-    /// # Errors
-    /// Returns the first invalid field and the reason.
-    pub fn validate(&self, names: &Names) -> Result<(), String> {
-        match self {
-            _ if self.error_share().is_some() => Ok(()),
-            Fault::Slow { factor, .. } | Fault::SlowDisk { factor }
-                if !(factor.is_finite() && *factor >= 1.0) =>
-            {
-                Err(format!("factor: a finite number, 1 or more, found {factor}"))
-            }
-            Fault::ClockDrift { ppm } if !(ppm.is_finite() && *ppm >= -1e6 && *ppm <= 1e9) => {
-                Err(format!("ppm: a number from -1000000 (frozen) to 1000000000, found {ppm}"))
-            }
-            Fault::Delay(distribution) => distribution.validate(),
-            Fault::Mtu(Bytes(0)) => Err("at least 1 byte".into()),
-            Fault::BitFlips(0) => Err("at least 1 bit".into()),
-            Fault::Misdirect(0) => Err("at least 1 sector".into()),
-            Fault::Truncate(Bytes(0)) => Err("at least 1 byte".into()),
-            Fault::Reorder { by, .. } if *by == SimDuration::ZERO => Err("by: a length above 0".into()),
-            Fault::Partition { shape: PartitionShape::Groups(groups), .. } => {
-                if groups.len() < 2 {
-                    return Err("Groups: a partition needs at least two".into());
+            #[must_use]
+            pub fn named(name: &str) -> FaultKind {
+                match name {
+                    $(stringify!($fault) => FaultKind::$fault,)*
+                    $(stringify!($intervention) => FaultKind::$intervention,)*
+                    other => FaultKind::Other(other.into()),
                 }
-                let mut named: Vec<&String> = Vec::new();
-                for name in groups.iter().flatten() {
-                    if names.peer(name).is_none() {
-                        return Err(unknown_name_error("node", name, &names.nodes));
-                    }
-                    if named.contains(&name) {
-                        return Err(format!("Groups: {name} is in two groups"));
-                    }
-                    named.push(name);
-                }
-                Ok(())
             }
-            _ => Ok(()),
+
+            /// Returns the name in files, records and charts.
+            #[must_use]
+            pub fn name(&self) -> &str {
+                match self {
+                    $(FaultKind::$fault => stringify!($fault),)*
+                    $(FaultKind::$intervention => stringify!($intervention),)*
+                    FaultKind::Other(name) => name,
+                }
+            }
+
+            #[must_use]
+            pub fn area(&self) -> FaultArea {
+                match self {
+                    $(FaultKind::$fault => FaultArea::$area,)*
+                    _ => FaultArea::Traffic,
+                }
+            }
         }
+
+        impl Fault {
+            #[must_use]
+            pub fn kind(&self) -> FaultKind {
+                match self {
+                    $(Fault::$fault { .. } => FaultKind::$fault,)*
+                }
+            }
+
+            /// Returns the name in files, records and charts.
+            #[must_use]
+            pub fn name(&self) -> &'static str {
+                match self {
+                    $(Fault::$fault { .. } => stringify!($fault),)*
+                }
+            }
+        }
+    };
+}
+
+// A new fault goes last, because the released catalogue is the start of this list.
+fault_kinds! {
+    Crash: Process, "the process stops, and boots again when the fault ends: LoseUnsynced, KeepAll, Torn writes, or Wipe the disk";
+    Restart: Process, "a planned stop: the process hands over if its model can, stops, and boots again";
+    Pause: Process, "the process is suspended; incoming messages wait";
+    Slow: Process, "all CPU work takes longer: factor, extra";
+    Partition: Traffic, "messages between groups are stopped: Isolate, Shatter, Halves, Minority, Bridge, MajoritiesRing, Outbound, Inbound, Groups, Clients";
+    Loss: Traffic, "links to and from the target lose a share of messages";
+    Delay: Traffic, "links to and from the target take longer";
+    Duplicate: Traffic, "links to and from the target deliver a share of messages twice";
+    Reorder: Traffic, "links to and from the target hold back a share of messages";
+    Bandwidth: Traffic, "links to and from the target have limited bandwidth";
+    BurstLoss: Traffic, "links to and from the target lose messages in bursts";
+    Corrupt: Traffic, "links to and from the target damage a share of messages, which are dropped";
+    Mtu: Traffic, "links to and from the target drop large messages";
+    ClockForward: Machine, "the wall clock jumps forwards";
+    ClockBack: Machine, "the wall clock jumps backwards";
+    ClockDrift: Machine, "the clock runs fast or slow, by parts per million";
+    SlowDisk: Machine, "syncs take a multiple of their time";
+    SyncFails: Machine, "a share of syncs fails";
+    SyncLies: Machine, "a share of syncs is reported as done, and the data is still in a volatile cache";
+    BitFlips: Machine, "random bits flip on the disk; the next boot reads them";
+    Truncate: Machine, "the end of the longest file is lost";
+    Misdirect: Machine, "sectors of the disk are overwritten with other sectors";
+    Stale: Machine, "disk sectors revert to their contents from when the fault began";
+    HotKey: Traffic, "a share of the clients' operations is of one kind and on one key";
+    Unusual: Traffic, "the target takes legal but rare code paths: small batches, early timeouts";
+    Lie: Traffic, "the target lies to other nodes: Replay old messages, Forge the sender, or Equivocate";
+    Errors: Process, "the target answers a share of requests with an error";
+    @interventions Drop, Deliver, Timeout, Reseed
+}
+
+impl fmt::Display for FaultKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(self.name())
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::env::network::partition::PeerSet;
 use crate::env::random::Rng;
-use crate::faults::kind::PartitionShape;
+use crate::faults::PartitionShape;
 use crate::faults::target::Names;
 use crate::types::peer::Peer;
 
@@ -139,7 +139,7 @@ mod tests {
     use super::PartitionPlan;
     use crate::env::network::partition::PeerSet;
     use crate::env::random::Rng;
-    use crate::faults::kind::PartitionShape;
+    use crate::faults::PartitionShape;
     use crate::faults::target::Names;
     use crate::types::peer::Peer;
 

@@ -7,8 +7,7 @@ use crate::types::peer::Peer;
 use crate::types::time::SimDuration;
 use crate::types::units::Ratio;
 
-/// A fault to inject: when, where and for how long. Pass a list of them to
-/// [`World::with_faults`](crate::World::with_faults).
+/// A fault to inject: when, where and for how long.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct FaultSpec {

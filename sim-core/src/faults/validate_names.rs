@@ -1,10 +1,10 @@
 //! Validation of the roles, marks and message kinds that a fault plan names. Without it, a misspelled name would
 //! silently target no node or never trigger.
 
-use crate::engine::ConfigError;
 use crate::faults::{Fault, FaultSpec, Target, TriggerCondition};
-use crate::nodes::Vocabulary;
 use crate::policy::failures::FailureKind;
+use crate::types::config_error::ConfigError;
+use crate::types::vocabulary::Vocabulary;
 
 /// The error for a role, mark or message kind that the model does not define.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,7 +36,7 @@ impl Vocabulary {
     ///
     /// # Errors
     /// Returns the first name that the model does not define.
-    pub fn check_fault_specs(&self, lines: &[FaultSpec]) -> Result<(), UndefinedName> {
+    pub fn check_plan(&self, lines: &[FaultSpec]) -> Result<(), UndefinedName> {
         lines.iter().enumerate().try_for_each(|(i, line)| self.check_line(&format!("faults[{i}]"), line))
     }
 

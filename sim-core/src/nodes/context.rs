@@ -1,4 +1,4 @@
-//! `Context`, through which a node's handlers use the clock, disk and network, and the effects that they emit.
+//! `Context`, through which a node's handlers use the clock, disk and network.
 
 use std::hint::cold_path;
 use std::rc::Rc;
@@ -11,99 +11,12 @@ use crate::env::in_progress::{InProgress, LATEST_TIME};
 use crate::env::random::Rng;
 use crate::env::usage::{self, Activity, ActivityCounters};
 use crate::faults::Crash;
+use crate::nodes::effect::{Effect, Status};
 use crate::nodes::request::{Reply, RequestId};
 use crate::records::TraceSpan;
+use crate::records::audit::Fact;
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
-
-/// The reason of the `Halt` effect that [`Context::exit`] emits.
-pub(crate) const EXIT: &str = "process exited";
-
-/// A node's current role and epoch in its protocol. The run record logs every change.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Status {
-    /// Role name, such as `leader`, `follower` or `primary`. Fault targets and triggers can refer to it.
-    pub role: &'static str,
-    /// The term, view, ballot or epoch. 0 if the protocol has none.
-    pub epoch: u64,
-}
-
-/// A side effect that a handler emits and the engine then executes.
-#[derive(Clone, Debug)]
-pub enum Effect<M, T> {
-    /// Send a message to a node, possibly the sender itself.
-    Send {
-        /// Destination node.
-        to: Peer,
-        /// The message to send.
-        message: M,
-    },
-    /// Send a reply to a client.
-    Reply {
-        /// The request attempt being replied to.
-        id: RequestId,
-        /// The reply to send.
-        reply: Reply,
-    },
-    /// Set a timer on the node's local clock.
-    Arm {
-        /// The timer to set.
-        timer: T,
-        /// Delay until the timer fires.
-        after: SimDuration,
-    },
-    /// Cancel a timer.
-    Disarm {
-        /// The timer to cancel.
-        timer: T,
-    },
-    /// Make all earlier writes durable (fsync).
-    Sync(SyncId),
-    /// Record a named event for counters and fault triggers.
-    Mark(&'static str),
-    /// Set the node's role and epoch.
-    Status(Status),
-    /// Record a sample of a named metric.
-    Measure(&'static str, i64),
-    /// Record a span of a request's trace.
-    Span(Box<TraceSpan>),
-    /// Stop the node with a reason, as a failed assertion or a full disk would.
-    Halt(&'static str),
-}
-
-impl<M, T> Effect<M, T> {
-    /// Returns true if this is the effect of [`Context::exit`].
-    #[must_use]
-    pub fn is_exit(&self) -> bool {
-        matches!(self, Effect::Halt(EXIT))
-    }
-
-    /// Returns the line of [`Context::log`] that this effect carries.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn log_line(&self) -> Option<&str> {
-        match self {
-            Effect::Span(span) if span.is_log_line() => Some(&span.name),
-            _ => None,
-        }
-    }
-
-    /// Converts the effect to other message and timer types.
-    pub fn map<M2, T2>(self, message: impl FnOnce(M) -> M2, timer: impl FnOnce(T) -> T2) -> Effect<M2, T2> {
-        match self {
-            Effect::Send { to, message: inner } => Effect::Send { to, message: message(inner) },
-            Effect::Reply { id, reply } => Effect::Reply { id, reply },
-            Effect::Arm { timer: inner, after } => Effect::Arm { timer: timer(inner), after },
-            Effect::Disarm { timer: inner } => Effect::Disarm { timer: timer(inner) },
-            Effect::Sync(sync) => Effect::Sync(sync),
-            Effect::Mark(name) => Effect::Mark(name),
-            Effect::Status(status) => Effect::Status(status),
-            Effect::Measure(name, value) => Effect::Measure(name, value),
-            Effect::Span(span) => Effect::Span(span),
-            Effect::Halt(reason) => Effect::Halt(reason),
-        }
-    }
-}
 
 /// A handler's interface to the simulation: its node's clock, disk and random stream, and a buffer for its effects.
 pub struct Context<'a, M, T> {
@@ -159,8 +72,9 @@ impl<M, T> Context<'_, M, T> {
         self.effects.push(effect());
     }
     /// Runs a handler of an inner node that this node embeds, with `me` as the inner node's identity. The handler's
-    /// effects are collected in `effects`; forward them to the engine with [`Context::pass`].
-    pub fn host<M2, T2, R>(
+    /// effects are collected in `effects`; forward them to the engine with [`Context::emit`].
+    #[doc(hidden)]
+    pub fn run_inner<M2, T2, R>(
         &mut self,
         me: Peer,
         effects: &mut Vec<Effect<M2, T2>>,
@@ -177,10 +91,10 @@ impl<M, T> Context<'_, M, T> {
             effects,
         })
     }
-    /// Like [`Context::host`], for an inner node that starts and ends apart from this node. It has its own incarnation
+    /// Like [`Context::run_inner`], for an inner node that starts and ends apart from this node. It has its own incarnation
     /// number `life`, and no disk.
     #[doc(hidden)]
-    pub fn host_process<M2, T2, R>(
+    pub fn run_inner_process<M2, T2, R>(
         &mut self,
         (me, life): (Peer, u32),
         effects: &mut Vec<Effect<M2, T2>>,
@@ -191,8 +105,9 @@ impl<M, T> Context<'_, M, T> {
         handler(&mut Context { me, life, now, may_repeat: false, conditions, rng, disk, effects })
     }
     /// Emits an embedded node's effect, already converted to this node's types.
+    #[doc(hidden)]
     #[inline]
-    pub fn pass(&mut self, effect: Effect<M, T>) {
+    pub fn emit(&mut self, effect: Effect<M, T>) {
         self.push_effect(|| effect);
     }
     /// Returns this node's identity.
@@ -273,6 +188,12 @@ impl<M, T> Context<'_, M, T> {
     #[inline]
     pub fn reply(&mut self, id: RequestId, reply: Reply) {
         self.push_effect(|| Effect::Reply { id, reply });
+    }
+    /// Replies `Failed(Unreachable)` for a request that this node passed on over a connection that was then reset. The
+    /// client sees the kind `Reset` instead of `Refused`.
+    #[doc(hidden)]
+    pub fn reply_reset(&mut self, id: RequestId) {
+        self.push_effect(|| Effect::ReplyReset(id));
     }
     /// Sets a timer to fire after `after` on the node's monotonic clock. Replaces an equal timer that is pending.
     #[inline]
@@ -396,7 +317,12 @@ impl<M, T> Context<'_, M, T> {
     /// fingerprint.
     #[doc(hidden)]
     pub fn log(&mut self, line: String) {
-        self.span(TraceSpan::log_line(line));
+        self.push_effect(|| Effect::Log(line));
+    }
+    /// Adds a fact to the run's audit trail.
+    #[doc(hidden)]
+    pub fn audit(&mut self, fact: Fact) {
+        self.push_effect(|| Effect::Audit(fact));
     }
     /// Returns how long `work` takes under the current CPU slowdown faults. Nodes that schedule their own work call
     /// this so that slowdowns affect them.
@@ -458,7 +384,7 @@ impl<M, T> Context<'_, M, T> {
     /// Call it to complete a planned stop ([`Node::on_stop`](crate::nodes::Node::on_stop)). At other times, the node
     /// stays down as after [`Context::halt`].
     pub fn exit(&mut self) {
-        self.halt(EXIT);
+        self.push_effect(|| Effect::Exit);
     }
 }
 

@@ -4,9 +4,10 @@
 //! draw random numbers and emit effects. The first boot and every restart call `Node::boot`, which sees only the
 //! configuration and the synced disk contents. There are no threads or futures; to wait, a node sets a timer.
 
+mod connections;
+pub(crate) mod consistency_level;
 pub(crate) mod context;
-pub(crate) mod dispatch;
-pub(crate) mod erased;
+mod effect;
 pub(crate) mod node_enum;
 pub(crate) mod payload;
 mod request;
@@ -15,12 +16,13 @@ pub(crate) mod test_harness;
 use std::fmt::Debug;
 use std::hash::Hash;
 
-pub use crate::compat::signal::Signal;
 use crate::env::disk::{SyncId, SyncResult};
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
-pub use context::{Context, Effect, ScheduledWork, Status};
-use dispatch::EngineNode;
+use crate::types::vocabulary::Vocabulary;
+pub use connections::Connections;
+pub use context::{Context, ScheduledWork};
+pub use effect::{Effect, Status};
 use payload::PayloadItem;
 pub use request::{Reply, Request, RequestId, Token};
 
@@ -107,7 +109,7 @@ pub trait Node: Sized {
 
     /// True if messages travel over connections, like calls between services. Duplicates made by the network are then
     /// dropped before delivery. Client requests and replies always use connections.
-    const CONNECTED: bool = false;
+    const CONNECTED: bool = Self::TRANSPORT.drops_duplicates;
 
     /// True if a session keeps one [`Token`] for all keys, because the token orders all of its operations. By default,
     /// a session keeps a token for each key.
@@ -130,13 +132,17 @@ pub trait Node: Sized {
 
     /// True if nodes keep connections to each other. When a process is killed, halts or has stopped, every other node
     /// that is up gets [`Node::on_disconnect`]. A pause and a power loss close no connection.
-    const CONNECTIONS: bool = false;
+    const CONNECTIONS: bool = Self::TRANSPORT.reports_resets;
 
-    /// Replaces [`Node::CONNECTIONS`] in a node that embeds other protocols, which its configuration selects.
+    /// The connections between the nodes. Squall's own models declare this value, in place of the two constants.
     #[doc(hidden)]
-    fn has_connections(config: &Self::Config) -> bool {
+    const TRANSPORT: Connections = Connections::NONE;
+
+    /// Returns the connections of a run. Only a node that embeds the protocols which its configuration selects overrides it.
+    #[doc(hidden)]
+    fn connections(config: &Self::Config) -> Connections {
         let _ = config;
-        Self::CONNECTIONS
+        Connections { drops_duplicates: Self::CONNECTED, reports_resets: Self::CONNECTIONS }
     }
 
     /// Returns true if the nodes need [`Node::on_silence`].
@@ -219,44 +225,4 @@ pub trait Node: Sized {
     fn carries(message: &Self::Message, emit: &mut dyn FnMut(PayloadItem<'_>)) {
         let _ = (message, emit);
     }
-}
-
-/// The entry of [`Node::MESSAGE_KINDS`] that stands for any name.
-pub const ANY_KIND: &str = "*";
-
-/// The names that a protocol uses for its roles, marks and message kinds.
-#[derive(Clone, Copy, Debug)]
-pub struct Vocabulary {
-    /// The roles that nodes can report.
-    pub roles: &'static [&'static str],
-    /// The marks that nodes can record, including the reasons for halting.
-    pub marks: &'static [&'static str],
-    /// The kinds of messages that nodes can send.
-    pub messages: &'static [&'static str],
-}
-
-/// An input to a node, which the engine dispatches to the matching handler.
-#[derive(Debug)]
-pub enum NodeInput<N: EngineNode> {
-    Boot,
-    /// A message from a node arrives.
-    Message {
-        /// The sender.
-        from: Peer,
-        /// The message's content.
-        message: N::Message,
-    },
-    /// A timer fires.
-    Timer(N::Timer),
-    /// A client request arrives.
-    Request(Request),
-    /// A disk sync completes.
-    Synced(SyncId, SyncResult),
-    /// A CPU slowdown has ended.
-    Faster,
-    /// A CPU slowdown has begun, or the node resumes after a pause. Also stands for a [`NodeInput::signal`].
-    Slower {
-        /// Length of the pause. Zero for a slowdown.
-        stood: SimDuration,
-    },
 }

@@ -2,7 +2,7 @@
 //!
 //! The functions in this module are helpers for the macro.
 
-use crate::nodes::Vocabulary;
+use crate::types::vocabulary::Vocabulary;
 
 /// Combines several node types into one enum that implements `Node`, so a load balancer, services and a database can
 /// share one run. The node types must have the same `Message` and `Timer`. Each keeps its own `Config`, and the macro's

@@ -3,7 +3,7 @@
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use crate::clients::consistency_level::ConsistencyLevel;
+use crate::nodes::consistency_level::ConsistencyLevel;
 use crate::records::history::{Answer, Reason};
 use crate::types::peer::Peer;
 use crate::types::time::Time;

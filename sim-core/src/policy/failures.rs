@@ -2,9 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Guard, Layer, Outcome};
-use crate::clients::ClientConfig;
-use crate::clients::load::Load;
+use super::{Layer, Outcome};
 use crate::types::describe::Describe;
 use crate::types::units::Ratio;
 
@@ -91,6 +89,7 @@ impl FailureKind {
     #[must_use]
     pub fn of(outcome: Outcome) -> Option<FailureKind> {
         match outcome {
+            Outcome::Reset => Some(FailureKind::Reset),
             Outcome::Refused | Outcome::NoInstance => Some(FailureKind::Refused),
             Outcome::Timeout => Some(FailureKind::Timeout),
             Outcome::Rejected | Outcome::ShortCircuit | Outcome::Limited => Some(FailureKind::Overloaded),
@@ -160,31 +159,6 @@ impl FailureRules {
         Some(lists(self.eject_on.as_ref()?, kind))
     }
 
-    /// Checks that each rule can have an effect on a client group.
-    ///
-    /// # Errors
-    /// Returns the first invalid field and the reason.
-    pub fn validate_for_clients(&self, group: &ClientConfig) -> Result<(), (&'static str, &'static str)> {
-        if self.eject_on.is_some() {
-            return Err((
-                "eject_on",
-                "clients eject no nodes; set it on a call between services, or remove it",
-            ));
-        }
-        if self.concurrent_retries.is_some() && matches!(group.load, Load::Closed { .. }) {
-            let reason =
-                "a client in a closed loop has one operation at a time; use an open loop, or remove it";
-            return Err(("concurrent_retries", reason));
-        }
-        let mut policies = Policies::of(&group.policies);
-        policies.retries |= group.retry.attempts > 1;
-        for guard in &group.retry.guards {
-            policies.hedges |= matches!(guard, Guard::Hedge(_));
-            policies.breaks |= matches!(guard, Guard::Breaker(_));
-        }
-        self.validate(policies)
-    }
-
     /// Checks that each rule can have an effect on a call through `layers`. `breaks` and `ejects` say whether the call's
     /// balancer has breakers and ejects instances.
     ///
@@ -214,7 +188,7 @@ impl FailureRules {
         self.validate(policies)
     }
 
-    fn validate(&self, policies: Policies) -> Result<(), (&'static str, &'static str)> {
+    pub(crate) fn validate(&self, policies: Policies) -> Result<(), (&'static str, &'static str)> {
         const NO_RETRIES: &str = "has no effect without retries; set `attempts` to 2 or more, or remove it";
         match self.concurrent_retries {
             _ if self.retry_on.is_some() && !policies.retries => Err(("retry_on", NO_RETRIES)),
@@ -237,14 +211,14 @@ fn lists(kinds: &[FailureKind], kind: Option<FailureKind>) -> bool {
 
 /// The policies of a caller on which rules can act.
 #[derive(Clone, Copy)]
-struct Policies {
-    retries: bool,
-    hedges: bool,
-    breaks: bool,
+pub(crate) struct Policies {
+    pub(crate) retries: bool,
+    pub(crate) hedges: bool,
+    pub(crate) breaks: bool,
 }
 
 impl Policies {
-    fn of(layers: &[Layer]) -> Policies {
+    pub(crate) fn of(layers: &[Layer]) -> Policies {
         Policies {
             retries: layers.iter().any(|layer| matches!(layer, Layer::Retry(retry) if retry.attempts > 1)),
             hedges: layers.iter().any(|layer| matches!(layer, Layer::Hedge(_))),

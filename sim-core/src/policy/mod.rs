@@ -5,6 +5,7 @@
 //! client that is configured with `retry` instead of a list of layers adds policies as [`Guard`]s. Policies do not wait
 //! or set timers; their caller does. Server-side policies are in the `models` crate.
 
+pub(crate) mod backoff;
 pub(crate) mod breaker;
 pub(crate) mod bucket;
 pub(crate) mod budget;

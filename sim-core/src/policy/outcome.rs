@@ -2,6 +2,7 @@
 
 /// Outcome of a call, or of one attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
 pub enum Outcome {
     /// The callee completed the call.
     Ok,
@@ -25,11 +26,13 @@ pub enum Outcome {
     NoInstance,
     /// Cancelled before completion, because the caller gave up or the other tied request started first.
     TakenBack,
+    /// The connection was reset, so the call may have taken effect. Only a reply has this outcome.
+    Reset,
 }
 
 impl Outcome {
     /// All outcomes, in discriminant order.
-    pub const ALL: [Outcome; 11] = [
+    pub const ALL: [Outcome; 12] = [
         Outcome::Ok,
         Outcome::Degraded,
         Outcome::Failed,
@@ -41,6 +44,7 @@ impl Outcome {
         Outcome::Limited,
         Outcome::NoInstance,
         Outcome::TakenBack,
+        Outcome::Reset,
     ];
 
     /// Returns true if the caller received a usable reply.
@@ -82,6 +86,7 @@ impl Outcome {
             Outcome::Limited => "limited",
             Outcome::NoInstance => "no instance",
             Outcome::TakenBack => "taken back",
+            Outcome::Reset => "reset",
         }
     }
 }

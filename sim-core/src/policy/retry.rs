@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::clients::retry::Backoff;
+use crate::policy::backoff::Backoff;
 use crate::policy::budget::BudgetConfig;
 use crate::types::describe::Describe;
 use crate::types::time::SimDuration;

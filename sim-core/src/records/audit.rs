@@ -1,16 +1,15 @@
 //! The audit trail of a run: what a model did on behalf of each operation, for systems whose replies do not show it.
 //!
 //! A model states its obligations in a [`Contract`] and records [`Fact`]s as it runs. Checkers compare the two. Facts
-//! are stored in a reserved entry of [`Record::measures`], three values each, so they do not change a fingerprint.
+//! do not change a fingerprint.
 
-use crate::nodes::Context;
-use crate::records::{Measure, Record};
+use crate::records::Record;
 use crate::types::peer::Peer;
 use crate::types::time::Time;
 
 /// Identifies the effect, store or topic that a fact concerns: a hash of its name.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Subject(u64);
+pub struct Subject(pub(super) u64);
 
 /// One event in the handling of a request, or one finding in the final state of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,7 +45,7 @@ macro_rules! fact_kinds {
         pub enum FactKind { $($(#[$doc])* $kind),+ }
 
         /// All kinds, by their stored numbers.
-        const KINDS: &[FactKind] = &[$(FactKind::$kind),+];
+        pub(super) const KINDS: &[FactKind] = &[$(FactKind::$kind),+];
     };
 }
 
@@ -167,40 +166,11 @@ impl Fact {
     pub fn new(kind: FactKind, subject: Subject, request: u64, detail: u64) -> Fact {
         Fact { kind, subject, request, detail }
     }
-
-    /// Records the fact from a node's handler.
-    pub fn record<M, T>(self, ctx: &mut Context<'_, M, T>) {
-        self.encode().into_iter().for_each(|value| ctx.measure(Record::AUDIT_KEY, value));
-    }
-
-    fn encode(self) -> [i64; 3] {
-        [self.subject.0 << 8 | self.kind as u64, self.request, self.detail].map(u64::cast_signed)
-    }
 }
 
 impl Record {
-    /// Reserved key of [`Record::measures`]; read it with [`Record::audit_trail`].
-    #[doc(hidden)]
-    pub const AUDIT_KEY: &'static str = "audit_trail";
-
-    /// Returns the facts of the run in the order in which they occurred. Empty unless a check needed them.
-    #[doc(hidden)]
-    pub fn audit_trail(&self) -> impl Iterator<Item = RecordedFact> {
-        let values = self.measures.get(Record::AUDIT_KEY).map_or(&[][..], Vec::as_slice);
-        values.chunks_exact(3).filter_map(|values| {
-            let [head, request, detail] = [0, 1, 2].map(|index| values[index].value.cast_unsigned());
-            let fact = Fact::new(*KINDS.get(usize::from(head as u8))?, Subject(head >> 8), request, detail);
-            Some(RecordedFact { fact, at: values[0].at, node: values[0].node })
-        })
-    }
-
     /// Appends a fact to the audit trail.
-    #[doc(hidden)]
     pub fn add_fact(&mut self, fact: Fact, at: Time, node: Peer) {
-        let values = fact.encode().map(|value| Measure { at, node, value });
-        match self.measures.get_mut(Record::AUDIT_KEY) {
-            Some(trail) => trail.extend(values),
-            None => _ = self.measures.insert(Record::AUDIT_KEY.to_string(), values.to_vec()),
-        }
+        self.audit_trail.push(RecordedFact { fact, at, node });
     }
 }

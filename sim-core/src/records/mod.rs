@@ -2,24 +2,31 @@
 
 pub(crate) mod audit;
 pub(crate) mod debug_format;
-mod facts;
-pub(crate) mod fingerprint;
+pub(crate) mod groups;
 pub(crate) mod history;
-pub(crate) mod recording;
+mod injection;
+pub(crate) mod involved;
+mod limit;
+pub(crate) mod stored;
 pub(crate) mod terminology;
-pub(crate) mod trace;
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
+use crate::env::fingerprint::Fingerprint;
+use crate::env::network::counts::NetworkCounts;
 use crate::types::peer::Peer;
 use crate::types::time::Time;
 use crate::types::value::{Key, Value};
-use fingerprint::Fingerprint;
+use audit::RecordedFact;
 use history::History;
+pub use injection::Injection;
+pub use limit::Limit;
+use terminology::{EpochName, MethodNames, RoleClass};
 
 /// Everything that was recorded about one finished run.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
 pub struct Record {
     /// The scenario's name. Empty for a run configured in code.
     pub scenario: String,
@@ -36,7 +43,6 @@ pub struct Record {
     /// Time at which all faults were healed and the recovery period began.
     pub healed: Option<Time>,
     /// Number of nodes.
-    #[serde(default)]
     pub node_count: u32,
     /// The nodes, by index. Empty for clusters of more than 100,000 nodes, which have no names.
     pub nodes: Vec<NodeInfo>,
@@ -53,21 +59,50 @@ pub struct Record {
     /// All injected faults, in order.
     pub faults: Vec<Injection>,
     /// For each network partition, the groups into which it split the nodes.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub parted: Vec<PartitionGroups>,
     /// Message counts by delivery outcome.
     pub network: NetworkCounts,
-    /// The metric samples that nodes recorded, by metric name. A few reserved names hold the data behind
-    /// [`Record::cost`] and [`Record::group_of`].
+    /// The metric samples that nodes recorded, by metric name.
     pub measures: IndexMap<String, Vec<Measure>>,
     /// The intervals in which all replicas of an object agreed. Empty unless the run sampled its replicas.
-    #[serde(default)]
     pub agreed: Vec<ConvergedInterval>,
     /// Spans of request traces, in the order in which they ended.
-    #[serde(default)]
     pub spans: Vec<TraceSpan>,
     /// The violation that stopped the run early, if any.
     pub violation: Option<Violation>,
+    /// The cause of `violation`, unless that is a property of the model.
+    pub abort: Option<Abort>,
+    /// The first deadlock among the nodes, if any.
+    pub deadlock: Option<DeadlockReport>,
+    /// The cost of the run in the currency of the scenario's prices. `None` if the scenario has no prices.
+    pub cost: Option<f64>,
+    /// The facts that the nodes recorded, in order. Empty unless a check needed them.
+    pub audit_trail: Vec<RecordedFact>,
+    /// The names of the methods that clients invoke by number.
+    pub methods: MethodNames,
+    /// The roles whose declared class is not that of their name.
+    pub(crate) role_classes: Vec<(String, RoleClass)>,
+    /// The protocol's name for its epochs, if its roles suggest another.
+    pub(crate) epoch_name: Option<EpochName>,
+    /// The first node of each group, with the length of the group's name. `None` unless the engine wrote the record.
+    pub(crate) group_starts: Option<Vec<(Peer, usize)>>,
+    /// See [`Node::managed_nodes`](crate::Node::managed_nodes).
+    pub(crate) managed_nodes: u32,
+}
+
+/// An early end of a run that says nothing about the model's properties.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Abort {
+    Limit(Limit),
+    /// A panic, with its file and line.
+    Panic(String),
+}
+
+/// The explanation of a deadlock.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DeadlockReport {
+    pub headline: String,
+    pub story: Vec<String>,
 }
 
 /// A node's name and zone.
@@ -117,23 +152,6 @@ pub enum ProcessEvent {
     Resumed,
 }
 
-/// One injection of a fault.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Injection {
-    /// Time at which the fault began.
-    pub at: Time,
-    /// Time at which the fault ended. `None` if it lasted until the end of the run or has no duration.
-    pub until: Option<Time>,
-    /// The fault's name, such as `Crash` or `Partition`.
-    pub fault: String,
-    /// The affected nodes and clients.
-    pub targets: Vec<Peer>,
-    /// Human-readable details, such as `n0 n1 | n2 n3 n4` for a partition.
-    pub detail: String,
-    /// Index of the entry in the fault plan (the configured list of faults) that caused this injection.
-    pub line: usize,
-}
-
 /// The groups into which a partition split the nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PartitionGroups {
@@ -143,27 +161,34 @@ pub struct PartitionGroups {
     pub groups: Vec<Vec<Peer>>,
 }
 
-/// Start of the suffix in `Injection::detail` that marks a fault without effect.
-const NO_EFFECT: &str = "(no effect: ";
-
-impl Injection {
-    /// Returns the reason if the fault had no effect, such as a factor of 1 or all nodes on one side of a partition.
-    #[must_use]
-    pub fn no_effect(&self) -> Option<&str> {
-        let (_, reason) = self.detail.split_once(NO_EFFECT)?;
-        reason.strip_suffix(')')
-    }
-
-    /// Appends to `detail` that the fault had no effect, and why.
-    pub(crate) fn mark_no_effect(&mut self, reason: &str) {
-        self.detail = format!("{} {NO_EFFECT}{reason})", self.detail.trim_end_matches([' ', '|']));
-    }
-}
-
 impl Record {
+    /// Returns the number of nodes without the managed ones.
+    #[must_use]
+    pub fn own_nodes(&self) -> u32 {
+        self.node_count.saturating_sub(self.managed_nodes)
+    }
+
+    /// Stores the cost of the run, rounded to a billionth.
+    pub fn set_cost(&mut self, cost: f64) {
+        self.cost = Some(stored::billionths(cost) as f64 / 1e9);
+    }
+
+    /// Returns the limit that ended the run, if any.
+    #[must_use]
+    pub fn limit(&self) -> Option<Limit> {
+        if let Some(Abort::Limit(limit)) = self.abort { Some(limit) } else { None }
+    }
+
+    /// Notes that the run ended early. The result is also the record's violation.
+    pub fn set_abort(&mut self, abort: Abort, at: Time, node: Peer, detail: String) -> Violation {
+        let violation = Violation { at, node, property: stored::property_of(&abort), detail };
+        (self.abort, self.violation) = (Some(abort), Some(violation.clone()));
+        violation
+    }
+
     /// Iterates over the faults that had an effect.
     pub fn effective_faults(&self) -> impl Iterator<Item = &Injection> {
-        self.faults.iter().filter(|fault| fault.no_effect().is_none())
+        self.faults.iter().filter(|fault| fault.no_effect.is_none())
     }
 
     /// Returns the name of a node or a client.
@@ -172,31 +197,6 @@ impl Record {
         let known = if peer.is_client() { None } else { self.nodes.get(peer.index()) };
         known.map_or_else(|| peer.to_string(), |node| node.name.clone())
     }
-}
-
-/// Counts of messages by delivery outcome, including client requests and replies.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NetworkCounts {
-    /// Messages sent.
-    pub sent: u64,
-    /// Messages delivered to a running node or a client.
-    pub delivered: u64,
-    /// Total bytes sent.
-    pub bytes: u64,
-    /// Messages lost on a link.
-    pub lost: u64,
-    /// Messages delivered a second time.
-    pub duplicated: u64,
-    /// Messages blocked by a partition.
-    pub blocked: u64,
-    /// Messages dropped because a link's queue was full or they exceeded its MTU.
-    pub overflowed: u64,
-    /// Messages dropped because a checksum detected corruption.
-    pub corrupted: u64,
-    /// Messages that arrived at a node that was down.
-    pub to_dead: u64,
-    /// Messages rejected because a node's inbox was full.
-    pub inbox_full: u64,
 }
 
 /// One sample of a metric that a node recorded.
@@ -243,19 +243,6 @@ pub struct TraceSpan {
     pub end: Time,
     /// True if the work succeeded.
     pub ok: bool,
-}
-
-impl TraceSpan {
-    /// Wraps a line of a node's log. Other crates match on all effects, so a log line has no effect of its own. It is a
-    /// span that belongs to no node.
-    pub(crate) fn log_line(name: String) -> TraceSpan {
-        let (begin, end) = (Time::ZERO, Time::ZERO);
-        TraceSpan { trace: 0, span: 0, parent: 0, node: Peer::ENGINE, name, begin, end, ok: true }
-    }
-
-    pub(crate) fn is_log_line(&self) -> bool {
-        self.node == Peer::ENGINE
-    }
 }
 
 /// A violation of one of the model's properties.

@@ -89,12 +89,6 @@ impl Description {
         Description { name, text, is_enum, members: Cow::Borrowed(members) }
     }
 
-    /// The name that serde has for the type, if it is not `name`.
-    #[must_use]
-    pub fn alias(&self) -> Option<&'static str> {
-        aliases_in(self.text).next()
-    }
-
     /// Returns true if `self` and `other` describe the same type. Names alone are ambiguous: several models have a type
     /// `Reads`.
     #[must_use]
@@ -113,11 +107,6 @@ impl Member {
         members.iter().find(|member| member.name == name).or_else(by_alias).copied()
     }
 
-    /// Returns the other names that scenario files may use for this member.
-    pub fn aliases(&self) -> impl Iterator<Item = &'static str> + use<> {
-        aliases_in(self.text)
-    }
-
     /// Returns true if `name` is the member's standard name or one of its aliases.
     #[must_use]
     pub fn is_named(&self, name: &str) -> bool {
@@ -129,19 +118,6 @@ impl Member {
     pub fn is_optional(&self) -> bool {
         self.has_default || matches!(self.shape, Shape::Optional(_))
     }
-
-    /// Returns true if `#[describe(size)]` marks the member as an amount of a resource, such as nodes or cores.
-    #[must_use]
-    pub fn is_size(&self) -> bool {
-        self.text.ends_with("Counts as a size in comparisons.")
-    }
-}
-
-/// Parses the aliases that the derive macro appends to a doc comment. Aliases are kept there because a new field would
-/// break other crates, which build [`Member`] and [`Description`] with struct literals.
-fn aliases_in(text: &'static str) -> impl Iterator<Item = &'static str> {
-    let list = text.rsplit_once("Also accepted: `").and_then(|(_, rest)| rest.split_once("`."));
-    list.into_iter().flat_map(|(list, _)| list.split("`, `"))
 }
 
 impl Shape {

@@ -1,9 +1,12 @@
 //! Basic types: time, units, addresses, operations and their values, and descriptions of settings.
 
+pub(crate) mod config_error;
 pub mod describe;
+mod describe_notes;
 pub(crate) mod number;
 pub(crate) mod peer;
 mod quantity;
 pub(crate) mod time;
 pub(crate) mod units;
 pub(crate) mod value;
+pub(crate) mod vocabulary;

@@ -9,7 +9,7 @@ use sim_core::__private::{
     Backoff, ClientConfig, KeyDistribution, OperationKind, Record, Values, WorldConfig,
 };
 use sim_core::{
-    Context, Distribution, LinkConfig, Load, Node, Peer, Rate, Reply, Request, Routing, SimDuration, SyncId,
+    Context, Distribution, LinkConfig, Load, Node, Peer, Rate, Reply, Request, SimDuration, SyncId,
     SyncResult, Time, Value, WorkloadConfig, World,
 };
 
@@ -124,24 +124,19 @@ pub fn config(nodes: u32, beat: SimDuration) -> WorldConfig<Config> {
 }
 
 pub fn clients(count: u32, rate: f64, timeout: SimDuration, attempts: u32) -> ClientConfig {
-    ClientConfig {
+    let mut group = ClientConfig::new(
         count,
-        load: Load::Open { rate: Rate::per_second(rate).expect("a rate"), arrivals: Default::default() },
-        mix: WorkloadConfig {
+        Load::Open { rate: Rate::per_second(rate).expect("a rate"), arrivals: Default::default() },
+        WorkloadConfig {
             operations: vec![(OperationKind::Write, 1.0)],
             keys: 1,
             popularity: KeyDistribution::Uniform,
             values: Values::Unique,
             value_bytes: 0,
         },
-        routing: Routing::Sticky,
-        levels: Default::default(),
-        retry: RetryConfig { timeout, attempts, backoff: Backoff::None, guards: Vec::new() },
-        policies: Vec::new(),
-        place: None,
-        start: SimDuration::ZERO,
-        stop: None,
-    }
+    );
+    group.retry = RetryConfig { timeout, attempts, backoff: Backoff::None, guards: Vec::new() };
+    group
 }
 
 pub fn at(seconds: u64) -> Time {
@@ -151,11 +146,11 @@ pub fn at(seconds: u64) -> Time {
 /// Builds a simulation and runs it to the end of its schedule.
 pub fn world(config: WorldConfig<Config>) -> World<Beater> {
     let end = Time::ZERO + config.schedule.end_at;
-    let mut world = World::new(config).expect("a sound configuration");
+    let mut world = World::create(config).expect("a sound configuration");
     assert_eq!(world.run(end, &mut ()), ControlFlow::Continue(()));
     world
 }
 
 pub fn record(config: WorldConfig<Config>) -> Record {
-    world(config).finish()
+    world(config).into_record()
 }

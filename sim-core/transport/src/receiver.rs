@@ -36,6 +36,11 @@ impl Receiver {
             self.unread.extend(new);
             self.next += new.len() as u64;
         }
+        assert!(self.unread.len() as u64 <= self.next, "a byte is readable that never arrived");
+        assert!(
+            self.early.keys().next().is_none_or(|first| *first > self.next),
+            "a segment in order is held back"
+        );
         self.ack() != before
     }
 

@@ -116,6 +116,7 @@ impl Sender {
         if let Some((_, began)) = self.measurement.take_if(|(ack, _)| *ack <= self.acked) {
             self.round_trip = (self.round_trip * 7 + now.saturating_sub(began)) / 8;
         }
+        self.assert_invariants();
         true
     }
 
@@ -144,10 +145,21 @@ impl Sender {
         if is_new {
             self.measurement.get_or_insert((self.next, now));
         }
+        self.assert_invariants();
         Some(piece)
     }
 
+    /// These hold whatever the peer sends, since a fault may replay or forge its segments.
+    fn assert_invariants(&self) {
+        assert!(self.acked <= self.next, "an acknowledged byte is due to be sent");
+        assert!(self.next <= self.end() + u64::from(self.is_shut), "a byte was sent that nobody wrote");
+        assert!(self.congestion_window >= self.segment_bytes, "the congestion window admits no segment");
+        assert!(!self.is_fin_acked || self.is_shut, "a FIN is acknowledged that was never sent");
+        assert!(!self.is_fin_acked || self.buffer.is_empty(), "a FIN is acknowledged before the data");
+    }
+
     fn piece(&self, sequence: u64, limit: u64) -> Piece {
+        assert!(sequence >= self.acked, "the buffer no longer has acknowledged bytes");
         let end = (sequence + self.segment_bytes).min(limit).min(self.end()).max(sequence);
         let range = (sequence - self.acked) as usize..(end - self.acked) as usize;
         // Only a piece that reaches past the end of the ring is copied byte by byte.

@@ -227,6 +227,8 @@ pub fn run(args: &CheckArgs) -> Result<ExitCode, CliError> {
                 models.insert(outcome.choice.model);
             }
             Err(error) => {
+                let advice = super::lint::advice_for_check(file);
+                let error = advice.map_or(error, |advice| FileError::new(file, advice).into());
                 let text = usage_errors::with_typo_hint(&error.to_string());
                 say!("squall: {text}");
                 first_error.get_or_insert_with(|| ErrorDetails::of(&error, &text));

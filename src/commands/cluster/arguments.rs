@@ -15,7 +15,7 @@ pub struct ClusterArgs {
     #[arg(long, value_name = "ENGINE", value_enum)]
     pub on: Option<Scheduler>,
     /// Directory for the job's files, its shards and the result, on a file system that all workers share
-    #[arg(long, value_name = "DIR", default_value = "squall-cluster", value_hint = ValueHint::DirPath)]
+    #[arg(long = "out", alias = "dir", value_name = "DIR", default_value = "squall-cluster", value_hint = ValueHint::DirPath)]
     pub dir: PathBuf,
     /// Number of shards; every command except hunt uses at least 2
     #[arg(long, value_name = "N", default_value_t = 64, value_parser = clap::value_parser!(u64).range(1..=100_000))]
@@ -67,7 +67,7 @@ pub struct RawArgs {
 /// Options of `cluster report`.
 #[derive(Debug, Args)]
 pub struct ReportArgs {
-    /// Job directories, as given to `squall cluster --dir`, or their parent directories
+    /// Job directories, as given to `squall cluster --out`, or their parent directories
     #[arg(value_name = "DIR", required = true, value_hint = ValueHint::DirPath)]
     pub dirs: Vec<PathBuf>,
     /// Write the report to DIR

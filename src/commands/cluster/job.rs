@@ -220,10 +220,10 @@ exec {program} {name} --shard "$shard/{shards}" --out {there}/shards/"$shard"{jo
                 Ok(State { schema: 1, command, inputs, commit, is_changed, ..State::default() })
             }
             Some(other) if other.command != self.command_line() => {
-                Err(cli_error(format!("{dir} holds another job, `{}`; choose another --dir", other.command)))
+                Err(cli_error(format!("{dir} holds another job, `{}`; choose another --out", other.command)))
             }
             Some(other) if other.inputs != self.inputs => Err(cli_error(format!(
-                "{dir} holds the job of another build, or of a scenario that has changed since; choose another --dir"
+                "{dir} holds the job of another build, or of a scenario that has changed since; choose another --out"
             ))),
             Some(state) => Ok(state),
         }

@@ -62,7 +62,7 @@ pub fn cluster(args: &ClusterArgs) -> Result<ExitCode, CliError> {
     let job = Job::new(args, engine, name, &words, &planned)?;
     let known = job.write()?;
     if engine == Scheduler::Kubernetes && Path::new(&job.paths().1).is_absolute() {
-        say!("squall: --dir is outside the current directory, so the pods will not find it on the volume");
+        say!("squall: --out is outside the current directory, so the pods will not find it on the volume");
     }
     if job.missing().is_empty() {
         say!("squall: all shards in {} have ended", job.dir.display());
@@ -151,7 +151,7 @@ fn plan_command(name: &str, words: &[String]) -> Result<CommandPlan, CliError> {
             let loaded = scenarios::__private::load(scenario, &args.scenario.set)?;
             planned.runs = Some(seeds.end - seeds.start);
             planned.scenarios.push(loaded.hash.clone());
-            planned.manifest = Some(Manifest::explore(scenario, &loaded, seeds, SeedShard::WHOLE));
+            planned.manifest = Some(Manifest::of_exploration(scenario, &loaded, seeds, SeedShard::WHOLE));
         }
         Command::Compare(args) => (planned.runs, planned.scenarios) = compare::planned(args)?,
         Command::Sweep(args) => {

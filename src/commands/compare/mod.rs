@@ -122,8 +122,8 @@ pub fn compare(args: &CompareArgs) -> Result<ExitCode, CliError> {
     let mut campaign =
         campaign::open((folder.as_ref(), args.shard), WORLDS, (args.jobs, &meter, stopping), mine)?;
     let (result, worlds) = meter.follow(|| plan.run(&mut campaign));
-    let manifest = Manifest::compare(&args.scenarios, &args.set, &args.vary, &plan);
-    let result = manifest.named(&plan, result).gated(&args.gate, &worlds);
+    let manifest = Manifest::of_comparison(&args.scenarios, &args.set, &args.vary, &plan);
+    let result = manifest.name_comparison(&plan, result).gated(&args.gate, &worlds);
     if let Some(folder) = folder.as_ref().filter(|_| plan.part != SeedShard::WHOLE) {
         campaign.close()?;
         return campaign::end_shard(folder, &manifest, result.stopped);

@@ -19,12 +19,12 @@ pub struct Budget {
 }
 
 impl Budget {
-    /// Starts the clock of `--for`.
+    /// Starts the clock of `--max-time`.
     pub fn start(args: &HuntArgs, runs: Option<u64>) -> Budget {
         Budget { runs, longest: args.time.map(Duration::from), started: now(), shown: None }
     }
 
-    /// Returns whether the time of `--for` has run out.
+    /// Returns whether the time of `--max-time` has run out.
     pub fn is_late(&self) -> bool {
         self.longest.is_some_and(|longest| self.started.elapsed() >= longest)
     }

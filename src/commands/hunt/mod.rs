@@ -47,10 +47,10 @@ pub struct HuntArgs {
     #[command(flatten)]
     pub scenario: ScenarioArgs,
     /// Number of runs, rounded up to whole rounds (batches of runs); 0 only replays the failures kept beside a scenario file
-    #[arg(long, visible_alias = "seeds", value_name = "N", value_parser = runs, default_value = "10000")]
+    #[arg(long, alias = "seeds", value_name = "N", value_parser = runs, default_value = "10000")]
     pub runs: u64,
     /// Stop after this much wall-clock time, as in 60s, at the end of a round
-    #[arg(long = "for", value_name = "TIME")]
+    #[arg(long = "max-time", alias = "for", value_name = "TIME")]
     pub time: Option<SimDuration>,
     /// First seed; the same seed and number of runs give the same result [default: the capsule's seed, else 1]
     #[arg(long, value_name = "N")]
@@ -125,7 +125,7 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
     say!("squall: {} from seed {}", loaded.name, seed);
     let stop = on_ctrl_c()?;
     let mut budget = Budget::start(args, args.exhaustive.is_none().then_some(args.runs));
-    let mut regressions = Regressions::beside(&loaded)?;
+    let mut regressions = Regressions::of_scenario(&loaded)?;
     let Review { failing, undecided, .. } = regressions
         .as_mut()
         .map(|regressions| rerun_regressions(regressions, &loaded, stop, &budget))
@@ -244,7 +244,7 @@ fn rerun_regressions(
         written.map_err(|reason| cli_error(format!("{path}: cannot keep the failures: {reason}"))),
     );
     if *passing > 0 {
-        let changed = regressions.changed_settings(loaded);
+        let changed = regressions.changes_from(loaded);
         let under =
             if changed.is_empty() { String::new() } else { format!(", with other settings ({changed})") };
         say!("squall: {path}: kept runs that pass{under}: {passing}");
@@ -275,7 +275,7 @@ fn shard(
     };
     let log = Log::open(&folder, HUNTS)?;
     let mut recipe = RunManifest::read(&folder)?;
-    recipe.add(loaded);
+    recipe.insert(loaded);
     folder.write(RUN_MANIFEST, recipe.to_text().as_bytes())?;
     let options = args.options(seeds.start);
     if let Some(stored) = log.found().get::<Hunt>(&loaded.hash, seeds.start) {
@@ -298,8 +298,10 @@ fn shard(
         log.add(&loaded.hash, seeds.start, &found);
     }
     log.close()?;
-    folder
-        .write(MANIFEST, Manifest::hunt(&args.scenario.scenario, loaded, whole, part).to_text().as_bytes())?;
+    folder.write(
+        MANIFEST,
+        Manifest::of_hunt(&args.scenario.scenario, loaded, whole, part).to_text().as_bytes(),
+    )?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -359,7 +361,7 @@ fn save_regressions(
             names.push(None);
             continue;
         }
-        match regressions.keep(bug.capsule.clone()) {
+        match regressions.add(bug.capsule.clone()) {
             Ok(name) => names.push(Some(name)),
             Err(reason) => {
                 let path = regressions.path().display();

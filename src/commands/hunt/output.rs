@@ -31,7 +31,7 @@ pub struct Report<'a> {
 /// The cause of a hunt's early end.
 #[derive(Clone, Copy)]
 pub enum Stop {
-    /// The time of `--for` ran out.
+    /// The time of `--max-time` ran out.
     Time,
     Signal,
 }
@@ -88,7 +88,7 @@ impl Report<'_> {
     /// Formats the numbers of runs and failures, or the reason why there are no runs. `failing` counts kept runs.
     fn headline(&self, failing: usize) -> String {
         let reason = match (self.found.runs, self.stopped) {
-            (0, Some(Stop::Time)) => ", because the time of --for ran out first",
+            (0, Some(Stop::Time)) => ", because the time of --max-time ran out first",
             (0, Some(Stop::Signal)) => ", because the hunt was interrupted first",
             (0, None) if failing > 0 => ", because an earlier failure is still there",
             (0, None) => ", because --runs is 0",

@@ -51,7 +51,7 @@ fn answer(request: Request) -> Result<String, String> {
         Request::Play { world, from } => play(&world, from.map(Time))?,
         Request::Judge(world) => {
             let (loaded, seed) = world.load()?;
-            let summary = SeedSummary::of(run(&loaded, seed, &RunOptions::default()));
+            let summary = SeedSummary::new(run(&loaded, seed, &RunOptions::default()));
             json!({
                 "seed": seed.to_string(),
                 "verdict": summary.verdict,

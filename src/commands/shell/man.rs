@@ -2,16 +2,13 @@
 
 use std::process::ExitCode;
 
-use clap::CommandFactory;
-
-use crate::cli::Cli;
 use crate::cli::error::{CliError, cli_error};
 use crate::terminal;
 
 /// Prints the manual page, followed by a page for each subcommand.
 pub fn man() -> Result<ExitCode, CliError> {
     let mut page = Vec::new();
-    let command = Cli::command();
+    let command = crate::cli::grammar();
     let render = |command: clap::Command, page: &mut Vec<u8>| {
         clap_mangen::Man::new(command)
             .render(page)

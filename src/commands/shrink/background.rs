@@ -1,4 +1,4 @@
-//! Shrinks on other threads, so that `--for` and Ctrl-C end the command at once, however long a run takes.
+//! Shrinks on other threads, so that `--max-time` and Ctrl-C end the command at once, however long a run takes.
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -32,8 +32,8 @@ pub(super) enum Ended {
     TooEarly,
 }
 
-/// Shrinks until that finishes, the time of `--for` is over or a signal arrives. Meanwhile passes the smallest run so
-/// far to `save`, so that even a killed process leaves a result. `--for` waits for the first run.
+/// Shrinks until that finishes, the time of `--max-time` is over or a signal arrives. Meanwhile passes the smallest run so
+/// far to `save`, so that even a killed process leaves a result. `--max-time` waits for the first run.
 pub(super) fn shrink_in_background(
     args: &ShrinkArgs,
     loaded: ValidScenario,

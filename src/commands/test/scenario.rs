@@ -1,6 +1,6 @@
 //! Builds the scenario that a test's options describe, after Maelstrom's `core.clj`.
 
-use checks::Check;
+use checks::__private::Check;
 use models::Model as _;
 use scenarios::__private::{CheckSpec, ClusterSpec, CustomCheck, Scenario};
 use scenarios::programs::{
@@ -44,7 +44,11 @@ pub fn build(options: &TestOptions, bin: &str) -> Result<Scenario, String> {
             _ => (Load::Replay(vec![SimDuration::ZERO]), MOMENT),
         };
         let start = options.time_limit + RECOVERY;
-        scenario.clients.push(ClientConfig { start, ..group(options, nodes, load, last) });
+        scenario.clients.push({
+            let mut group = group(options, nodes, load, last);
+            group.start = start;
+            group
+        });
         scenario.run.settle = RECOVERY + length;
     }
     // The last requests get their time, and so does `init` in a very short test.
@@ -110,7 +114,10 @@ fn closed_loop(mean: SimDuration) -> Load {
 /// Returns clients that each stay with one node and never retry.
 fn group(options: &TestOptions, count: u32, load: Load, mix: WorkloadConfig) -> ClientConfig {
     let retry = RetryConfig::new(timeout(options), 1);
-    ClientConfig { routing: Routing::Own, retry, ..ClientConfig::new(count, load, mix) }
+    let mut group = ClientConfig::new(count, load, mix);
+    group.routing = Routing::Own;
+    group.retry = retry;
+    group
 }
 
 fn clients(options: &TestOptions, nodes: u32) -> Vec<ClientConfig> {

@@ -63,7 +63,8 @@ impl Trial {
 
     /// Writes the scenario, in the notation that the file's name asks for.
     pub fn write_to(&self, path: &Path) -> Result<(), CliError> {
-        let scenario = Scenario { seed: Some(self.seed).filter(|seed| *seed != 1), ..self.scenario.clone() };
+        let mut scenario = self.scenario.clone();
+        scenario.seed = Some(self.seed).filter(|seed| *seed != 1);
         let format = path.extension().and_then(|ending| Format::from_str(ending.to_str()?, true).ok());
         let text =
             convert(&scenario.to_brief_text(), &self.name, format.unwrap_or(Format::Ron).into(), None)?;

@@ -24,7 +24,7 @@ pub fn faults(outcome: &Outcome) -> String {
         };
         (
             format!("{}{until}", moment(fault.at.0, outcome.record.ended.0)),
-            format!("{} {}", fault.fault, fault.detail),
+            format!("{} {}", fault.fault, fault.description()),
         )
     };
     let listed: Vec<(String, String)> = all.iter().take(FAULTS_SHOWN).map(row).collect();
@@ -44,7 +44,7 @@ pub fn faults(outcome: &Outcome) -> String {
 /// Formats the number of injections of each fault kind, most frequent first.
 fn by_kind(faults: &[Injection]) -> String {
     let mut kinds: IndexMap<&str, usize> = IndexMap::new();
-    faults.iter().for_each(|fault| *kinds.entry(&fault.fault).or_default() += 1);
+    faults.iter().for_each(|fault| *kinds.entry(fault.fault.name()).or_default() += 1);
     kinds.sort_by(|_, one, _, other| other.cmp(one));
     kinds.iter().map(|(kind, count)| format!("{kind} {count}")).collect::<Vec<_>>().join(", ")
 }

@@ -82,7 +82,7 @@ pub fn link() -> LinkConfig {
 }
 
 fn world_of<N: Node>(config: WorldConfig<N::Config>) -> World<N> {
-    World::new(config).expect("a sound configuration")
+    World::create(config).expect("a sound configuration")
 }
 
 /// Builds workload H with `pending` timers.
@@ -136,7 +136,7 @@ pub fn ping_by(nodes: u32, budget_s: f64, draws: LinkRngScope) -> Measured {
 pub fn seed(seed: u64) -> u64 {
     let mut world = ping_world(seed, 5, 1_000, LinkRngScope::PerLink);
     assert!(world.run(Time::NEVER, &mut ()).is_continue());
-    let record = world.finish();
+    let record = world.into_record();
     black_box(record.fingerprint);
     record.network.delivered
 }
@@ -166,5 +166,5 @@ pub fn seeds_parallel(budget_s: f64) -> Measured {
 pub fn short_seed(seed: u64) -> u64 {
     let mut world = ping_world(seed, 5, 1, LinkRngScope::PerLink);
     assert!(world.run(Time::NEVER, &mut ()).is_continue());
-    world.finish().network.delivered
+    world.into_record().network.delivered
 }

@@ -2,6 +2,7 @@
 //! loads.
 
 mod methods;
+pub(crate) mod released;
 mod waiting;
 
 #[doc(hidden)]
@@ -12,24 +13,29 @@ pub mod anomalies {
 }
 
 pub mod bounds {
+    pub use crate::compat::released::{
+        bounds_count as count, bounds_objective as objective, bounds_share as share, budget, budget_over,
+        burn_windows as stretches, objective_over, periods,
+    };
     pub use crate::properties::bounds::{
-        Budget, BurnWindow as Stretch, Goal, budget, budget_over, burn_windows as stretches, count, in_days,
-        metric, metric_of_run, objective, objective_over, periods, share,
+        Budget, BurnWindow as Stretch, Goal, in_days, metric, metric_of_run,
     };
 }
 
 pub mod budget {
+    pub use crate::compat::released::budget_report as account;
     pub use crate::properties::error_budget::{
-        BudgetReport as Account, Cause, MissReason as Why, PlannedWork as Planned, budget_report as account,
+        BudgetReport as Account, Cause, MissReason as Why, PlannedWork as Planned,
     };
 }
 
 pub mod check {
-    pub use crate::properties::custom::{Check, Finished};
+    pub use crate::compat::released::{Check, Finished};
 }
 
 pub mod critical {
-    pub use crate::metric::critical_path::{PathSegment as Piece, path, traces};
+    pub use crate::compat::released::critical_path_traces as traces;
+    pub use crate::metric::critical_path::{PathSegment as Piece, path};
 }
 
 pub mod downtime {
@@ -84,33 +90,36 @@ pub mod linearizability {
 }
 
 pub mod metrics {
+    pub use crate::compat::released::{MetricSet, compute, elections_won, leaderless, sustained_recovery};
     #[expect(deprecated, reason = "a released name")]
     pub use crate::metric::CATALOGUE;
     pub use crate::metric::{
-        IDENTITIES, METRICS, MetricDescriptor as About, MetricSet, Metrics, Phases, add, all, compute,
-        compute_for_load, descriptor as about, elections_won, is_extended, is_known,
-        is_per_client as of_one_client, leaderless, leads, resolution, share_ok, sustained_recovery,
+        IDENTITIES, METRICS, MetricDescriptor as About, Metrics, Phases, add, all, compute_for_load,
+        descriptor as about, is_extended, is_known, is_per_client as of_one_client, leads, resolution,
+        share_ok,
     };
     pub mod backlog {
         pub use crate::metric::messaging::backlog::store as keep;
     }
     pub mod cost {
-        pub use crate::metric::services::cost::{NAME, store as keep};
+        pub use crate::compat::released::cost_store as keep;
+        pub use crate::metric::services::cost::NAME;
     }
     pub mod detection {
-        pub use crate::metric::gossip::detection::{Suspicion, suspicions};
+        pub use crate::compat::released::suspicions;
+        pub use crate::metric::gossip::detection::Suspicion;
     }
     pub mod direction {
         pub use crate::metric::descriptor::Better;
         pub use crate::metric::direction::better;
     }
     pub mod gossip {
-        pub use crate::metric::gossip::{
-            BroadcastHops as Reach, HEARD, broadcast_hops as reaches, first_hearings,
-        };
+        pub use crate::compat::released::{broadcast_hops as reaches, first_hearings};
+        pub use crate::metric::gossip::{BroadcastHops as Reach, HEARD};
     }
     pub mod lost {
-        pub use crate::metric::replicas::lost_writes::{Write, acknowledged, store as keep};
+        pub use crate::compat::released::lost_writes_store as keep;
+        pub use crate::metric::replicas::lost_writes::{Write, acknowledged};
     }
     pub mod spread {
         pub use crate::metric::gossip::infection_curve::{Curve, SpreadKind as News};
@@ -121,23 +130,26 @@ pub mod metrics {
 }
 
 pub mod outage {
-    pub use crate::metric::availability::outage::{Outage, longest, longest_per_client as of_clients};
+    pub use crate::compat::released::{longest, longest_per_client as of_clients};
+    pub use crate::metric::availability::outage::Outage;
 }
 
 pub mod property {
-    pub use crate::properties::{available, latency, live, reaches, recovers, sometimes, steady};
+    pub use crate::compat::released::{available, latency, live, reaches, recovers, sometimes, steady};
     pub use crate::verdict::DetailedVerdict as Judged;
 }
 
 pub mod services {
+    pub use crate::compat::released::{edges, graph_stats as figures, measures_named as told, service_of};
     pub use crate::metric::services::{
         EDGE_PREFIXES as OF_EDGES, EdgeStats as EdgeFigures, GraphStats as Figures, SERVICE_MEASURES as OWN,
-        ServiceStats as ServiceFigures, edges, graph_stats as figures, measures_named as told, service_of,
+        ServiceStats as ServiceFigures,
     };
     pub mod tables {
-        pub use crate::metric::services::tables::{
-            Load, cell, edge_windows, goodput, loads, objective, services, traces,
+        pub use crate::compat::released::{
+            edge_windows, goodput, loads, services, tables_objective as objective, tables_traces as traces,
         };
+        pub use crate::metric::services::tables::{Load, cell};
     }
 }
 
@@ -163,7 +175,8 @@ pub mod statistics {
 }
 
 pub mod steady {
-    pub use crate::stats::warm_up::{SteadyState as Course, steady_state as course};
+    pub use crate::compat::released::steady_state as course;
+    pub use crate::stats::warm_up::SteadyState as Course;
 }
 
 pub mod transactions {
@@ -188,13 +201,14 @@ pub(crate) mod verdict {
 
 pub mod weak {
     pub mod agreement {
-        pub use crate::consistency::weak::agreement::{agreed_from, check, quiet_from};
+        pub use crate::compat::released::{agreed_from, agreement_check as check, quiet_from};
     }
     pub mod convergence {
         pub use crate::consistency::weak::convergence::check;
     }
     pub mod durability {
-        pub use crate::consistency::weak::durability::{check, check_run};
+        pub use crate::compat::released::durability_check_run as check_run;
+        pub use crate::consistency::weak::durability::check;
     }
     pub mod isolation {
         pub use crate::consistency::weak::isolation::{Level, check};
@@ -218,22 +232,26 @@ pub mod workloads {
         pub use crate::consistency::workloads::bank::{Bank, check};
     }
     pub mod consumed {
-        pub use crate::consistency::workloads::consumed::{DeliveryGuarantee as Promise, check_run};
+        pub use crate::compat::released::consumed_check_run as check_run;
+        pub use crate::consistency::workloads::consumed::DeliveryGuarantee as Promise;
     }
     pub mod counter {
         pub use crate::consistency::workloads::counter::check;
     }
     pub mod delivery {
-        pub use crate::consistency::workloads::delivery::{check, check_run};
+        pub use crate::compat::released::delivery_check_run as check_run;
+        pub use crate::consistency::workloads::delivery::check;
     }
     pub mod effects {
-        pub use crate::consistency::workloads::effects::{call_value as carried, check, check_run};
+        pub use crate::compat::released::effects_check_run as check_run;
+        pub use crate::consistency::workloads::effects::{call_value as carried, check};
     }
     pub mod long_fork {
         pub use crate::consistency::workloads::long_fork::check;
     }
     pub mod retained {
-        pub use crate::consistency::workloads::retained::{Retention as Keeps, check, check_run};
+        pub use crate::compat::released::retained_check_run as check_run;
+        pub use crate::consistency::workloads::retained::{Retention as Keeps, check};
     }
     pub mod set_full {
         pub use crate::consistency::workloads::set_full::{Elements, check};

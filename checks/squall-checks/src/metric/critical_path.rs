@@ -32,8 +32,12 @@ pub struct PathSegment {
 /// Returns the spans of every trace whose root span has finished, by trace id.
 #[must_use]
 pub fn traces(record: &Record) -> BTreeMap<u64, Vec<&TraceSpan>> {
+    by_trace(&record.spans)
+}
+
+pub(crate) fn by_trace(spans: &[TraceSpan]) -> BTreeMap<u64, Vec<&TraceSpan>> {
     let mut traces: BTreeMap<u64, Vec<&TraceSpan>> = BTreeMap::new();
-    for span in &record.spans {
+    for span in spans {
         traces.entry(span.trace).or_default().push(span);
     }
     traces.retain(|_, spans| spans.iter().any(|span| span.parent == 0));

@@ -4,7 +4,7 @@
 
 pub(crate) mod availability;
 pub(crate) mod critical_path;
-mod custom;
+pub(crate) mod custom;
 pub(crate) mod descriptor;
 pub(crate) mod direction;
 pub(crate) mod gossip;
@@ -27,7 +27,7 @@ use sim_core::{Entry, Time};
 pub use availability::leadership::{elections_won, leaderless, leads};
 pub(crate) use availability::recovery::downtime;
 pub use availability::recovery::{resolution, sustained_recovery};
-pub use custom::{MetricSet, add, all, is_extended};
+pub use custom::{add, all, is_extended};
 pub use descriptor::{MetricDescriptor, Metrics};
 
 use scan::HistoryScan;
@@ -144,10 +144,6 @@ pub fn is_known(name: &str) -> bool {
 pub const IDENTITIES: &[&str] = &[
     "applied",
     messaging::backlog::MEASURE,
-    Record::AUDIT_KEY,
-    Record::COST_KEY,
-    Record::GROUPS_KEY,
-    Record::MANAGED_KEY,
     "declared_dead",
     "effect",
     "error_ppb",

@@ -1,6 +1,6 @@
 //! Tests of metrics on hand-written records.
 
-use sim_core::__private::{Injection, ProcessChange, ProcessEvent, Record};
+use sim_core::__private::{FaultKind, Injection, ProcessChange, ProcessEvent, Record};
 use sim_core::{
     Answer, Call, Entry, Key, Operation, Outcome, Peer, Reason, SimDuration, StatusChange, Time, Value,
 };
@@ -33,14 +33,7 @@ fn op(process: u32, from: u64, to: u64) -> Entry {
 }
 
 fn fault(from: u64, until: Option<u64>) -> Injection {
-    Injection {
-        at: at(from),
-        until: until.map(at),
-        fault: "Partition".into(),
-        targets: Vec::new(),
-        detail: String::new(),
-        line: 0,
-    }
+    Injection::new(FaultKind::Partition, at(from), until.map(at), Vec::new())
 }
 
 const PHASES: Phases =
@@ -48,7 +41,9 @@ const PHASES: Phases =
 
 /// Builds a record with a 10 ms operation every 100 ms. Operations invoked within `lost` have unknown outcomes.
 fn record(lost: std::ops::Range<u64>, faults: Vec<Injection>) -> Record {
-    let mut record = Record { ended: at(6000), faults, ..Record::default() };
+    let mut record = Record::default();
+    record.ended = at(6000);
+    record.faults = faults;
     record.clients = vec!["c0".into(), "c1".into()];
     for i in 0..50_u64 {
         let from = i * 100;
@@ -217,7 +212,8 @@ fn recovery_is_of_writes_where_nodes_take_over() {
 
 #[test]
 fn answers_converge_to_the_last_one() {
-    let mut record = Record { ended: at(6000), ..Record::default() };
+    let mut record = Record::default();
+    record.ended = at(6000);
     let reads =
         |value: i64, entry: Entry| Entry { outcome: Outcome::Ok(Answer::Value(Value::Int(value))), ..entry };
     record.history.entries = vec![op(0, 100, 110)];
@@ -245,7 +241,8 @@ fn ages_are_of_what_was_written() {
             of(cas.clone(), Value::Bool(true), 200),
             of(Call::Read, Value::Int(seen), 300),
         ];
-        let mut record = Record { ended: at(6000), ..Record::default() };
+        let mut record = Record::default();
+        record.ended = at(6000);
         record.history.entries = entries;
         assert_eq!(compute(&record, &PHASES).contains_key("stale_share"), known, "{seen}");
     }
@@ -260,7 +257,8 @@ fn ages_are_told_by_client() {
         completed_index: from + 10,
         ..op(process, from, from + 10)
     };
-    let mut record = Record { ended: at(6000), ..Record::default() };
+    let mut record = Record::default();
+    record.ended = at(6000);
     record.clients = vec!["c0".into(), "c1".into()];
     record.history.entries = vec![
         of(Call::Write(Value::Int(1)), Value::Nil, 0, 100),
@@ -285,7 +283,8 @@ fn liveness_is_of_the_calm_part_only() {
 
 #[test]
 fn leaders_are_counted_and_missed() {
-    let mut record = Record { ended: at(1000), ..Record::default() };
+    let mut record = Record::default();
+    record.ended = at(1000);
     let mut becomes = |ms: u64, node: u32, role: &str| {
         record.statuses.push(StatusChange {
             at: at(ms),

@@ -1,6 +1,6 @@
 //! General metrics of a run: messages, bytes, faults, and summaries of the measures that nodes recorded.
 
-use sim_core::__private::{ProcessEvent, Record, Roles};
+use sim_core::__private::{ProcessEvent, Record};
 
 use super::MetricDescriptor;
 use crate::metric::messaging::subscriptions;
@@ -51,7 +51,7 @@ pub(super) fn measure(record: &Record, ok: u64, metrics: &mut Metrics) {
     let quantities = record
         .measures
         .iter()
-        .filter(|(name, _)| !IDENTITIES.contains(&name.as_str()) && !Roles::is_declaration(name))
+        .filter(|(name, _)| !IDENTITIES.contains(&name.as_str()))
         .filter(|(name, _)| !subscriptions::summarizes(name));
     for (name, list) in quantities {
         let mut values: Vec<i64> = list.iter().map(|measure| measure.value).collect();

@@ -307,7 +307,8 @@ mod tests {
     use crate::verdict::Verdict;
 
     fn record() -> Record {
-        let mut record = Record { ended: Time(59_999), ..Record::default() };
+        let mut record = Record::default();
+        record.ended = Time(59_999);
         for i in 0..600_u64 {
             // Ten operations per window of 1,000 ns. In window 10, five are slow and one fails.
             let invoked = Time(i * 100);

@@ -1,4 +1,4 @@
-//! The `Check` trait, with which other crates define checks that scenario files can use.
+//! The `Check` trait, with which crates define further checks for scenario files. Users implement its released form.
 //!
 //! A check evaluates the record of a finished run. Properties that are checked during a run are invariants of a model.
 

@@ -206,7 +206,7 @@ fn name(record: &Record, line: usize) -> String {
     let targets: Vec<String> = first.targets.iter().map(|peer| record.name_of(*peer)).collect();
     let is_one = (1..=MAX_NAMED_TARGETS).contains(&targets.len())
         && injections.all(|fault| fault.targets == first.targets);
-    if is_one { format!("{} of {}", first.fault, targets.join(", ")) } else { first.fault.clone() }
+    if is_one { format!("{} of {}", first.fault, targets.join(", ")) } else { first.fault.to_string() }
 }
 
 /// An index of healthy time windows, in which the miss rate was at its normal level.
@@ -315,7 +315,7 @@ impl Reasons {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::{Injection, NodeInfo, Record};
+    use sim_core::__private::{FaultKind, Injection, NodeInfo, Record};
     use sim_core::{
         Answer, Call, Entry, Measure, Operation, Outcome, Peer, Reason, SimDuration, StatusChange, Time,
         Value,
@@ -333,12 +333,17 @@ mod tests {
     /// Builds a 100 s record with ten operations per second. `end` maps an operation's start time in milliseconds to
     /// its outcome.
     fn record(faults: &[(u64, u64)], end: impl Fn(u64) -> Outcome) -> Record {
-        let mut record = Record { ended: at(100_000), ..Record::default() };
+        let mut record = Record::default();
+        record.ended = at(100_000);
         record.nodes = vec![NodeInfo { name: "db0".into(), place: String::new() }];
         for (line, (from, until)) in faults.iter().enumerate() {
-            let (fault, targets) = ("Crash".to_string(), vec![Peer::node(0)]);
+            let (fault, targets) = (FaultKind::Crash, vec![Peer::node(0)]);
             let (at, until) = (at(*from), Some(at(*until)));
-            record.faults.push(Injection { at, until, fault, targets, detail: String::new(), line });
+            record.faults.push({
+                let mut injection = Injection::new(fault, at, until, targets);
+                injection.line = line;
+                injection
+            });
         }
         for i in 0..1_000_u64 {
             record.history.entries.push(Entry {

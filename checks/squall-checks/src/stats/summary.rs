@@ -47,6 +47,11 @@ pub fn percentile<T: Copy>(sorted: &[T], share: f64) -> Option<T> {
     sorted.get(nearest_rank(sorted.len(), share)?).copied()
 }
 
+/// Like [`percentile`], for values in any order. It reorders them.
+pub fn select_percentile<T: Copy + Ord>(values: &mut [T], share: f64) -> Option<T> {
+    Some(*values.select_nth_unstable(nearest_rank(values.len(), share)?).1)
+}
+
 /// Returns the index of a percentile in a sorted list of this length.
 fn nearest_rank(len: usize, share: f64) -> Option<usize> {
     // Subtract an epsilon so that rounding error cannot turn 0.99 × 100 into rank 100.

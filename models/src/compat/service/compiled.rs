@@ -58,31 +58,33 @@ frozen_structs! {
 
 frozen_enum! {
     #[derive(Clone, Debug)]
-    PartKind = compile::PartKind, else unreachable!("released settings compile to released parts");
-    Users,
-    Service(spec: Box<ServiceSpec> as frozen, program: Program as frozen),
-    Topic(spec: TopicSpec as frozen),
-    Store(database: Arc<EmbeddedDb>),
-    Scaler(service: u16),
-    Controller(service: u16),
+    PartKind = compile::PartKind {
+        Users,
+        Service(spec: Box<ServiceSpec> as frozen, program: Program as frozen),
+        Topic(spec: TopicSpec as frozen),
+        Store(database: Arc<EmbeddedDb>),
+        Scaler(service: u16),
+        Controller(service: u16),
+    } else unreachable!("released settings compile to released parts")
 }
 
 frozen_enum! {
     #[derive(Clone, Debug)]
-    Op = compile::Op, else unreachable!("released steps compile to released instructions");
-    Work(time: Distribution),
-    Calls { first: u16, edges: u16, copies: u32, need: Option<u32> },
-    Chance(chance: f64, otherwise: u16),
-    Lookup(cache: u16, hit: u16),
-    Fill(cache: u16),
-    Invalidate,
-    WriteBack(number: u16, next: u16),
-    Flag(shares: Vec<(Time, f64)>, otherwise: u16),
-    Jump(next: u16),
-    Fail(chance: f64),
-    Effect,
-    FillAll,
-    End,
+    Op = compile::Op {
+        Work(time: Distribution),
+        Calls { first: u16, edges: u16, copies: u32, need: Option<u32> },
+        Chance(chance: f64, otherwise: u16),
+        Lookup(cache: u16, hit: u16),
+        Fill(cache: u16),
+        Invalidate,
+        WriteBack(number: u16, next: u16),
+        Flag(shares: Vec<(Time, f64)>, otherwise: u16),
+        Jump(next: u16),
+        Fail(chance: f64),
+        Effect,
+        FillAll,
+        End,
+    } else unreachable!("released steps compile to released instructions")
 }
 
 /// Both plans use these types. A conversion shares their state, which a clone would reset.

@@ -4,6 +4,7 @@
 use std::fmt::{self, Debug, Formatter};
 use std::hash::{Hash, Hasher};
 
+use sim_core::client::policy::Outcome;
 use sim_core::{Node, PayloadItem, Peer, SimDuration};
 
 use super::frozen::{Frozen, frozen_enum};
@@ -11,30 +12,45 @@ use crate::interface::Model;
 use crate::services::database::embedded::{DbMessage, DbTimer};
 use crate::services::message::{self, Baggage, DbCall, Route, Tie};
 use crate::services::platform::autoscaling::desired_replicas::Load;
-use crate::services::policy::Outcome;
+
+/// Converts the outcome of a reply. The released type holds a reset as `NoInstance`, which otherwise arises only at a caller.
+mod reply {
+    use sim_core::__private::Outcome as Living;
+
+    use super::{Frozen, Outcome};
+
+    pub(super) fn thaw(outcome: &Outcome) -> Living {
+        if *outcome == Outcome::NoInstance { Living::Reset } else { outcome.thaw() }
+    }
+
+    pub(super) fn freeze(outcome: &Living) -> Outcome {
+        if *outcome == Living::Reset { Outcome::NoInstance } else { Outcome::freeze(outcome) }
+    }
+}
 
 frozen_enum! {
     #[derive(Clone, PartialEq)]
-    Message = message::Message, else unreachable!("released settings cause only released messages");
-    Call {
-        attempt: u64, edge: u16, baggage: Baggage, left: Option<SimDuration>, bytes: u32, reply_bytes: u32, tie: Tie,
-        route: Route,
-    },
-    Return { attempt: u64, edge: u16, outcome: Outcome, bytes: u32 },
-    Cancel { attempt: u64, edge: u16 },
-    Connect { edge: u16 },
-    Connected { edge: u16, ok: bool },
-    Probe { edge: u16, round: u32 },
-    Health { edge: u16, round: u32, ok: bool },
-    Twin { edge: u16, attempt: u64, node: Peer, other: u64 },
-    Begun { caller: Peer, edge: u16, attempt: u64 },
-    Ask(call: DbCall),
-    Told { process: u32, serial: u32, outcome: Outcome },
-    Mail(mail: Box<Mail> as frozen),
-    Closed { edge: u16 },
-    Report { life: u32, load: Load },
-    Scale { runs: bool },
-    Status,
+    Message = message::Message {
+        Call {
+            attempt: u64, edge: u16, baggage: Baggage, left: Option<SimDuration>, bytes: u32, reply_bytes: u32, tie: Tie,
+            route: Route,
+        },
+        Return { attempt: u64, edge: u16, outcome: Outcome as reply, bytes: u32 },
+        Cancel { attempt: u64, edge: u16 },
+        Connect { edge: u16 },
+        Connected { edge: u16, ok: bool },
+        Probe { edge: u16, round: u32 },
+        Health { edge: u16, round: u32, ok: bool },
+        Twin { edge: u16, attempt: u64, node: Peer, other: u64 },
+        Begun { caller: Peer, edge: u16, attempt: u64 },
+        Ask(call: DbCall),
+        Told { process: u32, serial: u32, outcome: Outcome as reply },
+        Mail(mail: Box<Mail> as frozen),
+        Closed { edge: u16 },
+        Report { life: u32, load: Load },
+        Scale { runs: bool },
+        Status,
+    } else unreachable!("released settings cause only released messages")
 }
 
 /// Declares the messages and timers of the released databases.
@@ -42,14 +58,16 @@ macro_rules! stores {
     ($($name:ident),*) => {
         frozen_enum! {
             #[derive(Clone, PartialEq)]
-            Mail = DbMessage, else unreachable!("released settings have only released databases");
-            $($name(message: <<crate::$name as Model>::Node as Node>::Message),)*
+            Mail = DbMessage {
+                $($name(message: <<crate::$name as Model>::Node as Node>::Message),)*
+            } else unreachable!("released settings have only released databases")
         }
         frozen_enum! {
             #[derive(Clone, Copy, PartialEq, Eq)]
-            Reminder = DbTimer, else unreachable!("released settings have only released databases");
-            Own,
-            $($name(timer: <<crate::$name as Model>::Node as Node>::Timer),)*
+            Reminder = DbTimer {
+                Own,
+                $($name(timer: <<crate::$name as Model>::Node as Node>::Timer),)*
+            } else unreachable!("released settings have only released databases")
         }
     };
 }

@@ -3,20 +3,24 @@
 use std::any::Any;
 use std::sync::Arc;
 
-use sim_core::__private::{Contract, Fact};
+use sim_core::__private::{ClientConfig, Connections, Contract, Fact};
 use sim_core::{
-    ClientConfig, Context, Node, NodeGroup, PayloadItem, Peer, Request, SimDuration, SyncId, SyncResult,
-    Terminology, Time, TraceSpan,
+    Context, Node, NodeGroup, PayloadItem, Peer, Request, SimDuration, SyncId, SyncResult, Terminology, Time,
+    TraceSpan,
 };
 
 use super::compiled::{NodePlan, Plan};
 use super::frozen::Frozen;
 use super::messages::{Message, Reminder};
 use super::settings::Service;
+use crate::interface::capabilities::{
+    AuditProbe, Capabilities, ClientRules, DeadlockProbe, LiveNodes, Probes,
+};
 use crate::interface::deadlock::Deadlocks;
 use crate::interface::spans::SpanKind;
 use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{Cluster, Delays, Model, NodeState, StateView, Vocabulary};
+use crate::kit::embedding::embed;
 use crate::services::config::Service as Living;
 use crate::services::database::embedded::DbTimer;
 use crate::services::graph::compile;
@@ -44,12 +48,6 @@ impl Model for Service {
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<NodePlan>> {
         freeze_groups(self.thaw().groups(cluster))
     }
-    fn audited_groups(&self, cluster: &Cluster) -> Vec<NodeGroup<NodePlan>> {
-        freeze_groups(self.thaw().audited_groups(cluster))
-    }
-    fn validate_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
-        self.thaw().validate_clients(cluster, clients)
-    }
     fn validate_versions(&self) -> Result<(), (String, String)> {
         self.thaw().validate_versions()
     }
@@ -71,12 +69,6 @@ impl Model for Service {
     fn methods(&self) -> Vec<String> {
         self.thaw().methods()
     }
-    fn contract(&self) -> Option<Contract> {
-        self.thaw().contract()
-    }
-    fn may_deadlock(&self) -> bool {
-        self.thaw().may_deadlock()
-    }
     fn cost<'n>(nodes: impl Iterator<Item = (Peer, &'n ServiceNode)>, at: Time) -> Option<f64> {
         Living::cost(nodes.map(living_node), at)
     }
@@ -89,12 +81,6 @@ impl Model for Service {
     fn backlog<'n>(nodes: impl Iterator<Item = (Peer, &'n ServiceNode)>) -> Option<Vec<(Peer, i64)>> {
         Living::backlog(nodes.map(living_node))
     }
-    fn deadlocks<'n>(nodes: impl Iterator<Item = (Peer, &'n ServiceNode)>) -> Deadlocks {
-        Living::deadlocks(nodes.map(living_node))
-    }
-    fn final_facts<'n>(nodes: impl Iterator<Item = (Peer, &'n ServiceNode)>, at: Time) -> Vec<Fact> {
-        Living::final_facts(nodes.map(living_node), at)
-    }
     fn terminology() -> Terminology {
         Living::terminology()
     }
@@ -105,6 +91,44 @@ impl Model for Service {
     }
 
     crate::compat::views::deprecated_views!();
+
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities { clients: Some(self), ..Capabilities::default() }
+    }
+
+    fn probes(&self) -> Probes<'_, ServiceNode> {
+        Probes {
+            deadlocks: self.thaw().probes().deadlocks.is_some().then_some(self),
+            audit: Some(self),
+            ..Probes::default()
+        }
+    }
+}
+
+impl ClientRules for Service {
+    fn check_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
+        self.thaw().check_clients(cluster, clients)
+    }
+}
+
+impl DeadlockProbe<ServiceNode> for Service {
+    fn deadlocks(&self, nodes: LiveNodes<'_, '_, ServiceNode>) -> Deadlocks {
+        self.thaw().deadlocks(&mut nodes.map(living_node))
+    }
+}
+
+impl AuditProbe<ServiceNode> for Service {
+    fn contract(&self) -> Contract {
+        self.thaw().contract()
+    }
+
+    fn audited_groups(&self, cluster: &Cluster) -> Vec<NodeGroup<NodePlan>> {
+        freeze_groups(self.thaw().audited_groups(cluster))
+    }
+
+    fn final_facts(&self, nodes: LiveNodes<'_, '_, ServiceNode>, at: Time) -> Vec<Fact> {
+        self.thaw().final_facts(&mut nodes.map(living_node), at)
+    }
 }
 
 impl Node for ServiceNode {
@@ -152,8 +176,8 @@ impl Node for ServiceNode {
     ) -> Option<(Reminder, SimDuration)> {
         self.0.on_silence(me, now, silent, stopped).map(|(timer, after)| (Reminder::freeze(&timer), after))
     }
-    fn has_connections(config: &NodePlan) -> bool {
-        LivingNode::has_connections(&config.living())
+    fn connections(config: &NodePlan) -> Connections {
+        LivingNode::connections(&config.living())
     }
     fn watches_machines(config: &NodePlan) -> bool {
         LivingNode::watches_machines(&config.living())
@@ -183,12 +207,7 @@ impl Node for ServiceNode {
 
 /// Runs a handler of the living node, and passes on its effects.
 fn host<R>(ctx: &mut Ctx<'_>, handler: impl FnOnce(&mut Context<'_, message::Message, DbTimer>) -> R) -> R {
-    let mut effects = Vec::new();
-    let result = ctx.host(ctx.me(), &mut effects, handler);
-    for effect in effects {
-        ctx.pass(effect.map(|message| Message::freeze(&message), |timer| Reminder::freeze(&timer)));
-    }
-    result
+    embed(ctx, (|message| Message::freeze(&message), |timer| Reminder::freeze(&timer)), handler)
 }
 
 fn living_node((peer, node): (Peer, &ServiceNode)) -> (Peer, &LivingNode) {

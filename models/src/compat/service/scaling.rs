@@ -21,32 +21,24 @@ frozen_settings! {
 
 frozen_enum! {
     #[derive(Clone, Debug, PartialEq)]
-    ScaleRule = config::ScaleRule, else ScaleRule::Target(Vec::new());
-    Target(levels: Vec<Level> as frozen),
-    Steps { up: Vec<(Level, u32)> as frozen, down: Vec<(Level, u32)> as frozen },
-    OnDemand { idle: SimDuration },
+    ScaleRule = config::ScaleRule {
+        Target(levels: Vec<Level> as frozen),
+        Steps { up: Vec<(Level, u32)> as frozen, down: Vec<(Level, u32)> as frozen },
+        OnDemand { idle: SimDuration },
+    } else ScaleRule::Target(Vec::new())
 }
 
 frozen_enum! {
     #[derive(Clone, Copy, Debug, PartialEq)]
-    Level = config::Level, else Level::Queue(0);
-    Cpu(share: Ratio),
-    Workers(share: Ratio),
-    Requests(rate: Rate),
-    Queue(length: u32),
+    Level = config::Level {
+        Cpu(share: Ratio),
+        Workers(share: Ratio),
+        Requests(rate: Rate),
+        Queue(length: u32),
+    } else Level::Queue(0)
 }
 
 like_living!(ScaleRule, Level);
-
-impl Frozen for (Level, u32) {
-    type Living = (config::Level, u32);
-    fn thaw(&self) -> Self::Living {
-        (self.0.thaw(), self.1)
-    }
-    fn freeze(living: &Self::Living) -> Self {
-        (Level::freeze(&living.0), living.1)
-    }
-}
 
 impl Autoscale {
     #[must_use]

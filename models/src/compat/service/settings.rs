@@ -13,11 +13,11 @@ use crate::services::cost::Price;
 use crate::services::database::embedded;
 use crate::services::platform::pod::config::{ContainerProbe, Lifecycle};
 use crate::services::platform::rollout::config::{self as rollout, DisruptionBudget, Rollback, Strategy};
-use crate::services::policy::Layer;
 use crate::services::policy::cache::CacheConfig;
 use crate::services::policy::dedup::DedupConfig;
 use crate::services::policy::queue::Discipline;
 use crate::services::policy::shed::ShedConfig;
+use sim_core::client::policy::Layer;
 
 frozen_settings! {
     config::Service {
@@ -67,11 +67,11 @@ frozen_settings! {
     }
     config::Edge {
         same {
-            to: String, route: Option<String>, policies: Vec<Layer>, balancer: BalancerConfig, chance: Ratio,
+            to: String, route: Option<String>, balancer: BalancerConfig, chance: Ratio,
             optional: bool, cancels: bool, connect: Option<SimDuration>, idle: Option<SimDuration>,
             ttl: Option<SimDuration>, priority: Option<u8>, bytes: u32, reply_bytes: u32,
         }
-        frozen {}
+        frozen { policies: Vec<Layer> }
         rest config::Edge::new("");
     }
     rollout::Rollout {
@@ -90,33 +90,35 @@ frozen_settings! {
 frozen_enum! {
     // A newer step does not survive the round trip, so `freeze_whole` rejects it.
     #[derive(Clone, Debug, PartialEq)]
-    Step = config::Step, else Step::Effect;
-    Work(time: Distribution),
-    Call(call: Edge as frozen),
-    All { calls: Vec<Edge> as frozen, need: Option<u32> },
-    Spread { call: Edge as frozen, copies: u32, need: Option<u32> },
-    Publish(call: Edge as frozen),
-    Maybe(chance: Ratio, steps: Vec<Step> as frozen),
-    Cached { cache: CacheConfig, coalesce: bool, miss: Vec<Step> as frozen },
-    Invalidate,
-    Refresh(steps: Vec<Step> as frozen),
-    WriteBack { after: SimDuration, write: Vec<Step> as frozen },
-    Flag { shares: Vec<(SimDuration, Ratio)>, on: Vec<Step> as frozen, off: Vec<Step> as frozen },
-    Fail(chance: Ratio),
-    Effect,
+    Step = config::Step {
+        Work(time: Distribution),
+        Call(call: Edge as frozen),
+        All { calls: Vec<Edge> as frozen, need: Option<u32> },
+        Spread { call: Edge as frozen, copies: u32, need: Option<u32> },
+        Publish(call: Edge as frozen),
+        Maybe(chance: Ratio, steps: Vec<Step> as frozen),
+        Cached { cache: CacheConfig, coalesce: bool, miss: Vec<Step> as frozen },
+        Invalidate,
+        Refresh(steps: Vec<Step> as frozen),
+        WriteBack { after: SimDuration, write: Vec<Step> as frozen },
+        Flag { shares: Vec<(SimDuration, Ratio)>, on: Vec<Step> as frozen, off: Vec<Step> as frozen },
+        Fail(chance: Ratio),
+        Effect,
+    } else Step::Effect
 }
 
 frozen_enum! {
     #[derive(Clone, Debug, PartialEq)]
-    Store = embedded::Store, else Store::Solo(crate::Solo { durable: true });
-    Raft(model: crate::Raft),
-    Quorum(model: crate::Quorum),
-    Replication(model: crate::Replication),
-    Paxos(model: crate::Paxos),
-    Zab(model: crate::Zab),
-    Chain(model: crate::Chain),
-    Pbft(model: crate::Pbft),
-    Solo(model: crate::Solo),
+    Store = embedded::Store {
+        Raft(model: crate::Raft),
+        Quorum(model: crate::Quorum),
+        Replication(model: crate::Replication),
+        Paxos(model: crate::Paxos),
+        Zab(model: crate::Zab),
+        Chain(model: crate::Chain),
+        Pbft(model: crate::Pbft),
+        Solo(model: crate::Solo),
+    } else Store::Solo(crate::Solo { durable: true })
 }
 
 like_living!(Step, Store);

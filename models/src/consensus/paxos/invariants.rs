@@ -15,12 +15,13 @@ pub struct Invariants(Agreement);
 
 impl Observer<Server> for Invariants {
     const NODES_ONLY: bool = true;
+    sim_core::released_observer!(Server);
 
     fn involved(&self) -> Option<Involved> {
         self.0.involved()
     }
 
-    fn after(&mut self, step: &Step<'_, Server>) -> ControlFlow<Violation> {
+    fn on_step(&mut self, step: &Step<'_, Server>) -> ControlFlow<Violation> {
         let Some(server) = step.states.get(step.node) else { return ControlFlow::Continue(()) };
         self.0.compare(
             (step.at, step.node),

@@ -26,6 +26,7 @@ use std::sync::Arc;
 
 use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
 
+use crate::consensus::knobs::{majorities, random_timeout};
 use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, compile_here};
 pub use config::{Bug, Paxos, Proposers, Reads};
 pub use invariants::Invariants;
@@ -62,7 +63,13 @@ impl Model for Paxos {
     }
 
     fn knobs(&self, cluster: &Cluster) -> Vec<Knob> {
-        super::knobs::paxos(self, cluster)
+        vec![
+            majorities(cluster),
+            random_timeout("election_timeout", &self.election_timeout),
+            Knob::scaled("heartbeat", self.heartbeat, [0.4, 2.0]),
+            random_timeout("backoff", &self.backoff),
+            Knob::switch("broadcast_commit"),
+        ]
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Arc<NodeConfig>>> {

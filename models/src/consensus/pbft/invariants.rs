@@ -16,12 +16,13 @@ pub struct Invariants(Agreement);
 
 impl Observer<Member> for Invariants {
     const NODES_ONLY: bool = true;
+    sim_core::released_observer!(Member);
 
     fn involved(&self) -> Option<Involved> {
         self.0.involved()
     }
 
-    fn after(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
+    fn on_step(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
         match step.states.get(step.node) {
             Some(Member::Replica(replica)) if replica.shared.lie(step.node).is_none() => self.0.compare(
                 (step.at, step.node),

@@ -30,6 +30,7 @@ use std::sync::Arc;
 
 use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
 
+use crate::interface::capabilities::{Capabilities, Sizing};
 use crate::interface::{
     Cluster, Contents, Knob, Model, NodeCount, NodeState, StateView, Vocabulary, compile_here,
 };
@@ -80,12 +81,14 @@ impl Model for Pbft {
         1,
     ));
 
-    fn other_nodes(&self) -> u32 {
-        self.replicas()
-    }
-
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
-        super::knobs::pbft(self)
+        vec![
+            // The number of replicas follows from `f`, and the other nodes are clients.
+            Knob::nodes([]),
+            Knob::scaled("timeout", self.timeout, [0.25, 0.5]),
+            Knob::scaled("client_timeout", self.resend, [0.5, 2.0]),
+            Knob::new("checkpoint_period", [8, 16]),
+        ]
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<MemberConfig>> {
@@ -141,4 +144,14 @@ impl Model for Pbft {
     crate::compat::views::deprecated_views!();
 
     compile_here!();
+
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities { sizing: Some(self), ..Capabilities::default() }
+    }
+}
+
+impl Sizing for Pbft {
+    fn other_nodes(&self) -> u32 {
+        self.replicas()
+    }
 }

@@ -5,7 +5,6 @@
 
 use std::sync::Arc;
 
-use sim_core::__private::Effect;
 use sim_core::{Call, Context, FileId, Node, Operation, Peer, SyncId, SyncResult, Value};
 
 use super::config::Raft;
@@ -14,6 +13,7 @@ use super::message::{Message, Timer};
 use super::node::{RaftConfig, RaftNode, Role};
 use super::storage::FILES;
 use crate::kit::Command;
+use crate::kit::embedding::Embedding;
 
 /// An embedded Raft server, and the last log index that its host has consumed.
 #[derive(Debug)]
@@ -22,8 +22,7 @@ pub(crate) struct EmbeddedRaft {
     consumed: Index,
     /// The commit index at the last call of `announce_commit`.
     announced: Index,
-    /// An empty buffer for the server's effects.
-    effects: Vec<Effect<Message, Timer>>,
+    effects: Embedding<Message, Timer>,
 }
 
 /// Index and term of a proposed log entry.
@@ -37,15 +36,15 @@ pub(crate) fn config(members: Vec<Peer>) -> Arc<RaftConfig> {
 /// Runs `act` in the embedded server's context, and forwards its effects through the host's context.
 fn with_raft_context<M, T, R>(
     ctx: &mut Context<'_, M, T>,
-    effects: &mut Vec<Effect<Message, Timer>>,
+    effects: &mut Embedding<Message, Timer>,
     act: impl FnOnce(&mut Context<'_, Message, Timer>) -> R,
 ) -> R
 where
     M: From<Message>,
     T: From<Timer>,
 {
-    let result = ctx.host(ctx.me(), effects, act);
-    effects.drain(..).for_each(|effect| ctx.pass(effect.map(M::from, T::from)));
+    let result = effects.run(ctx, act);
+    effects.forward(ctx, (M::from, T::from));
     result
 }
 
@@ -64,7 +63,7 @@ impl EmbeddedRaft {
         config: &Arc<RaftConfig>,
         ctx: &mut Context<'_, M, T>,
     ) -> EmbeddedRaft {
-        let mut effects = Vec::new();
+        let mut effects = Embedding::default();
         let server = with_raft_context(ctx, &mut effects, |ctx| RaftNode::boot_in(files, config, ctx));
         EmbeddedRaft { server, consumed: 0, announced: 0, effects }
     }

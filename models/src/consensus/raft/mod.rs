@@ -39,7 +39,7 @@ mod view;
 use std::sync::Arc;
 
 use sim_core::__private::Fault;
-use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
+use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, SimDuration, Terminology};
 
 pub use config::{Bug, Persistence, Quorums, Raft, Reads, Snapshots};
 pub use etcd::Etcd;
@@ -47,6 +47,8 @@ pub use invariants::Invariants;
 pub use membership::admin::{Action, Admin, MembershipChange};
 pub use node::{RaftConfig, RaftNode, Role};
 
+use crate::consensus::knobs::{majorities, random_timeout};
+use crate::interface::capabilities::{Capabilities, FaultWarnings};
 use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, compile_here};
 
 /// Role, mark and message names that Raft servers emit.
@@ -115,18 +117,28 @@ impl Model for Raft {
         })
     }
 
-    fn doubtful_fault(&self, cluster: &Cluster, fault: &Fault) -> Option<String> {
-        let Fault::SlowDisk { factor } = fault else { return None };
-        let sync = cluster.disk.sync.mean()?.times(*factor);
-        (cluster.nodes > 1 && sync >= self.mean_election_timeout()).then(|| {
-            format!(
-                "a sync takes {sync}, but a Raft leader still sends heartbeats and keeps its role. etcd would replace it: use `model: Etcd()`"
-            )
-        })
-    }
-
     fn knobs(&self, cluster: &Cluster) -> Vec<Knob> {
-        super::knobs::raft(self, cluster)
+        let mut knobs = vec![
+            majorities(cluster),
+            // A lease follows the shortest election timeout, so it stays safe.
+            random_timeout("election_timeout", &self.election_timeout),
+            Knob::scaled("heartbeat", self.heartbeat, [0.4, 2.0]),
+            Knob::new("batch_entries_max", [1, 2, 8]),
+            Knob::new("in_flight_max", [1, 2, 64]),
+            Knob::new("batch_window", [SimDuration::ZERO, SimDuration::ms(2), SimDuration::ms(20)]),
+        ];
+        // Validation keeps `leader_stickiness` on under leases.
+        knobs.extend(
+            ["pre_vote", "check_quorum", "leader_stickiness", "no_op", "parallel_vote"].map(Knob::switch),
+        );
+        if self.snapshots.is_some() {
+            knobs.extend([
+                Knob::new("snapshots.every_entries", [2, 5, 20]),
+                Knob::new("snapshots.keep_entries", [0, 3]),
+                Knob::new("snapshots.chunk_bytes", [256, 65_536]),
+            ]);
+        }
+        knobs
     }
 
     fn offers(&self, call: &Call) -> bool {
@@ -203,4 +215,20 @@ impl Model for Raft {
     });
 
     compile_here!();
+
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities { faults: Some(self), ..Capabilities::default() }
+    }
+}
+
+impl FaultWarnings for Raft {
+    fn warning(&self, cluster: &Cluster, fault: &Fault) -> Option<String> {
+        let Fault::SlowDisk { factor } = fault else { return None };
+        let sync = cluster.disk.sync.mean()?.times(*factor);
+        (cluster.nodes > 1 && sync >= self.mean_election_timeout()).then(|| {
+            format!(
+                "a sync takes {sync}, but a Raft leader still sends heartbeats and keeps its role. etcd would replace it: use `model: Etcd()`"
+            )
+        })
+    }
 }

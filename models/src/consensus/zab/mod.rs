@@ -27,6 +27,7 @@ use std::sync::Arc;
 
 use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
 
+use crate::consensus::knobs::majorities;
 use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, compile_here};
 pub use config::{Reads, Zab};
 pub use invariants::Invariants;
@@ -68,7 +69,13 @@ impl Model for Zab {
     }
 
     fn knobs(&self, cluster: &Cluster) -> Vec<Knob> {
-        super::knobs::zab(self, cluster)
+        let mut knobs = vec![majorities(cluster), Knob::scaled("heartbeat", self.heartbeat, [0.4])];
+        // A read after `sync` is fresh only if a deposed leader times out before the next one is elected.
+        if self.reads != Reads::Sync {
+            knobs.push(Knob::scaled("timeout", self.timeout, [0.5, 2.0]));
+            knobs.push(Knob::scaled("election_wait", self.election_wait, [0.02, 0.25]));
+        }
+        knobs
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Arc<NodeConfig>>> {

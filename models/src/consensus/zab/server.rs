@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use sim_core::__private::Connections;
 use sim_core::{Context, Node, Operation, PayloadItem, Peer, Reply, Request, RequestId, SyncId, SyncResult};
 
 use super::broadcast::{Following, Leading};
@@ -77,7 +78,7 @@ impl Node for Server {
     type Message = Message;
     type Timer = Timer;
     const MESSAGE_KINDS: &'static [&'static str] = Message::KINDS;
-    const CONNECTIONS: bool = true;
+    const TRANSPORT: Connections = Connections::RESETS_ONLY;
     const ONE_TOKEN: bool = true;
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Server {

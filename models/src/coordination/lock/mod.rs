@@ -15,6 +15,7 @@ mod worker;
 use sim_core::__private::{ClientConfig, OperationKind, StateSnapshot};
 use sim_core::{Disk, Node, NodeGroup, Peer, RoleClass, Terminology};
 
+use crate::interface::capabilities::{Capabilities, ClientRules, Sizing};
 use crate::interface::{
     Cluster, Contents, DiskView, Knob, Model, NodeCount, NodeState, StateView, Vocabulary, compile_here,
 };
@@ -83,42 +84,21 @@ impl Model for LockService {
         self.check(cluster.nodes)
     }
 
-    fn validate_clients(&self, _: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
-        let (offered, reason): (&[OperationKind], _) = if self.purpose == Purpose::Clients {
-            (
-                &[OperationKind::Lock, OperationKind::Acquire, OperationKind::Release],
-                "workers offer Lock, Acquire and Release",
-            )
-        } else {
-            let offered = &[
-                OperationKind::Read,
-                OperationKind::Write,
-                OperationKind::Cas,
-                OperationKind::Increment,
-                OperationKind::Decrement,
-            ];
-            (offered, "workers offer Read, Write, Cas, Increment and Decrement")
-        };
-        for (i, client) in clients.iter().enumerate() {
-            if client.mix.operations.iter().any(|(ask, _)| !offered.contains(ask)) {
-                return Err((format!("clients[{i}].workload.operations"), reason.into()));
-            }
-            if self.purpose == Purpose::Clients && client.mix.keys > 0 {
-                return Err((format!("clients[{i}].workload.keys"), "must be 0: there is one lock".into()));
-            }
-        }
-        Ok(())
-    }
-
     const NODE_COUNT: Option<NodeCount> =
         Some(NodeCount::new("workers", "Number of workers, in place of `cluster.nodes`. Default: 2.", 2));
 
-    fn other_nodes(&self) -> u32 {
-        self.servers.saturating_add(1)
-    }
-
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
-        super::knobs::lock(self)
+        const SHORTER: [f64; 2] = [0.03, 0.1];
+        // Without fencing tokens, or when clients hold the lock, safety rests on the length of the lease.
+        if !self.fencing || self.purpose == Purpose::Clients {
+            return vec![Knob::scaled("refresh", self.refresh, SHORTER)];
+        }
+        vec![
+            Knob::scaled("ttl", self.ttl, SHORTER)
+                .with(Knob::scaled("refresh", self.refresh, SHORTER))
+                .with(Knob::scaled("clock_margin", self.margin, SHORTER)),
+            Knob::scaled("work", self.work, [0.1, 10.0]),
+        ]
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<MemberConfig>> {
@@ -168,6 +148,45 @@ impl Model for LockService {
     crate::compat::views::deprecated_views!();
 
     compile_here!();
+
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities { sizing: Some(self), clients: Some(self), ..Capabilities::default() }
+    }
+}
+
+impl Sizing for LockService {
+    fn other_nodes(&self) -> u32 {
+        self.servers.saturating_add(1)
+    }
+}
+
+impl ClientRules for LockService {
+    fn check_clients(&self, _: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
+        let (offered, reason): (&[OperationKind], _) = if self.purpose == Purpose::Clients {
+            (
+                &[OperationKind::Lock, OperationKind::Acquire, OperationKind::Release],
+                "workers offer Lock, Acquire and Release",
+            )
+        } else {
+            let offered = &[
+                OperationKind::Read,
+                OperationKind::Write,
+                OperationKind::Cas,
+                OperationKind::Increment,
+                OperationKind::Decrement,
+            ];
+            (offered, "workers offer Read, Write, Cas, Increment and Decrement")
+        };
+        for (i, client) in clients.iter().enumerate() {
+            if client.mix.operations.iter().any(|(ask, _)| !offered.contains(ask)) {
+                return Err((format!("clients[{i}].workload.operations"), reason.into()));
+            }
+            if self.purpose == Purpose::Clients && client.mix.keys > 0 {
+                return Err((format!("clients[{i}].workload.keys"), "must be 0: there is one lock".into()));
+            }
+        }
+        Ok(())
+    }
 }
 
 /// Describes a node's state in a few lines of text.

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use sim_core::__private::Connections;
 use sim_core::{
     Call, Context, Key, Node, PayloadItem, Peer, Reply, Request, RequestId, SyncId, SyncResult, Time, Value,
 };
@@ -63,7 +64,7 @@ impl Node for Coordinator {
     type Message = Message;
     type Timer = Timer;
     const MESSAGE_KINDS: &'static [&'static str] = &MESSAGES;
-    const CONNECTED: bool = true;
+    const TRANSPORT: Connections = Connections::PER_CALL;
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Coordinator {
         let (mut open, mut keys) = (BTreeMap::new(), BTreeMap::new());

@@ -20,12 +20,13 @@ pub struct Invariants {
 
 impl Observer<Member> for Invariants {
     const NODES_ONLY: bool = true;
+    sim_core::released_observer!(Member);
 
     fn involved(&self) -> Option<Involved> {
         self.involved.clone()
     }
 
-    fn after(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
+    fn on_step(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
         let Some(Member::Service(service)) = step.states.get(step.node) else {
             return ControlFlow::Continue(());
         };

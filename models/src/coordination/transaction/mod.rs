@@ -30,6 +30,7 @@ use sim_core::__private::node_enum;
 use sim_core::{Call, NodeGroup, Peer, RequestId};
 
 use crate::consensus::raft::{self, RaftConfig};
+use crate::interface::capabilities::{Capabilities, Sizing};
 use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, StateView, Vocabulary, compile_here};
 use config::SERVICES;
 pub use config::{IdempotencyKeys, KeyWritePoint, Protocol, Publish, ReplyPoint, Transactions};
@@ -123,12 +124,12 @@ impl Model for Transactions {
         1,
     ));
 
-    fn other_nodes(&self) -> u32 {
-        SERVICES
-    }
-
+    /// Timers only get shorter, because `Effects` has a deadline. Safety rests on the `ttl` of idempotency keys.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
-        super::knobs::transactions(self)
+        vec![
+            Knob::scaled("timeout", self.timeout, [0.05, 0.2]),
+            Knob::scaled("retry_interval", self.repeat, [0.25]),
+        ]
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<MemberConfig>> {
@@ -157,4 +158,14 @@ impl Model for Transactions {
     crate::compat::views::deprecated_views!();
 
     compile_here!();
+
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities { sizing: Some(self), ..Capabilities::default() }
+    }
+}
+
+impl Sizing for Transactions {
+    fn other_nodes(&self) -> u32 {
+        SERVICES
+    }
 }

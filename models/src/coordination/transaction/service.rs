@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use sim_core::__private::FxIndexMap;
+use sim_core::__private::{Connections, FxIndexMap};
 use sim_core::{Call, Context, Key, Node, Peer, Reply, Request, RequestId, SyncId, SyncResult, Value};
 
 use super::NodeConfig;
@@ -74,7 +74,7 @@ impl Node for Service {
     type Config = (u32, Arc<NodeConfig>);
     type Message = Message;
     type Timer = Timer;
-    const CONNECTED: bool = true;
+    const TRANSPORT: Connections = Connections::PER_CALL;
 
     fn boot((place, shared): &(u32, Arc<NodeConfig>), ctx: &mut Ctx<'_>) -> Service {
         let (mut database, mut events) = (Database::default(), Vec::new());

@@ -84,8 +84,14 @@ impl Model for Crdt {
         u64::from(cluster.nodes) * 4096
     }
 
+    /// None slows the spread of updates, because the checks of convergence have a deadline.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
-        super::knobs::crdt(self)
+        vec![
+            Knob::scaled("interval", self.every, [0.5]),
+            Knob::new("fanout", [self.fanout.saturating_add(1)]),
+            // A small buffer of deltas makes a node fall back on its whole state.
+            Knob::new("keep", [1, 4]),
+        ]
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<CrdtConfig>> {

@@ -52,8 +52,9 @@ impl Model for Swim {
         false
     }
 
+    /// SWIM converges only with a probability, which rests on all of its timers and counts.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
-        super::knobs::swim()
+        vec![Knob::new("period_offset", ["Together", "Random"])]
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Arc<NodeConfig>>> {

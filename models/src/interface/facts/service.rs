@@ -140,7 +140,7 @@ impl<'a> Dependency<'a> {
 
     /// Adds the edge's timeout and attempts, and the state of its breaker and retry budget. `stack` runs `layers`.
     #[must_use]
-    pub fn policies(mut self, layers: &[Layer], stack: &Stack, now: Time) -> Dependency<'a> {
+    pub(crate) fn layers(mut self, layers: &[Layer], stack: &Stack, now: Time) -> Dependency<'a> {
         for (position, layer) in layers.iter().enumerate() {
             match layer {
                 Layer::Timeout(timeout) => self.timeout = Some((timeout.0, position)),

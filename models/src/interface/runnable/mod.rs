@@ -12,7 +12,7 @@ mod typed;
 use std::ops::ControlFlow;
 
 use sim_core::__private::{AnyConfig, AnyNode, DynObserver, Record, TypedObserver};
-use sim_core::{Disk, NodeGroup, States, Time, Violation};
+use sim_core::{Disk, Node, NodeGroup, States, Time, Violation};
 
 use super::{Cluster, IS_RELEASE_BUILD, Model, NodeState, StateView};
 pub use convergence::Convergence;
@@ -36,7 +36,7 @@ pub(crate) use compile_here;
 pub trait Runnable {
     /// See [`Model::groups`].
     fn erased_groups(&self, cluster: &Cluster) -> Vec<NodeGroup<AnyConfig>>;
-    /// See [`Model::audited_groups`].
+    /// Like `erased_groups`, for nodes that record the facts of the audit trail.
     fn erased_audited_groups(&self, cluster: &Cluster) -> Vec<NodeGroup<AnyConfig>>;
     /// See [`Model::invariants`].
     fn erased_invariants(&self, cluster: &Cluster) -> Box<dyn DynObserver<AnyNode>>;
@@ -76,13 +76,17 @@ pub struct Ending {
     pub bytes_between_regions: u64,
 }
 
+fn audited_groups<M: Model>(model: &M, cluster: &Cluster) -> Vec<NodeGroup<<M::Node as Node>::Config>> {
+    model.probes().audit.map_or_else(|| model.groups(cluster), |audit| audit.audited_groups(cluster))
+}
+
 impl<M: Model> Runnable for M {
     fn erased_groups(&self, cluster: &Cluster) -> Vec<NodeGroup<AnyConfig>> {
         AnyConfig::groups::<M::Node>(self.groups(cluster))
     }
 
     fn erased_audited_groups(&self, cluster: &Cluster) -> Vec<NodeGroup<AnyConfig>> {
-        AnyConfig::groups::<M::Node>(self.audited_groups(cluster))
+        AnyConfig::groups::<M::Node>(audited_groups(self, cluster))
     }
 
     fn erased_invariants(&self, cluster: &Cluster) -> Box<dyn DynObserver<AnyNode>> {
@@ -90,11 +94,11 @@ impl<M: Model> Runnable for M {
     }
 
     fn sample(&self, states: States<'_, AnyNode>, at: Time, kind: SampleKind) -> ClusterSample {
-        ClusterSample::of::<M>(states.typed(AnyNode::get), at, kind)
+        ClusterSample::of(self, states.typed(AnyNode::get), at, kind)
     }
 
     fn final_state(&self, states: States<'_, AnyNode>, at: Time, is_audited: bool) -> FinalState {
-        FinalState::of::<M>(states.typed(AnyNode::get), at, is_audited)
+        FinalState::of(self, states.typed(AnyNode::get), at, is_audited)
     }
 
     fn inspect_node(&self, node: &AnyNode, view: &mut StateView<'_>) {

@@ -3,6 +3,7 @@
 use sim_core::__private::Fact;
 use sim_core::{Peer, States, Time};
 
+use crate::interface::capabilities::Probes;
 use crate::interface::deadlock::Deadlocks;
 use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{Contents, Model, Replicas};
@@ -16,7 +17,7 @@ pub struct ClusterSample {
     pub held: Option<Contents>,
     /// See [`Model::backlog`].
     pub backlog: Option<Vec<(Peer, i64)>>,
-    /// See [`Model::deadlocks`].
+    /// The result of the `DeadlockProbe`.
     pub deadlocks: Deadlocks,
 }
 
@@ -39,19 +40,25 @@ pub struct FinalState {
     pub cost: Option<f64>,
     /// See [`Model::survivors`].
     pub survivors: Option<SurvivingWrites>,
-    /// See [`Model::final_facts`].
+    /// The result of the `AuditProbe`.
     pub facts: Vec<Fact>,
-    /// See [`Model::final_marks`].
+    /// The result of the `TotalsProbe`.
     pub marks: Vec<(&'static str, u64)>,
 }
 
 impl ClusterSample {
     #[inline(never)]
-    pub(super) fn of<M: Model>(states: States<'_, M::Node>, at: Time, kind: SampleKind) -> ClusterSample {
+    pub(super) fn of<M: Model>(
+        model: &M,
+        states: States<'_, M::Node>,
+        at: Time,
+        kind: SampleKind,
+    ) -> ClusterSample {
         let mut nodes: Vec<(Peer, &M::Node)> = Vec::with_capacity(states.len());
         nodes.extend(states.live());
         if kind == SampleKind::Deadlocks {
-            return ClusterSample { deadlocks: M::deadlocks(nodes.into_iter()), ..ClusterSample::default() };
+            let found = model.probes().deadlocks.map(|probe| probe.deadlocks(&mut nodes.into_iter()));
+            return ClusterSample { deadlocks: found.unwrap_or_default(), ..ClusterSample::default() };
         }
         let all_up = nodes.len() == states.len();
         let replicas = if M::REPLICATED && kind != SampleKind::Held { M::replicas(&nodes, at) } else { None };
@@ -72,12 +79,20 @@ impl ClusterSample {
 
 impl FinalState {
     #[inline(never)]
-    pub(super) fn of<M: Model>(states: States<'_, M::Node>, at: Time, is_audited: bool) -> FinalState {
+    pub(super) fn of<M: Model>(
+        model: &M,
+        states: States<'_, M::Node>,
+        at: Time,
+        is_audited: bool,
+    ) -> FinalState {
+        let Probes { audit, totals, .. } = model.probes();
         FinalState {
             cost: M::cost(states.live(), at),
             survivors: M::survivors(states.live(), at),
-            facts: if is_audited { M::final_facts(states.live(), at) } else { Vec::new() },
-            marks: M::final_marks(states.live()),
+            facts: audit
+                .filter(|_| is_audited)
+                .map_or_else(Vec::new, |audit| audit.final_facts(&mut states.live(), at)),
+            marks: totals.map_or_else(Vec::new, |totals| totals.final_marks(&mut states.live())),
         }
     }
 }

@@ -2,17 +2,13 @@
 
 use std::sync::Arc;
 
-use sim_core::__private::{Change, EngineNode, FaultSpec, Limits, ProgressHandle, Refiner, WorldConfig};
-use sim_core::{FailureRules, NodeGroup, World};
+use sim_core::__private::{Change, EngineNode, Limits, ProgressHandle, Refiner, WorldConfig};
+use sim_core::{NodeGroup, World};
 
 /// Everything that a `World` needs besides its node groups. The caller has validated it.
 pub struct Setup<'a> {
     /// The configuration, without groups.
     pub config: WorldConfig<()>,
-    /// The fault plan.
-    pub faults: Vec<FaultSpec>,
-    /// The rules of each client group.
-    pub failure_rules: Vec<FailureRules>,
     /// See `World::set_refiner`.
     pub refiner: Option<Box<dyn Refiner>>,
     /// The interventions.
@@ -30,13 +26,10 @@ impl Setup<'_> {
     /// The settings are invalid.
     #[must_use]
     pub fn build<N: EngineNode>(self, groups: Vec<NodeGroup<N::Config>>) -> World<N> {
-        let mut world = match World::with_faults(self.config.with_groups(groups), &self.faults) {
+        let mut world = match World::create(self.config.with_groups(groups)) {
             Ok(world) => world,
             Err(error) => panic!("a scenario that was loaded must be a valid world: {error}"),
         };
-        for (group, rules) in self.failure_rules.iter().enumerate() {
-            world.set_failure_rules(group, rules);
-        }
         if let Some(refiner) = self.refiner {
             world.set_refiner(refiner);
         }

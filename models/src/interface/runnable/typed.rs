@@ -16,7 +16,7 @@ pub struct TypedRun<'a> {
     pub setup: &'a dyn Fn() -> Setup<'a>,
     /// The condition that ends the run early.
     pub stop: StopAt<'a>,
-    /// Whether the nodes record the facts of [`Model::contract`].
+    /// Whether the nodes record the facts of the audit trail.
     pub is_audited: bool,
     /// Whether the run checks [`Model::invariants`].
     pub checks_invariants: bool,
@@ -26,6 +26,7 @@ pub struct TypedRun<'a> {
 
 /// A world with its observers and its event loop.
 struct Typed<'a, M: Model> {
+    model: &'a M,
     world: World<M::Node>,
     invariants: Option<M::Invariants>,
     stop: StopAt<'a>,
@@ -53,16 +54,16 @@ impl TypedRun<'_> {
 
     pub(super) fn with_loop<M: Model>(self, model: &M, event_loop: &EventLoop<M>) -> Ending {
         let TypedRun { cluster, setup, stop, is_audited, checks_invariants, drive } = self;
-        let groups = if is_audited { model.audited_groups(cluster) } else { model.groups(cluster) };
+        let groups = if is_audited { super::audited_groups(model, cluster) } else { model.groups(cluster) };
         let world = setup().build(groups);
         let invariants = checks_invariants.then(|| model.invariants(cluster));
-        let mut typed = Typed::<M> { world, invariants, stop, event_loop };
+        let mut typed = Typed { model, world, invariants, stop, event_loop };
         drive(&mut typed);
         let world = typed.world;
         Ending {
-            state: FinalState::of::<M>(world.states(), world.now(), is_audited),
+            state: FinalState::of(model, world.states(), world.now(), is_audited),
             bytes_between_regions: world.bytes_between_regions(),
-            record: world.finish(),
+            record: world.into_record(),
         }
     }
 }
@@ -85,6 +86,6 @@ impl<M: Model> Simulation for Typed<'_, M> {
     }
 
     fn sample(&self, kind: SampleKind) -> ClusterSample {
-        ClusterSample::of::<M>(self.world.states(), self.world.now(), kind)
+        ClusterSample::of(self.model, self.world.states(), self.world.now(), kind)
     }
 }

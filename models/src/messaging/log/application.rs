@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use sim_core::__private::Connections;
 use sim_core::{Call, Context, Key, Node, Peer, Reply, Request, RequestId, SimDuration, Time, Value};
 
 use super::NodeConfig;
@@ -71,7 +72,7 @@ impl Node for Application {
     type Config = Arc<NodeConfig>;
     type Message = Message;
     type Timer = Timer;
-    const CONNECTED: bool = true;
+    const TRANSPORT: Connections = Connections::PER_CALL;
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Application {
         let mut application = Application {

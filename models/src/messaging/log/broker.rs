@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use sim_core::__private::Connections;
 use sim_core::{Context, Node, PayloadItem, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
 use super::NodeConfig;
@@ -64,9 +65,8 @@ impl Node for Broker {
     type Message = Message;
     type Timer = Timer;
     const MESSAGE_KINDS: &'static [&'static str] = Message::KINDS;
-    const CONNECTED: bool = true;
+    const TRANSPORT: Connections = Connections::LASTING;
     // Only clients react to a reset. Brokers and the controller wait until the peer's session expires.
-    const CONNECTIONS: bool = true;
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Broker {
         let mut restored = empty_replicas(shared, ctx.me());

@@ -287,7 +287,7 @@ impl PartitionedLog {
     ///
     /// # Errors
     /// Returns the path of the invalid field and the reason.
-    pub(super) fn check_clients(&self, nodes: u32, clients: &[ClientConfig]) -> Checked {
+    pub(super) fn check_routing(&self, nodes: u32, clients: &[ClientConfig]) -> Checked {
         let first = self.brokers(nodes) + 1 + self.consumers();
         for (i, group) in clients.iter().enumerate() {
             let node = match group.routing {

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use sim_core::__private::Connections;
 use sim_core::{Context, Node, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
 use super::NodeConfig;
@@ -41,7 +42,7 @@ impl Node for Controller {
     type Config = Arc<NodeConfig>;
     type Message = Message;
     type Timer = Timer;
-    const CONNECTED: bool = true;
+    const TRANSPORT: Connections = Connections::PER_CALL;
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Controller {
         let mut metadata = Metadata::initial(shared);

@@ -50,11 +50,15 @@ mod view;
 use std::sync::Arc;
 
 use sim_core::__private::ClientConfig;
-use sim_core::{Answer, Call, EpochName, Node, NodeGroup, Peer, Reply, RoleClass, Terminology, Time, Value};
+use sim_core::{
+    Answer, Call, EpochName, Node, NodeGroup, Peer, Reply, RoleClass, SimDuration, Terminology, Time, Value,
+};
 
+use crate::interface::capabilities::{Capabilities, ClientRules, Sizing};
 use crate::interface::{
     Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary, compile_here,
 };
+use crate::messaging::knobs::{IN_FLIGHT_MAX, SOONER};
 pub use application::Application;
 pub use broker::Broker;
 pub use config::{Acks, PartitionedLog, Partitioner, Truncation};
@@ -204,10 +208,6 @@ impl Model for PartitionedLog {
         self.check(cluster.nodes)
     }
 
-    fn validate_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
-        self.check_clients(cluster.nodes, clients)
-    }
-
     fn offers(&self, call: &Call) -> bool {
         match call {
             Call::Read => true,
@@ -219,16 +219,31 @@ impl Model for PartitionedLog {
 
     const NODE_COUNT: Option<NodeCount> = Some(NodeCount::BROKERS);
 
-    fn other_nodes(&self) -> u32 {
-        self.consumers().saturating_add(self.applications).saturating_add(1)
-    }
-
-    fn first_local_node(&self, cluster: &Cluster, _: &ClientConfig) -> u32 {
-        cluster.nodes.saturating_sub(self.applications)
-    }
-
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
-        super::knobs::log(self)
+        let mut knobs = vec![
+            Knob::scaled("session_timeout", self.session_timeout, SOONER).with(Knob::scaled(
+                "heartbeat",
+                self.heartbeat,
+                SOONER,
+            )),
+            Knob::scaled("replica_lag", self.replica_lag, [0.05, 0.2]),
+            Knob::new("linger", [SimDuration::ZERO, SimDuration::ms(50)]),
+        ];
+        // Small batches cannot carry a background load.
+        knobs.extend(self.background.is_none().then(|| Knob::new("batch_size", [2, 10])));
+        // Without idempotence, a retry duplicates records and a wider window reorders them.
+        if self.idempotence && self.acks == Acks::All && self.max_in_flight <= IN_FLIGHT_MAX {
+            knobs.push(Knob::new("max_in_flight", [2, IN_FLIGHT_MAX]));
+            knobs.push(Knob::scaled("request_timeout", self.request_timeout, SOONER));
+        }
+        for (index, group) in self.groups.iter().enumerate() {
+            let scaled = |field, duration| Knob::scaled(format!("groups[{index}].{field}"), duration, SOONER);
+            knobs.push(
+                scaled("session_timeout", group.session_timeout)
+                    .with(scaled("heartbeat_interval", group.heartbeat_interval)),
+            );
+        }
+        knobs
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<MemberConfig>> {
@@ -301,4 +316,24 @@ impl Model for PartitionedLog {
     crate::compat::views::deprecated_views!();
 
     compile_here!();
+
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities { sizing: Some(self), clients: Some(self), ..Capabilities::default() }
+    }
+}
+
+impl Sizing for PartitionedLog {
+    fn other_nodes(&self) -> u32 {
+        self.consumers().saturating_add(self.applications).saturating_add(1)
+    }
+}
+
+impl ClientRules for PartitionedLog {
+    fn check_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
+        self.check_routing(cluster.nodes, clients)
+    }
+
+    fn first_local_node(&self, cluster: &Cluster, _: &ClientConfig) -> u32 {
+        cluster.nodes.saturating_sub(self.applications)
+    }
 }

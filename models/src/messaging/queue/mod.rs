@@ -40,7 +40,9 @@ use sim_core::__private::{Backoff, node_enum};
 use sim_core::{Call, EpochName, FileId, NodeGroup, Peer, Terminology, Value};
 
 use crate::consensus::raft::{self, RaftConfig};
+use crate::interface::capabilities::{Capabilities, Sizing};
 use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, StateView, Vocabulary, compile_here};
+use crate::messaging::knobs::SOONER;
 pub use broker::Broker;
 pub use config::{Acknowledge, Promote, Queue, TaskQueue};
 pub use message::{Message, Timer};
@@ -159,12 +161,12 @@ impl Model for TaskQueue {
 
     const NODE_COUNT: Option<NodeCount> = Some(NodeCount::BROKERS);
 
-    fn other_nodes(&self) -> u32 {
-        self.workers.saturating_add(1)
-    }
-
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
-        super::knobs::queue(self)
+        let mut knobs = vec![Knob::scaled("session_timeout", self.heartbeat, SOONER)];
+        if let Queue::Classic { tick, .. } = self.queue {
+            knobs.push(Knob::scaled("queue.Classic.tick", tick, SOONER));
+        }
+        knobs
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<MemberConfig>> {
@@ -205,4 +207,14 @@ impl Model for TaskQueue {
     crate::compat::views::deprecated_views!();
 
     compile_here!();
+
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities { sizing: Some(self), ..Capabilities::default() }
+    }
+}
+
+impl Sizing for TaskQueue {
+    fn other_nodes(&self) -> u32 {
+        self.workers.saturating_add(1)
+    }
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use sim_core::__private::Connections;
 use sim_core::{
     Call, Context, Node, Peer, Reply, Request, RequestId, SimDuration, SyncId, SyncResult, Value,
 };
@@ -44,7 +45,7 @@ impl Node for Store {
     type Config = Arc<NodeConfig>;
     type Message = Message;
     type Timer = Timer;
-    const CONNECTED: bool = true;
+    const TRANSPORT: Connections = Connections::PER_CALL;
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Store {
         let (mut results, mut seen) = (Vec::new(), BTreeSet::new());

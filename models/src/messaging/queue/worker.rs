@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+use sim_core::__private::Connections;
 use sim_core::{Call, Context, Node, Peer, Reply, Request, SimDuration, Time, Value};
 
 use super::NodeConfig;
@@ -54,7 +55,7 @@ impl Node for Worker {
     type Config = Arc<NodeConfig>;
     type Message = Message;
     type Timer = Timer;
-    const CONNECTED: bool = true;
+    const TRANSPORT: Connections = Connections::PER_CALL;
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Worker {
         let mut worker = Worker::new(shared, ctx.life(), ctx.now());

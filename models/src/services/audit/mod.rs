@@ -109,14 +109,14 @@ impl Recorder {
     fn on_call(&self, edge: u16, baggage: Baggage, ctx: &mut Ctx<'_>) {
         let Some(topic) = &self.publishes[usize::from(edge)] else { return };
         if topic.has_several_messages || self.shared().publishers.insert((topic.subject, baggage.request)) {
-            Fact::new(FactKind::PublishBegan, topic.subject, baggage.request, baggage.key).record(ctx);
+            ctx.audit(Fact::new(FactKind::PublishBegan, topic.subject, baggage.request, baggage.key));
         }
     }
 
     #[inline(never)]
     fn on_served(&self, from: Peer, edge: u16, request: u64, ctx: &mut Ctx<'_>) {
         if let Some(topic) = self.topics.iter().find(|topic| topic.nodes.contains(&from.raw())) {
-            Fact::new(FactKind::Handled, topic.subject, request, edge.into()).record(ctx);
+            ctx.audit(Fact::new(FactKind::Handled, topic.subject, request, edge.into()));
         }
     }
 
@@ -127,7 +127,7 @@ impl Recorder {
         match event {
             CacheEvent::Hit => {
                 for (store, version) in versions.hit(cache, key, request) {
-                    Fact::new(FactKind::ReadCached, store, request, version).record(ctx);
+                    ctx.audit(Fact::new(FactKind::ReadCached, store, request, version));
                 }
             }
             CacheEvent::Miss if self.caches_stores => versions.miss(cache, request),
@@ -135,7 +135,7 @@ impl Recorder {
             CacheEvent::Fill => versions.fill(cache, key, request),
             CacheEvent::Overwrite => {
                 versions.overwrite(cache, key, request);
-                Fact::new(FactKind::WriteCached, Subject::default(), request, key).record(ctx);
+                ctx.audit(Fact::new(FactKind::WriteCached, Subject::default(), request, key));
             }
         }
     }
@@ -159,7 +159,7 @@ impl Audit {
     /// Records a fact about this part.
     #[inline]
     pub(in crate::services) fn record(&self, kind: FactKind, request: u64, detail: u64, ctx: &mut Ctx<'_>) {
-        self.with(|recorder| Fact::new(kind, recorder.subject, request, detail).record(ctx));
+        self.with(|recorder| ctx.audit(Fact::new(kind, recorder.subject, request, detail)));
     }
 
     /// Records a fact about a named effect.
@@ -170,7 +170,7 @@ impl Audit {
         request: u64,
         ctx: &mut Ctx<'_>,
     ) {
-        self.with(|_| Fact::new(kind, effect, request, 0).record(ctx));
+        self.with(|_| ctx.audit(Fact::new(kind, effect, request, 0)));
     }
 
     /// Records that this database has returned a version to a request.

@@ -8,6 +8,7 @@ use sim_core::{Key, Node, Peer, Reply, Request, RequestId, SimDuration, SyncId, 
 
 use super::cluster::HostedCluster;
 use super::envelope::{Content, Envelope, Protocol};
+use crate::kit::embedding::{Embedding, Host, never};
 use crate::messaging::hosted::{GuestContext, Hosted, Position, Seat, Task};
 use crate::services::caller::Ctx;
 
@@ -47,6 +48,15 @@ pub(super) struct Env<'a, 'w> {
     pub(super) ctx: &'a mut Ctx<'w>,
 }
 
+impl<'w> Host for Env<'_, 'w> {
+    type Message = <Ctx<'w> as Host>::Message;
+    type Timer = <Ctx<'w> as Host>::Timer;
+
+    fn emit(&mut self, effect: Effect<Self::Message, Self::Timer>) {
+        self.ctx.emit(effect);
+    }
+}
+
 impl Env<'_, '_> {
     fn send(&mut self, to: u32, content: Content) {
         if let Some(member) = self.cluster.member(to) {
@@ -84,7 +94,7 @@ pub(super) struct Settings<H: Hosted>(pub(super) <H::Node as Node>::Config);
 impl<H: Hosted> Blueprint for Settings<H> {
     fn boot(&self, life: u32, env: &mut Env<'_, '_>) -> Box<dyn Guest> {
         let (due, armed) = (BTreeMap::new(), FxIndexMap::default());
-        let mut process = Process::<H> { life, due, armed, timers_set: 0, effects: Vec::new() };
+        let mut process = Process::<H> { life, due, armed, timers_set: 0, effects: Embedding::default() };
         let node = process.run(env, |ctx| H::Node::boot(&self.0, ctx));
         Box::new(Running { node, process })
     }
@@ -105,8 +115,7 @@ struct Process<H: Hosted> {
     /// The key in `due` of each timer.
     armed: FxIndexMap<TimerOf<H>, (Time, u64)>,
     timers_set: u64,
-    /// Empty between events.
-    effects: Vec<Effect<<H::Node as Node>::Message, TimerOf<H>>>,
+    effects: Embedding<<H::Node as Node>::Message, TimerOf<H>>,
 }
 
 impl<H: Hosted> Process<H> {
@@ -118,8 +127,8 @@ impl<H: Hosted> Process<H> {
     ) -> R {
         let (me, mut effects) = (Peer::node(env.id), std::mem::take(&mut self.effects));
         let result = match env.seat {
-            Seat::Broker(_) => env.ctx.host(me, &mut effects, handler),
-            _ => env.ctx.host_process((me, self.life), &mut effects, handler),
+            Seat::Broker(_) => effects.run_as(me, env.ctx, handler),
+            _ => effects.run_process((me, self.life), env.ctx, handler),
         };
         self.apply(&mut effects, env);
         self.effects = effects;
@@ -128,11 +137,11 @@ impl<H: Hosted> Process<H> {
 
     fn apply(
         &mut self,
-        effects: &mut Vec<Effect<<H::Node as Node>::Message, TimerOf<H>>>,
+        effects: &mut Embedding<<H::Node as Node>::Message, TimerOf<H>>,
         env: &mut Env<'_, '_>,
     ) {
         let owns_node = matches!(env.seat, Seat::Broker(_));
-        for effect in effects.drain(..) {
+        effects.intercept(env, (never, never), |effect, env| {
             match effect {
                 Effect::Send { to, message } => {
                     env.send(to.index() as u32, Content::Protocol(Protocol::new::<H::Node>(message)));
@@ -149,16 +158,13 @@ impl<H: Hosted> Process<H> {
                     self.armed.insert(timer, key);
                 }
                 Effect::Disarm { timer } => self.disarm(timer),
-                Effect::Mark(name) => env.ctx.mark(name),
-                Effect::Measure(name, value) => env.ctx.measure(name, value),
-                Effect::Span(span) => env.ctx.span(*span),
-                Effect::Sync(sync) if owns_node => env.ctx.pass(Effect::Sync(sync)),
-                Effect::Status(status) if owns_node => env.ctx.pass(Effect::Status(status)),
-                Effect::Halt(reason) if owns_node => env.ctx.halt(reason),
-                Effect::Halt(_) => env.output(Output::Exit),
-                Effect::Sync(_) | Effect::Status(_) => {}
+                // A guest that shares its node cannot end it, and has no disk and no role.
+                Effect::Halt(_) | Effect::Exit if !owns_node => env.output(Output::Exit),
+                Effect::Sync(_) | Effect::Status(_) if !owns_node => {}
+                other => return Some(other),
             }
-        }
+            None
+        });
     }
 
     fn disarm(&mut self, timer: TimerOf<H>) {

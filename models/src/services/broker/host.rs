@@ -16,7 +16,7 @@ use super::state::TopicState;
 use super::tasks::Tasks;
 use crate::messaging::hosted::{Position, Seat};
 use crate::services::caller::{Caller, Ctx};
-use crate::services::ending::{Ending, RESET};
+use crate::services::ending::Ending;
 use crate::services::graph::compile::{Part, Plan};
 use crate::services::message::{Baggage, Message};
 use crate::services::policy::{Outcome, Token};
@@ -159,7 +159,7 @@ impl Host {
         self.outputs.retain(|(of, _)| *of != index);
         for (_, (edge, attempt)) in self.publications.extract_if((index, 0)..=(index, u32::MAX), |_, _| true)
         {
-            env.caller.end_local(env.part, edge, attempt, Ending::of_reply(RESET), env.ctx);
+            env.caller.end_local(env.part, edge, attempt, Ending::of_reply(Outcome::Reset), env.ctx);
         }
         self.tasks.forget(index, env);
     }
@@ -350,7 +350,7 @@ impl Host {
             Reply::Done(_) | Reply::Told(..) => Outcome::Ok,
             Reply::Redirect(_) | Reply::Rejected => Outcome::Rejected,
             Reply::Failed(_) => Outcome::Failed,
-            Reply::Reset => RESET,
+            Reply::Reset => Outcome::Reset,
         };
         let cluster = self.slots[slot].cluster();
         if let Some(message) = cluster.message(number.into()).filter(|_| outcome == Outcome::Ok) {

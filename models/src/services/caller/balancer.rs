@@ -296,7 +296,7 @@ impl Balancer {
     /// is `None` if the call says nothing about the instance's health, such as a hedged copy cancelled because another
     /// copy replied first.
     #[inline]
-    pub fn ended(&mut self, instance: u32, outcome: Option<Outcome>, took: SimDuration, now: Time) {
+    pub fn end_call(&mut self, instance: u32, outcome: Option<Outcome>, took: SimDuration, now: Time) {
         self.ended_as(instance, outcome, HealthVerdict::default(), took, now);
     }
 
@@ -484,8 +484,8 @@ mod tests {
         );
         let counts = spread(&mut near, 4, 100, Time(0));
         assert_eq!((counts[0], counts[3], counts[1] + counts[2]), (0, 0, 100));
-        near.ended(1, Some(Outcome::Failed), SimDuration(1), Time(1));
-        near.ended(2, Some(Outcome::Failed), SimDuration(1), Time(1));
+        near.end_call(1, Some(Outcome::Failed), SimDuration(1), Time(1));
+        near.end_call(2, Some(Outcome::Failed), SimDuration(1), Time(1));
         let counts = spread(&mut near, 4, 100, Time(2));
         assert_eq!((counts[1], counts[2], counts[0] + counts[3]), (0, 0, 100), "both of its own are out");
     }
@@ -567,10 +567,10 @@ mod tests {
         let text = "(outliers: Some((failures: 1, eject_for: \"1s\", at_most: 1.0)), breaker: Some((trips: Consecutive(1), open_for: \"1s\", probes: 1)))";
         let mut balancer = balancer(text, 0, &[0; 3]);
         for end in [None, Some(Outcome::TakenBack)] {
-            (0..3).for_each(|i| balancer.ended(i, end, SimDuration(5), Time(10)));
+            (0..3).for_each(|i| balancer.end_call(i, end, SimDuration(5), Time(10)));
         }
         assert_eq!((spread(&mut balancer, 3, 30, Time(11)), balancer.open(Time(11))), (vec![10; 3], Some(0)));
-        balancer.ended(0, Some(Outcome::Timeout), SimDuration(5), Time(20));
+        balancer.end_call(0, Some(Outcome::Timeout), SimDuration(5), Time(20));
         assert_eq!((spread(&mut balancer, 3, 30, Time(21))[0], balancer.open(Time(21))), (0, Some(1)));
     }
 
@@ -584,7 +584,7 @@ mod tests {
                 // Instance 3 fails every other call, never twice in a row.
                 let bad = i == 3 && call % 2 == 0;
                 let end = if bad { Outcome::Failed } else { Outcome::Ok };
-                balancer.ended(i, Some(end), SimDuration(1), now);
+                balancer.end_call(i, Some(end), SimDuration(1), now);
             }
         }
         let counts = spread(&mut balancer, 6, 100, Time(15_000_000_000));

@@ -149,7 +149,7 @@ impl Caller {
     /// Pops the next action queued by a policy, with its edge.
     #[inline]
     pub(super) fn next_act(&mut self) -> Option<(u16, PolicyAction)> {
-        self.acts.take()
+        self.acts.next_action()
     }
 
     /// Starts a call on an edge. Its completion is reported as [`PolicyAction::Done`].
@@ -250,7 +250,7 @@ impl Caller {
         let Some(instance) = picked else {
             cold_path();
             self.acts.stack = edge;
-            out.stack.ended(attempt, Outcome::NoInstance, now, ctx.rng(), &mut self.acts);
+            out.stack.end_attempt(attempt, Outcome::NoInstance, now, ctx.rng(), &mut self.acts);
             return;
         };
         if out.retry_elsewhere {
@@ -422,7 +422,7 @@ impl Caller {
             cold_path();
             stack.ended_as(attempt, ending.outcome, ending.kind(), now, ctx.rng(), &mut self.acts);
         } else {
-            stack.ended(attempt, ending.outcome, now, ctx.rng(), &mut self.acts);
+            stack.end_attempt(attempt, ending.outcome, now, ctx.rng(), &mut self.acts);
         }
     }
 
@@ -518,7 +518,7 @@ impl Caller {
                 out.balancer.ended_as(flight.instance, outcome, verdict, took, now);
                 ending.mark().into_iter().for_each(|mark| ctx.mark(mark));
             }
-            _ => out.balancer.ended(flight.instance, outcome, took, now),
+            _ => out.balancer.end_call(flight.instance, outcome, took, now),
         }
         if let Some(fleet) =
             discovery::on_demand_fleet(&plan.parts[usize::from(part.edges[usize::from(edge)].to)])

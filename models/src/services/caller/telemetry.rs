@@ -43,7 +43,7 @@ impl Caller {
     ) {
         for (index, (out, edge)) in self.edges.iter().zip(&part.edges).enumerate() {
             let dependency = complete(index, Dependency::new(index, &edge.spec.to));
-            view.show(&dependency.policies(&edge.spec.policies, &out.stack, view.now()));
+            view.show(&dependency.layers(&edge.spec.policies, &out.stack, view.now()));
         }
     }
 

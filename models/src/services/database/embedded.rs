@@ -16,6 +16,7 @@ use sim_core::{
 use super::extensions::Extensions;
 use crate::interface::surviving_writes::{Acknowledged, SurvivingWrites};
 use crate::interface::{Cluster, Contents, Model, NodeState, StateView, Vocabulary};
+use crate::kit::embedding::Embedding;
 use crate::services::caller::Ctx;
 use crate::services::config::StoreSpec;
 use crate::services::message::Message;
@@ -72,7 +73,7 @@ macro_rules! stores {
 
             /// Returns the number of nodes that the model needs beside its databases, such as sentinels.
             fn other_nodes(&self) -> u32 {
-                match self { $(Store::$name(model) => model.other_nodes()),+ }
+                match self { $(Store::$name(model) => model.capabilities().other_nodes()),+ }
             }
 
             pub(crate) fn has_connections(&self) -> bool {
@@ -350,19 +351,19 @@ impl DbContext<'_, '_> {
         reminder: fn(T) -> DbTimer,
         act: impl FnOnce(&mut Context<'_, M, T>) -> R,
     ) -> R {
-        let (first, mut effects) = (self.first, Vec::new());
-        let me = Peer::node(self.ctx.me().index() as u32 - first);
-        let result = self.ctx.host(me, &mut effects, act);
-        for effect in effects {
-            let sent = |message| Message::Mail(Box::new(mail(message)));
-            match effect {
-                Effect::Reply { id, reply } => self.replies.push((id, reply)),
-                Effect::Send { to, message } => {
-                    self.ctx.send(Peer::node(first + to.index() as u32), sent(message))
-                }
-                other => self.ctx.pass(other.map(sent, reminder)),
+        let (first, mut inner) = (self.first, Embedding::default());
+        let result = inner.run_as(Peer::node(self.ctx.me().index() as u32 - first), self.ctx, act);
+        let sent = |message| Message::Mail(Box::new(mail(message)));
+        inner.intercept(self.ctx, (sent, reminder), |effect, _| match effect {
+            Effect::Reply { id, reply } => {
+                self.replies.push((id, reply));
+                None
             }
-        }
+            Effect::Send { to, message } => {
+                Some(Effect::Send { to: Peer::node(first + to.index() as u32), message })
+            }
+            other => Some(other),
+        });
         result
     }
 }

@@ -13,7 +13,6 @@ use super::embedded::Store;
 use crate::interface::surviving_writes::WriteId;
 use crate::services::audit::Audit;
 use crate::services::caller::Ctx;
-use crate::services::ending::RESET;
 use crate::services::graph::compile::Part;
 use crate::services::message::DbCall;
 use crate::services::policy::Outcome;
@@ -247,7 +246,7 @@ impl Extensions {
                     .flat_map(versions)
                     .for_each(|version| self.audit.read(asked.request, version, ctx));
             }
-            _ if asked.writes && outcome != RESET => {
+            _ if asked.writes && outcome != Outcome::Reset => {
                 self.audit.record(FactKind::WriteRefused, asked.request, asked.key, ctx)
             }
             _ => {}

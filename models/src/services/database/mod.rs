@@ -12,7 +12,6 @@ use std::sync::Arc;
 
 use sim_core::{Key, Peer, Reply, Request, RequestId, Time, Value};
 
-use super::ending::RESET;
 use super::message::{DbCall, HEADER_BYTES, Message};
 use crate::interface::surviving_writes::Acknowledged;
 use crate::services::policy::Outcome;
@@ -115,7 +114,7 @@ impl Database {
                 }
                 Reply::Redirect(_) | Reply::Rejected => Outcome::Rejected,
                 Reply::Failed(_) => Outcome::Failed,
-                Reply::Reset => RESET,
+                Reply::Reset => Outcome::Reset,
             };
             if acceptor == host.ctx.me() {
                 self.complete(id.process, id.serial, outcome, host);
@@ -172,7 +171,7 @@ impl Database {
     pub(super) fn resets(&self, send: &mut dyn FnMut(Peer, Message)) {
         let calls = self.sessions.iter().filter_map(|session| session.asked).filter(|_| self.db.is_preset);
         for DbCall { caller, attempt, edge, .. } in calls {
-            send(caller, Message::Return { attempt, edge, outcome: RESET, bytes: HEADER_BYTES });
+            send(caller, Message::Return { attempt, edge, outcome: Outcome::Reset, bytes: HEADER_BYTES });
         }
     }
 

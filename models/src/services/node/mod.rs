@@ -12,6 +12,7 @@ mod wakes;
 use std::hint::cold_path;
 use std::sync::Arc;
 
+use sim_core::__private::Connections;
 use sim_core::{Node, PayloadItem, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
 use super::caller::{Caller, Ctx, OutgoingAttempt};
@@ -175,13 +176,16 @@ impl Node for ServiceNode {
     }
 
     const OWN_WORK: bool = true;
-    const CONNECTED: bool = true;
+    const TRANSPORT: Connections = Connections::PER_CALL;
 
-    fn has_connections(config: &NodePlan) -> bool {
-        config.plan.parts.iter().any(|part| match &part.kind {
-            PartKind::Store(db) => db.has_connections,
-            _ => part.cluster().is_some_and(|cluster| cluster.has_connections),
-        })
+    fn connections(config: &NodePlan) -> Connections {
+        let is_lasting = {
+            config.plan.parts.iter().any(|part| match &part.kind {
+                PartKind::Store(db) => db.has_connections,
+                _ => part.cluster().is_some_and(|cluster| cluster.has_connections),
+            })
+        };
+        if is_lasting { Connections::LASTING } else { Connections::PER_CALL }
     }
 
     fn watches_machines(config: &NodePlan) -> bool {

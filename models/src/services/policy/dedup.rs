@@ -47,7 +47,7 @@ impl Dedup {
     }
 
     /// Returns the state of a request's key, and marks a new key as in progress.
-    pub fn begin(&mut self, key: u64, now: Time) -> KeyState {
+    pub(crate) fn admit(&mut self, key: u64, now: Time) -> KeyState {
         self.expire(now);
         match self.keys.get(&key) {
             Some((_, Some(outcome))) => KeyState::Done(*outcome),
@@ -62,7 +62,7 @@ impl Dedup {
 
     /// Registers the outcome of a request. The store keeps successes and fatal failures; after other failures, a retry
     /// repeats the work.
-    pub fn end(&mut self, key: u64, outcome: Outcome) {
+    pub(crate) fn complete(&mut self, key: u64, outcome: Outcome) {
         if outcome.is_ok() || outcome == Outcome::Fatal {
             if let Some(entry) = self.keys.get_mut(&key) {
                 entry.1 = Some(outcome);
@@ -96,14 +96,14 @@ mod tests {
     #[test]
     fn a_key_is_done_once_until_it_is_forgotten() {
         let mut store = Dedup::new(DedupConfig { ttl: SimDuration(100), room: 2 });
-        assert_eq!(store.begin(1, Time(0)), KeyState::New);
-        assert_eq!(store.begin(1, Time(5)), KeyState::Running);
-        store.end(1, Outcome::Ok);
-        assert_eq!(store.begin(1, Time(99)), KeyState::Done(Outcome::Ok));
-        assert_eq!(store.begin(1, Time(100)), KeyState::New);
-        store.end(1, Outcome::Failed);
-        assert_eq!(store.begin(1, Time(101)), KeyState::New);
-        assert_eq!((store.begin(2, Time(102)), store.begin(3, Time(103))), (KeyState::New, KeyState::New));
-        assert_eq!(store.begin(1, Time(104)), KeyState::New, "it fell out of a full store");
+        assert_eq!(store.admit(1, Time(0)), KeyState::New);
+        assert_eq!(store.admit(1, Time(5)), KeyState::Running);
+        store.complete(1, Outcome::Ok);
+        assert_eq!(store.admit(1, Time(99)), KeyState::Done(Outcome::Ok));
+        assert_eq!(store.admit(1, Time(100)), KeyState::New);
+        store.complete(1, Outcome::Failed);
+        assert_eq!(store.admit(1, Time(101)), KeyState::New);
+        assert_eq!((store.admit(2, Time(102)), store.admit(3, Time(103))), (KeyState::New, KeyState::New));
+        assert_eq!(store.admit(1, Time(104)), KeyState::New, "it fell out of a full store");
     }
 }

@@ -12,7 +12,6 @@ use super::rules::{Checked, ConnectionCounts, End, Limits, Order, Rules, Upstrea
 use crate::services::caller::Ctx;
 use crate::services::caller::balancer::Balancer;
 use crate::services::caller::discovery::Discovery;
-use crate::services::ending::RESET;
 use crate::services::graph::compile::{Part, Plan};
 use crate::services::message::{HEADER_BYTES, Message};
 use crate::services::metrics::{EdgeCounters, RequestMetrics};
@@ -144,7 +143,7 @@ impl Relay {
     pub(in crate::services) fn resets(&self, send: &mut dyn FnMut(Peer, Message)) {
         for request in self.requests.values() {
             let (caller, edge, attempt) = request.call;
-            send(caller, Message::Return { attempt, edge, outcome: RESET, bytes: HEADER_BYTES });
+            send(caller, Message::Return { attempt, edge, outcome: Outcome::Reset, bytes: HEADER_BYTES });
             if let Stage::Attempt(Attempt { id, server, port, .. }) = request.stage {
                 send(Peer::node(self.first_server + server), Message::Cancel { attempt: id, edge: port });
             }
@@ -166,7 +165,7 @@ impl Relay {
                 if self.attempt(number).is_none_or(|current| current.id != attempt) {
                     return;
                 }
-                if !matches!(outcome, Outcome::Refused | RESET) {
+                if !matches!(outcome, Outcome::Refused | Outcome::Reset) {
                     self.end(number, End::Reply(outcome), env);
                 } else if connection.is_reused && outcome == Outcome::Refused {
                     // The server's end of the idle connections was closed earlier, which a real proxy sees at once.

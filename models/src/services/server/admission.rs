@@ -7,7 +7,6 @@ use sim_core::{Peer, SimDuration, Time};
 use super::lifecycle::Stage;
 use super::{CallKey, Env, PACKED, Server, send_reply};
 use crate::services::config::{OnCancel, Probe, ServiceSpec};
-use crate::services::ending::RESET;
 use crate::services::message::{Message, Tie};
 use crate::services::policy::Outcome;
 use crate::services::policy::dedup::KeyState;
@@ -30,7 +29,7 @@ impl Server {
         self.start_on_demand((origin.from, origin.edge, origin.attempt), env);
         let is_connected = self.acquire_connection(connection, env);
         let turned_away = match self.stage {
-            _ if !is_connected => Some(RESET),
+            _ if !is_connected => Some(Outcome::Reset),
             Stage::Down | Stage::Initializing | Stage::Draining => Some(Outcome::Refused),
             Stage::Starting if env.fleet.is_none_or(|fleet| !fleet.is_on_demand()) => Some(Outcome::Refused),
             _ if env.ctx.fails() => {
@@ -46,7 +45,7 @@ impl Server {
             None if full || !self.passes_shedding(origin, now, env.spec) => {
                 self.red.rejected += 1;
                 if let Some(dedup) = &mut self.dedup {
-                    dedup.end(origin.baggage.request, Outcome::Rejected);
+                    dedup.complete(origin.baggage.request, Outcome::Rejected);
                 }
                 Outcome::Rejected
             }
@@ -89,7 +88,7 @@ impl Server {
     /// Looks up the call's idempotency key. Returns the outcome to reply with if the call is a duplicate.
     #[inline]
     fn duplicate_outcome(&mut self, origin: &NewJob, now: Time) -> Option<Outcome> {
-        match self.dedup.as_mut()?.begin(origin.baggage.request, now) {
+        match self.dedup.as_mut()?.admit(origin.baggage.request, now) {
             KeyState::New => None,
             KeyState::Running => Some(Outcome::Rejected),
             KeyState::Done(outcome) => Some(outcome),

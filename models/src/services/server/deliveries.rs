@@ -38,7 +38,7 @@ impl Server {
             self.red.ended(false, SimDuration::ZERO);
             return Some(Outcome::Failed);
         }
-        match self.dedup.as_mut().map(|dedup| dedup.begin(baggage.request, env.ctx.now())) {
+        match self.dedup.as_mut().map(|dedup| dedup.admit(baggage.request, env.ctx.now())) {
             Some(KeyState::Running) => return Some(Outcome::Rejected),
             Some(KeyState::Done(outcome)) => return Some(outcome),
             Some(KeyState::New) | None => {}
@@ -54,7 +54,7 @@ impl Server {
     /// Keeps the outcome of a handler for the consumer, which reads it at the end of the event.
     pub(super) fn on_delivery_end(&mut self, edge: u16, job: &Job, outcome: Outcome) {
         let (attempt, request) = (Token::from_raw(job.attempt), job.baggage.request);
-        self.dedup.iter_mut().for_each(|dedup| dedup.end(request, outcome));
+        self.dedup.iter_mut().for_each(|dedup| dedup.complete(request, outcome));
         self.ended_deliveries.push_back(EndedDelivery { edge, attempt, request, outcome });
     }
 }

@@ -5,9 +5,9 @@ use sim_core::{Peer, SimDuration, Time};
 
 use super::interpreter::scalability_factor;
 use super::{Env, PACKED, Server};
-use crate::services::ending::RESET;
 use crate::services::message::{HEADER_BYTES, Message};
 use crate::services::metrics::WorkerMetrics;
+use crate::services::policy::Outcome;
 use crate::services::policy::cache::Cache;
 use crate::services::policy::dedup::Dedup;
 use crate::services::policy::shed::Shed;
@@ -143,7 +143,7 @@ impl Server {
                 _ if job.abandoned => return None,
                 Some(JobSource::Caller(round)) => Message::Health { edge, round, ok: false },
                 Some(_) => return None,
-                None => Message::Return { attempt, edge, outcome: RESET, bytes: HEADER_BYTES },
+                None => Message::Return { attempt, edge, outcome: Outcome::Reset, bytes: HEADER_BYTES },
             };
             Some((job.from, reset))
         });
@@ -181,7 +181,7 @@ impl Server {
             if self.jobs.get(slot).live {
                 env.ctx.mark("cut off");
                 self.queue.remove(slot);
-                self.finish(slot, RESET, env);
+                self.finish(slot, Outcome::Reset, env);
             }
         }
         self.drop_dirty_keys(env);

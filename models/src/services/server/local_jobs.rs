@@ -1,7 +1,7 @@
 //! Local jobs: steps that a part of the instance starts without a call, and whose outcome it receives.
 //!
 //! A local job queues for a worker like a call, but bypasses admission. Its starter receives exactly one outcome, unless
-//! a fault kills the node. If the process ends first, the stage is `Down` and the outcome is `RESET`.
+//! a fault kills the node. If the process ends first, the stage is `Down` and the outcome is `Outcome::Reset`.
 
 use sim_core::Time;
 

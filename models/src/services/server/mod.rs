@@ -284,7 +284,7 @@ impl Server {
         }
         if let Some(dedup) = &mut self.dedup {
             cold_path();
-            dedup.end(job.baggage.request, outcome);
+            dedup.complete(job.baggage.request, outcome);
         }
         if job.baggage.traced {
             emit_spans(job, outcome, now, env);

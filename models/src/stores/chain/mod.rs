@@ -23,6 +23,7 @@ use std::sync::Arc;
 use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
 
 use super::copies::show_copies;
+use crate::interface::capabilities::{Capabilities, Sizing};
 use crate::interface::{
     Cluster, Contents, Knob, Model, NodeCount, NodeState, StateView, Vocabulary, compile_here,
 };
@@ -68,12 +69,12 @@ impl Model for Chain {
 
     const NODE_COUNT: Option<NodeCount> = Some(NodeCount::SERVERS);
 
-    fn other_nodes(&self) -> u32 {
-        1
-    }
-
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
-        super::knobs::chain(self)
+        // The margin stays, so a shorter lease tolerates more drift.
+        vec![
+            Knob::scaled("timeout", self.timeout, [0.3, 0.5]),
+            Knob::scaled("heartbeat", self.heartbeat, [0.25, 0.5]),
+        ]
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<MemberConfig>> {
@@ -128,4 +129,14 @@ impl Model for Chain {
     crate::compat::views::deprecated_views!();
 
     compile_here!();
+
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities { sizing: Some(self), ..Capabilities::default() }
+    }
+}
+
+impl Sizing for Chain {
+    fn other_nodes(&self) -> u32 {
+        1
+    }
 }

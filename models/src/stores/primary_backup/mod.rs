@@ -32,11 +32,13 @@ use std::sync::Arc;
 
 use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology, Time};
 
+use crate::interface::capabilities::{Capabilities, FaultWarnings, Sizing};
 use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{
     Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary, compile_here,
 };
 use crate::kit::lease::{GrantConfig, Rule, Service};
+use crate::stores::knobs::SOONER;
 pub use config::{Commit, Confirm, Fencing, Reads, Replication, WaitPoint};
 pub use database::{Database, NodeConfig};
 pub use message::{Message, Timer};
@@ -105,29 +107,24 @@ impl Model for Replication {
         self.check(cluster.nodes)
     }
 
-    fn doubtful_fault(&self, cluster: &Cluster, fault: &sim_core::__private::Fault) -> Option<String> {
-        let Commit::Synchronous { replicas } = self.commit else { return None };
-        // The primary and the lease service are no replicas.
-        let has_spare = cluster.nodes > replicas.saturating_add(2);
-        (!has_spare && matches!(fault, sim_core::__private::Fault::Crash(_))).then(|| {
-            "writes block while a replica is down, as in Patroni's strict mode. In its plain mode, the primary goes on \
-             alone: use `model: Patroni(synchronous_mode: true)`"
-                .into()
-        })
-    }
-
     fn offers(&self, call: &Call) -> bool {
         crate::kit::KvStore::offers(call)
     }
 
     const NODE_COUNT: Option<NodeCount> = Some(NodeCount::DATABASES);
 
-    fn other_nodes(&self) -> u32 {
-        self.sentinels.max(1)
-    }
-
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
-        super::knobs::replication(self)
+        // These two kinds of fencing assume that a pause or a partition is short beside the lease.
+        if matches!(self.fencing, Fencing::Loop | Fencing::Replicas { .. }) {
+            return Vec::new();
+        }
+        // The margin keeps its share of the lease, so the watchdog tolerates the same drift.
+        vec![
+            Knob::scaled("ttl", self.ttl, SOONER)
+                .with(Knob::scaled("loop_wait", self.loop_wait, SOONER))
+                .with(Knob::scaled("retry_timeout", self.retry_timeout, SOONER))
+                .with(Knob::scaled("safety_margin", self.safety_margin, SOONER)),
+        ]
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<MemberConfig>> {
@@ -184,4 +181,27 @@ impl Model for Replication {
     crate::compat::views::deprecated_views!();
 
     compile_here!();
+
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities { sizing: Some(self), faults: Some(self), ..Capabilities::default() }
+    }
+}
+
+impl Sizing for Replication {
+    fn other_nodes(&self) -> u32 {
+        self.sentinels.max(1)
+    }
+}
+
+impl FaultWarnings for Replication {
+    fn warning(&self, cluster: &Cluster, fault: &sim_core::__private::Fault) -> Option<String> {
+        let Commit::Synchronous { replicas } = self.commit else { return None };
+        // The primary and the lease service are no replicas.
+        let has_spare = cluster.nodes > replicas.saturating_add(2);
+        (!has_spare && matches!(fault, sim_core::__private::Fault::Crash(_))).then(|| {
+            "writes block while a replica is down, as in Patroni's strict mode. In its plain mode, the primary goes on \
+             alone: use `model: Patroni(synchronous_mode: true)`"
+                .into()
+        })
+    }
 }

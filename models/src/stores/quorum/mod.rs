@@ -132,7 +132,32 @@ impl Model for Quorum {
     }
 
     fn knobs(&self, cluster: &Cluster) -> Vec<Knob> {
-        super::knobs::quorum(self, cluster)
+        // Further nodes would be stand-ins in a sloppy self. Commands and zones depend on the nodes that there are.
+        let is_plain = self.sloppy.is_none()
+            && self.members.is_none()
+            && self.admin.is_empty()
+            && self.per_region.is_none()
+            && cluster.places.is_empty()
+            && self.n >= 3;
+        let mut knobs = vec![
+            Knob::nodes([self.n, self.n.saturating_add(2)].into_iter().filter(|_| is_plain)),
+            Knob::scaled("timeout", self.timeout, [0.25]),
+        ];
+        knobs.extend(is_plain.then(|| Knob::new("points", [1, 4])));
+        if !self.admin.is_empty() {
+            knobs.push(Knob::scaled("move_again", self.move_again, [0.25]));
+        }
+        if let Some(sloppy) = &self.sloppy {
+            knobs.push(Knob::scaled("sloppy.handoff_interval", sloppy.handoff, [0.25]));
+        }
+        if let Some(anti_entropy) = &self.anti_entropy {
+            knobs.push(Knob::scaled("anti_entropy.interval", anti_entropy.every, [0.25]));
+            knobs.push(Knob::new(
+                "anti_entropy.depth",
+                [1, 3].into_iter().filter(|depth| *depth < anti_entropy.depth),
+            ));
+        }
+        knobs
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<<QuorumNode as Node>::Config>> {

@@ -2,11 +2,12 @@
 //!
 //! All times are on the sentinel's clock, on which `Time::ZERO` is long ago.
 
+use crate::kit::tcp::RTO_MIN;
 use sim_core::{Peer, Rng, SimDuration, Time};
 
 use super::config::Sentinel;
 use super::message::{Ctx, Message, Report, Vote};
-use super::tcp::{RETRANSMIT_AFTER, Retransmission};
+use super::tcp::Retransmission;
 
 pub(super) const PING_PERIOD: SimDuration = SimDuration::secs(1);
 pub(super) const HELLO_PERIOD: SimDuration = SimDuration::secs(2);
@@ -108,14 +109,14 @@ impl Instance {
             return false;
         }
         if let Some((command, sent_at)) = &mut self.command
-            && now.since(*sent_at) > RETRANSMIT_AFTER
+            && now.since(*sent_at) > RTO_MIN
         {
             *sent_at = now;
             ctx.send(self.peer, command.clone());
         }
         // Redis repeats an overdue INFO at every tick. Fewer copies have the same effect.
         if info_period.is_some_and(|period| now.since(self.report_at) > period)
-            && now.since(self.info_at) > RETRANSMIT_AFTER
+            && now.since(self.info_at) > RTO_MIN
         {
             self.info_at = now;
             ctx.send(self.peer, Message::Info);

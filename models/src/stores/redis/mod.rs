@@ -19,12 +19,14 @@ mod tcp;
 
 use std::sync::Arc;
 
+use sim_core::__private::Connections;
 use sim_core::{
     Call, EpochName, Node, NodeGroup, PayloadItem, Peer, Request, RoleClass, SimDuration, SyncId, SyncResult,
     Terminology, Time,
 };
 
 use super::copies::{compare_copies, show_copies};
+use crate::interface::capabilities::{Capabilities, Sizing};
 use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{
     Cluster, Delays, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary, compile_here,
@@ -57,8 +59,7 @@ impl Node for Member {
     type Timer = Timer;
 
     const MESSAGE_KINDS: &'static [&'static str] = Message::KINDS;
-    const CONNECTED: bool = true;
-    const CONNECTIONS: bool = true;
+    const TRANSPORT: Connections = Connections::LASTING;
 
     fn boot(config: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Member {
         if config.is_server(ctx.me()) {
@@ -190,12 +191,16 @@ impl Model for Sentinel {
 
     const NODE_COUNT: Option<NodeCount> = Some(NodeCount::SERVERS);
 
-    fn other_nodes(&self) -> u32 {
-        self.sentinels
-    }
-
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
-        super::knobs::sentinel(self)
+        let mut knobs = vec![Knob::new("parallel_syncs", [1, 5]), Knob::new("repl_diskless_sync_delay", [0])];
+        // With `min-replicas-to-write`, safety rests on the primary stopping before the sentinels replace it.
+        if self.min_replicas_to_write == 0 {
+            knobs.push(
+                Knob::new("down_after_milliseconds", [self.down_after_milliseconds.div_ceil(4)])
+                    .with(Knob::new("failover_timeout", [self.failover_timeout.div_ceil(4)])),
+            );
+        }
+        knobs
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Arc<NodeConfig>>> {
@@ -264,4 +269,14 @@ impl Model for Sentinel {
     crate::compat::views::deprecated_views!();
 
     compile_here!();
+
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities { sizing: Some(self), ..Capabilities::default() }
+    }
+}
+
+impl Sizing for Sentinel {
+    fn other_nodes(&self) -> u32 {
+        self.sentinels
+    }
 }

@@ -9,9 +9,10 @@ use sim_core::Peer;
 
 use super::message::{Batch, Ctx, Message, Timer};
 use super::server::{Server, unix_time};
-use super::tcp::{RETRANSMIT_AFTER, Retransmission};
+use super::tcp::Retransmission;
 use crate::kit::KvStore;
 use crate::kit::replicated_log::{Entry, Position};
+use crate::kit::tcp::RTO_MIN;
 
 /// A replica's link to its primary.
 #[derive(Debug)]
@@ -281,7 +282,7 @@ impl Server {
         if let Some(upstream) = self.upstream.as_mut().filter(|upstream| !upstream.early.is_empty())
             && !std::mem::replace(&mut upstream.is_gap_timer_set, true)
         {
-            ctx.arm(Timer::Gap, RETRANSMIT_AFTER);
+            ctx.arm(Timer::Gap, RTO_MIN);
         }
     }
 

@@ -2,12 +2,8 @@
 //!
 //! Source: `tcp_syn_linear_timeouts` in Linux's ip-sysctl.rst. The other timeouts are Linux's defaults.
 
+use crate::kit::tcp::{RTO_MAX, RTO_MIN, SYN_TIMEOUT};
 use sim_core::{SimDuration, Time};
-
-/// The first retransmission timeout of an established connection.
-pub(super) const RETRANSMIT_AFTER: SimDuration = SimDuration::ms(200);
-const SYN_TIMEOUT: SimDuration = SimDuration::secs(1);
-const MAX_TIMEOUT: SimDuration = SimDuration::secs(120);
 
 /// The retransmission timer of a message that has no reply yet. It runs on the monotonic clock.
 #[derive(Clone, Copy, Debug)]
@@ -22,12 +18,7 @@ pub(super) struct Retransmission {
 
 impl Retransmission {
     pub(super) fn of_data(now: Time) -> Retransmission {
-        Retransmission {
-            due_at: now + RETRANSMIT_AFTER,
-            timeout: RETRANSMIT_AFTER,
-            linear: 0,
-            is_stalled: false,
-        }
+        Retransmission { due_at: now + RTO_MIN, timeout: RTO_MIN, linear: 0, is_stalled: false }
     }
 
     pub(super) fn of_syn(now: Time, linear: u32) -> Retransmission {
@@ -40,7 +31,7 @@ impl Retransmission {
         while now > self.due_at {
             match self.linear.checked_sub(1) {
                 Some(linear) => self.linear = linear,
-                None => self.timeout = (self.timeout + self.timeout).min(MAX_TIMEOUT),
+                None => self.timeout = (self.timeout + self.timeout).min(RTO_MAX),
             }
             self.due_at += self.timeout;
         }

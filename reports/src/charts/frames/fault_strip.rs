@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::{Injection, Record};
+use sim_core::__private::Injection;
 
 use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::Chart;
@@ -50,10 +50,10 @@ pub struct FaultStrip<'a> {
 impl<'a> FaultStrip<'a> {
     /// Lays out the record's faults for a chart `width` pixels wide.
     #[must_use]
-    pub fn of(record: &'a Record, end_ns: u64, width: f64) -> FaultStrip<'a> {
+    pub fn new(faults: &'a [Injection], end_ns: u64, width: f64) -> FaultStrip<'a> {
         let mut by_name: BTreeMap<&str, Vec<&Injection>> = BTreeMap::new();
-        for fault in &record.faults {
-            by_name.entry(&fault.fault).or_default().push(fault);
+        for fault in faults {
+            by_name.entry(fault.fault.name()).or_default().push(fault);
         }
         let mut kinds: Vec<(String, Vec<&Injection>)> =
             by_name.into_iter().map(|(name, faults)| (split_camel_case(name), faults)).collect();
@@ -86,7 +86,7 @@ impl<'a> FaultStrip<'a> {
     #[must_use]
     pub fn spans(&self) -> Vec<(u64, u64)> {
         let faults = self.kinds.iter().flat_map(|kind| kind.rows.iter().flatten());
-        let faults = faults.filter(|fault| fault.no_effect().is_none());
+        let faults = faults.filter(|fault| fault.no_effect.is_none());
         let mut spans: Vec<(u64, u64)> =
             faults.map(|fault| (fault.at.0.min(self.end_ns), fault_end_ns(fault, self.end_ns))).collect();
         spans.sort();
@@ -142,7 +142,7 @@ impl<'a> FaultStrip<'a> {
             }
             drawn_to = right;
             let rect = Rect::new(x, y + 2.0, right - x, ROW_HEIGHT - 4.0);
-            let idle = fault.no_effect().is_some();
+            let idle = fault.no_effect.is_some();
             let paint = if idle { Paint::solid(LANE_BG) } else { Paint::filled(fault_fill(&fault.fault)) };
             let paint = if row.len() > LABELS_MAX { paint } else { paint.outlined(MUTED, 0.8) };
             canvas.with_tooltip(&self.tip(fault), |canvas| canvas.rect(rect, &paint));
@@ -150,9 +150,9 @@ impl<'a> FaultStrip<'a> {
                 continue;
             }
             let label = if mixed {
-                format!("{}: {}", split_camel_case(&fault.fault), fault.detail)
+                format!("{}: {}", split_camel_case(fault.fault.name()), fault.description())
             } else {
-                fault.detail.clone()
+                fault.description().into_owned()
             };
             let inside = fit(&label, SMALL.size, false, rect.w - 8.0);
             let beside = fit(&label, SMALL.size, false, next - right - 10.0);
@@ -173,7 +173,7 @@ impl<'a> FaultStrip<'a> {
         let (from, to) = (instant(fault.at.0, self.end_ns), fault_end_ns(fault, self.end_ns));
         let lasted =
             if to > fault.at.0 { format!(" to {}", instant(to, self.end_ns)) } else { String::new() };
-        format!("{} {} at {from}{lasted}", split_camel_case(&fault.fault), fault.detail)
+        format!("{} {} at {from}{lasted}", split_camel_case(fault.fault.name()), fault.description())
     }
 }
 

@@ -88,7 +88,7 @@ pub fn over_time_with_axis(
     let mut canvas = Canvas::new(options.picture, options.width);
     let mut y = heading(&mut canvas, options.picture, &run_name(record), options.story);
     let width = canvas.width() - LEFT - MARGIN;
-    let strip = FaultStrip::of(record, end, width);
+    let strip = FaultStrip::new(&record.faults, end, width);
     let strip_top = y + 6.0;
     y += strip.height() + 12.0;
     let shown: Vec<&Line> = order.iter().map(|index| &lines[*index]).collect();

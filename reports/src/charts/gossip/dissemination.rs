@@ -55,7 +55,7 @@ pub fn dissemination(run: &Run<'_>) -> Option<String> {
     let mut y = heading(&mut canvas, "who heard when", &run_name(record), &spread.story);
     y = legend(&mut canvas, y, spread.words, has_down(&rows));
     let width = canvas.width() - LEFT - MARGIN;
-    let strip = FaultStrip::of(record, spread.end, width);
+    let strip = FaultStrip::new(&record.faults, spread.end, width);
     let strip_top = y + 4.0;
     y += strip.height() + if strip.height() > 0.0 { 12.0 } else { 4.0 };
     let mut share = Axis::from_zero(1.0, 2, "of all nodes");

@@ -36,7 +36,7 @@ pub fn suspicions_over_time(run: &Run<'_>) -> Option<String> {
     let mut canvas = Canvas::new("suspicions", run.width());
     let mut y = heading(&mut canvas, "suspicions", &run_name(record), &story);
     let width = canvas.width() - LEFT - MARGIN;
-    let strip = FaultStrip::of(record, end, width);
+    let strip = FaultStrip::new(&record.faults, end, width);
     let strip_top = y + 4.0;
     y += strip.height() + 38.0;
     let mut chart = Chart {

@@ -71,8 +71,7 @@ fn finite(metric: &MetricOverSeeds) -> Vec<f64> {
 
 /// Returns the nearest-rank quantile of a sorted list.
 fn quantile(sorted: &[f64], share: f64) -> f64 {
-    let rank = (share * sorted.len() as f64 - 1e-9).ceil().max(1.0) as usize;
-    sorted[rank.min(sorted.len()) - 1]
+    checks::__private::summary::percentile(sorted, share).expect("a distribution has values")
 }
 
 /// Returns the 95% Wilson score interval of the proportion `hits / runs`.

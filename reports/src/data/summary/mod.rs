@@ -10,7 +10,7 @@ pub(crate) mod stalls;
 mod steps;
 
 use serde::Serialize;
-use sim_core::__private::{Injection, Record, Recording, Roles};
+use sim_core::__private::{FaultKind, Injection, Record, Recording, Roles};
 use sim_core::{Peer, Time};
 
 use crate::data::Run;
@@ -94,26 +94,34 @@ fn describe_fault(record: &Record, index: usize, fault: &Injection) -> String {
         let is = if clients.len() == 1 { "is" } else { "are" };
         return format!("{} {is} cut off", names(record, &clients));
     }
-    match (fault.fault.as_str(), fault.targets.is_empty()) {
-        ("Crash", false) => format!("{} {}", subject(&fault.targets), verb("crashes", "crash")),
-        ("Pause", false) => format!("{} {} paused", subject(&fault.targets), verb("is", "are")),
-        ("Slow", false) => format!("{} {} slow", subject(&fault.targets), verb("is", "are")),
-        ("Errors", false) => format!("{} {} errors", subject(&fault.targets), verb("returns", "return")),
-        // A one-way partition isolates no node, so use the fault's own description.
-        ("Partition", false) if fault.detail.len() <= DETAIL_MAX => fault.detail.clone(),
-        ("Restart", false) => format!("{} {}", subject(&fault.targets), verb("restarts", "restart")),
-        ("Drop", _) => format!("{} is lost", fault.detail),
-        ("Delay", _) if fault.until == Some(fault.at) => format!("{} is late", fault.detail),
-        ("Deliver", _) => format!("{} is sent with a latency set by hand", fault.detail),
-        ("Timeout", _) => format!("the {} fires early", fault.detail),
-        ("Duplicate", _) if fault.until == Some(fault.at) => format!("{} comes twice", fault.detail),
-        ("ClockForward", false) => format!("the clock of {} jumps forward", subject(&fault.targets)),
-        ("ClockBack", false) => format!("the clock of {} jumps back", subject(&fault.targets)),
-        (other, false) => {
-            format!("{} on {}", split_camel_case(other).to_lowercase(), subject(&fault.targets))
+    match (&fault.fault, fault.targets.is_empty()) {
+        (FaultKind::Crash, false) => format!("{} {}", subject(&fault.targets), verb("crashes", "crash")),
+        (FaultKind::Pause, false) => format!("{} {} paused", subject(&fault.targets), verb("is", "are")),
+        (FaultKind::Slow, false) => format!("{} {} slow", subject(&fault.targets), verb("is", "are")),
+        (FaultKind::Errors, false) => {
+            format!("{} {} errors", subject(&fault.targets), verb("returns", "return"))
         }
-        (other, true) if fault.detail.is_empty() => split_camel_case(other).to_lowercase(),
-        (other, true) => format!("{}: {}", split_camel_case(other).to_lowercase(), fault.detail),
+        // A one-way partition isolates no node, so use the fault's own description.
+        (FaultKind::Partition, false) if fault.description().len() <= DETAIL_MAX => {
+            fault.description().into_owned()
+        }
+        (FaultKind::Restart, false) => format!("{} {}", subject(&fault.targets), verb("restarts", "restart")),
+        (FaultKind::Drop, _) => format!("{} is lost", fault.description()),
+        (FaultKind::Delay, _) if fault.until == Some(fault.at) => format!("{} is late", fault.description()),
+        (FaultKind::Deliver, _) => format!("{} is sent with a latency set by hand", fault.description()),
+        (FaultKind::Timeout, _) => format!("the {} fires early", fault.description()),
+        (FaultKind::Duplicate, _) if fault.until == Some(fault.at) => {
+            format!("{} comes twice", fault.description())
+        }
+        (FaultKind::ClockForward, false) => format!("the clock of {} jumps forward", subject(&fault.targets)),
+        (FaultKind::ClockBack, false) => format!("the clock of {} jumps back", subject(&fault.targets)),
+        (other, false) => {
+            format!("{} on {}", split_camel_case(other.name()).to_lowercase(), subject(&fault.targets))
+        }
+        (other, true) if fault.description().is_empty() => split_camel_case(other.name()).to_lowercase(),
+        (other, true) => {
+            format!("{}: {}", split_camel_case(other.name()).to_lowercase(), fault.description())
+        }
     }
 }
 
@@ -140,10 +148,10 @@ const DETAIL_MAX: usize = 80;
 
 /// Describes the end of a fault: `n1 starts again`, `partition ends`.
 fn describe_fault_end(record: &Record, fault: &Injection) -> String {
-    match (fault.fault.as_str(), fault.targets.as_slice()) {
-        ("Crash", [one]) => format!("{} starts again", record.name_of(*one)),
-        ("Crash", many) if !many.is_empty() => format!("{} start again", names(record, many)),
-        ("Slow", _) => "slowness ends".to_string(),
-        _ => format!("{} ends", split_camel_case(&fault.fault).to_lowercase()),
+    match (&fault.fault, fault.targets.as_slice()) {
+        (FaultKind::Crash, [one]) => format!("{} starts again", record.name_of(*one)),
+        (FaultKind::Crash, many) if !many.is_empty() => format!("{} start again", names(record, many)),
+        (FaultKind::Slow, _) => "slowness ends".to_string(),
+        _ => format!("{} ends", split_camel_case(fault.fault.name()).to_lowercase()),
     }
 }

@@ -4,7 +4,7 @@ use std::cmp::{max_by_key, min_by_key};
 use std::collections::BTreeMap;
 
 use checks::__private::{Downtime, Suspicion, first_hearings, outage, suspicions};
-use sim_core::__private::{Injection, ProcessChange, ProcessEvent, Record, Recording, Roles};
+use sim_core::__private::{FaultKind, Injection, ProcessChange, ProcessEvent, Record, Recording, Roles};
 use sim_core::{Entry, Outcome, Peer, Reason, RoleClass, SimDuration, StatusChange, Time};
 
 use super::replies::{describe_reply, describe_result};
@@ -82,7 +82,7 @@ fn violations(run: &Run<'_>, all: &mut Candidates) {
 }
 
 fn faults(record: &Record, all: &mut Candidates) {
-    let faults = record.faults.iter().enumerate().filter(|(_, fault)| fault.no_effect().is_none());
+    let faults = record.faults.iter().enumerate().filter(|(_, fault)| fault.no_effect.is_none());
     let mut faults: Vec<_> = faults.collect();
     // If the run ends in a violation, the latest faults matter most.
     if record.violation.is_some() {
@@ -212,7 +212,7 @@ fn rumor(record: &Record, all: &mut Candidates) {
 /// Adds moments for the first and last node to detect the first crash. If no node crashed, adds the first false
 /// suspicion.
 fn detection(record: &Record, all: &mut Candidates) {
-    let Some(crash) = record.effective_faults().find(|fault| fault.fault == "Crash") else {
+    let Some(crash) = record.effective_faults().find(|fault| fault.fault == FaultKind::Crash) else {
         let is_down =
             |change: &ProcessChange| matches!(change.life, ProcessEvent::Crashed | ProcessEvent::Halted);
         if record.lives.iter().any(is_down) {
@@ -296,7 +296,7 @@ fn client_results(record: &Record, all: &mut Candidates) {
             .faults
             .iter()
             .enumerate()
-            .rfind(|(_, fault)| fault.no_effect().is_none() && (from..at.0).contains(&fault.at.0));
+            .rfind(|(_, fault)| fault.no_effect.is_none() && (from..at.0).contains(&fault.at.0));
         let is_long = length.0 >= record.ended.0 / 100;
         let weight = if cause.is_some() || is_long { 60 } else { WEIGHT_MIN };
         all.add(weight, "answer", at, text);

@@ -1,6 +1,6 @@
 //! Describes the end of a client's operation for a key moment.
 
-use sim_core::__private::{MethodNames, Record};
+use sim_core::__private::Record;
 use sim_core::{Answer, Call, Entry, Outcome, Value};
 
 use super::outcome_words;
@@ -21,7 +21,7 @@ fn truncate(text: String) -> String {
 /// Describes an operation's completion: `n4 answers c1's read x0: 896`. If the result is a long list, says only whether
 /// it contains `sought`.
 pub(super) fn describe_reply(record: &Record, entry: &Entry, sought: Option<&Value>) -> String {
-    let case = ViolationContext::of_run(record);
+    let case = ViolationContext::for_run(record);
     let mut text = format_entry(entry, &case);
     if let (Outcome::Ok(Answer::Value(list)), Some(sought)) = (&entry.outcome, sought)
         && text.len() > TEXT_MAX
@@ -40,10 +40,10 @@ pub(super) fn describe_reply(record: &Record, entry: &Entry, sought: Option<&Val
 /// Describes an operation's completion outside a witness, where a call's method number and payload explain nothing:
 /// `c0's request to shop/checkout failed: rejected`.
 pub(super) fn describe_result(record: &Record, entry: &Entry) -> String {
-    let case = ViolationContext::of_run(record);
+    let case = ViolationContext::for_run(record);
     let client = case.process_name(entry.process);
     let is_request = matches!(entry.operation.call, Call::Invoke { .. });
-    let request = match MethodNames::of(record).name_of(&entry.operation.call) {
+    let request = match record.methods.clone().name_of(&entry.operation.call) {
         Some(method) => format!("request to {method}"),
         None => "request".into(),
     };

@@ -99,7 +99,7 @@ fn starved_clients(record: &Record) -> Option<String> {
 /// Describes the fault that preceded time `at`, if it is the only fault so far or the only active one. Otherwise
 /// returns `None`, because the cause is ambiguous.
 fn preceding_fault(record: &Record, at: Time) -> Option<String> {
-    let faults = record.faults.iter().enumerate().filter(|(_, fault)| fault.no_effect().is_none());
+    let faults = record.faults.iter().enumerate().filter(|(_, fault)| fault.no_effect.is_none());
     let before: Vec<_> = faults.filter(|(_, fault)| fault.at <= at).collect();
     let in_force: Vec<_> =
         before.iter().filter(|(_, fault)| fault.until.is_none_or(|until| until > at)).copied().collect();

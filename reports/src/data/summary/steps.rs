@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use checks::verdict::Witness;
 use serde::Serialize;
-use sim_core::__private::{MethodNames, Record, Recording, Roles, humanize_truncated};
+use sim_core::__private::{Record, Recording, Roles, humanize_truncated};
 use sim_core::{Answer, Entry, Outcome, Peer, Time};
 
 use super::{Moment, describe_fault, describe_fault_end};
@@ -137,7 +137,7 @@ fn merge(steps: &[Step]) -> Step {
 
 fn faults(record: &Record) -> Vec<Step> {
     let mut steps = Vec::new();
-    let effective = record.faults.iter().enumerate().filter(|(_, fault)| fault.no_effect().is_none());
+    let effective = record.faults.iter().enumerate().filter(|(_, fault)| fault.no_effect.is_none());
     if effective.clone().count() > SOURCE_MAX {
         return steps;
     }
@@ -183,7 +183,7 @@ fn operations(run: &Run<'_>, timeline: &Timeline<'_>) -> Vec<Step> {
         let client = attempt.map(|event| events.who[event]);
         let name = client.and_then(|code| record.clients.get(usize::try_from(-code - 1).ok()?).cloned());
         let name = name.unwrap_or_else(|| format!("process {}", entry.process));
-        let call = MethodNames::of(record).describe(&entry.operation);
+        let call = record.methods.clone().describe(&entry.operation);
         let mut add = |at, text, who: Option<i64>| {
             steps.push(Step { at, text, kind: "operation", rank: MINOR, who: Vec::from_iter(who) });
         };

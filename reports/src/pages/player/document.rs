@@ -6,9 +6,7 @@ use std::collections::BTreeSet;
 
 use checks::verdict::Verdict;
 use serde::Serialize;
-use sim_core::__private::{
-    Annotations, Injection, MethodNames, NodeInfo, ProcessEvent, Record, Recording, Roles,
-};
+use sim_core::__private::{Annotations, Injection, NodeInfo, ProcessEvent, Record, Recording, Roles};
 use sim_core::{Answer, Call, Entry, MicroOp, Operation, Outcome, Peer, Time, Value};
 
 use super::Player;
@@ -62,7 +60,7 @@ pub(super) struct Document<'a> {
 #[derive(Serialize)]
 struct FaultRow<'a> {
     fault: &'a str,
-    detail: &'a str,
+    detail: std::borrow::Cow<'a, str>,
     at: Time,
     until: Option<Time>,
     /// ID of the scenario's fault entry that caused this injection; `None` for a manual intervention.
@@ -171,8 +169,8 @@ fn faults<'r>(record: &'r Record, lines: &[u32]) -> Vec<FaultRow<'r>> {
         parted.map_or_else(Vec::new, |parted| parted.groups.iter().map(side).collect::<Vec<_>>())
     };
     let row = |(index, fault): (usize, &'r Injection)| FaultRow {
-        fault: &fault.fault,
-        detail: &fault.detail,
+        fault: fault.fault.name(),
+        detail: fault.description(),
         at: fault.at,
         until: fault.until,
         line: lines.get(fault.line).copied(),
@@ -183,7 +181,7 @@ fn faults<'r>(record: &'r Record, lines: &[u32]) -> Vec<FaultRow<'r>> {
             .filter(|cut| cut.fault == index)
             .flat_map(|cut| cut.nodes.iter().copied())
             .collect(),
-        is_idle: fault.no_effect().is_some(),
+        is_idle: fault.no_effect.is_some(),
     };
     record.faults.iter().enumerate().map(row).collect()
 }
@@ -272,7 +270,7 @@ fn is_acknowledgement(entry: &Entry) -> bool {
 fn operations(run: &Run<'_>, recording: &Recording) -> Operations {
     let in_witness: Vec<usize> =
         run.witnesses().flat_map(|(_, witness)| witness.entries.iter().copied()).collect();
-    let (mut all, methods) = (Operations::default(), MethodNames::of(run.record));
+    let (mut all, methods) = (Operations::default(), run.record.methods.clone());
     for (index, entry) in run.record.history.entries.iter().enumerate() {
         let is_recorded = entry.invoked <= recording.until && entry.completed >= recording.from;
         if !is_recorded && !in_witness.contains(&index) {

@@ -3,7 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use checks::__private::{EDGE_PREFIXES, LAG_PREFIX, RESOURCE_PREFIXES, SERVICE_MEASURES, window};
+use checks::__private::{
+    EDGE_PREFIXES, LAG_PREFIX, RESOURCE_PREFIXES, SERVICE_MEASURES, select_percentile, window,
+};
 use serde::Serialize;
 use sim_core::__private::Record;
 use sim_core::{Measure, Peer, Time};
@@ -100,8 +102,7 @@ fn by_node(all: &[Measure], bins: usize, index: impl Fn(&Measure) -> usize) -> B
 
 /// Returns the median and the 99th percentile, by nearest rank.
 fn percentiles(mut values: Vec<u64>) -> Option<[u64; 2]> {
-    let rank = |percent: usize| (values.len() * percent).div_ceil(100).checked_sub(1);
-    Some([rank(50)?, rank(99)?].map(|rank| *values.select_nth_unstable(rank).1))
+    Some([select_percentile(&mut values, 0.5)?, select_percentile(&mut values, 0.99)?])
 }
 
 #[cfg(test)]
@@ -113,7 +114,8 @@ mod tests {
 
     #[test]
     fn a_sample_belongs_to_the_window_before_it() {
-        let mut record = Record { ended: Time(3_600), ..Record::default() };
+        let mut record = Record::default();
+        record.ended = Time(3_600);
         let sample =
             |window: u64| Measure { at: Time(window * 10), node: Peer::node(1), value: window as i64 };
         record.measures.insert("requests".into(), (1..=360).map(sample).collect());

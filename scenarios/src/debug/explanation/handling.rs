@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::__private::{MethodNames, Record};
+use sim_core::__private::Record;
 use sim_core::Entry;
 
 use super::index::{Event, Line, RunIndex};
@@ -52,7 +52,7 @@ impl<'a> Handling<'a> {
         let answered =
             accepted.iter().find(|(_, reply)| reply.is_some_and(|reply| Some(reply.id) == end.cause));
         let (request, reply) = answered.or(accepted.first()).copied().unzip();
-        let call = steps::quoted(&MethodNames::of(record).describe(&entry.operation));
+        let call = steps::quoted(&record.methods.describe(&entry.operation));
         let effects = request.map_or_else(Vec::new, |request| descendants(run, request));
         Some(Handling {
             entry,

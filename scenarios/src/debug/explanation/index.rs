@@ -242,7 +242,7 @@ impl Indexer<'_> {
                     Event::Request { operation, attempt, clock_error_ns: 0 }
                 }
                 NodeInput::Synced(_, result) => Event::Synced(*result),
-                NodeInput::Faster | NodeInput::Slower { .. } => Event::Other,
+                _ => Event::Other,
             },
             SimEvent::Dropped { why, .. } => Event::Lost(*why),
             SimEvent::Invoked(entry) => {
@@ -262,7 +262,12 @@ impl Indexer<'_> {
 }
 
 impl Observer<AnyNode> for Indexer<'_> {
-    fn before(&mut self, at: Time, _: Fingerprint, event: &SimEvent<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn on_event(
+        &mut self,
+        at: Time,
+        _: Fingerprint,
+        event: &SimEvent<'_, AnyNode>,
+    ) -> ControlFlow<Violation> {
         let event = self.event(event);
         let mut lines = self.lines.borrow_mut();
         lines.last_mut().into_iter().for_each(|line| line.event = event);
@@ -276,7 +281,7 @@ impl Observer<AnyNode> for Indexer<'_> {
         ControlFlow::Continue(())
     }
 
-    fn after(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn on_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
         let mut lines = self.lines.borrow_mut();
         let Some([handler, effects @ ..]) = last_step(&mut lines, step) else {
             return ControlFlow::Continue(());
@@ -300,7 +305,7 @@ impl Observer<AnyNode> for Indexer<'_> {
                     *number += 1;
                     Event::Send { kind, number: *number }
                 }
-                Effect::Reply { id, reply } => {
+                _ if let Some((id, reply)) = &effect.reply() => {
                     let is_done = matches!(reply, Reply::Done(_) | Reply::Told(..));
                     Event::Reply { operation: self.operation(*id), attempt: id.attempt, is_done }
                 }

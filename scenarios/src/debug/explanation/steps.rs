@@ -1,6 +1,6 @@
 //! Formats the sentences of a failure explanation.
 
-use sim_core::__private::{DropReason, Fault, Injection, MethodNames, Record, counted, percent_trimmed};
+use sim_core::__private::{DropReason, Fault, FaultKind, Injection, Record, counted, percent_trimmed};
 use sim_core::{Crash, Entry, Outcome, Ratio, Reason, SimDuration, Time, Value};
 
 use super::index::{Event, Line, RunIndex};
@@ -45,7 +45,7 @@ pub(super) fn value(value: &Value) -> String {
 
 /// Quotes an operation.
 pub(super) fn call(record: &Record, entry: &Entry) -> String {
-    quoted(&MethodNames::of(record).describe(&entry.operation))
+    quoted(&record.methods.describe(&entry.operation))
 }
 
 /// Describes what invoked a handler: a message, a timer, a request or a boot. Empty for other lines.
@@ -88,13 +88,13 @@ pub(super) fn planned_fault(injection: &Injection, planned: Option<&Fault>, targ
         Some(Fault::Crash(Crash::Wipe)) => format!("a crash wipes the disk of {who}"),
         Some(Fault::Crash(Crash::Torn)) => format!("a crash tears the unsynced writes of {who}"),
         Some(Fault::Partition { only: Some(kind), .. }) => {
-            format!("the network splits for \"{kind}\" messages: {}", injection.detail)
+            format!("the network splits for \"{kind}\" messages: {}", injection.description())
         }
         Some(Fault::Partition { share, .. }) if *share != Ratio::ONE => {
             format!(
                 "the network splits for {} of the messages: {}",
                 percent_trimmed(share.get(), 1),
-                injection.detail
+                injection.description()
             )
         }
         Some(Fault::BitFlips(count)) => {
@@ -134,14 +134,14 @@ fn with_end(text: String, fault: &Injection) -> String {
 pub(super) fn fault(fault: &Injection, names_of: &[String]) -> String {
     let who = names(names_of);
     let s = if names_of.len() == 1 { "s" } else { "" };
-    let text = match fault.fault.as_str() {
-        "Crash" => format!("{who} crash{}", if names_of.len() == 1 { "es" } else { "" }),
-        "Restart" => format!("{who} restart{s}"),
-        "Pause" => format!("{who} pause{s}"),
-        "Partition" => format!("the network splits: {}", fault.detail),
-        name if fault.detail.is_empty() => format!("{name} on {who}"),
-        name if who.is_empty() => format!("{name}: {}", fault.detail),
-        name => format!("{name} on {who}: {}", fault.detail),
+    let text = match &fault.fault {
+        FaultKind::Crash => format!("{who} crash{}", if names_of.len() == 1 { "es" } else { "" }),
+        FaultKind::Restart => format!("{who} restart{s}"),
+        FaultKind::Pause => format!("{who} pause{s}"),
+        FaultKind::Partition => format!("the network splits: {}", fault.description()),
+        name if fault.description().is_empty() => format!("{name} on {who}"),
+        name if who.is_empty() => format!("{name}: {}", fault.description()),
+        name => format!("{name} on {who}: {}", fault.description()),
     };
     with_end(text, fault)
 }

@@ -38,6 +38,7 @@ pub use timeseries::{TIMESERIES_HEAD, write_timeseries};
 
 /// An export format for an external tool.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum Format {
     /// Chrome trace events for Perfetto: tracks for nodes, operations and faults, and arrows for messages.
     Perfetto,

@@ -11,7 +11,7 @@ use std::io::{self, Write};
 use models::__private::SpanKind;
 use serde::Serialize;
 use serde_json::{Value, json};
-use sim_core::__private::{MethodNames, Record, content_hash};
+use sim_core::__private::{Record, content_hash};
 use sim_core::{Outcome, Peer, Time};
 
 use super::spans::Traces;
@@ -87,7 +87,7 @@ fn traces(run: &Run<'_>, record: &Record, out: &mut dyn Write) -> io::Result<()>
 /// Writes the operations that begin in the exported time window. Each client process in the history becomes an instance
 /// of the service `clients`.
 fn operations(run: &Run<'_>, record: &Record, out: &mut dyn Write) -> io::Result<()> {
-    let (entries, methods) = (&record.history.entries, MethodNames::of(record));
+    let (entries, methods) = (&record.history.entries, record.methods.clone());
     let mut by_process: BTreeMap<u32, Vec<usize>> = BTreeMap::new();
     for (index, entry) in entries.iter().enumerate().skip(entries.len() - run.operations(record).len()) {
         by_process.entry(entry.process).or_default().push(index);

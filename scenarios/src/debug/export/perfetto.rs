@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 
 use serde_json::{Value, json};
-use sim_core::__private::{MethodNames, ProcessEvent, Record};
+use sim_core::__private::{ProcessEvent, Record};
 use sim_core::Time;
 
 use super::Run;
@@ -132,7 +132,7 @@ fn messages(
 }
 
 fn operations(run: &Run<'_>, record: &Record, pid: usize, events: &mut Events<'_>) -> io::Result<()> {
-    let methods = MethodNames::of(record);
+    let methods = record.methods.clone();
     for entry in run.operations(record) {
         let word = if entry.is_ok() {
             ""
@@ -160,7 +160,7 @@ fn faults(record: &Record, pid: usize, events: &mut Events<'_>) -> io::Result<()
         });
         tracks[track] = end;
         let targets: Vec<String> = fault.targets.iter().map(|target| record.name_of(*target)).collect();
-        let name = format!("{} {} {}", fault.fault, targets.join(" "), fault.detail);
+        let name = format!("{} {} {}", fault.fault, targets.join(" "), fault.description());
         events.slice(name.trim(), (pid, track + 1), (fault.at, end))?;
     }
     Ok(())

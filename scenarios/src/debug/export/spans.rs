@@ -26,7 +26,11 @@ impl<'a> Traces<'a> {
                 .flat_map(|group| std::iter::repeat_n(group.name, group.count as usize))
                 .collect(),
             kinds: model.span_kinds(&cluster, &record.spans),
-            details: model.trace_details(&cluster, &record.spans),
+            details: model
+                .capabilities()
+                .tracing
+                .map(|tracing| tracing.trace_details(&cluster, &record.spans))
+                .unwrap_or_default(),
         }
     }
 

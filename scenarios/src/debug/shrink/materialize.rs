@@ -110,7 +110,7 @@ pub(super) fn injected_faults(scenario: &Scenario, record: &Record) -> Vec<Plann
 
 /// Converts the injection at `index` in the record's faults. Returns `None` if it had no effect, or is an intervention.
 pub(crate) fn injected_fault(scenario: &Scenario, record: &Record, index: usize) -> Option<PlannedFault> {
-    let injection = record.faults.get(index).filter(|injection| injection.no_effect().is_none())?;
+    let injection = record.faults.get(index).filter(|injection| injection.no_effect.is_none())?;
     let line = scenario.faults.get(injection.line)?;
     let (mut fault, mut targets) = (line.fault.clone(), &injection.targets);
     if let Fault::Partition { shape: shape @ (PartitionShape::Halves | PartitionShape::Minority), .. } =

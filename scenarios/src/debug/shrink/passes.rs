@@ -201,7 +201,9 @@ fn fewer_clients(judge: &FailureOracle<'_>, scenario: &Scenario) -> Option<Scena
         for simplify in materialize::SIMPLIFICATIONS {
             let mut candidate = smaller.clone();
             match candidate.clients.get_mut(index) {
-                Some(group) if group.load == Load::Script(Vec::new()) => candidate.remove_client_group(index),
+                Some(group) if group.load == Load::Script(Vec::new()) => {
+                    drop(candidate.clients.remove(index))
+                }
                 Some(group) => simplify(group),
                 None => {}
             }

@@ -35,7 +35,12 @@ struct TriggerLog {
 }
 
 impl Observer<AnyNode> for TriggerLog {
-    fn before(&mut self, at: Time, _: Fingerprint, event: &SimEvent<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn on_event(
+        &mut self,
+        at: Time,
+        _: Fingerprint,
+        event: &SimEvent<'_, AnyNode>,
+    ) -> ControlFlow<Violation> {
         match event {
             SimEvent::Work { node, work: NodeInput::Message { message, .. } } => {
                 self.events.push((at, *node, TriggerCondition::Receives(AnyNode::kind(message).into())));
@@ -46,7 +51,7 @@ impl Observer<AnyNode> for TriggerLog {
         ControlFlow::Continue(())
     }
 
-    fn after(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn on_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
         for effect in step.effects {
             let event = match effect {
                 Effect::Send { message, .. } => TriggerCondition::Sends(AnyNode::kind(message).into()),

@@ -4,8 +4,7 @@ use std::fmt;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 
-use checks::__private::Finished;
-use checks::Check;
+use checks::__private::{Check, Finished};
 use checks::verdict::DetailedVerdict;
 
 use super::CheckSpec;

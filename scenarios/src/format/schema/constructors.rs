@@ -22,16 +22,27 @@ impl Scenario {
         latency: Distribution,
         duration: SimDuration,
     ) -> Scenario {
+        let (cluster, network) = (ClusterSpec::new(nodes), NetworkSpec::new(latency));
         Scenario {
             about: about.into(),
+            cluster,
+            network,
+            ..Scenario::of(ModelSpec::new(model), RunSpec::new(duration))
+        }
+    }
+
+    /// Creates a scenario without nodes, clients, faults and checks.
+    pub(crate) fn of(model: ModelSpec, run: RunSpec) -> Scenario {
+        Scenario {
+            about: String::new(),
             tags: Vec::new(),
-            model: ModelSpec::new(model),
-            cluster: ClusterSpec::new(nodes),
-            network: NetworkSpec::new(latency),
+            model,
+            cluster: ClusterSpec::default(),
+            network: NetworkSpec::new(Distribution::ZERO),
             clients: Vec::new(),
             faults: Vec::new(),
             changes: Vec::new(),
-            run: RunSpec::new(duration),
+            run,
             checks: Vec::new(),
             shows: Vec::new(),
             expect: Expect::Holds,

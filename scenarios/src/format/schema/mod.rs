@@ -7,11 +7,11 @@
 mod check;
 mod check_text;
 mod constructors;
-mod failures;
 pub(crate) mod load;
 mod model;
 mod model_text;
 pub(crate) mod registry;
+mod scenario_text;
 pub(crate) mod teaching;
 
 use models::Cluster;
@@ -31,16 +31,16 @@ pub(crate) use model::{AnyModel, InvalidSetting, ModelConstants};
 pub use teaching::FILE_SHAPE;
 
 /// A scenario: system, load, faults and checks.
-// `failures` implements the other traits.
-#[derive(Clone, Debug, Describe)]
-#[serde(remote = "Self")]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields, remote = "Self")]
+#[non_exhaustive]
 pub struct Scenario {
     /// Purpose of the scenario, in one sentence. Default: none.
     #[serde(default, alias = "description")]
     #[describe(prefer_alias)]
     pub about: String,
     /// Tags for `squall list scenarios --tag`, such as `bug`. They do not affect runs. Default: none.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
     /// Model that runs on the nodes, with its settings.
     pub model: ModelSpec,
@@ -49,7 +49,7 @@ pub struct Scenario {
     pub cluster: ClusterSpec,
     /// Network between nodes and clients. Default: one data centre, with a log-normal latency (median 250 µs, sigma
     /// 0.4) and no loss.
-    #[serde(default)]
+    // `short_forms` adds the default, so generated text always states the network.
     pub network: NetworkSpec,
     /// Client groups that generate the load. A service graph can use `load` instead. Default: none.
     #[serde(default)]
@@ -58,7 +58,7 @@ pub struct Scenario {
     #[serde(default)]
     pub faults: Vec<PlannedFault>,
     /// Targeted changes to the run, such as dropping one message or reseeding one node. Default: none.
-    #[serde(default, alias = "interventions")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", alias = "interventions")]
     #[describe(prefer_alias)]
     pub changes: Vec<Change>,
     /// Length of the run and its phases.
@@ -68,7 +68,7 @@ pub struct Scenario {
     pub checks: Vec<CheckSpec>,
     /// Checks that apply only to the unmodified scenario. A run with changed settings (`--set`) skips them. Default:
     /// none.
-    #[serde(default, alias = "demonstrates")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", alias = "demonstrates")]
     #[describe(prefer_alias)]
     pub shows: Vec<CheckSpec>,
     /// Expected outcome of the checks. Default: `Holds`.
@@ -211,6 +211,7 @@ pub enum Stop {
 /// A check, evaluated during a run or after it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, remote = "Self")]
+#[non_exhaustive]
 pub enum CheckSpec {
     /// Read your writes: within a session, no read is older than the session's own writes. In a service graph, it
     /// follows the reads of databases through caches and replicas.
@@ -461,15 +462,14 @@ impl Scenario {
         self.faults.iter().cloned().map(FaultSpec::from).collect()
     }
 
-    /// Builds the engine's configuration for this scenario with the given node groups. The configuration has no faults;
-    /// get those from `Scenario::fault_specs`.
+    /// Builds the engine's configuration for this scenario with the given node groups.
     pub(crate) fn world_config<C>(&self, groups: Vec<NodeGroup<C>>, seed: u64) -> WorldConfig<C> {
         WorldConfig {
             seed,
             groups,
             network: self.network.config(),
             clients: self.clients.clone(),
-            faults: Vec::new(),
+            faults: self.fault_specs(),
             schedule: self.run.schedule(),
             tie_break: self.tie_break,
         }

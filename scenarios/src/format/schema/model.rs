@@ -7,12 +7,11 @@ use std::fmt;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::{Arc, OnceLock};
 
-use models::__private::{External, Runnable, SpanKind, TraceDetails};
+use models::__private::{Capabilities, External, Runnable, SpanKind};
 use models::{Cluster, Delays, Knob, Model};
 use sim_core::__private::{ClientConfig, Contract, MethodNames};
 use sim_core::{
-    Call, ConfigError, ConsistencyLevel, FailureRules, NetworkConfig, SimDuration, Terminology, TraceSpan,
-    Vocabulary,
+    Call, ConfigError, ConsistencyLevel, NetworkConfig, SimDuration, Terminology, TraceSpan, Vocabulary,
 };
 
 /// A model of any type, with its settings.
@@ -22,8 +21,8 @@ pub struct ModelSpec {
     model: Arc<dyn AnyModel>,
     /// The settings as their released type, once [`ModelSpec::settings`] has converted them.
     frozen: OnceLock<Option<Arc<dyn Any + Send + Sync>>>,
-    /// The `failures` of the scenario's client groups, by index. They are no part of the model's text or equality.
-    pub(super) failure_rules: Vec<FailureRules>,
+    /// For `compat`: the scenario from which a frozen copy was made. It is no part of the model's text or equality.
+    pub(crate) origin: Option<Arc<super::Scenario>>,
 }
 
 // Settings are immutable data, so a panic cannot leave them inconsistent.
@@ -55,16 +54,14 @@ pub(crate) trait AnyModel: Any + fmt::Debug + Send + Sync + erased_serde::Serial
     fn doubtful_fault(&self, cluster: &Cluster, fault: &sim_core::__private::Fault) -> Option<String>;
     /// See [`Model::has_planned_stops`].
     fn has_planned_stops(&self) -> bool;
-    /// See [`Model::may_deadlock`].
+    /// See `Model::capabilities`.
+    fn capabilities(&self) -> Capabilities<'_>;
+    /// Returns whether the model has a `DeadlockProbe`.
     fn may_deadlock(&self) -> bool;
     /// See [`Model::discards_late_replies`].
     fn discards_late_replies(&self) -> bool;
     /// See [`Model::size`].
     fn size(&self) -> Option<u32>;
-    /// See [`Model::other_nodes`].
-    fn other_nodes(&self) -> u32;
-    /// See [`Model::first_local_node`].
-    fn first_local_node(&self, cluster: &Cluster, clients: &ClientConfig) -> u32;
     /// See [`Model::time_passes`].
     fn time_passes(&self, delays: &Delays) -> bool;
     /// See [`Model::memory`].
@@ -73,15 +70,8 @@ pub(crate) trait AnyModel: Any + fmt::Debug + Send + Sync + erased_serde::Serial
     fn planned(&self) -> Vec<(String, SimDuration, SimDuration)>;
     /// See [`Model::span_kinds`].
     fn span_kinds(&self, cluster: &Cluster, spans: &[TraceSpan]) -> Vec<SpanKind>;
-    /// See `Model::trace_details`.
-    #[doc(hidden)]
-    fn trace_details(&self, _cluster: &Cluster, _spans: &[TraceSpan]) -> TraceDetails {
-        TraceDetails::default()
-    }
-    /// See [`Model::contract`].
+    /// Returns the contract of the model's `AuditProbe`.
     fn contract(&self) -> Option<Contract>;
-    /// See [`Model::external`].
-    fn external(&self) -> Option<&dyn External>;
     /// See [`Model::terminology`].
     fn terminology(&self) -> Terminology;
     /// See [`Model::methods`].
@@ -115,12 +105,7 @@ pub(crate) struct InvalidSetting {
 impl ModelSpec {
     /// Wraps a model. To use it in scenario files, also add it to the [`registry`](super::registry).
     pub fn new<M: Model>(model: M) -> ModelSpec {
-        ModelSpec {
-            name: M::NAME,
-            model: Arc::new(model),
-            frozen: OnceLock::new(),
-            failure_rules: Vec::new(),
-        }
+        ModelSpec { name: M::NAME, model: Arc::new(model), frozen: OnceLock::new(), origin: None }
     }
 
     /// Returns the model's name, as written in scenario files.
@@ -143,7 +128,7 @@ impl ModelSpec {
     #[doc(hidden)]
     #[must_use]
     pub fn external(&self) -> Option<&dyn External> {
-        self.model.external()
+        self.model.capabilities().external
     }
 
     /// Returns the limit of this model's results that every report states, as a sentence.

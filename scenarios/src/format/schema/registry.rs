@@ -7,8 +7,7 @@
 use std::any::type_name;
 use std::sync::{LazyLock, PoisonError, RwLock};
 
-use checks::__private::metric;
-use checks::{Check, MetricSet};
+use checks::__private::{Check, MetricSet, metric};
 use models::__private::NodeCount;
 use models::Model;
 use sim_core::__private::{Description, Member, Shape};
@@ -24,7 +23,7 @@ use crate::format::syntax::{Node, ParseError, read_variant, variant_name};
 macro_rules! built_in_models {
     ($($home:ident::$model:ident: $feature:literal,)*) => {
         static MODELS: GlobalRegistry<ModelSpec> = GlobalRegistry::new(|| {
-            Registry::of(vec![$(#[cfg(feature = $feature)] built_in::<$home::$model>()),*])
+            Registry::of(vec![$(#[cfg(feature = $feature)] built_in::<$home::$model>($feature)),*])
         });
 
         const FEATURES: &[(&str, &str)] = &[$((stringify!($model), $feature)),*];
@@ -69,7 +68,7 @@ static CHECKS: GlobalRegistry<CustomCheck> = GlobalRegistry::new(|| {
     #[cfg(not(feature = "programs"))]
     let built_in = Vec::new();
     #[cfg(feature = "programs")]
-    let built_in = vec![
+    let built_in = [
         check::<programs::Answered>(),
         check::<programs::Echoes>(),
         check::<programs::UniqueIds>(),
@@ -78,7 +77,9 @@ static CHECKS: GlobalRegistry<CustomCheck> = GlobalRegistry::new(|| {
         check::<programs::Isolation>(),
         check::<programs::KafkaLogs>(),
         check::<servers::Bank>(),
-    ];
+    ]
+    .map(|(entry, reader)| (Entry { is_of_programs: true, ..entry }, reader))
+    .into();
     Registry::of(built_in)
 });
 
@@ -109,13 +110,11 @@ pub(crate) struct Entry {
     pub(crate) node_count: Option<NodeCount>,
     /// See [`Model::terminology`].
     pub(crate) terminology: fn() -> Terminology,
+    /// Whether this is a built-in entry for the user's own programs and servers.
+    pub(crate) is_of_programs: bool,
 }
 
 impl Entry {
-    pub(crate) fn is_of_programs(&self) -> bool {
-        ["programs::", "servers::"].iter().any(|home| self.settings.starts_with(home))
-    }
-
     /// Describes the entry as an enum variant that contains its settings, as scenario files write it.
     pub(crate) fn variant(&self) -> Member {
         Member { name: self.name, text: self.summary, shape: self.shape, has_default: false }
@@ -177,7 +176,7 @@ impl<T> GlobalRegistry<T> {
         let mut extended = self.extended.write().unwrap_or_else(PoisonError::into_inner);
         let known = extended.unwrap_or(&self.built_in);
         // Crates that were written against a release may use the names of `programs` and `servers`, which then give way.
-        let stays = |existing: &&Entry| existing.settings == entry.settings || !existing.is_of_programs();
+        let stays = |existing: &&Entry| existing.settings == entry.settings || !existing.is_of_programs;
         if let Some(existing) = known.find(entry.name).filter(stays) {
             let (name, theirs, ours) = (entry.name, existing.settings, entry.settings);
             assert!(theirs == ours, "two {kind} are called {name}: {theirs} and {ours}");
@@ -192,11 +191,12 @@ impl<T> GlobalRegistry<T> {
     not(any(feature = "consensus", feature = "stores", feature = "epidemic", feature = "programs")),
     expect(dead_code, reason = "this build has no built-in model")
 )]
-fn built_in<M: Model>() -> (Entry, Reader<ModelSpec>)
+fn built_in<M: Model>(feature: &str) -> (Entry, Reader<ModelSpec>)
 where
     World<M::Node>: Send,
 {
-    model::<M>()
+    let (entry, reader) = model::<M>();
+    (Entry { is_of_programs: feature == "programs", ..entry }, reader)
 }
 
 fn model<M: Model>() -> (Entry, Reader<ModelSpec>) {
@@ -209,6 +209,7 @@ fn model<M: Model>() -> (Entry, Reader<ModelSpec>) {
         settings,
         words,
         terminology: M::terminology,
+        is_of_programs: false,
     };
     (entry, |text| read_variant::<M>(&text.with_brackets(), M::NAME).map(ModelSpec::new))
 }
@@ -237,6 +238,7 @@ fn check<C: Check>() -> (Entry, Reader<CustomCheck>) {
         settings,
         words,
         terminology: Terminology::new,
+        is_of_programs: false,
     };
     (entry, |text| read_variant::<C>(&text.with_brackets(), C::NAME).map(CustomCheck::new))
 }
@@ -260,7 +262,7 @@ pub fn is_extended() -> bool {
 /// Returns whether all the model's code is built into Squall.
 #[must_use]
 pub fn is_built_in(model: &ModelSpec) -> bool {
-    MODELS.built_in.find(model.name()).is_some_and(|entry| !entry.is_of_programs())
+    MODELS.built_in.find(model.name()).is_some_and(|entry| !entry.is_of_programs)
 }
 
 /// An extension that a crate can register: a [`Model`], a [`Check`] or a [`MetricSet`]. `Kind` is inferred from the

@@ -33,7 +33,12 @@ fn node_count(loaded: &ValidScenario) -> Option<ShortField> {
         path: format!("model.{}.{}", model.name(), count.name),
         shape: u32::SHAPE,
         about: count.text,
-        text: loaded.scenario.cluster.nodes.saturating_sub(model.get().other_nodes()).to_string(),
+        text: loaded
+            .scenario
+            .cluster
+            .nodes
+            .saturating_sub(model.get().capabilities().other_nodes())
+            .to_string(),
         default: count.default.to_string(),
     })
 }

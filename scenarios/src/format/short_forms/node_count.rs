@@ -42,7 +42,7 @@ fn derive(root: &mut Node, written: Option<(&'static str, Node)>) -> Result<(), 
     }
     // The deserializer reports a malformed model.
     let Some(model) = read_node::<ModelSpec>(model) else { return Ok(()) };
-    let nodes = number.saturating_add(model.get().other_nodes());
+    let nodes = number.saturating_add(model.get().capabilities().other_nodes());
     if let Some(total) = total.filter(|total| total.span.source == span.source)
         && read_node(&total) != Some(nodes)
     {

@@ -4,7 +4,7 @@ use std::fmt;
 use std::ops::ControlFlow;
 
 use sim_core::__private::{AnyNode, NodeInput, SimEvent, Trace};
-use sim_core::{Fingerprint, Observer, Peer, Signal, Time, Violation};
+use sim_core::{Fingerprint, Observer, Peer, Time, Violation};
 
 /// The first event at which two runs with the same seed diverge.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -58,11 +58,10 @@ fn summarize(at: Time, fingerprint: Fingerprint, happening: &SimEvent<'_, AnyNod
                 NodeInput::Request(_) => "gets a request",
                 NodeInput::Synced(..) => "has synced",
                 NodeInput::Faster => "has a faster processor",
-                NodeInput::Slower { .. } => match work.signal() {
-                    None => "has a slower processor",
-                    Some(Signal::Stop) => "begins to stop",
-                    Some(_) => "loses a connection",
-                },
+                NodeInput::Slower { .. } => "has a slower processor",
+                NodeInput::Stop => "begins to stop",
+                NodeInput::Disconnect(_) => "loses a connection",
+                _ => "gets an input",
             };
             (Some(*node), kind)
         }
@@ -82,7 +81,7 @@ fn summarize(at: Time, fingerprint: Fingerprint, happening: &SimEvent<'_, AnyNod
 pub(super) struct Recorder(Vec<EventSummary>);
 
 impl Observer<AnyNode> for Recorder {
-    fn before(
+    fn on_event(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
@@ -117,7 +116,7 @@ impl<'a> Comparer<'a> {
 }
 
 impl Observer<AnyNode> for Comparer<'_> {
-    fn before(
+    fn on_event(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
@@ -149,7 +148,7 @@ fn describe(at: Time, fingerprint: Fingerprint, happening: &SimEvent<'_, AnyNode
         description = format!("{what}{way}{}", line.peer);
     });
     // A trace never stops the run, so the result can be ignored.
-    let _ = trace.before(at, fingerprint, happening);
+    let _ = trace.on_event(at, fingerprint, happening);
     drop(trace);
     description
 }

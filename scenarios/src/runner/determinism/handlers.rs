@@ -6,7 +6,7 @@ use std::ops::{ControlFlow, Range};
 use sim_core::__private::{
     AnyMessage, AnyNode, AnyTimer, Effect, NodeInput, Record, SimEvent, Step, content_hash,
 };
-use sim_core::{Fingerprint, Observer, Peer, Signal, Time, Violation};
+use sim_core::{Fingerprint, Observer, Peer, Time, Violation};
 
 use crate::format::escape::shortened;
 use crate::runner::panics::Panic;
@@ -82,7 +82,7 @@ impl HandlerLog {
 }
 
 impl Observer<AnyNode> for HandlerLog {
-    fn before(
+    fn on_event(
         &mut self,
         at: Time,
         _: Fingerprint,
@@ -97,7 +97,7 @@ impl Observer<AnyNode> for HandlerLog {
         ControlFlow::Continue(())
     }
 
-    fn after(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn on_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
         self.in_handler = false;
         let Some(call) = self.calls.last_mut() else { return ControlFlow::Continue(()) };
         for effect in step.effects {
@@ -120,11 +120,10 @@ fn handler(work: &NodeInput<AnyNode>) -> &'static str {
         NodeInput::Request(_) => "on_request",
         NodeInput::Synced(..) => "on_synced",
         NodeInput::Faster => "on_faster",
-        NodeInput::Slower { .. } => match work.signal() {
-            None => "on_slower",
-            Some(Signal::Stop) => "on_stop",
-            Some(_) => "on_disconnect",
-        },
+        NodeInput::Slower { .. } => "on_slower",
+        NodeInput::Stop => "on_stop",
+        NodeInput::Disconnect(_) => "on_disconnect",
+        _ => "a handler",
     }
 }
 
@@ -134,7 +133,7 @@ fn input(work: &NodeInput<AnyNode>) -> String {
         NodeInput::Timer(timer) => format!("{timer:?}"),
         NodeInput::Request(request) => format!("{} from {}", request.operation, request.id.client),
         NodeInput::Synced(sync, result) => format!("{sync:?}, {result:?}"),
-        NodeInput::Boot | NodeInput::Faster | NodeInput::Slower { .. } => String::new(),
+        _ => String::new(),
     };
     shortened(&text, TEXT_MAX).into_owned()
 }
@@ -150,10 +149,11 @@ fn digest(effect: &Effect<AnyMessage, AnyTimer>) -> u64 {
         Effect::Status(status) => content_hash(status),
         Effect::Measure(name, value) => content_hash(&(name, value)),
         // A log cannot change a run.
-        Effect::Span(_) if effect.log_line().is_some() => 0,
+        Effect::Log(_) => 0,
         Effect::Span(span) => {
             content_hash(&(span.trace, span.span, span.parent, &span.name, span.begin, span.ok))
         }
+        other => content_hash(&format!("{other:?}")),
     };
     content_hash(&(std::mem::discriminant(effect), fields))
 }

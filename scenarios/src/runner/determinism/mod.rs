@@ -222,7 +222,7 @@ impl<'a> Baseline<'a> {
     /// vary stack addresses and thread-locals.
     fn search(&self) -> Option<Evidence> {
         let repeats = (REPEAT_EVENTS / self.record.events.max(1)).clamp(REPEATS.0, REPEATS.1);
-        let repeats = if self.model.external().is_some() { 1 } else { repeats };
+        let repeats = if self.model.capabilities().external.is_some() { 1 } else { repeats };
         (0..repeats).find_map(|number| {
             let elsewhere = if number % 2 == 1 { self.repeat_on_new_thread() } else { None };
             let (culprit, difference) = elsewhere.unwrap_or_else(|| self.repeat());

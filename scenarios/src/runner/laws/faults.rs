@@ -10,8 +10,8 @@ use std::ops::ControlFlow;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use sim_core::__private::{
-    AnyNode, ByzantineMode, Effect, EngineNode, Fault, NodeInput, PlannedFault, Record, Shape, SimEvent,
-    Step, content_hash,
+    AnyNode, ByzantineMode, Effect, EngineNode, Fault, FaultKind, NodeInput, PlannedFault, Record, Shape,
+    SimEvent, Step, content_hash,
 };
 use sim_core::{
     Crash, Describe, Fingerprint, Observer, Ratio, SimDuration, Target, Time, Trigger, Violation,
@@ -37,7 +37,7 @@ impl BehaviourHash {
 }
 
 impl Observer<AnyNode> for BehaviourHash {
-    fn before(&mut self, at: Time, _: Fingerprint, what: &SimEvent<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn on_event(&mut self, at: Time, _: Fingerprint, what: &SimEvent<'_, AnyNode>) -> ControlFlow<Violation> {
         match what {
             SimEvent::Work { node, work } => match work {
                 NodeInput::Boot => self.is_booting = true,
@@ -45,8 +45,8 @@ impl Observer<AnyNode> for BehaviourHash {
                 NodeInput::Timer(timer) => self.add(at, (node, timer)),
                 NodeInput::Request(request) => self.add(at, (node, request.id, &request.operation)),
                 NodeInput::Synced(sync, result) => self.add(at, (node, sync, result)),
-                NodeInput::Slower { stood } if work.signal().is_some() => self.add(at, (node, stood)),
                 NodeInput::Faster | NodeInput::Slower { .. } => {}
+                other => self.add(at, (node, format!("{other:?}"))),
             },
             SimEvent::Dropped { from, to, kind, why: reason } => self.add(at, (from, to, kind, reason)),
             SimEvent::Invoked(entry) => self.add(at, &entry.operation),
@@ -56,7 +56,7 @@ impl Observer<AnyNode> for BehaviourHash {
         ControlFlow::Continue(())
     }
 
-    fn after(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn on_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
         if std::mem::take(&mut self.is_booting) {
             let disk = step.states.disk(step.node);
             let files = disk.iter().flat_map(|disk| disk.files().map(|file| disk.read_durable(file)));
@@ -177,7 +177,7 @@ impl Tally {
             let Some(injection) = record.faults.iter().find(|injected| injected.line == others.len()) else {
                 continue;
             };
-            match (injection.no_effect(), after != before) {
+            match (injection.no_effect.as_deref(), after != before) {
                 (None, true) => *self.effective.entry(fault.name()).or_default() += 1,
                 (Some(_), false) => *self.marked.entry(fault.name()).or_default() += 1,
                 (None, false) if is_clock_fault(&fault) => self.ignored_clocks.push(case),
@@ -213,7 +213,7 @@ fn check_law(per_model: usize, seeds: u64) {
         |of: &BTreeMap<&str, u32>| clocks.iter().filter_map(|name| of.get(name)).sum::<u32>() as usize;
     let exact = count(&tally.effective) + count(&tally.marked);
     assert!(tally.ignored_clocks.len() * 5 < exact, "such cases are rare: {:#?}", tally.ignored_clocks);
-    for (name, _) in Fault::CATALOGUE {
+    for (name, _) in FaultKind::CATALOGUE {
         assert!(tally.effective.contains_key(name), "{name} changed no run, so the law says little about it");
     }
     for name in ["Slow", "ClockBack", "Unusual", "SyncLies", "BitFlips", "Duplicate", "Loss", "Mtu", "Lie"] {
@@ -291,7 +291,7 @@ fn examples_are_marked_only_if_no_node_can_notice_the_fault() {
     let marked = |model, operations, nodes: u32, fault: &str| {
         let line = format!("(when: At(\"2s\"), target: All, fault: {fault})");
         let rest = format!("cluster: (nodes: {nodes}), faults: [{line}], checks: []");
-        example(model, operations, &rest).record.faults[0].no_effect().is_some()
+        example(model, operations, &rest).record.faults[0].no_effect.is_some()
     };
     let queue = "TaskQueue(workers: 3, prefetch: 10, work: Fixed(\"100ms\"))";
     assert!(!marked(queue, "[(Enqueue, 1)]", 5, "Slow(factor: 5)"));

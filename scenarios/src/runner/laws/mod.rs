@@ -25,7 +25,7 @@ fn scenarios(per_model: usize) -> Vec<(&'static str, Scenario)> {
         (item.cluster.nodes < 3, clients(item) == 0, item.cluster.nodes + clients(item))
     });
     let mut chosen = Vec::new();
-    for model in registry::models().entries.iter().filter(|model| !model.is_of_programs()) {
+    for model in registry::models().entries.iter().filter(|model| !model.is_of_programs) {
         let item = all.iter().filter(|(_, scenario)| scenario.model.name() == model.name);
         let short = item.filter_map(|(name, scenario)| Some((*name, shortened(scenario.clone())?)));
         let before = chosen.len();

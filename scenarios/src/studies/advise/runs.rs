@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use checks::__private::cost;
 use checks::Metrics;
-use sim_core::__private::{ClientConfig, OperationKind, Scripted};
+use sim_core::__private::{FaultKind, OperationKind, Scripted};
 use sim_core::{Entry, Load, SimDuration, Time, WorkloadConfig};
 
 use super::candidates::{Design, START, loaded};
@@ -58,7 +58,8 @@ impl Runner<'_, '_> {
         ));
         let failure_test = |index: &usize| (*index, &self.study.plan.candidates[*index].loaded);
         let scenarios: Vec<(usize, &ValidScenario)> = candidates.iter().map(failure_test).collect();
-        let failures: Vec<(RunKey, RunSummary)> = self.campaign.run(&scenarios, &Seeds::all(seeds.clone()));
+        let failures: Vec<(RunKey, RunSummary)> =
+            self.campaign.run_all(&scenarios, &Seeds::all(seeds.clone()));
         let combine = |(key, failure): (RunKey, RunSummary)| {
             let seed = seeds.start + (key.seed - seeds.start) % load_seeds;
             let (_, load_test) = load_tests.iter().find(|(index, _)| *index == key.candidate)?;
@@ -188,7 +189,7 @@ fn run_with_final_reads(
     let (all, end): (&[Entry], _) = (&record.history.entries, Time::ZERO + loaded.scenario.run.duration);
     let (entries, final_reads) = all.split_at(all.partition_point(|entry| entry.invoked < end + QUIET));
     // Each failure begins with a partition, which may end with a crash.
-    let partitions = record.faults.iter().filter(|fault| fault.fault == "Partition");
+    let partitions = record.faults.iter().filter(|fault| fault.fault == FaultKind::Partition);
     let failures: Vec<Time> = partitions.filter_map(|fault| fault.until).collect();
     let loss = audit::loss(entries, final_reads, &failures, end);
     let injected: BTreeSet<usize> = record.faults.iter().map(|fault| fault.line).collect();
@@ -212,12 +213,13 @@ fn with_final_reads(scenario: &Scenario, keys: &BTreeSet<u64>, spacing: SimDurat
         key: Some(*key),
         ..Scripted::new(SimDuration(spacing.0 * index))
     };
-    let reader = scenario.clients.first().map(|like| ClientConfig {
-        count: 1,
-        load: Load::Script((0..).zip(keys).map(read).collect()),
-        mix: WorkloadConfig::new(vec![(OperationKind::Read, 1.0)], like.mix.keys),
-        start: end + QUIET,
-        ..like.clone()
+    let reader = scenario.clients.first().map(|like| {
+        let mut group = like.clone();
+        group.count = 1;
+        group.load = Load::Script((0..).zip(keys).map(read).collect());
+        group.mix = WorkloadConfig::new(vec![(OperationKind::Read, 1.0)], like.mix.keys);
+        group.start = end + QUIET;
+        group
     });
     scenario.clients.iter_mut().for_each(|clients| clients.stop = Some(end));
     scenario.clients.extend(reader);

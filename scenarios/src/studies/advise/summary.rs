@@ -77,7 +77,7 @@ fn reason(
 impl Advice {
     /// Returns the reasons why a candidate is rejected. Empty if it qualifies.
     #[must_use]
-    pub fn reasons(&self, study: &Study, candidate: usize) -> Vec<String> {
+    pub fn reasons_against(&self, study: &Study, candidate: usize) -> Vec<String> {
         let (evidence, all) = (&self.evidence[candidate], self.comparison.seeds.len() as u64);
         let words = |(subject, count, seed): &(Subject, u64, u64)| {
             let reason = reason(&study.needs, &study.designs[candidate].0, evidence, *subject);
@@ -102,14 +102,14 @@ impl Advice {
             }
             let both = after && alike(index, index + 1);
             let name = if both { &study.designs[index].0.name } else { &self.labels[index] };
-            lines.push(format!("{name}: {}", self.reasons(study, index).join("; ")));
+            lines.push(format!("{name}: {}", self.reasons_against(study, index).join("; ")));
         }
         lines
     }
 
     /// Describes in one sentence how a changed requirement alters the recommendation.
     #[must_use]
-    pub fn change(&self, study: &Study, change: &Change) -> String {
+    pub fn describe_change(&self, study: &Study, change: &Change) -> String {
         let Change { subject, value, choice, .. } = change;
         let asked = format!(
             "{}: {value} instead of {}",
@@ -130,7 +130,7 @@ impl Advice {
 
     /// Returns the JSON document that `advise --json` prints.
     #[must_use]
-    pub fn to_json(&self, study: &Study) -> Value {
+    pub fn document(&self, study: &Study) -> Value {
         let candidate = |index: usize| {
             let (item, (architecture, nodes)) = (&self.evidence[index], &study.designs[index]);
             json!({
@@ -147,7 +147,7 @@ impl Advice {
                 "consistency": consistency_name(item.consistency),
                 "cost_per_hour": item.cost,
                 "fits": item.misses.is_empty(),
-                "reasons": self.reasons(study, index),
+                "reasons": self.reasons_against(study, index),
             })
         };
         let change = |item: &Change| {

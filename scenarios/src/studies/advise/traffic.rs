@@ -119,17 +119,20 @@ impl Traffic {
         };
         let retry = RetryConfig { backoff, ..RetryConfig::new(timeout(&sites), 4) };
         let load = Load::Open { rate, arrivals: Arrivals::default() };
-        let all = ClientConfig {
-            routing: Routing::Near,
-            retry,
-            start: START,
-            ..ClientConfig::new(count, load, mix)
-        };
+        let mut all = ClientConfig::new(count, load, mix);
+        all.routing = Routing::Near;
+        all.retry = retry;
+        all.start = START;
         if sites.topology().is_none() {
             return vec![all];
         }
         (0..count)
-            .map(|slot| ClientConfig { count: 1, place: Some(sites.zone(slot)), ..all.clone() })
+            .map(|slot| {
+                let mut group = all.clone();
+                group.count = 1;
+                group.place = Some(sites.zone(slot));
+                group
+            })
             .collect()
     }
 }

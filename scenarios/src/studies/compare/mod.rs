@@ -73,11 +73,11 @@ impl Plan {
     pub fn run(&self, campaign: &mut Campaign) -> (Comparison, RunTable) {
         let mut runs = RunTable::default();
         let variants = variants(&self.candidates);
-        runs.add(campaign.run(&variants, &self.seeds_of(self.part, self.seeds.clone())));
+        runs.add(campaign.run_all(&variants, &self.seeds_of(self.part, self.seeds.clone())));
         let mut until = self.seeds.end;
         if !campaign.is_stopped() {
             until = self.until(&runs);
-            runs.add(campaign.run(&variants, &self.seeds_of(self.part, self.seeds.end..until)));
+            runs.add(campaign.run_all(&variants, &self.seeds_of(self.part, self.seeds.end..until)));
         }
         // Skip seeds that never ran.
         let until = until.min(runs.end().max(self.seeds.start));

@@ -26,7 +26,7 @@ pub fn mark_coverage<'a>(runs: impl Iterator<Item = &'a IndexMap<String, u64>>) 
 
 /// The coverage features seen so far, each with the number of runs that showed it.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Coverage {
+pub(crate) struct Coverage {
     counts: BTreeMap<Feature, u64>,
     runs: u64,
     /// For each run that found new features, the features that no earlier run had.

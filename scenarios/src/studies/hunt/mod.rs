@@ -8,7 +8,7 @@
 mod aims;
 mod chaos;
 mod corpus;
-mod coverage;
+pub(crate) mod coverage;
 mod draws;
 pub(crate) mod exhaustive;
 mod hunter;
@@ -62,7 +62,7 @@ pub struct Bug {
     /// Capsule that replays the failing run with the fewest events.
     #[serde(with = "shard::as_text")]
     pub capsule: Capsule,
-    events: u64,
+    pub(crate) events: u64,
 }
 
 /// The results of a hunt: failures, run counts and coverage.
@@ -89,13 +89,13 @@ pub struct Hunt {
     #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub listed: Option<Vec<ListedRun>>,
-    seen: Coverage,
+    pub(crate) seen: Coverage,
     /// The hunt's [`HuntOptions::by`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    by: Option<Strategy>,
+    pub(crate) by: Option<Strategy>,
     /// The hunt's [`HuntOptions::keeps_settings`].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    keeps_settings: bool,
+    pub(crate) keeps_settings: bool,
 }
 
 /// The reason why a run has no verdict.

@@ -184,7 +184,12 @@ impl Watcher {
 }
 
 impl Observer<AnyNode> for Watcher {
-    fn before(&mut self, at: Time, _: Fingerprint, event: &SimEvent<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn on_event(
+        &mut self,
+        at: Time,
+        _: Fingerprint,
+        event: &SimEvent<'_, AnyNode>,
+    ) -> ControlFlow<Violation> {
         self.now = SimDuration(at.0);
         match event {
             SimEvent::Work { node, work } => {
@@ -216,7 +221,7 @@ impl Observer<AnyNode> for Watcher {
         ControlFlow::Continue(())
     }
 
-    fn after(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn on_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
         let moment = Moment { at: SimDuration(step.at.0), node: step.node };
         let before = *self.node(step.node);
         let progress = step.states.get(step.node).map_or(before.progress, EngineNode::progress);

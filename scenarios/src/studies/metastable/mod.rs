@@ -90,7 +90,7 @@ impl<'a, 'b> Search<'a, 'b> {
     }
 
     /// Returns the scenario, seed and message of each run that panicked.
-    pub fn panics(&self) -> impl Iterator<Item = (&ValidScenario, u64, &str)> {
+    pub fn panicked_runs(&self) -> impl Iterator<Item = (&ValidScenario, u64, &str)> {
         self.panics.iter().map(|(loaded, seed, reason)| (loaded, *seed, reason.as_str()))
     }
 
@@ -250,7 +250,7 @@ impl<'a, 'b> Search<'a, 'b> {
             |loaded: &ValidScenario| !self.cache.contains_key(&(loaded.hash.clone(), self.setup.seeds.start));
         let new: Vec<(usize, &ValidScenario)> =
             scenarios.iter().enumerate().filter(|(_, loaded)| is_new(loaded)).collect();
-        for (key, run) in self.campaign.run::<LoggedSummary>(&new, &seeds) {
+        for (key, run) in self.campaign.run_all::<LoggedSummary>(&new, &seeds) {
             let (loaded, world) = (&scenarios[key.candidate], &run.summary);
             if let Some(reason) = &world.limit {
                 let run = command("run", &loaded.name, &loaded.overrides, key.seed);

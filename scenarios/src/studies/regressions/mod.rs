@@ -88,14 +88,17 @@ pub struct Review {
     pub undecided: Vec<String>,
 }
 
+/// Returns the first failed check, or the first with this name.
+pub(crate) fn failed_check<'a>(checks: &'a [CheckResult], name: Option<&str>) -> Option<&'a CheckResult> {
+    checks.iter().find(|check| name.is_none_or(|name| check.name == name) && check.verdict.is_fail())
+}
+
 impl Failing {
     /// Returns the failed check, or `None` if the run panicked.
     #[must_use]
     pub fn check(&self) -> Option<&CheckResult> {
         let Failure::Check(outcome) = &self.failure else { return None };
-        let is_own =
-            |check: &&CheckResult| self.capsule.check.as_ref().is_none_or(|name| check.name == *name);
-        outcome.checks.iter().filter(is_own).find(|check| check.verdict.is_fail())
+        failed_check(&outcome.checks, self.capsule.check.as_deref())
     }
 
     /// Returns the failed check, or the panic as a failed check. For a panic, repeats the run, because [`Failure`] does
@@ -133,7 +136,7 @@ impl Regressions {
     ///
     /// # Errors
     /// The file exists but cannot be read.
-    pub fn beside(loaded: &ValidScenario) -> Result<Option<Regressions>, ScenarioError> {
+    pub fn of_scenario(loaded: &ValidScenario) -> Result<Option<Regressions>, ScenarioError> {
         let source = Path::new(&loaded.name);
         let is_experiment = loaded.overrides.iter().any(|line| !line.starts_with("run.limits."));
         let is_file = library::text(&loaded.name).is_none() && source.is_file();
@@ -173,7 +176,7 @@ impl Regressions {
     /// Returns the comma-separated model settings that differ between `loaded` and any saved run. Such a change may be
     /// the fix, or may only have shifted the random draws.
     #[must_use]
-    pub fn changed_settings(&self, loaded: &ValidScenario) -> String {
+    pub fn changes_from(&self, loaded: &ValidScenario) -> String {
         let mut changed = BTreeSet::new();
         for saved in &self.runs {
             let Ok(then) = Capsule::parse(&saved.text, &loaded.name) else { continue };
@@ -186,7 +189,7 @@ impl Regressions {
 
     /// Replays all saved runs, without searching the runs near them.
     #[must_use]
-    pub fn repeat(&self) -> ReplayResult {
+    pub fn replay(&self) -> ReplayResult {
         let mut repeated = ReplayResult::default();
         for (index, saved) in self.runs.iter().enumerate() {
             let (name, capsule) = (self.name(index), saved.capsule.clone());
@@ -240,7 +243,7 @@ impl Regressions {
         }
         for mut run in found {
             if !review.failing.iter().any(|known| known.is_same_failure(&run)) {
-                match self.keep(run.capsule.clone()) {
+                match self.add(run.capsule.clone()) {
                     Ok(name) => run.name = name,
                     Err(reason) => written = Err(reason),
                 }
@@ -259,7 +262,7 @@ impl Regressions {
     ///
     /// # Errors
     /// The file cannot be written. It is left unchanged.
-    pub fn keep(&mut self, capsule: Capsule) -> io::Result<String> {
+    pub fn add(&mut self, capsule: Capsule) -> io::Result<String> {
         let same = |saved: &SavedRun| {
             let existing = &saved.capsule;
             (existing.seed, &existing.check, &existing.loaded.hash)
@@ -339,7 +342,7 @@ mod tests {
         std::fs::write(&path, FORGETFUL).expect("a file");
         let beside = |overrides: &[String]| {
             let loaded = load(&path, overrides).unwrap_or_else(|reason| panic!("{reason}"));
-            let saved = Regressions::beside(&loaded).unwrap_or_else(|reason| panic!("{reason}"));
+            let saved = Regressions::of_scenario(&loaded).unwrap_or_else(|reason| panic!("{reason}"));
             (loaded, saved)
         };
         let (loaded, saved) = beside(&[]);
@@ -355,12 +358,12 @@ mod tests {
         let fails = |seed: &u64| capsule(*seed).failure().is_some();
         let seeds: Vec<u64> = (1..50).filter(fails).take(2).collect();
         let names: Vec<String> =
-            seeds.iter().map(|seed| saved.keep(capsule(*seed)).expect("written")).collect();
+            seeds.iter().map(|seed| saved.add(capsule(*seed)).expect("written")).collect();
         let text = std::fs::read_to_string(saved.path()).expect("the file");
-        assert_eq!(saved.keep(capsule(seeds[0])).expect("written"), names[0], "it is there already");
+        assert_eq!(saved.add(capsule(seeds[0])).expect("written"), names[0], "it is there already");
         assert_eq!(std::fs::read_to_string(saved.path()).expect("the file"), text);
 
-        let failing = beside(&[]).1.expect("a scenario with a file").repeat().failing;
+        let failing = beside(&[]).1.expect("a scenario with a file").replay().failing;
         let found: Vec<&String> = failing.iter().map(|run| &run.name).collect();
         assert_eq!(found, names.iter().collect::<Vec<_>>());
         assert!(failing[0].check().is_some_and(|check| check.name == "linearizable"));
@@ -373,13 +376,13 @@ mod tests {
         // Saved runs are skipped when overrides are given. They pass once the fix is in the scenario file itself.
         assert!(beside(&["model.Solo.durable=true".into()]).1.is_none());
         std::fs::write(&path, FORGETFUL.replace("durable: false", "durable: true")).expect("a file");
-        assert!(beside(&[]).1.expect("a scenario with a file").repeat().failing.is_empty());
+        assert!(beside(&[]).1.expect("a scenario with a file").replay().failing.is_empty());
         std::fs::remove_dir_all(&folder).expect("removed");
     }
 
     #[test]
     fn a_scenario_of_the_library_has_no_file_beside_it() {
         let loaded = load("solo/restart", &[]).expect("a scenario");
-        assert!(Regressions::beside(&loaded).expect("nothing to read").is_none());
+        assert!(Regressions::of_scenario(&loaded).expect("nothing to read").is_none());
     }
 }

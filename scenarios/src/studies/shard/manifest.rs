@@ -138,14 +138,19 @@ impl Job {
 impl Manifest {
     /// Fills in a finished comparison's title and the command line that reproduces it.
     #[must_use]
-    pub fn named(&self, plan: &Plan, found: Comparison) -> Comparison {
+    pub fn name_comparison(&self, plan: &Plan, found: Comparison) -> Comparison {
         let command = self.job.comparison.as_ref().map(|job| self.job.command(job, plan));
         Comparison { title: self.job.title(plan), command: command.unwrap_or_default(), ..found }
     }
 
     /// Creates the manifest for a shard of an exploration.
     #[must_use]
-    pub fn explore(scenario: &str, loaded: &ValidScenario, seeds: Range<u64>, part: SeedShard) -> Manifest {
+    pub fn of_exploration(
+        scenario: &str,
+        loaded: &ValidScenario,
+        seeds: Range<u64>,
+        part: SeedShard,
+    ) -> Manifest {
         let job = Job {
             scenarios: vec![scenario.to_string()],
             hashes: vec![loaded.hash.clone()],
@@ -159,14 +164,14 @@ impl Manifest {
     }
 
     #[must_use]
-    pub fn hunt(scenario: &str, loaded: &ValidScenario, seeds: Range<u64>, part: SeedShard) -> Manifest {
-        let explored = Manifest::explore(scenario, loaded, seeds, part);
+    pub fn of_hunt(scenario: &str, loaded: &ValidScenario, seeds: Range<u64>, part: SeedShard) -> Manifest {
+        let explored = Manifest::of_exploration(scenario, loaded, seeds, part);
         Manifest { job: Job { hunt: true, ..explored.job }, ..explored }
     }
 
     /// Creates the manifest for a shard of a comparison.
     #[must_use]
-    pub fn compare(scenarios: &[String], overrides: &[String], vary: &[Vary], plan: &Plan) -> Manifest {
+    pub fn of_comparison(scenarios: &[String], overrides: &[String], vary: &[Vary], plan: &Plan) -> Manifest {
         let comparison = ComparisonJob {
             vary: vary.iter().map(|field| (field.path.clone(), field.values.clone())).collect(),
             metrics: plan.metrics.iter().map(|metric| metric.text.clone()).collect(),
@@ -190,7 +195,7 @@ impl Manifest {
 
     /// Creates the manifest for a shard of a sweep.
     #[must_use]
-    pub fn sweep(overrides: &[String], plan: &sweep::Plan) -> Manifest {
+    pub fn of_sweep(overrides: &[String], plan: &sweep::Plan) -> Manifest {
         let job = Job {
             scenarios: vec![plan.scenario.clone()],
             hashes: plan.candidates.iter().map(|candidate| candidate.loaded.hash.clone()).collect(),

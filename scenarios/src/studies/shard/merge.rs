@@ -241,7 +241,7 @@ impl RunCollector<'_> {
 /// Loads the single scenario of an exploration or hunt. Prefers the copy saved with the shards, since the original file
 /// may have moved.
 fn load_job_scenario(job: &Job, recipe: &RunManifest) -> Result<ValidScenario, ScenarioError> {
-    let kept = recipe.load(job.hashes.first().map_or("", String::as_str));
+    let kept = recipe.scenario(job.hashes.first().map_or("", String::as_str));
     let name = job.scenarios.first().cloned().unwrap_or_default();
     let loaded = kept.or_else(|_| load(&name, &job.overrides))?;
     check_hashes(&job.scenarios, &[&loaded.hash], &job.hashes)?;
@@ -324,7 +324,7 @@ fn merge_comparison(
     worlds.add(collector.runs(&job.hashes, |part| plan.seeds_of(part, plan.seeds.clone()))?);
     let rest = plan.seeds.end..plan.until(&worlds);
     worlds.add(collector.runs(&job.hashes, |part| plan.seeds_of(part, rest.clone()))?);
-    let found = manifest.named(&plan, plan.judge(&worlds));
+    let found = manifest.name_comparison(&plan, plan.judge(&worlds));
     Ok(MergedResult::Comparison(Box::new(plan), Box::new(found), worlds))
 }
 

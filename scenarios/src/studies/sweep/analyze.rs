@@ -415,7 +415,7 @@ impl Sweep {
 
     /// Returns the JSON document that `sweep --json` prints.
     #[must_use]
-    pub fn to_json(&self, plan: &Plan) -> Value {
+    pub fn document(&self, plan: &Plan) -> Value {
         let paths: Vec<&str> = plan.parameters.iter().map(|parameter| parameter.path.as_str()).collect();
         let label = |index: usize| &self.points[index].label;
         let confirmed = self.confirmed.as_ref().map(|(other, difference)| {

@@ -193,7 +193,7 @@ impl Plan {
     fn run_stage(&self, which: &[usize], seeds: Range<u64>, runs: &mut RunTable, campaign: &mut Campaign) {
         let all = variants(&self.candidates);
         let chosen: Vec<_> = which.iter().map(|index| all[*index]).collect();
-        runs.add(campaign.run(&chosen, &Seeds::of(self.part, self.seeds.start, seeds)));
+        runs.add(campaign.run_all(&chosen, &Seeds::of(self.part, self.seeds.start, seeds)));
     }
 }
 

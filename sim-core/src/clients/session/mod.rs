@@ -10,7 +10,6 @@ use std::hint::cold_path;
 use std::ops::Range;
 
 use crate::clients::ClientConfig;
-use crate::clients::consistency_level::ConsistencyLevel;
 use crate::clients::hot_key::HotKey;
 use crate::clients::load::Load;
 use crate::clients::middleware::{Layers, OperationTokens};
@@ -22,6 +21,7 @@ use crate::clients::unique_values::UniqueValues;
 use crate::clients::workload::Generator;
 use crate::collections::int_index::IntIndex;
 use crate::env::random::{Purpose, Rng, Streams};
+use crate::nodes::consistency_level::ConsistencyLevel;
 use crate::nodes::{Reply, RequestId, Token};
 use crate::policy::failures::FailureRules;
 use crate::policy::{Guards, PolicyAction, Token as Layered};
@@ -426,7 +426,7 @@ impl Clients {
 
     /// Pops the next action that a client's policy stack requested.
     pub(crate) fn next_action(&mut self, client: usize) -> Option<PolicyAction> {
-        self.list[client].layers.as_mut()?.acts.take().map(|(_, act)| act)
+        self.list[client].layers.as_mut()?.acts.next_action().map(|(_, act)| act)
     }
 
     #[inline]

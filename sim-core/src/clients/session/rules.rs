@@ -16,6 +16,16 @@ impl Clients {
         }
     }
 
+    /// Applies the `failures` of each group's configuration.
+    pub(crate) fn apply_configured_rules(&mut self) {
+        for group in 0..self.groups.len() {
+            let rules = self.groups[group].config.failures.clone();
+            if !rules.is_default() {
+                self.set_rules(group, &rules);
+            }
+        }
+    }
+
     /// Returns the rules of a client's group, if any is set.
     #[inline]
     pub(crate) fn rules(&self, client: usize) -> Option<&FailureRules> {

@@ -3,14 +3,11 @@
 //! A [`Reply`] does not tell all kinds apart: a refused connection, an overload and an error are all `Rejected`. So the
 //! kind travels beside the reply. It is not part of the fingerprint.
 
+use crate::engine::nodes::dispatch::EngineNode;
 use crate::engine::{Core, World};
-use crate::nodes::dispatch::EngineNode;
-use crate::nodes::{Context, Effect, Reply, RequestId};
+use crate::nodes::Reply;
 use crate::policy::failures::{FailureKind, FailureRules};
 use crate::records::history::Reason;
-
-/// The mark that follows the reply of [`Context::reply_reset`].
-const RESET_MARK: &str = "reset";
 
 /// A failed attempt, as the client sees it.
 #[derive(Clone, Copy)]
@@ -39,29 +36,11 @@ impl Failure {
     }
 }
 
-impl<M, T> Context<'_, M, T> {
-    /// Replies `Failed(Unreachable)` for a request that this node passed on over a connection that was then reset. The
-    /// client sees the kind `Reset` instead of `Refused`. Also records the mark `reset`.
-    #[doc(hidden)]
-    pub fn reply_reset(&mut self, id: RequestId) {
-        self.reply(id, Reply::Failed(Reason::Unreachable));
-        self.mark(RESET_MARK);
-    }
-}
-
 impl<N: EngineNode> World<N> {
     /// Sets the rules for the kinds of failure of the client group with index `group`. Call it before the run.
-    /// [`FailureRules::validate_for_clients`] finds rules that have no effect.
+    /// `FailureRules::validate_for_clients` finds rules that have no effect.
     pub fn set_failure_rules(&mut self, group: usize, rules: &FailureRules) {
         self.core.clients.set_rules(group, rules);
-    }
-
-    /// Returns the kind that a handler stated for `reply`, which was just popped from the effects.
-    #[inline]
-    pub(in crate::engine) fn stated_kind(&self, reply: &Reply) -> Option<FailureKind> {
-        let is_reset = matches!(reply, Reply::Failed(Reason::Unreachable))
-            && matches!(self.effects.last(), Some(Effect::Mark(RESET_MARK)));
-        is_reset.then_some(FailureKind::Reset)
     }
 }
 

@@ -291,7 +291,9 @@ impl Core {
         }
         let reason = match outcome {
             policy::Outcome::Timeout => Reason::Timeout,
-            policy::Outcome::Refused | policy::Outcome::NoInstance => Reason::Unreachable,
+            policy::Outcome::Refused | policy::Outcome::Reset | policy::Outcome::NoInstance => {
+                Reason::Unreachable
+            }
             policy::Outcome::Failed => Reason::Aborted,
             _ => Reason::Rejected,
         };

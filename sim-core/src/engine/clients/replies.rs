@@ -7,9 +7,9 @@ use crate::engine::clients::failures::Failure;
 use crate::engine::erased::AnyObserver;
 use crate::engine::observer::SimEvent;
 use crate::engine::{Core, Flow, Kind};
+use crate::env::fingerprint::content_hash;
 use crate::nodes::{Reply, RequestId};
 use crate::policy::failures::FailureKind;
-use crate::records::fingerprint::content_hash;
 use crate::records::history::{Answer, Outcome};
 use crate::types::peer::Peer;
 

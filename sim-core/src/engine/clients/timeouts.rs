@@ -8,7 +8,7 @@ use crate::engine::clients::ClientAction;
 use crate::engine::clients::failures::Failure;
 use crate::engine::erased::AnyObserver;
 use crate::engine::{Core, Event, Flow, Kind};
-use crate::records::fingerprint::content_hash;
+use crate::env::fingerprint::content_hash;
 use crate::types::peer::Peer;
 use crate::types::time::Time;
 

@@ -5,9 +5,9 @@
 use std::collections::VecDeque;
 
 use crate::engine::World;
+use crate::engine::nodes::dispatch::EngineNode;
 use crate::env::random::Rng;
 use crate::faults::ByzantineMode;
-use crate::nodes::dispatch::EngineNode;
 use crate::types::peer::Peer;
 
 /// Maximum number of sent messages that a Byzantine node stores for replay.

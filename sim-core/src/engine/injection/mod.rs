@@ -20,9 +20,9 @@ use crate::engine::erased::{AnyWorld, Injector};
 use crate::engine::event_encoding::FaultEvent;
 use crate::engine::observer::SimEvent;
 use crate::engine::{Core, Flow, Kind};
+use crate::env::fingerprint::content_hash;
 use crate::env::random::{Purpose, Rng};
 use crate::faults::{Fault, FaultSpec, PartitionShape, Trigger, WITHOUT_TARGET};
-use crate::records::fingerprint::content_hash;
 use crate::records::{Injection, PartitionGroups, Violation};
 use crate::types::peer::Peer;
 use crate::types::time::SimDuration;
@@ -207,7 +207,8 @@ impl Injector<'_> {
         core.record.faults.push(Injection {
             at: core.now,
             until: fault.is_momentary().then_some(core.now),
-            fault: fault.name().to_string(),
+            fault: fault.kind(),
+            no_effect: None,
             targets: affected,
             detail,
             line,

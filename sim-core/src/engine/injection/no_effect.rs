@@ -142,7 +142,7 @@ impl Injector<'_> {
         let never_sync = || targets.iter().all(|node| self.core.cold_slots[node.index()].syncs_ever == 0);
         Some(match fault {
             Fault::Crash(_) | Fault::Restart => return None,
-            _ if fault.error_share().is_some() => "it failed no request",
+            Fault::Errors(_) => "it failed no request",
             Fault::Pause => "no work had to wait",
             Fault::Slow { .. } => "these nodes did no work that takes time",
             Fault::Partition { .. } => "it blocked no message",

@@ -25,12 +25,11 @@ impl dyn AnyWorld + '_ {
     /// Applies a process, clock or disk fault to one node.
     pub(super) fn apply_node_fault(&mut self, (id, rng_key): (u32, u64), fault: &Fault, node: Peer) -> Flow {
         let (raw, mut injector) = (u64::from(node.raw()), self.injector());
-        if let Some(share) = fault.error_share() {
-            let rng = injector.core.streams.block(Purpose::Fault, rng_key, ERRORS_BLOCK | raw);
-            injector.hardware(node).chances.errors.push(ErrorReplies::new(id, share.get(), rng));
-            return ControlFlow::Continue(());
-        }
         match fault {
+            Fault::Errors(share) => {
+                let rng = injector.core.streams.block(Purpose::Fault, rng_key, ERRORS_BLOCK | raw);
+                injector.hardware(node).chances.errors.push(ErrorReplies::new(id, share.get(), rng));
+            }
             Fault::Crash(how) => {
                 injector.core.cold_slots[node.index()].down += 1;
                 if *how == Crash::KeepAll {
@@ -71,7 +70,19 @@ impl dyn AnyWorld + '_ {
             Fault::Stale(_) | Fault::BitFlips(_) | Fault::Truncate(_) | Fault::Misdirect(_) => {
                 injector.corrupt_disk((id, rng_key), fault, node)
             }
-            _ => {}
+            // These act elsewhere. The list is explicit, so that the compiler asks for the effect of a new fault.
+            Fault::Restart
+            | Fault::Unusual(_)
+            | Fault::HotKey(_)
+            | Fault::Partition { .. }
+            | Fault::Loss(_)
+            | Fault::Delay(_)
+            | Fault::Duplicate(_)
+            | Fault::Reorder { .. }
+            | Fault::Bandwidth(_)
+            | Fault::BurstLoss(_)
+            | Fault::Corrupt(_)
+            | Fault::Mtu(_) => {}
         }
         ControlFlow::Continue(())
     }
@@ -79,9 +90,7 @@ impl dyn AnyWorld + '_ {
     pub(super) fn revert_node_fault(&mut self, id: u32, fault: &Fault, node: Peer) -> Flow {
         let mut injector = self.injector();
         match fault {
-            _ if fault.error_share().is_some() => {
-                injector.hardware(node).chances.errors.retain(|of| of.id != id)
-            }
+            Fault::Errors(_) => injector.hardware(node).chances.errors.retain(|of| of.id != id),
             Fault::Crash(_) => self.release(node)?,
             Fault::Restart => {
                 self.end_grace(id, node)?;

@@ -9,14 +9,14 @@ use std::ops::ControlFlow;
 use crate::engine::causality::SeqCheckpoint;
 use crate::engine::erased::{AnyObserver, AnyWorld, Injector};
 use crate::engine::event_encoding::{FaultEvent, MESSAGE};
+use crate::engine::nodes::dispatch::EngineNode;
 use crate::engine::{Core, Event, Flow, Kind, World};
+use crate::env::fingerprint::content_hash;
 use crate::env::in_progress::LATEST_TIME;
 use crate::env::network::MessageDelivery;
 use crate::faults::Crash;
 use crate::nodes::Reply;
-use crate::nodes::dispatch::EngineNode;
 use crate::records::ProcessEvent;
-use crate::records::fingerprint::content_hash;
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
 

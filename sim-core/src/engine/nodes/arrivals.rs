@@ -6,17 +6,16 @@ use std::ops::ControlFlow;
 use crate::engine::erased::{Adapter, AnyObserver};
 use crate::engine::handlers::{Handled, finished};
 use crate::engine::injection::plan::TriggerEvent;
+use crate::engine::nodes::dispatch::{EngineNode, NodeInput};
+use crate::engine::nodes::inbox::Task;
 use crate::engine::observer::{Observer, SimEvent};
 use crate::engine::slots::{Machine, Seq};
 use crate::engine::{Core, Flow, Kind, World, expand_sync_id};
-use crate::env::cpu::Task;
 use crate::env::disk::SyncResult;
+use crate::env::fingerprint::content_hash;
 use crate::env::network::DropReason;
 use crate::env::random::Purpose;
-use crate::nodes::NodeInput;
-use crate::nodes::dispatch::EngineNode;
 use crate::policy::failures::FailureKind;
-use crate::records::fingerprint::content_hash;
 use crate::types::peer::Peer;
 
 /// A disk has a numbered series of random generators (blocks). Those from this number up decide which syncs falsely

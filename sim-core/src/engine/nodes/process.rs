@@ -4,12 +4,11 @@ use std::ops::ControlFlow;
 
 use crate::engine::erased::{Adapter, AnyObserver, Injector};
 use crate::engine::injection::plan::TriggerEvent;
+use crate::engine::nodes::dispatch::{EngineNode, NodeInput};
 use crate::engine::observer::{Observer, SimEvent};
 use crate::engine::{Core, Flow, Kind, World};
 use crate::env::random::Purpose;
 use crate::faults::Crash;
-use crate::nodes::NodeInput;
-use crate::nodes::dispatch::EngineNode;
 use crate::records::{ProcessChange, ProcessEvent};
 use crate::types::peer::Peer;
 

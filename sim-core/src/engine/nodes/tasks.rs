@@ -3,15 +3,16 @@
 use std::ops::ControlFlow;
 
 use crate::engine::erased::Adapter;
+use crate::engine::nodes::dispatch::{EngineNode, NodeInput};
+use crate::engine::nodes::inbox::{QueuedTask, Task};
 use crate::engine::observer::{CausalLink, Observer};
 use crate::engine::slots::Machine;
 use crate::engine::{Event, Flow, World};
-use crate::env::cpu::{Overflow, QueuedTask, Task, apply_slowdowns};
+use crate::env::cpu::{Overflow, apply_slowdowns};
 use crate::env::disk::{SyncId, SyncResult};
 use crate::env::error_replies::ErrorReplies;
 use crate::env::usage::Activity;
-use crate::nodes::dispatch::EngineNode;
-use crate::nodes::{NodeInput, Reply};
+use crate::nodes::Reply;
 use crate::policy::failures::FailureKind;
 use crate::types::peer::Peer;
 use crate::types::time::SimDuration;

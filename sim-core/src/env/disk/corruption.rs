@@ -3,8 +3,8 @@
 
 use super::file::{File, size};
 use super::{Disk, FileId, SECTOR};
+use crate::env::fingerprint::content_hash;
 use crate::env::random::Rng;
-use crate::records::fingerprint::content_hash;
 use crate::types::units::Bytes;
 
 /// A snapshot of the durable data, taken when a stale-sector fault began.

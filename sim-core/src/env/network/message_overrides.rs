@@ -50,18 +50,6 @@ pub(crate) enum OverrideAction {
     Duplicate(SimDuration),
 }
 
-impl OverrideAction {
-    /// Returns the name used in scenario files.
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            OverrideAction::Drop => "Drop",
-            OverrideAction::Delay(_) => "Delay",
-            OverrideAction::Deliver(_) => "Deliver",
-            OverrideAction::Duplicate(_) => "Duplicate",
-        }
-    }
-}
-
 impl Network {
     /// Returns the message tracker, enabling it if needed. Enable it before the first message is sent.
     pub(crate) fn message_tracker(&mut self) -> &mut MessageTracker {

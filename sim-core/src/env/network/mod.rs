@@ -8,6 +8,7 @@
 
 mod compiled_link;
 mod counters;
+pub(crate) mod counts;
 mod impairment;
 pub(crate) mod link;
 mod message_overrides;
@@ -19,9 +20,9 @@ use std::hint::cold_path;
 use serde::{Deserialize, Serialize};
 
 use crate::collections::FxIndexMap;
+use crate::env::network::counts::NetworkCounts;
 use crate::env::random::distribution::Distribution;
 use crate::env::random::{Purpose, Rng, Streams};
-use crate::records::NetworkCounts;
 use crate::types::describe::Describe;
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};

@@ -101,7 +101,7 @@ impl PolicyActions {
     }
     /// Pops the oldest action, with the id of its stack.
     #[inline]
-    pub fn take(&mut self) -> Option<(u16, PolicyAction)> {
+    pub fn next_action(&mut self) -> Option<(u16, PolicyAction)> {
         let action = *self.list.get(self.taken)?;
         self.taken += 1;
         if self.taken == self.list.len() {

@@ -53,7 +53,7 @@ impl Stack {
 
     /// Creates a stack from `layers`, outermost first. Without layers, each call is a single attempt.
     #[must_use]
-    pub fn new(layers: &[Layer]) -> Stack {
+    pub fn of(layers: &[Layer]) -> Stack {
         let ties = |layer: &Layer| matches!(layer, Layer::Hedge(hedge) if hedge.tied);
         let tied = layers.iter().position(ties).map(|layer| layer as u8);
         let layers = layers.iter().map(LayerState::new).collect();
@@ -127,7 +127,7 @@ impl Stack {
     }
 
     /// Reports the outcome of an attempt. Returns false if no call is waiting for the attempt.
-    pub fn ended(
+    pub fn end_attempt(
         &mut self,
         attempt: Token,
         outcome: Outcome,

@@ -60,7 +60,7 @@ impl Stack {
         let state = || {
             Box::new(RuleState { rules: rules.clone(), passing: None, calls: 0, retrying: BTreeSet::new() })
         };
-        Stack { rules: (!layers.is_empty() && !rules.is_default()).then(state), ..Stack::new(layers) }
+        Stack { rules: (!layers.is_empty() && !rules.is_default()).then(state), ..Stack::of(layers) }
     }
 
     /// Like [`Stack::ended`], for an attempt that failed as `kind`. The outcome alone does not tell a reset from a
@@ -78,7 +78,7 @@ impl Stack {
         if let Some(state) = &mut self.rules {
             state.passing = kind.map(|kind| (outcome, kind));
         }
-        let was_awaited = self.ended(attempt, outcome, now, rng, actions);
+        let was_awaited = self.end_attempt(attempt, outcome, now, rng, actions);
         if let Some(state) = &mut self.rules {
             state.passing = None;
         }

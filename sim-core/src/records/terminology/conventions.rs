@@ -4,10 +4,12 @@
 //! No other module may infer meaning from a model's text.
 
 use super::{EpochName, RoleClass};
-use crate::engine::observer::Involved;
 use crate::records::Record;
-use crate::records::recording::COMMITTED;
+use crate::records::involved::Involved;
 use crate::types::peer::Peer;
+
+/// The suffix that marks a log entry as committed in displayed text.
+pub(crate) const COMMITTED: &str = " ✓";
 
 const ROLES: &[(RoleClass, &[&str])] = &[
     (RoleClass::Leader, &["leader", "primary", "head", "single"]),
@@ -85,7 +87,7 @@ pub(crate) fn involved(record: &Record, sentence: &str) -> Involved {
 #[cfg(test)]
 mod tests {
     use super::{involved, log_entry};
-    use crate::engine::observer::Involved;
+    use crate::records::involved::Involved;
     use crate::records::{NodeInfo, Record};
     use crate::types::peer::Peer;
 

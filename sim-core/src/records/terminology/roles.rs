@@ -2,9 +2,7 @@
 //! record.
 
 use super::{Terminology, conventions};
-use crate::records::{Measure, Record};
-use crate::types::peer::Peer;
-use crate::types::time::Time;
+use crate::records::Record;
 
 /// The function of a role in its protocol. Records store the discriminants, so they must not change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -64,13 +62,8 @@ pub struct Roles {
     epoch: EpochName,
 }
 
-// `Record` cannot gain a field without breaking its users, so it stores declarations as measures with reserved names.
-/// Prefix of the name of the measure that stores a role's class. The role's name follows the prefix.
-const CLASS_OF: &str = "squall: class of ";
-const EPOCH_NAME: &str = "squall: epoch name";
-
 impl RoleClass {
-    const ALL: [RoleClass; 13] = [
+    pub(crate) const ALL: [RoleClass; 13] = [
         RoleClass::Other,
         RoleClass::Leader,
         RoleClass::Coordinator,
@@ -106,7 +99,7 @@ impl RoleClass {
 }
 
 impl EpochName {
-    const ALL: [EpochName; 5] =
+    pub(crate) const ALL: [EpochName; 5] =
         [EpochName::Epoch, EpochName::Term, EpochName::View, EpochName::Ballot, EpochName::Token];
 
     /// The name as a word.
@@ -126,13 +119,8 @@ impl Roles {
     /// The classes of a record's roles.
     #[must_use]
     pub fn of(record: &Record) -> Roles {
-        let declared = record.measures.iter().filter_map(|(name, series)| {
-            let (role, code) = (name.strip_prefix(CLASS_OF)?, series.first()?.value);
-            Some((role.to_string(), RoleClass::ALL.into_iter().find(|class| *class as i64 == code)?))
-        });
-        let code = record.measures.get(EPOCH_NAME).and_then(|series| series.first()).map(|only| only.value);
-        let epoch = EpochName::ALL.into_iter().find(|name| Some(*name as i64) == code);
-        Roles { declared: declared.collect(), epoch: epoch.unwrap_or_else(|| conventional_epoch(record)) }
+        let epoch = record.epoch_name.unwrap_or_else(|| conventional_epoch(record));
+        Roles { declared: record.role_classes.clone(), epoch }
     }
 
     /// Creates a `Roles` without declarations. The protocol's name for its epochs is guessed from `roles`, given in
@@ -147,21 +135,10 @@ impl Roles {
         if record.statuses.is_empty() {
             return;
         }
-        let series = |value: i64| vec![Measure { at: Time::ZERO, node: Peer::node(0), value }];
-        for (role, class) in &terminology.roles {
-            if *class != conventions::role_class(role) {
-                record.measures.insert(format!("{CLASS_OF}{role}"), series(*class as i64));
-            }
-        }
-        if let Some(epoch) = terminology.epoch.filter(|epoch| *epoch != conventional_epoch(record)) {
-            record.measures.insert(EPOCH_NAME.to_string(), series(epoch as i64));
-        }
-    }
-
-    /// Whether a name in [`Record::measures`] stores a declaration, such as a role's class, and not a node's measurement.
-    #[must_use]
-    pub fn is_declaration(measure: &str) -> bool {
-        measure == EPOCH_NAME || measure.starts_with(CLASS_OF) || measure.starts_with(super::methods::METHOD)
+        let unusual =
+            terminology.roles.iter().filter(|(role, class)| *class != conventions::role_class(role));
+        record.role_classes = unusual.map(|(role, class)| (role.to_string(), *class)).collect();
+        record.epoch_name = terminology.epoch.filter(|epoch| *epoch != conventional_epoch(record));
     }
 
     #[must_use]
@@ -184,7 +161,7 @@ fn conventional_epoch(record: &Record) -> EpochName {
 #[cfg(test)]
 mod tests {
     use super::{EpochName, RoleClass, Roles, Terminology};
-    use crate::records::{Record, StatusChange};
+    use crate::records::{Record, StatusChange, stored};
     use crate::types::peer::Peer;
     use crate::types::time::Time;
 
@@ -198,19 +175,18 @@ mod tests {
         for (class, epoch) in RoleClass::ALL.into_iter().zip(EpochName::ALL.into_iter().cycle()) {
             let mut record = record("leader");
             Roles::store(&Terminology::new().role("leader", class).epoch(epoch), &mut record);
-            let roles = Roles::of(&record);
+            let roles = Roles::of(&stored::round_trip(&record));
             assert_eq!((roles.class_of("leader"), roles.epoch()), (class, epoch));
-            assert!(record.measures.keys().all(|name| Roles::is_declaration(name)));
         }
     }
 
     #[test]
     fn conventional_declarations_leave_a_record_unchanged() {
-        let mut stored = record("primary");
+        let mut declared = record("primary");
         Roles::store(
             &Terminology::new().role("primary", RoleClass::Leader).epoch(EpochName::View),
-            &mut stored,
+            &mut declared,
         );
-        assert_eq!(stored, record("primary"));
+        assert_eq!(declared, record("primary"));
     }
 }

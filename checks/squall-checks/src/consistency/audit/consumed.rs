@@ -80,7 +80,12 @@ impl Trail<'_> {
         match late {
             Some(late) => late,
             None if acknowledged == 0
-                && self.record.audit_trail().any(|it| it.fact.kind == FactKind::PublishBegan) =>
+                && self
+                    .record
+                    .audit_trail
+                    .iter()
+                    .copied()
+                    .any(|it| it.fact.kind == FactKind::PublishBegan) =>
             {
                 nothing("no topic acknowledged any of the published messages")
             }

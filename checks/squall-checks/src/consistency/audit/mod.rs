@@ -59,7 +59,9 @@ impl<'r> Trail<'r> {
         // Work without a request, such as a probe, has no obligations. Findings in the final state may concern all.
         let counts = |found: &RecordedFact| found.fact.request != Fact::NONE || found.node == Peer::ENGINE;
         record
-            .audit_trail()
+            .audit_trail
+            .iter()
+            .copied()
             .filter(counts)
             .for_each(|found| facts.entry(found.fact.request).or_default().push(found));
         let (mut serials, mut operations) = (Table::<u32, u32>::default(), Table::default());

@@ -89,7 +89,7 @@ fn diverged(record: &Record, headline: String, at_end: Option<&Measure>) -> Verd
 
 #[cfg(test)]
 mod tests {
-    use sim_core::__private::{ConvergedInterval, Injection, Record};
+    use sim_core::__private::{ConvergedInterval, FaultKind, Injection, Record};
     use sim_core::{Measure, Peer, SimDuration, Time, Value};
 
     use super::check;
@@ -102,7 +102,8 @@ mod tests {
         let samples = unsettled.iter().zip(1..);
         let samples =
             samples.map(|(value, i)| Measure { at: ms(100 * i), node: Peer::node(0), value: *value });
-        let mut record = Record { ended: ms(1_000), ..Record::default() };
+        let mut record = Record::default();
+        record.ended = ms(1_000);
         record.measures.insert("replicas_unsettled".into(), samples.collect());
         let until = ms(100 * unsettled.len() as u64);
         record.agreed.push(ConvergedInterval {
@@ -111,14 +112,7 @@ mod tests {
             from: ms(100),
             until,
         });
-        record.faults.push(Injection {
-            at: ms(0),
-            until: Some(ms(100)),
-            fault: "Partition".into(),
-            targets: Vec::new(),
-            detail: String::new(),
-            line: 0,
-        });
+        record.faults.push(Injection::new(FaultKind::Partition, ms(0), Some(ms(100)), Vec::new()));
         record
     }
 

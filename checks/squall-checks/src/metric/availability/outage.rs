@@ -94,7 +94,8 @@ mod tests {
     /// Builds a 10 s record with an operation every 10 ms. Operations fail in each 100 ms slot for which `down` returns
     /// true.
     fn record(down: impl Fn(u64) -> bool) -> Record {
-        let mut record = Record { ended: Time(10_000_000_000), ..Record::default() };
+        let mut record = Record::default();
+        record.ended = Time(10_000_000_000);
         for number in 0..1000 {
             let at = Time(number * 10_000_000);
             let outcome = if down(number / 10) {

@@ -292,7 +292,9 @@ mod tests {
         lives: &[(u64, u32, bool)],
         expected: &[(&str, Option<f64>)],
     ) {
-        let mut record = Record { ended: at(100), node_count: 3, ..Record::default() };
+        let mut record = Record::default();
+        record.ended = at(100);
+        record.node_count = 3;
         for &(name, s, who, value) in measured {
             let measured = Measure { at: at(s), node: Peer::node(who), value };
             record.measures.entry(name.into()).or_default().push(measured);

@@ -33,7 +33,7 @@ pub struct Curve {
 impl Curve {
     /// Returns the curve of a run, or `None` if the run has no rumors, updates or detected crashes.
     #[must_use]
-    pub fn of(record: &Record) -> Option<Curve> {
+    pub fn from_record(record: &Record) -> Option<Curve> {
         let nodes = record.node_count as usize;
         let (news, mut ages, all) = if record.measures.contains_key(super::HEARD) {
             let heard = first_hearings(record);
@@ -98,7 +98,9 @@ mod tests {
     use super::{Curve, SpreadKind};
 
     fn record(declarers: &[(&str, u64, u32, i64)], nodes: u32) -> Record {
-        let mut record = Record { ended: Time(1000), node_count: nodes, ..Record::default() };
+        let mut record = Record::default();
+        record.ended = Time(1000);
+        record.node_count = nodes;
         for &(name, at, node, value) in declarers {
             let measure = Measure { at: Time(at), node: Peer::node(node), value };
             record.measures.entry(name.into()).or_default().push(measure);
@@ -111,7 +113,7 @@ mod tests {
         let declarers = [("heard_round", 100, 0, 0), ("heard_round", 130, 1, 1), ("heard_round", 190, 2, 2)];
         // A node that hears the rumor again after a crash is not counted twice.
         let again = [("heard_round", 200, 1, 2)];
-        let curve = Curve::of(&record(&[&declarers[..], &again].concat(), 4)).expect("a curve");
+        let curve = Curve::from_record(&record(&[&declarers[..], &again].concat(), 4)).expect("a curve");
         assert_eq!((curve.news, curve.reached_ns.len()), (SpreadKind::Rumor, 75));
         assert_eq!([0, 24, 25, 49, 50, 74].map(|index| curve.reached_ns[index]), [0, 0, 30, 30, 90, 90]);
     }
@@ -120,16 +122,16 @@ mod tests {
     fn updates_are_laid_over_each_other_by_their_age() {
         let declarers =
             [("applied", 10, 0, 7), ("applied", 30, 1, 8), ("applied", 15, 1, 7), ("applied", 70, 0, 8)];
-        let curve = Curve::of(&record(&declarers, 2)).expect("a curve");
+        let curve = Curve::from_record(&record(&declarers, 2)).expect("a curve");
         assert_eq!([0, 49, 50, 74, 75, 99].map(|index| curve.reached_ns[index]), [0, 0, 5, 5, 40, 40]);
     }
 
     #[test]
     fn deaths_spread_from_the_crash() {
         let mut record = record(&[("declared_dead", 250, 1, 0), ("declared_dead", 300, 2, 0)], 3);
-        assert_eq!(Curve::of(&record), None, "nobody died");
+        assert_eq!(Curve::from_record(&record), None, "nobody died");
         record.lives.push(ProcessChange { at: Time(200), node: Peer::node(0), life: ProcessEvent::Crashed });
-        let curve = Curve::of(&record).expect("a curve");
+        let curve = Curve::from_record(&record).expect("a curve");
         assert_eq!([0, 49, 50, 99].map(|index| curve.reached_ns[index]), [50, 50, 100, 100]);
     }
 }

@@ -8,6 +8,7 @@ use sim_core::{Call, Measure, SimDuration, Time, Value};
 use crate::consistency::intern::Table;
 use crate::consistency::workloads::consumed;
 use crate::metric::services::measures_named;
+use crate::stats::summary::select_percentile;
 
 /// Prefix of the measure `lag TOPIC/SUBSCRIPTION`.
 pub const LAG_PREFIX: &str = "lag ";
@@ -44,8 +45,7 @@ impl Progress {
 #[must_use]
 pub fn percentile(done: &[(Time, SimDuration)], percent: usize) -> Option<SimDuration> {
     let mut durations: Vec<SimDuration> = done.iter().map(|(_, took)| *took).collect();
-    let rank = (durations.len() * percent.min(100)).div_ceil(100).checked_sub(1)?;
-    Some(*durations.select_nth_unstable(rank).1)
+    select_percentile(&mut durations, percent as f64 / 100.0)
 }
 
 /// Returns the progress of every subscription of a run.

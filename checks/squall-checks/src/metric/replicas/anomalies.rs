@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::{Injection, Record};
+use sim_core::__private::{FaultKind, Injection, Record};
 use sim_core::{Call, Entry, Key, SimDuration, Time, Value};
 
 use super::lost_writes::stored;
@@ -151,7 +151,7 @@ fn longest_loss(record: &Record, lost: &[(Time, Time)]) -> SimDuration {
         // Without elections, faults take the place of failovers. A crash ends a group of lost writes when it is
         // injected, and any other fault does so when it ends.
         let end = |fault: &Injection| {
-            if fault.fault == "Crash" { fault.at } else { fault.until.unwrap_or(record.ended) }
+            if fault.fault == FaultKind::Crash { fault.at } else { fault.until.unwrap_or(record.ended) }
         };
         takeovers = record.effective_faults().map(end).collect();
         takeovers.sort_unstable();
@@ -207,7 +207,8 @@ mod tests {
         operations: &[(u32, u64, u64, &str)],
         held: &[(u64, u64, &[i64])],
     ) -> (Option<f64>, Option<f64>) {
-        let mut record = Record { ended: Time::ZERO + SimDuration::ms(100), ..Record::default() };
+        let mut record = Record::default();
+        record.ended = Time::ZERO + SimDuration::ms(100);
         for (process, from, to, what) in operations {
             let value = what[1..].parse().map_or(Value::Nil, Value::Int);
             let (call, answer) = match what.as_bytes()[0] {

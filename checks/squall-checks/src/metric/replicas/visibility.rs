@@ -51,7 +51,8 @@ mod tests {
 
     #[test]
     fn those_that_are_still_open_count_as_late() {
-        let mut record = Record { ended: Time(5_000_000_000), ..Record::default() };
+        let mut record = Record::default();
+        record.ended = Time(5_000_000_000);
         let seen = Measure { at: Time::ZERO, node: Peer::node(0), value: 0 };
         record.measures.insert("visibility_ns".into(), vec![seen; 90]);
         record.marks.insert("measuring read".into(), 100);

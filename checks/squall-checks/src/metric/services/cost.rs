@@ -9,13 +9,8 @@ pub(crate) const METRICS: &[MetricDescriptor] =
 
 pub const NAME: &str = "cost";
 
-/// Stores the run's cost in its record. Equivalent to `Record::set_cost`.
-pub fn store(record: &mut Record, cost: f64) {
-    record.set_cost(cost);
-}
-
 pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
-    if let Some(cost) = record.cost() {
+    if let Some(cost) = record.cost {
         metrics.insert(NAME.to_string(), cost);
     }
 }
@@ -24,14 +19,14 @@ pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
 mod tests {
     use sim_core::__private::Record;
 
-    use super::{Metrics, measure, store};
+    use super::{Metrics, measure};
 
     #[test]
     fn what_is_kept_is_measured() {
         let (mut record, mut metrics) = (Record::default(), Metrics::new());
         measure(&record, &mut metrics);
         assert!(metrics.is_empty());
-        store(&mut record, 12.345);
+        record.set_cost(12.345);
         measure(&record, &mut metrics);
         assert_eq!(metrics["cost"], 12.345);
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::{MethodNames, Record};
+use sim_core::__private::Record;
 use sim_core::{Call, Entry, Value};
 
 use crate::metric::availability::in_flight::InFlight;
@@ -21,7 +21,7 @@ pub(crate) const METRICS: &[MetricDescriptor] = &[
 ];
 
 pub(crate) fn measure(record: &Record, in_flight: InFlight, metrics: &mut Metrics) {
-    let names = MethodNames::of(record);
+    let names = record.methods.clone();
     let second = Call::Invoke { method: 1, payload: Value::Nil };
     if names.name_of(&second).is_none() {
         return;

@@ -127,7 +127,13 @@ pub fn window(record: &Record) -> Option<u64> {
 
 /// Returns each edge as `("a→b", "a", "b")`.
 pub fn edges(record: &Record) -> impl Iterator<Item = (&str, &str, &str)> {
-    record.measures.keys().filter_map(|name| {
+    edges_in(&record.measures)
+}
+
+pub(crate) fn edges_in(
+    measures: &IndexMap<String, Vec<Measure>>,
+) -> impl Iterator<Item = (&str, &str, &str)> {
+    measures.keys().filter_map(|name| {
         let edge = name.strip_prefix("calls ")?;
         let (from, to) = edge.split_once('→')?;
         Some((edge, from, to))
@@ -244,7 +250,8 @@ pub(crate) mod tests {
 
     /// Builds a record with two windows, one user node and two database instances.
     pub(crate) fn record() -> Record {
-        let mut record = Record { ended: Time(2_000_000_000), ..Record::default() };
+        let mut record = Record::default();
+        record.ended = Time(2_000_000_000);
         for name in ["users0", "db0", "db1"] {
             record.nodes.push(NodeInfo { name: name.into(), place: String::new() });
         }

@@ -23,13 +23,14 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use sim_core::__private::Step;
-use sim_core::{Call, Involved, Node, NodeGroup, Observer, Peer, Terminology, Violation};
+use sim_core::{Call, Involved, Node, NodeGroup, Observer, Peer, SimDuration, Terminology, Violation};
 
 pub use config::Etcd;
 use node::{Member, MemberConfig};
 
 use super::invariants::{Invariants, ServerStep};
 use super::{Raft, RaftConfig, RaftNode, WORDS};
+use crate::consensus::knobs::majorities;
 use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, compile_here};
 use crate::kit::KvStore;
 
@@ -42,12 +43,13 @@ pub struct MemberInvariants(Invariants);
 
 impl Observer<Member> for MemberInvariants {
     const NODES_ONLY: bool = true;
+    sim_core::released_observer!(Member);
 
     fn involved(&self) -> Option<Involved> {
         Observer::<RaftNode>::involved(&self.0)
     }
 
-    fn after(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
+    fn on_step(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
         let server = |peer| step.states.get(peer).map(|member| &member.raft);
         let Some(state) = server(step.node) else { return ControlFlow::Continue(()) };
         let now = ServerStep { at: step.at, node: step.node, state };
@@ -82,7 +84,14 @@ impl Model for Etcd {
     }
 
     fn knobs(&self, cluster: &Cluster) -> Vec<Knob> {
-        crate::consensus::knobs::etcd(self, cluster)
+        vec![
+            majorities(cluster),
+            Knob::new("election_timeout", [self.heartbeat_interval.saturating_mul(5)]),
+            Knob::new("heartbeat_interval", [self.heartbeat_interval.div_ceil(2)]),
+            Knob::new("backend_batch_interval", [SimDuration::ms(10), SimDuration::secs(1)]),
+            Knob::switch("pre_vote"),
+            Knob::switch("initial_election_tick_advance"),
+        ]
     }
 
     fn offers(&self, call: &Call) -> bool {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim_core::__private::Effect;
+use sim_core::__private::{Connections, Effect};
 use sim_core::{Context, Node, PayloadItem, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
 use super::backend::Backend;
@@ -17,6 +17,7 @@ use crate::consensus::raft::message::Timer as RaftTimer;
 use crate::consensus::raft::types::{Index, Term};
 use crate::consensus::raft::{RaftConfig, RaftNode, Role, WORDS};
 use crate::kit::KvStore;
+use crate::kit::embedding::Embedding;
 
 /// Configuration shared by all members of a cluster.
 #[derive(Clone, Debug)]
@@ -42,8 +43,7 @@ pub struct Member {
     pub(super) early_requests: Option<Vec<Request>>,
     /// The highest commit index in any append, with the append's term.
     leader_commit: (Term, Index),
-    /// An empty buffer for the Raft server's effects.
-    effects: Vec<Effect<RaftMessage, RaftTimer>>,
+    effects: Embedding<RaftMessage, RaftTimer>,
 }
 
 impl Node for Member {
@@ -52,12 +52,11 @@ impl Node for Member {
     type Timer = Timer;
     const MESSAGE_KINDS: &'static [&'static str] =
         &super::joined::<{ WORDS.messages.len() + 2 }>(WORDS.messages, &["proposal", "connect"]);
-    const CONNECTED: bool = true;
-    const CONNECTIONS: bool = true;
+    const TRANSPORT: Connections = Connections::LASTING;
 
     fn boot(config: &MemberConfig, ctx: &mut Ctx<'_>) -> Member {
-        let mut effects = Vec::new();
-        let mut raft = ctx.host(ctx.me(), &mut effects, |ctx| RaftNode::boot(&config.raft, ctx));
+        let mut effects = Embedding::default();
+        let mut raft = effects.run(ctx, |ctx| RaftNode::boot(&config.raft, ctx));
         raft.storage.omit_marks();
         let members = &config.raft.members;
         let mut member = Member {
@@ -172,7 +171,7 @@ impl Member {
         act: impl FnOnce(&mut RaftNode, &mut Context<'_, RaftMessage, RaftTimer>) -> R,
     ) -> R {
         let before = (self.raft.term, self.raft.role);
-        let result = ctx.host(ctx.me(), &mut self.effects, |ctx| act(&mut self.raft, ctx));
+        let result = self.effects.run(ctx, |ctx| act(&mut self.raft, ctx));
         self.pass_effects(ctx);
         if before != (self.raft.term, self.raft.role) {
             self.on_new_role(ctx);
@@ -181,7 +180,7 @@ impl Member {
     }
 
     fn pass_effects(&mut self, ctx: &mut Ctx<'_>) {
-        for effect in self.effects.drain(..) {
+        self.effects.intercept(ctx, (Message::Raft, |_| Timer::Tick), |effect, _| {
             match effect {
                 Effect::Send { to, message: RaftMessage::ReadIndexReply { number, index } }
                     if to == self.raft.me =>
@@ -191,9 +190,10 @@ impl Member {
                 Effect::Send { to, message } => self.ready.outbox.push((to, Message::Raft(message))),
                 // Ticks replace the server's timers.
                 Effect::Arm { .. } | Effect::Disarm { .. } | Effect::Mark("early election") => {}
-                other => ctx.pass(other.map(Message::Raft, |_| Timer::Tick)),
+                other => return Some(other),
             }
-        }
+            None
+        });
     }
 
     fn on_raft_message(&mut self, from: Peer, mut message: RaftMessage, ctx: &mut Ctx<'_>) {

@@ -128,13 +128,14 @@ impl ServerStep<'_> {
 
 impl Observer<RaftNode> for Invariants {
     const NODES_ONLY: bool = true;
+    sim_core::released_observer!(RaftNode);
 
     fn involved(&self) -> Option<Involved> {
         self.involved.clone()
     }
 
     #[inline(always)]
-    fn after(&mut self, step: &Step<'_, RaftNode>) -> Flow {
+    fn on_step(&mut self, step: &Step<'_, RaftNode>) -> Flow {
         let Some(state) = step.states.get(step.node) else { return ControlFlow::Continue(()) };
         let now = ServerStep { at: step.at, node: step.node, state };
         self.check_step(&now, step.states.boots(step.node), |peer| step.states.get(peer))

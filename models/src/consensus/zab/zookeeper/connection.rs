@@ -10,13 +10,7 @@ use sim_core::{Peer, SimDuration, Time};
 use super::message::{Message, Timer};
 use super::peer::Ctx;
 use crate::consensus::zab;
-
-/// Linux's `TCP_RTO_MIN`, which is the retransmission timeout on a fast network.
-const RTO_MIN: SimDuration = SimDuration::ms(200);
-/// Linux's `TCP_RTO_MAX`.
-const RTO_MAX: SimDuration = SimDuration::secs(120);
-/// Linux's `TCP_DELACK_MIN`.
-const ACK_DELAY: SimDuration = SimDuration::ms(40);
+use crate::kit::tcp::{ACK_DELAY, RTO_MAX, RTO_MIN};
 
 #[derive(Debug)]
 pub(super) struct Connection {

@@ -15,6 +15,8 @@ use sim_core::__private::Step;
 use sim_core::{Call, Involved, Node, NodeGroup, Observer, Peer, Terminology, Violation};
 
 use super::{NodeConfig, Zab};
+use crate::consensus::knobs::majorities;
+use crate::consensus::zab::Reads;
 use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, compile_here};
 pub use config::ZooKeeper;
 use peer::{PeerConfig, QuorumPeer};
@@ -57,7 +59,14 @@ impl Model for ZooKeeper {
     }
 
     fn knobs(&self, cluster: &Cluster) -> Vec<Knob> {
-        crate::consensus::knobs::zookeeper(self, cluster)
+        let mut knobs = vec![majorities(cluster), Knob::new("leaderConnectDelayDuringRetryMs", [0, 10])];
+        // As in `zab`.
+        if self.reads != Reads::Sync {
+            knobs.push(Knob::new("tickTime", [20, 5].map(|divisor| self.tick_time / divisor)));
+            knobs.push(Knob::new("syncLimit", [2]));
+            knobs.push(Knob::new("finalizeWait", [5, 50]));
+        }
+        knobs
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Arc<PeerConfig>>> {
@@ -91,12 +100,13 @@ pub struct Invariants(super::Invariants);
 
 impl Observer<QuorumPeer> for Invariants {
     const NODES_ONLY: bool = true;
+    sim_core::released_observer!(QuorumPeer);
 
     fn involved(&self) -> Option<Involved> {
         self.0.involved()
     }
 
-    fn after(&mut self, step: &Step<'_, QuorumPeer>) -> ControlFlow<Violation> {
+    fn on_step(&mut self, step: &Step<'_, QuorumPeer>) -> ControlFlow<Violation> {
         let Some(node) = step.states.get(step.node) else { return ControlFlow::Continue(()) };
         self.0.compare(step.at, &node.server)
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sim_core::__private::Effect;
+use sim_core::__private::{Connections, Effect};
 use sim_core::{Context, Node, PayloadItem, Peer, Reply, Request, SyncId, SyncResult};
 
 use super::config::ZooKeeper;
@@ -13,6 +13,7 @@ use super::message::{Message, Timer};
 use crate::consensus::zab::message::Candidate;
 use crate::consensus::zab::server::{self, Role};
 use crate::consensus::zab::{self, NodeConfig, Server};
+use crate::kit::embedding::{Embedding, never};
 use crate::kit::replicated_log::Position;
 
 /// The configuration that all servers share.
@@ -40,8 +41,7 @@ pub struct QuorumPeer {
     pub(super) opened: u32,
     /// Number of a follower's attempts to connect, or of a leader's pings, in the current role.
     pub(super) attempts: u64,
-    /// An empty buffer for the embedded server's effects.
-    effects: Effects,
+    effects: Embedding<zab::Message, zab::Timer>,
 }
 
 /// The stages through which a server cycles.
@@ -56,19 +56,18 @@ pub(super) enum Stage {
 }
 
 pub(super) type Ctx<'a> = Context<'a, Message, Timer>;
-type Effects = Vec<Effect<zab::Message, zab::Timer>>;
 
 impl Node for QuorumPeer {
     type Config = Arc<PeerConfig>;
     type Message = Message;
     type Timer = Timer;
     const MESSAGE_KINDS: &'static [&'static str] = Message::KINDS;
-    const CONNECTIONS: bool = true;
+    const TRANSPORT: Connections = Connections::RESETS_ONLY;
     const ONE_TOKEN: bool = true;
 
     fn boot(shared: &Arc<PeerConfig>, ctx: &mut Ctx<'_>) -> QuorumPeer {
-        let mut effects = Vec::new();
-        let server = ctx.host(ctx.me(), &mut effects, |ctx| Server::boot(&shared.server, ctx));
+        let mut effects = Embedding::default();
+        let server = effects.run(ctx, |ctx| Server::boot(&shared.server, ctx));
         let mut peer = QuorumPeer {
             shared: shared.clone(),
             vote: server.candidacy(),
@@ -164,7 +163,7 @@ impl QuorumPeer {
         handler: impl FnOnce(&mut Server, &mut server::Ctx<'_>),
     ) {
         let step = self.leader_step();
-        ctx.host(self.server.me, &mut self.effects, |ctx| handler(&mut self.server, ctx));
+        self.effects.run(ctx, |ctx| handler(&mut self.server, ctx));
         self.pass_effects(ctx);
         if self.stage == Stage::Running && matches!(self.server.role, Role::Looking(_)) {
             self.shut_down(ctx);
@@ -175,23 +174,22 @@ impl QuorumPeer {
 
     /// Emits the embedded server's effects, except for its votes and timers.
     fn pass_effects(&mut self, ctx: &mut Ctx<'_>) {
-        for effect in self.effects.drain(..) {
+        self.effects.intercept(ctx, (never, never), |effect, ctx| {
             match effect {
                 Effect::Send { message: zab::Message::Vote { .. }, .. }
                 | Effect::Arm { .. }
                 | Effect::Disarm { .. } => {}
                 Effect::Send { to, message } => {
-                    let Some(connection) = self.connections.get_mut(&to) else { continue };
+                    let connection = self.connections.get_mut(&to)?;
                     if let zab::Message::Propose { after, entries, .. } = &message {
                         connection.proposals.push_back((after + entries.len() as u64, ctx.now()));
                     }
                     connection.send(message, ctx);
                 }
-                other => {
-                    ctx.pass(other.map(|_| unreachable!("not a message"), |_| unreachable!("not a timer")))
-                }
+                other => return Some(other),
             }
-        }
+            None
+        });
     }
 
     /// Enters a stage that lasts `role_change_time`.

@@ -12,9 +12,11 @@ use sim_core::{Call, NodeGroup, Peer, SimDuration, Terminology, Time};
 use super::groups::config::{Commit, ConsumerGroup};
 use super::options::{Backoff, Options};
 use super::{Member, PartitionedLog, view};
+use crate::interface::capabilities::{Capabilities, ClientRules, Sizing};
 use crate::interface::{
     Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary, compile_here,
 };
+use crate::messaging::knobs::sooner;
 pub use config::{Kafka, KafkaGroup};
 use node::{KafkaNode, KafkaNodeConfig};
 
@@ -103,10 +105,6 @@ impl Model for Kafka {
         self.check(cluster.nodes)
     }
 
-    fn validate_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
-        self.log().validate_clients(cluster, clients)
-    }
-
     fn discards_late_replies(&self) -> bool {
         true
     }
@@ -117,16 +115,23 @@ impl Model for Kafka {
 
     const NODE_COUNT: Option<NodeCount> = Some(NodeCount::BROKERS);
 
-    fn other_nodes(&self) -> u32 {
-        self.log().other_nodes()
-    }
-
-    fn first_local_node(&self, cluster: &Cluster, clients: &ClientConfig) -> u32 {
-        self.log().first_local_node(cluster, clients)
-    }
-
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
-        crate::messaging::knobs::kafka(self)
+        let mut knobs = vec![
+            sooner("broker_session_timeout_ms", self.broker_session_timeout_ms)
+                .with(sooner("broker_heartbeat_interval_ms", self.broker_heartbeat_interval_ms)),
+            sooner("replica_lag_time_max_ms", self.replica_lag_time_max_ms),
+            sooner("leader_imbalance_check_interval_seconds", self.leader_imbalance_check_interval_seconds),
+            Knob::new("linger_ms", [0, 50]),
+            Knob::new("batch_size", [2, 10].map(|records| self.record_bytes.saturating_mul(records))),
+        ];
+        for (index, group) in self.groups.iter().enumerate() {
+            knobs.push(
+                sooner(&format!("groups[{index}].session_timeout_ms"), group.session_timeout_ms).with(
+                    sooner(&format!("groups[{index}].heartbeat_interval_ms"), group.heartbeat_interval_ms),
+                ),
+            );
+        }
+        knobs
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<KafkaNodeConfig>> {
@@ -157,4 +162,24 @@ impl Model for Kafka {
     crate::compat::views::deprecated_views!();
 
     compile_here!();
+
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities { sizing: Some(self), clients: Some(self), ..Capabilities::default() }
+    }
+}
+
+impl Sizing for Kafka {
+    fn other_nodes(&self) -> u32 {
+        self.log().other_nodes()
+    }
+}
+
+impl ClientRules for Kafka {
+    fn check_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
+        self.log().check_clients(cluster, clients)
+    }
+
+    fn first_local_node(&self, cluster: &Cluster, clients: &ClientConfig) -> u32 {
+        self.log().first_local_node(cluster, clients)
+    }
 }

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use sim_core::__private::ScheduledWork;
+use sim_core::__private::{Connections, ScheduledWork};
 use sim_core::{Key, Node, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time, Value};
 
 use super::config::Projection;
@@ -54,7 +54,7 @@ impl Node for ProjectionNode {
     type Message = Message;
     type Timer = Timer;
     const OWN_WORK: bool = true;
-    const CONNECTED: bool = true;
+    const TRANSPORT: Connections = Connections::PER_CALL;
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> ProjectionNode {
         let mut model = ReadModel::default();

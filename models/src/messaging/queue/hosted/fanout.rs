@@ -5,10 +5,11 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use sim_core::__private::{Effect, StateSnapshot};
+use sim_core::__private::{Connections, Effect, StateSnapshot};
 use sim_core::{Node, PayloadItem, Peer, Reply, Request, RequestId, SimDuration, SyncId, SyncResult, Value};
 
 use super::QueueNode;
+use crate::kit::embedding::Embedding;
 use crate::messaging::hosted::{GuestContext, Position, Task};
 
 /// A message or timer, with the index of its queue.
@@ -46,25 +47,29 @@ impl Replies {
         ctx: &mut Ctx<'_, N>,
         handler: impl FnOnce(&mut GuestContext<'_, N>) -> R,
     ) -> R {
-        let mut effects = Vec::new();
-        let result = ctx.host(ctx.me(), &mut effects, handler);
-        for effect in effects {
-            if let Effect::Sync(sync) = effect {
-                self.syncs.insert(sync, queue);
-            }
-            match effect {
-                Effect::Reply { id, reply } => {
-                    self.combine(id, reply).into_iter().for_each(|all| ctx.reply(id, all))
+        let mut inner = Embedding::default();
+        let result = inner.run(ctx, handler);
+        inner.intercept(
+            ctx,
+            (|message| Routed(queue, message), |timer| Routed(queue, timer)),
+            |effect, ctx| {
+                match effect {
+                    Effect::Sync(sync) => {
+                        self.syncs.insert(sync, queue);
+                        return Some(effect);
+                    }
+                    Effect::Reply { id, reply } => {
+                        self.combine(id, reply).into_iter().for_each(|all| ctx.reply(id, all))
+                    }
+                    // The host measures lag and latency.
+                    Effect::Measure(..) => {}
+                    // A node has one role, which is its role in the first queue.
+                    Effect::Status(_) if queue > 0 => {}
+                    effect => return Some(effect),
                 }
-                // The host measures lag and latency.
-                Effect::Measure(..) => {}
-                // A node has one role, which is its role in the first queue.
-                Effect::Status(_) if queue > 0 => {}
-                effect => {
-                    ctx.pass(effect.map(|message| Routed(queue, message), |timer| Routed(queue, timer)))
-                }
-            }
-        }
+                None
+            },
+        );
         result
     }
 
@@ -86,7 +91,7 @@ impl<N: QueueNode> Node for Fanout<N> {
     type Message = Routed<N::Message>;
     type Timer = Routed<N::Timer>;
     const MESSAGE_KINDS: &'static [&'static str] = N::MESSAGE_KINDS;
-    const CONNECTED: bool = true;
+    const TRANSPORT: Connections = Connections::PER_CALL;
 
     fn boot(config: &Self::Config, ctx: &mut Ctx<'_, N>) -> Fanout<N> {
         let mut replies = Replies::default();

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use sim_core::__private::Connections;
 use sim_core::{Node, Operation, Peer, Reply, Request, RequestId, SimDuration, Time};
 
 use super::task_queue::{Ctx, Message, Timer};
@@ -39,7 +40,7 @@ impl Node for Publisher {
     type Config = Arc<NodeConfig>;
     type Message = Message;
     type Timer = Timer;
-    const CONNECTED: bool = true;
+    const TRANSPORT: Connections = Connections::PER_CALL;
 
     fn boot(shared: &Arc<NodeConfig>, _: &mut Ctx<'_>) -> Publisher {
         Publisher {

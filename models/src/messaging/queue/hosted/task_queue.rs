@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim_core::__private::{Effect, StateSnapshot};
+use sim_core::__private::{Connections, Effect, StateSnapshot};
 use sim_core::{
     Call, Context, Key, Node, Operation, PayloadItem, Peer, Reply, Request, RequestId, SimDuration, SyncId,
     SyncResult, Value,
@@ -11,6 +11,7 @@ use sim_core::{
 use super::publisher::Publisher;
 use super::{Fanout, QueueNode, guests, refuse_replaced};
 use crate::consensus::raft;
+use crate::kit::embedding::Embedding;
 use crate::messaging::hosted::{GuestContext, Hosted, Layout, Position, Seat, Subscriber, Task};
 use crate::messaging::queue::message::Delivery;
 use crate::messaging::queue::{self, HostedQueue, NodeConfig, TaskQueue, view};
@@ -52,14 +53,13 @@ fn host<R>(
     wrap: fn(queue::Message) -> Message,
     handler: impl FnOnce(&mut Context<'_, queue::Message, queue::Timer>) -> R,
 ) -> R {
-    let mut effects = Vec::new();
-    let result = ctx.host(ctx.me(), &mut effects, handler);
-    for effect in effects {
-        match effect {
-            Effect::Reply { id, reply } => ctx.send(id.client, Message::Confirm(id, reply)),
-            effect => ctx.pass(effect.map(wrap, Timer::Queue)),
-        }
-    }
+    let mut inner = Embedding::default();
+    let result = inner.run(ctx, handler);
+    inner.intercept(ctx, (wrap, Timer::Queue), |effect, ctx| {
+        let Effect::Reply { id, reply } = effect else { return Some(effect) };
+        ctx.send(id.client, Message::Confirm(id, reply));
+        None
+    });
     result
 }
 
@@ -70,7 +70,7 @@ impl Node for Broker {
     type Message = Message;
     type Timer = Timer;
     const MESSAGE_KINDS: &'static [&'static str] = &queue::MESSAGES;
-    const CONNECTED: bool = true;
+    const TRANSPORT: Connections = Connections::PER_CALL;
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Broker {
         Broker(host(ctx, Message::Queue, |ctx| queue::Broker::boot(shared, ctx)))
@@ -160,7 +160,7 @@ impl Node for Worker {
     type Config = Arc<NodeConfig>;
     type Message = Message;
     type Timer = Timer;
-    const CONNECTED: bool = true;
+    const TRANSPORT: Connections = Connections::PER_CALL;
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Worker {
         Worker(host(ctx, Message::Queue, |ctx| queue::Worker::boot(shared, ctx)))

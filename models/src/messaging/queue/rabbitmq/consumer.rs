@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use sim_core::__private::Effect;
+use sim_core::__private::{Connections, Effect};
 use sim_core::{Call, Node, Peer, Request, SimDuration, SyncId, SyncResult};
 
 use super::NodeConfig;
 use super::config::ClientLibrary;
 use super::connection::{Connection, Notice};
-use super::message::{Ctx, Frame, Message, QueueCtx, Timer, host, pass};
+use super::message::{Ctx, Frame, Message, QueueCtx, Timer, host};
+use crate::kit::embedding::Embedding;
 use crate::messaging::hosted::Task;
 use crate::messaging::queue::message::Delivery;
 use crate::messaging::queue::{self, Store, Worker};
@@ -33,7 +34,7 @@ impl Node for Consumer {
     type Config = Arc<NodeConfig>;
     type Message = Message;
     type Timer = Timer;
-    const CONNECTED: bool = true;
+    const TRANSPORT: Connections = Connections::PER_CALL;
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Consumer {
         Consumer {
@@ -116,15 +117,13 @@ impl Consumer {
 
     /// Runs a handler of the worker, and sends acknowledgements in place of its reports.
     fn run_worker(&mut self, ctx: &mut Ctx<'_>, handler: impl FnOnce(&mut Worker, &mut QueueCtx<'_>)) {
-        let mut effects = Vec::new();
-        ctx.host(ctx.me(), &mut effects, |ctx| handler(&mut self.worker, ctx));
-        for effect in effects {
-            match effect {
-                Effect::Send { message: queue::Message::Consume { .. }, .. }
-                | Effect::Arm { timer: queue::Timer::Report, .. } => {}
-                effect => pass(effect, ctx),
-            }
-        }
+        let mut inner = Embedding::default();
+        inner.run(ctx, |ctx| handler(&mut self.worker, ctx));
+        inner.intercept(ctx, (Message::Queue, Timer::Queue), |effect, _| match effect {
+            Effect::Send { message: queue::Message::Consume { .. }, .. }
+            | Effect::Arm { timer: queue::Timer::Report, .. } => None,
+            effect => Some(effect),
+        });
         for (delivery, succeeded) in std::mem::take(&mut self.worker.ended) {
             self.settle(delivery, succeeded, ctx);
         }
@@ -167,7 +166,7 @@ impl Node for Results {
     type Config = Arc<NodeConfig>;
     type Message = Message;
     type Timer = Timer;
-    const CONNECTED: bool = true;
+    const TRANSPORT: Connections = Connections::PER_CALL;
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Results {
         Results { shared: shared.clone(), store: host(ctx, |ctx| Store::boot(&shared.queue, ctx)) }

@@ -1,10 +1,10 @@
 //! Messages and timers of the RabbitMQ preset.
 
-use sim_core::__private::Effect;
 use sim_core::{Context, PayloadItem, Value};
 
 use super::fifo::{ChannelId, Command, Event, Operation};
 use crate::consensus::raft;
+use crate::kit::embedding::embed;
 use crate::messaging::queue;
 
 pub(super) type Ctx<'a> = Context<'a, Message, Timer>;
@@ -179,12 +179,5 @@ pub(super) type QueueCtx<'a> = Context<'a, queue::Message, queue::Timer>;
 
 /// Runs a handler of an embedded part of `TaskQueue`, and passes on its effects.
 pub(super) fn host<R>(ctx: &mut Ctx<'_>, handler: impl FnOnce(&mut QueueCtx<'_>) -> R) -> R {
-    let mut effects = Vec::new();
-    let result = ctx.host(ctx.me(), &mut effects, handler);
-    effects.into_iter().for_each(|effect| pass(effect, ctx));
-    result
-}
-
-pub(super) fn pass(effect: Effect<queue::Message, queue::Timer>, ctx: &mut Ctx<'_>) {
-    ctx.pass(effect.map(Message::Queue, Timer::Queue));
+    embed(ctx, (Message::Queue, Timer::Queue), handler)
 }

@@ -31,7 +31,9 @@ use sim_core::__private::{ClientConfig, OperationKind, node_enum};
 use sim_core::{Call, Distribution, NodeGroup, Peer, Reply, Request, Routing, SimDuration, Terminology};
 
 use crate::consensus::raft::{self, Raft, RaftConfig};
+use crate::interface::capabilities::{Capabilities, ClientRules};
 use crate::interface::{Cluster, Knob, Model, NodeState, StateView, Vocabulary, compile_here};
+use crate::messaging::knobs::sooner;
 use crate::messaging::queue::{self, TaskQueue};
 use broker::Broker;
 pub use config::{ClientLibrary, HaMode, HaSyncMode, QueueType, RabbitMq};
@@ -134,22 +136,6 @@ impl Model for RabbitMq {
         self.check(cluster.nodes)
     }
 
-    fn validate_clients(&self, _: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
-        let first = self.first_publisher();
-        for (index, client) in clients.iter().enumerate() {
-            let enqueues = client.mix.operations.iter().any(|(kind, _)| *kind == OperationKind::Enqueue);
-            if enqueues
-                && !matches!(client.routing, Routing::OwnFrom(node) | Routing::Node(node) if node >= first)
-            {
-                let reason = format!(
-                    "clients enqueue at the publishers, from node {first} on; use LocalFrom({first})"
-                );
-                return Err((format!("clients[{index}].routing"), reason));
-            }
-        }
-        Ok(())
-    }
-
     fn size(&self) -> Option<u32> {
         Some(self.nodes())
     }
@@ -166,13 +152,13 @@ impl Model for RabbitMq {
         matches!(call, Call::Enqueue(_) | Call::Read)
     }
 
-    fn first_local_node(&self, _: &Cluster, clients: &ClientConfig) -> u32 {
-        let enqueues = clients.mix.operations.iter().any(|(kind, _)| *kind == OperationKind::Enqueue);
-        if enqueues { self.first_publisher() } else { 0 }
-    }
-
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
-        crate::messaging::knobs::rabbitmq(self)
+        vec![
+            sooner("net_ticktime", self.net_ticktime),
+            sooner("heartbeat", self.heartbeat),
+            sooner("aten_poll_interval", self.aten_poll_interval),
+            sooner("networkRecoveryInterval", self.network_recovery_interval),
+        ]
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<MemberConfig>> {
@@ -207,4 +193,31 @@ impl Model for RabbitMq {
     }
 
     compile_here!();
+
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities { clients: Some(self), ..Capabilities::default() }
+    }
+}
+
+impl ClientRules for RabbitMq {
+    fn check_clients(&self, _: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
+        let first = self.first_publisher();
+        for (index, client) in clients.iter().enumerate() {
+            let enqueues = client.mix.operations.iter().any(|(kind, _)| *kind == OperationKind::Enqueue);
+            if enqueues
+                && !matches!(client.routing, Routing::OwnFrom(node) | Routing::Node(node) if node >= first)
+            {
+                let reason = format!(
+                    "clients enqueue at the publishers, from node {first} on; use LocalFrom({first})"
+                );
+                return Err((format!("clients[{index}].routing"), reason));
+            }
+        }
+        Ok(())
+    }
+
+    fn first_local_node(&self, _: &Cluster, clients: &ClientConfig) -> u32 {
+        let enqueues = clients.mix.operations.iter().any(|(kind, _)| *kind == OperationKind::Enqueue);
+        if enqueues { self.first_publisher() } else { 0 }
+    }
 }

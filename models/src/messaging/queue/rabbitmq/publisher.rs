@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use sim_core::__private::Connections;
 use sim_core::{Call, Node, Peer, Reply, Request, RequestId, Value};
 
 use super::NodeConfig;
@@ -23,7 +24,7 @@ impl Node for Publisher {
     type Config = Arc<NodeConfig>;
     type Message = Message;
     type Timer = Timer;
-    const CONNECTED: bool = true;
+    const TRANSPORT: Connections = Connections::PER_CALL;
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Publisher {
         let connection = Connection::open(shared, &shared.settings.publisher_addresses, ctx);

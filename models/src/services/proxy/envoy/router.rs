@@ -33,7 +33,7 @@ impl Router {
         let (now, draws) = (ctx.now(), if self.config.lb_policy == LbPolicy::LeastRequest { 2 } else { 1 });
         let draw = |_| {
             let host = upstream.balancer.pick(0, None, now, ctx.rng())?;
-            upstream.balancer.ended(host, None, SimDuration::ZERO, now);
+            upstream.balancer.end_call(host, None, SimDuration::ZERO, now);
             Some(host)
         };
         (0..draws).filter_map(draw).min_by_key(|host| upstream.servers[*host as usize].active)
@@ -114,7 +114,7 @@ impl Rules for Router {
                 upstream.balancer.is_ejected(host, now),
                 if is_failure { Outcome::Failed } else { Outcome::Ok },
             );
-            upstream.balancer.ended(host, Some(outcome), SimDuration::ZERO, now);
+            upstream.balancer.end_call(host, Some(outcome), SimDuration::ZERO, now);
             if !was_ejected && upstream.balancer.is_ejected(host, now) {
                 ctx.mark("instance left out");
             }

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use sim_core::__private::Connections;
 use sim_core::{Node, PayloadItem, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
 use super::config::{Patroni, seconds};
@@ -94,8 +95,7 @@ impl Node for Agent {
     type Message = Message;
     type Timer = Timer;
     const MESSAGE_KINDS: &'static [&'static str] = Message::KINDS;
-    const CONNECTED: bool = true;
-    const CONNECTIONS: bool = true;
+    const TRANSPORT: Connections = Connections::LASTING;
 
     fn boot((settings, database): &Self::Config, ctx: &mut Ctx<'_>) -> Agent {
         let dcs = Peer::node(database.databases);

@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use sim_core::__private::Connections;
 use sim_core::{Disk, Node, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
 use super::Ctx;
@@ -140,7 +141,7 @@ impl Node for Dcs {
     type Config = SimDuration;
     type Message = Message;
     type Timer = Timer;
-    const CONNECTED: bool = true;
+    const TRANSPORT: Connections = Connections::PER_CALL;
 
     fn boot(ttl: &SimDuration, ctx: &mut Ctx<'_>) -> Dcs {
         let mut keys = None;

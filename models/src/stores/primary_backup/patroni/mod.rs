@@ -27,6 +27,7 @@ use sim_core::{Call, Context, EpochName, NodeGroup, Peer, RoleClass, SimDuration
 use super::config::{Commit, Fencing, Replication};
 use super::database::{Database, NodeConfig};
 use super::view;
+use crate::interface::capabilities::{Capabilities, Sizing};
 use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{
     Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary, compile_here,
@@ -114,12 +115,13 @@ impl Model for Patroni {
 
     const NODE_COUNT: Option<NodeCount> = Some(NodeCount::DATABASES);
 
-    fn other_nodes(&self) -> u32 {
-        1
-    }
-
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
-        crate::stores::knobs::patroni(self)
+        // `ttl` stays: without a watchdog, it must outlast a primary's demotion.
+        vec![
+            Knob::new("loop_wait", [self.loop_wait.div_ceil(5)]),
+            Knob::new("retry_timeout", [self.retry_timeout.div_ceil(3)]),
+            Knob::new("wal_retrieve_retry_interval", [self.wal_retrieve_retry_interval.div_ceil(10)]),
+        ]
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<PatroniNodeConfig>> {
@@ -176,4 +178,14 @@ impl Model for Patroni {
     }
 
     compile_here!();
+
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities { sizing: Some(self), ..Capabilities::default() }
+    }
+}
+
+impl Sizing for Patroni {
+    fn other_nodes(&self) -> u32 {
+        1
+    }
 }

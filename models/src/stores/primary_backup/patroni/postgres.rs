@@ -9,6 +9,7 @@ use sim_core::{Node, Peer, SimDuration, Time};
 use super::Ctx;
 use super::config::{Patroni, milliseconds};
 use super::message::{Message, Timer};
+use crate::kit::embedding::Embedding;
 use crate::kit::lease::Lock;
 use crate::stores::primary_backup::database::{self, Database, NodeConfig};
 use crate::stores::primary_backup::message as base;
@@ -55,8 +56,8 @@ enum Receiver {
 
 impl Postgres {
     pub(super) fn boot(settings: &Patroni, config: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Postgres {
-        let mut effects = Vec::new();
-        let database = ctx.host(ctx.me(), &mut effects, |ctx| Database::boot(config, ctx));
+        let mut effects = Embedding::default();
+        let database = effects.run(ctx, |ctx| Database::boot(config, ctx));
         let postgres = Postgres {
             database,
             sender_timeout: match settings.wal_sender_timeout {
@@ -88,20 +89,18 @@ impl Postgres {
         ctx: &mut Ctx<'_>,
         handler: impl FnOnce(&mut Database, &mut database::Ctx<'_>),
     ) {
-        let mut effects = Vec::new();
-        ctx.host(ctx.me(), &mut effects, |ctx| handler(&mut self.database, ctx));
+        let mut effects = Embedding::default();
+        effects.run(ctx, |ctx| handler(&mut self.database, ctx));
         self.pass(effects, ctx);
     }
 
     /// Emits the database's effects, except its use of a lock service and its messages that have no connection.
-    fn pass(&self, effects: Vec<Effect<base::Message, base::Timer>>, ctx: &mut Ctx<'_>) {
-        for effect in effects {
-            match effect {
-                Effect::Arm { timer: base::Timer::Lock(_), .. } => {}
-                Effect::Send { to, .. } if !self.senders.contains_key(&to) && self.upstream != Some(to) => {}
-                effect => ctx.pass(effect.map(Message::Wal, Timer::Database)),
-            }
-        }
+    fn pass(&self, mut effects: Embedding<base::Message, base::Timer>, ctx: &mut Ctx<'_>) {
+        effects.intercept(ctx, (Message::Wal, Timer::Database), |effect, _| match effect {
+            Effect::Arm { timer: base::Timer::Lock(_), .. } => None,
+            Effect::Send { to, .. } if !self.senders.contains_key(&to) && self.upstream != Some(to) => None,
+            effect => Some(effect),
+        });
     }
 
     /// Handles a message of a replication connection.

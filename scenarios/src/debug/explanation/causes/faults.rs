@@ -112,7 +112,7 @@ impl<'a> Explainer<'a> {
         let (faults, subject) = (&self.record.faults, self.subject);
         let counts = |index: &usize| {
             let is_reseed = matches!(self.trials.intervention(*index), Some(Change::Reseed { .. }));
-            faults[*index].at <= subject.until && faults[*index].no_effect().is_none() && !is_reseed
+            faults[*index].at <= subject.until && faults[*index].no_effect.is_none() && !is_reseed
         };
         let mut all: Vec<usize> = (0..faults.len()).rev().filter(counts).collect();
         if subject.kind == Kind::Replies {

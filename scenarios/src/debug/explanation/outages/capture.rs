@@ -195,7 +195,9 @@ impl Capture<'_, '_> {
                 self.add_cargo(message);
                 (What::Send, AnyNode::kind(message), AnyNode::bytes(message).into(), *to)
             }
-            Effect::Reply { id, .. } => (What::Reply, "reply", self.operation_of(*id), id.client),
+            Effect::Reply { id, .. } | Effect::ReplyReset(id) => {
+                (What::Reply, "reply", self.operation_of(*id), id.client)
+            }
             Effect::Arm { timer, after } => {
                 let name = if humanize(timer).is_empty() { "" } else { "timer" };
                 (What::Arm, name, after.0 as i64, Peer::ENGINE)
@@ -265,7 +267,12 @@ impl Capture<'_, '_> {
 }
 
 impl Observer<AnyNode> for Capture<'_, '_> {
-    fn before(&mut self, at: Time, _: Fingerprint, event: &SimEvent<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn on_event(
+        &mut self,
+        at: Time,
+        _: Fingerprint,
+        event: &SimEvent<'_, AnyNode>,
+    ) -> ControlFlow<Violation> {
         self.injections += i64::from(matches!(event, SimEvent::Injected(_)));
         let Some(line) = self.lines.borrow_mut().pop() else { return ControlFlow::Continue(()) };
         let head = self.event_head(at, event);
@@ -277,7 +284,7 @@ impl Observer<AnyNode> for Capture<'_, '_> {
         ControlFlow::Continue(())
     }
 
-    fn after(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn on_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
         for (line, effect) in self.lines.take().iter().zip(step.effects) {
             let head = self.effect_head(step.node, effect);
             self.push(line, head);

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use sim_core::__private::{Fault, Injection, counted, short};
-use sim_core::{Crash, SimDuration, Time};
+use sim_core::{Crash, Ratio, SimDuration, Time};
 
 use super::log::{Tally, What};
 use super::story::{Part, Story, span};
@@ -15,8 +15,7 @@ const FAULTS_MAX: usize = 4;
 impl Story<'_> {
     fn injection(&self, position: usize) -> Option<&Injection> {
         let injection = self.log.record.faults.get(self.log[position].number as usize);
-        injection
-            .filter(|injection| self.log[position].what == What::Fault && injection.no_effect().is_none())
+        injection.filter(|injection| self.log[position].what == What::Fault && injection.no_effect.is_none())
     }
 
     /// Adds the faults that are active between two times, or else the last one before. Injections of one fault line share
@@ -42,6 +41,7 @@ impl Story<'_> {
                 Some(Fault::Slow { factor, extra }) => {
                     slowdown(&steps::names(&targets), *factor, *extra, first.until)
                 }
+                Some(Fault::Errors(share)) => errors(&targets, *share, first.until),
                 _ => steps::fault(first, &targets),
             };
             if tally.count > 1 {
@@ -76,10 +76,18 @@ impl Story<'_> {
     }
 }
 
+fn errors(nodes: &[String], share: Ratio, until: Option<Time>) -> String {
+    let returns = if nodes.len() == 1 { "returns" } else { "return" };
+    format!("{} {returns} errors for {share} of requests{}", steps::names(nodes), end(until))
+}
+
+fn end(until: Option<Time>) -> String {
+    until.map_or_else(String::new, |until| format!(", until {}", steps::at(until)))
+}
+
 fn slowdown(nodes: &str, factor: f64, extra: SimDuration, until: Option<Time>) -> String {
     let factor = (factor != 1.0).then(|| format!("work takes {} times as long", short(factor)));
     let extra = (extra > SimDuration::ZERO).then(|| format!("each handler takes {} more", span(extra)));
     let effects: Vec<String> = factor.into_iter().chain(extra).collect();
-    let until = until.map_or_else(String::new, |until| format!(", until {}", steps::at(until)));
-    format!("the CPU of {nodes} slows down: {}{until}", effects.join(", and "))
+    format!("the CPU of {nodes} slows down: {}{}", effects.join(", and "), end(until))
 }

@@ -143,7 +143,7 @@ impl Story<'_> {
             _ => 0,
         };
         let is_own = |request: u64| Some(request.cast_signed()) == journey.value.as_int();
-        let facts = record.audit_trail().map(|found| found.fact);
+        let facts = record.audit_trail.iter().copied().map(|found| found.fact);
         let facts: Vec<_> = facts
             .filter(|fact| is_own(fact.request) && matches!(fact.kind, FactKind::Applied | FactKind::Handled))
             .collect();

@@ -309,7 +309,7 @@ impl Log<'_> {
     /// Iterates over the start and the end of each fault that has an effect.
     pub(super) fn faults(&self) -> impl Iterator<Item = (Time, Time)> {
         let faults = self.record.faults.iter().zip(&self.fault_ends);
-        faults.filter(|(fault, _)| fault.no_effect().is_none()).map(|(fault, end)| (fault.at, *end))
+        faults.filter(|(fault, _)| fault.no_effect.is_none()).map(|(fault, end)| (fault.at, *end))
     }
 }
 

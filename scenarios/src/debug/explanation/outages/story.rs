@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_core::__private::{DropReason, MethodNames, duration, whole};
+use sim_core::__private::{DropReason, duration, whole};
 use sim_core::{Peer, SimDuration, Time};
 
 use super::log::{Log, Tally, What};
@@ -136,7 +136,7 @@ impl<'a> Story<'a> {
     /// Quotes the call of an operation.
     pub(super) fn call(&self, operation: usize) -> String {
         let record = self.log.record;
-        steps::quoted(&MethodNames::of(record).describe(&record.history.entries[operation].operation))
+        steps::quoted(&record.methods.describe(&record.history.entries[operation].operation))
     }
 
     /// Quotes the distinct names of marks or messages.

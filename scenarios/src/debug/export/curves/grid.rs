@@ -133,7 +133,8 @@ mod tests {
     use super::Grid;
 
     fn grid(from: u64, end: u64, step: Option<u64>) -> Grid {
-        let record = Record { ended: Time(end), ..Record::default() };
+        let mut record = Record::default();
+        record.ended = Time(end);
         Grid::new(&record, Time(from), step.map(SimDuration), SimDuration(1))
     }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use checks::__private::progress::percentile;
 use checks::__private::{IDENTITIES, measures_named, subscriptions, window};
-use sim_core::__private::{Record, Roles};
+use sim_core::__private::Record;
 use sim_core::{Peer, SimDuration, Time};
 
 use super::{Curves, Grid, Values, max, mean};
@@ -73,7 +73,7 @@ fn add_subscriptions(record: &Record, grid: &Grid, curves: &mut Curves) {
 fn add_others(record: &Record, grid: &Grid, curves: &mut Curves) {
     for (name, samples) in &record.measures {
         let name = name.as_str();
-        if IDENTITIES.contains(&name) || REPLICA_MEASURES.contains(&name) || Roles::is_declaration(name) {
+        if IDENTITIES.contains(&name) || REPLICA_MEASURES.contains(&name) {
             continue;
         }
         let (name, unit) = match name.strip_suffix("_ns") {

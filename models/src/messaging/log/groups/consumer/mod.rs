@@ -10,7 +10,7 @@ mod processing;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use sim_core::__private::ScheduledWork;
+use sim_core::__private::{Connections, ScheduledWork};
 use sim_core::{Node, Peer, Reply, Request, SimDuration, Time};
 
 use super::config::{Assignor, Commit, ConsumerGroup};
@@ -92,7 +92,7 @@ impl Node for Consumer {
     type Message = Message;
     type Timer = Timer;
     const OWN_WORK: bool = true;
-    const CONNECTED: bool = true;
+    const TRANSPORT: Connections = Connections::PER_CALL;
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Consumer {
         let group = shared.group_of(ctx.me()).expect("a member of a group");

@@ -1,0 +1,87 @@
+//! The released traits of custom checks and metrics, which see the released `Record`.
+
+use std::fmt::Debug;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use sim_core::__private::compat::Frozen;
+use sim_core::{Describe, Record};
+
+use crate::metric::{self, MetricDescriptor, Metrics, Phases};
+use crate::properties::custom as living;
+use crate::verdict::DetailedVerdict;
+
+/// A custom check. The implementing type holds the check's settings, as in `checks: [Decided(within: "2s")]`.
+pub trait Check: Clone + Debug + Serialize + DeserializeOwned + Describe + Send + Sync + 'static {
+    /// The name in scenario files and listings, which is the same as the type's name. Results split the name into
+    /// words: `EveryVote` prints as "every vote".
+    const NAME: &'static str;
+    /// The property in one sentence, without a full stop.
+    const SUMMARY: &'static str;
+    /// Whether this is a safety property, which must hold under any faults. `squall hunt` evaluates only safety checks.
+    /// Set it to false for availability and speed.
+    const SAFETY: bool = true;
+
+    /// Validates the settings. The default accepts all settings.
+    ///
+    /// # Errors
+    /// A message that says what is invalid.
+    fn validate(&self) -> Result<(), String> {
+        Ok(())
+    }
+
+    /// Evaluates a finished run. [`crate::verdict`] has a constructor for each kind of result.
+    fn judge(&self, run: &Finished<'_>) -> DetailedVerdict;
+}
+
+/// The input of a check: a finished run with its metrics.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Finished<'r> {
+    /// The run's client operations, marks, measures, roles and faults. `record.violation` is set if an invariant ended
+    /// the run early.
+    pub record: &'r Record,
+    /// The metrics of the run.
+    pub metrics: &'r Metrics,
+    /// The boundaries of the run's phases.
+    pub phases: Phases,
+}
+
+impl<'r> Finished<'r> {
+    /// Bundles a run's record with its metrics and phases.
+    #[must_use]
+    pub fn new(record: &'r Record, metrics: &'r Metrics, phases: Phases) -> Finished<'r> {
+        Finished { record, metrics, phases }
+    }
+}
+
+/// A group of custom metrics, implemented on a marker type.
+pub trait MetricSet: 'static {
+    /// The name, description and preferred direction of each metric.
+    const METRICS: &'static [MetricDescriptor];
+
+    /// Computes the metrics of a finished run. Omit a metric that does not apply to the run.
+    fn measure(record: &Record, phases: &Phases, metrics: &mut Metrics);
+}
+
+impl<C: Check> living::Check for C {
+    const NAME: &'static str = <C as Check>::NAME;
+    const SUMMARY: &'static str = <C as Check>::SUMMARY;
+    const SAFETY: bool = <C as Check>::SAFETY;
+
+    fn validate(&self) -> Result<(), String> {
+        Check::validate(self)
+    }
+
+    fn judge(&self, run: &living::Finished<'_>) -> DetailedVerdict {
+        Check::judge(self, &Finished::new(&Record::freeze(run.record), run.metrics, run.phases))
+    }
+}
+
+impl<S: MetricSet> metric::custom::MetricSet for S {
+    const METRICS: &'static [MetricDescriptor] = <S as MetricSet>::METRICS;
+
+    fn measure(record: &<Record as Frozen>::Living, phases: &Phases, metrics: &mut Metrics) {
+        <S as MetricSet>::measure(&Record::freeze(record), phases, metrics);
+    }
+}

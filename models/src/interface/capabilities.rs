@@ -1,0 +1,102 @@
+//! Optional capabilities of a model. Generic code asks [`Model::capabilities`](super::Model) for one, and never for the
+//! model's name. A new fact about models becomes a method of a capability, or a new capability.
+
+use sim_core::__private::{ClientConfig, Contract, Fact, Fault};
+use sim_core::{Node, NodeGroup, Peer, Time, TraceSpan};
+
+use super::Cluster;
+use super::deadlock::Deadlocks;
+use super::external::External;
+use super::spans::TraceDetails;
+
+/// The capabilities that depend only on a model's settings.
+#[derive(Clone, Copy, Default)]
+pub struct Capabilities<'a> {
+    pub sizing: Option<&'a dyn Sizing>,
+    pub clients: Option<&'a dyn ClientRules>,
+    pub faults: Option<&'a dyn FaultWarnings>,
+    pub tracing: Option<&'a dyn Tracing>,
+    /// The nodes are processes outside Squall.
+    pub external: Option<&'a dyn External>,
+}
+
+/// The capabilities that read the state of nodes.
+pub struct Probes<'a, N: Node> {
+    /// Set only if the settings allow a deadlock, because Squall then searches for one periodically.
+    pub deadlocks: Option<&'a dyn DeadlockProbe<N>>,
+    pub audit: Option<&'a dyn AuditProbe<N>>,
+    pub totals: Option<&'a dyn TotalsProbe<N>>,
+}
+
+/// The nodes that are up, in index order.
+pub type LiveNodes<'a, 'n, N> = &'a mut dyn Iterator<Item = (Peer, &'n N)>;
+
+/// A cluster with nodes that [`Model::NODE_COUNT`](super::Model) does not count.
+pub trait Sizing {
+    /// Returns the number of those nodes. The settings may be invalid.
+    fn other_nodes(&self) -> u32;
+}
+
+/// Nodes that differ in the clients that they serve.
+pub trait ClientRules {
+    /// Checks that clients send supported operations to nodes that can serve them.
+    ///
+    /// # Errors
+    /// Returns the invalid field as a path in the scenario (`clients[0].routing`), and the reason.
+    fn check_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)>;
+
+    /// Returns the first node that `clients` use with the routing `Local`, if only the last nodes serve them. The settings
+    /// may be invalid.
+    fn first_local_node(&self, _cluster: &Cluster, _clients: &ClientConfig) -> u32 {
+        0
+    }
+}
+
+/// A model that reacts to some faults unlike the products that users may take it for.
+pub trait FaultWarnings {
+    fn warning(&self, cluster: &Cluster, fault: &Fault) -> Option<String>;
+}
+
+/// A model whose spans stand for those of a tracing system.
+pub trait Tracing {
+    /// Returns the sampling of `spans`, and their peers and routes.
+    fn trace_details(&self, cluster: &Cluster, spans: &[TraceSpan]) -> TraceDetails;
+}
+
+/// Nodes that can wait for each other in a cycle. A run with a deadlock fails.
+pub trait DeadlockProbe<N> {
+    fn deadlocks(&self, nodes: LiveNodes<'_, '_, N>) -> Deadlocks;
+}
+
+/// A model whose replies do not show what an operation did. `Durable`, `Effects`, `Consumed` and `ReadYourWrites` then
+/// judge the facts that its nodes record, instead of the clients' history.
+pub trait AuditProbe<N: Node> {
+    /// Returns what each operation must do.
+    fn contract(&self) -> Contract;
+
+    /// Like [`Model::groups`](super::Model::groups), for nodes that record facts. Recording them must not change the run.
+    fn audited_groups(&self, cluster: &Cluster) -> Vec<NodeGroup<N::Config>>;
+
+    /// Returns the facts at the end of a run: the work that remains, and the contents of the stores.
+    fn final_facts(&self, nodes: LiveNodes<'_, '_, N>, at: Time) -> Vec<Fact>;
+}
+
+/// Nodes that count events themselves.
+pub trait TotalsProbe<N> {
+    /// Returns their totals, as marks for the record.
+    fn final_marks(&self, nodes: LiveNodes<'_, '_, N>) -> Vec<(&'static str, u64)>;
+}
+
+impl Capabilities<'_> {
+    /// See [`Sizing::other_nodes`].
+    #[must_use]
+    pub fn other_nodes(self) -> u32 {
+        self.sizing.map_or(0, Sizing::other_nodes)
+    }
+}
+
+impl<N: Node> Default for Probes<'_, N> {
+    fn default() -> Self {
+        Probes { deadlocks: None, audit: None, totals: None }
+    }
+}

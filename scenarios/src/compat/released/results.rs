@@ -1,0 +1,224 @@
+//! The released results of one run.
+
+use super::{Capsule, Scenario, ValidScenario};
+use crate::debug::inspect::InspectedNode;
+use crate::debug::shrink::Size;
+use crate::format::run_checks;
+use crate::format::run_checks::CheckResult;
+use checks::Metrics;
+use serde_json::Value;
+use sim_core::__private::compat::{Frozen, frozen_enum, frozen_struct};
+use sim_core::{Injection, Record, Time};
+use std::fmt;
+use std::str::FromStr;
+
+frozen_struct! {
+    /// The result of a run: its record, check results and metrics.
+    #[derive(Clone, Debug)]
+    Outcome = crate::runner::Outcome {
+        /// Everything recorded during the run.
+        pub record: Record as frozen,
+        /// Result of each check, in scenario order.
+        pub checks: Vec<CheckResult>,
+        /// The metrics, by name.
+        pub metrics: Metrics,
+        /// True if the verdicts match what the scenario expects of a single run.
+        pub as_expected: bool,
+    }
+}
+
+impl From<crate::runner::Outcome> for Outcome {
+    fn from(outcome: crate::runner::Outcome) -> Outcome {
+        let crate::runner::Outcome { record, checks, metrics, as_expected } = outcome;
+        Outcome { record: record.into(), checks, metrics, as_expected }
+    }
+}
+
+impl Outcome {
+    /// Returns the worst verdict of any check: `pass`, `fail` or `unknown`.
+    #[must_use]
+    pub fn verdict(&self) -> &'static str {
+        run_checks::worst_verdict(&self.checks)
+    }
+
+    /// Returns the `invoked_index` of the offending operation, which is the last of the operations that demonstrate a
+    /// failed check.
+    #[must_use]
+    pub fn blamed(&self) -> Option<u64> {
+        self.thaw().blamed()
+    }
+
+    /// Lists all keys that violate linearizability, if there are several. The witness shows only one key.
+    #[must_use]
+    pub fn violated_keys(&self, loaded: &ValidScenario) -> Option<String> {
+        self.thaw().violated_keys(&loaded.thaw())
+    }
+
+    /// Returns a message for each of the scenario's `changes` that never took effect, usually because the scenario was
+    /// edited after the change was recorded.
+    #[must_use]
+    pub fn unapplied(&self, loaded: &ValidScenario) -> Vec<String> {
+        self.thaw().unapplied(&loaded.thaw())
+    }
+
+    /// Returns a message for each fault that was never injected.
+    #[must_use]
+    pub fn idle_faults(&self, loaded: &ValidScenario) -> Vec<String> {
+        self.thaw().idle_faults(&loaded.thaw())
+    }
+
+    /// Returns the marks named by `Sometimes` checks that did not occur in this run.
+    #[must_use]
+    pub fn never_fired(&self) -> Vec<&str> {
+        crate::runner::never_fired(&self.checks)
+    }
+
+    /// Returns the JSON document that `run --json` prints.
+    #[must_use]
+    pub fn to_json(&self) -> Value {
+        self.thaw().to_json()
+    }
+
+    /// Returns a note if this run passed a check that the scenario expects most seeds to fail.
+    #[must_use]
+    pub fn rare_pass_note(&self, loaded: &ValidScenario) -> Option<String> {
+        self.thaw().rare_pass_note(&loaded.thaw())
+    }
+}
+
+frozen_struct! {
+    #[derive(Clone, Debug)]
+    PartialRun = crate::runner::PartialRun {
+        pub loaded: ValidScenario as frozen,
+        pub outcome: Outcome as frozen,
+    }
+}
+
+frozen_struct! {
+    /// The result of shrinking a failing run.
+    #[derive(Clone, Debug)]
+    Shrunk = crate::debug::shrink::Shrunk {
+        /// The smallest failing run found.
+        pub capsule: Capsule as frozen,
+        /// Outcome of the shrunk run.
+        pub outcome: Outcome as frozen,
+        /// Name of the check that fails in both the original and the shrunk run.
+        pub check: String,
+        /// Size of the original run.
+        pub before: Size,
+        /// Size of the shrunk run.
+        pub after: Size,
+        /// Number of latency factors in [`LATENCIES`] under which the shrunk run still fails. 0 if shrinking was
+        /// interrupted.
+        pub survived: usize,
+        /// Number of runs that shrinking took.
+        pub runs: u64,
+        /// True if shrinking was interrupted before it finished.
+        pub is_stopped: bool,
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+pub enum ShrinkProgress<'a> {
+    Step(usize),
+    Smaller(&'a Scenario),
+}
+
+frozen_struct! {
+    #[derive(Clone, Debug)]
+    Inspection = crate::debug::inspect::Inspection {
+        pub scenario: String,
+        pub seed: u64,
+        pub at: Time,
+        pub events: u64,
+        pub faults: Vec<Injection> as frozen,
+        pub nodes: Vec<InspectedNode>,
+    }
+}
+
+impl Inspection {
+    #[must_use]
+    pub fn json(&self) -> Value {
+        self.thaw().json()
+    }
+}
+
+impl fmt::Display for Inspection {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.thaw().fmt(f)
+    }
+}
+
+frozen_enum! {
+    #[non_exhaustive]
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    Format = crate::debug::export::Format {
+        Perfetto,
+        Otlp,
+        Shiviz,
+        Mermaid,
+        Itf,
+        Prometheus,
+        Csv,
+        Jepsen,
+    }
+}
+
+impl Format {
+    pub const ALL: [(&'static str, Format); 8] = [
+        ("perfetto", Format::Perfetto),
+        ("otlp", Format::Otlp),
+        ("shiviz", Format::Shiviz),
+        ("mermaid", Format::Mermaid),
+        ("itf", Format::Itf),
+        ("prometheus", Format::Prometheus),
+        ("csv", Format::Csv),
+        ("jepsen", Format::Jepsen),
+    ];
+}
+
+impl FromStr for Format {
+    type Err = String;
+
+    fn from_str(name: &str) -> Result<Format, String> {
+        Format::freeze_whole(&name.parse()?).ok_or_else(|| format!("the released type `Format` lacks {name}"))
+    }
+}
+
+frozen_enum! {
+    #[derive(Clone, Debug)]
+    Failure = crate::studies::regressions::Failure {
+        Check(value: Box<Outcome> as frozen),
+        Panic,
+    }
+}
+
+frozen_struct! {
+    #[derive(Clone, Debug)]
+    Failing = crate::studies::regressions::Failing {
+        pub name: String,
+        pub capsule: Capsule as frozen,
+        pub failure: Failure as frozen,
+    }
+}
+
+impl Failing {
+    #[must_use]
+    pub fn check(&self) -> Option<&CheckResult> {
+        let Failure::Check(outcome) = &self.failure else { return None };
+        crate::studies::regressions::failed_check(&outcome.checks, self.capsule.check.as_deref())
+    }
+
+    #[must_use]
+    pub fn is_like(&self, name: &str, anomaly: &str) -> bool {
+        self.thaw().is_like(name, anomaly)
+    }
+}
+
+frozen_struct! {
+    #[derive(Clone, Debug, Default)]
+    ReplayResult = crate::studies::regressions::ReplayResult {
+        pub failing: Vec<Failing> as frozen,
+        pub stale: Vec<(String, Vec<String>)>,
+    }
+}

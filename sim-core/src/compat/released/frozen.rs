@@ -1,0 +1,221 @@
+//! Declares frozen copies, and converts them to and from the living types.
+
+use std::collections::BTreeMap;
+
+use indexmap::IndexMap;
+
+/// A frozen copy of a type, or a collection of such copies.
+pub trait Frozen: Sized {
+    type Living;
+
+    fn thaw(&self) -> Self::Living;
+
+    /// Converts the living type, dropping the settings that the copy lacks. Requires [`Frozen::can_hold`].
+    fn freeze(living: &Self::Living) -> Self;
+
+    /// Returns false if `living` has a variant that is newer than the copy.
+    fn can_hold(_living: &Self::Living) -> bool {
+        true
+    }
+
+    /// Converts the living type, or returns `None` if it uses a setting that the copy lacks.
+    fn freeze_whole(living: &Self::Living) -> Option<Self>
+    where
+        Self::Living: PartialEq,
+    {
+        Self::can_hold(living).then(|| Self::freeze(living)).filter(|frozen| frozen.thaw() == *living)
+    }
+}
+
+/// Omits the items that the copy cannot hold.
+impl<T: Frozen> Frozen for Vec<T> {
+    type Living = Vec<T::Living>;
+    fn thaw(&self) -> Self::Living {
+        self.iter().map(T::thaw).collect()
+    }
+    fn freeze(living: &Self::Living) -> Self {
+        living.iter().filter(|item| T::can_hold(item)).map(T::freeze).collect()
+    }
+}
+
+impl<T: Frozen> Frozen for Option<T> {
+    type Living = Option<T::Living>;
+    fn thaw(&self) -> Self::Living {
+        self.as_ref().map(T::thaw)
+    }
+    fn freeze(living: &Self::Living) -> Self {
+        living.as_ref().map(T::freeze)
+    }
+}
+
+impl<T: Frozen> Frozen for IndexMap<String, T> {
+    type Living = IndexMap<String, T::Living>;
+    fn thaw(&self) -> Self::Living {
+        self.iter().map(|(name, item)| (name.clone(), item.thaw())).collect()
+    }
+    fn freeze(living: &Self::Living) -> Self {
+        living.iter().map(|(name, item)| (name.clone(), T::freeze(item))).collect()
+    }
+}
+
+impl<T: Frozen> Frozen for BTreeMap<String, T> {
+    type Living = BTreeMap<String, T::Living>;
+    fn thaw(&self) -> Self::Living {
+        self.iter().map(|(name, item)| (name.clone(), item.thaw())).collect()
+    }
+    fn freeze(living: &Self::Living) -> Self {
+        living.iter().map(|(name, item)| (name.clone(), T::freeze(item))).collect()
+    }
+}
+
+impl<T: Frozen, Same: Clone> Frozen for (T, Same) {
+    type Living = (T::Living, Same);
+    fn thaw(&self) -> Self::Living {
+        (self.0.thaw(), self.1.clone())
+    }
+    fn freeze(living: &Self::Living) -> Self {
+        (T::freeze(&living.0), living.1.clone())
+    }
+}
+
+impl<T: Frozen> Frozen for Box<T> {
+    type Living = Box<T::Living>;
+    fn thaw(&self) -> Self::Living {
+        Box::new(T::thaw(self))
+    }
+    fn freeze(living: &Self::Living) -> Self {
+        Box::new(T::freeze(living))
+    }
+}
+
+/// Implements the traits of settings through their living types.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! __like_living {
+    ($($name:ident),*) => {$(const _: () = {
+        use serde::{Deserialize, Deserializer, Serialize, Serializer};
+        use $crate::__private::compat::Frozen;
+
+        impl $crate::Describe for $name {
+            const SHAPE: $crate::__private::Shape = <<Self as Frozen>::Living as $crate::Describe>::SHAPE;
+        }
+        impl Serialize for $name {
+            fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+                self.thaw().serialize(serializer)
+            }
+        }
+        impl<'de> Deserialize<'de> for $name {
+            fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+                let reason = concat!("this uses a setting that the released type `", stringify!($name), "` lacks");
+                Self::freeze_whole(&Deserialize::deserialize(deserializer)?)
+                    .ok_or_else(|| serde::de::Error::custom(reason))
+            }
+        }
+    };)*};
+}
+
+/// Converts one field. A field marked `as frozen` is a frozen copy of the living field. Any other mark names a module with
+/// the functions of [`Frozen`].
+#[doc(hidden)]
+#[macro_export]
+macro_rules! __frozen_field {
+    (can_hold $field:expr, $type:ty) => {{
+        let _ = $field;
+        true
+    }};
+    ($convert:ident $field:expr, $type:ty) => {
+        Clone::clone($field)
+    };
+    ($convert:ident $field:expr, $type:ty, frozen) => {
+        <$type as $crate::__private::compat::Frozen>::$convert($field)
+    };
+    ($convert:ident $field:expr, $type:ty, $module:ident) => {
+        $module::$convert($field)
+    };
+}
+
+/// Declares a frozen struct. Of the fields that only the living type has, the `added` ones get their defaults, and the
+/// expression after `..` supplies the others.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! __frozen_struct {
+    ($(#[$meta:meta])* $name:ident = $living:ty {
+        $($(#[$field_meta:meta])* $visibility:vis $field:ident: $type:ty $(as $kind:ident)?,)*
+    } $(added { $($added:ident),* })? $(..$rest:expr)?) => {
+        $(#[$meta])*
+        pub struct $name { $($(#[$field_meta])* $visibility $field: $type),* }
+
+        const _: () = {
+            type Source = $living;
+
+            impl $crate::__private::compat::Frozen for $name {
+                type Living = $living;
+                #[allow(clippy::needless_update, clippy::allow_attributes, reason = "the living type may grow")]
+                fn thaw(&self) -> $living {
+                    Source {
+                        $($field: $crate::__frozen_field!(thaw &self.$field, $type $(, $kind)?),)*
+                        $($($added: Default::default(),)*)?
+                        $(..$rest)?
+                    }
+                }
+                fn freeze(living: &$living) -> $name {
+                    $name { $($field: $crate::__frozen_field!(freeze &living.$field, $type $(, $kind)?)),* }
+                }
+                fn can_hold(living: &$living) -> bool {
+                    $($crate::__frozen_field!(can_hold &living.$field, $type $(, $kind)?))&&*
+                }
+            }
+        };
+    };
+}
+
+/// Declares a frozen enum. Tuple fields need names too. The expression after `else` stands for any newer variant.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! __frozen_enum {
+    (@newer) => { unreachable!("`can_hold` is false for this variant") };
+    (@newer $newer:expr) => { $newer };
+    (@has) => { false };
+    (@has $newer:expr) => { true };
+    ($(#[$meta:meta])* $name:ident = $living:ty { $(
+        $(#[$variant_meta:meta])* $variant:ident
+        $(($($item:ident: $item_type:ty $(as $item_kind:ident)?),*))?
+        $({ $($(#[$field_meta:meta])* $field:ident: $field_type:ty $(as $field_kind:ident)?),* $(,)? })?,
+    )* } $(else $newer:expr)?) => {
+        $(#[$meta])*
+        pub enum $name {
+            $($(#[$variant_meta])* $variant $(($($item_type),*))? $({ $($(#[$field_meta])* $field: $field_type),* })?),*
+        }
+
+        #[allow(unreachable_patterns, clippy::allow_attributes, reason = "some enums have not grown")]
+        const _: () = {
+            type Source = $living;
+
+            impl $crate::__private::compat::Frozen for $name {
+                type Living = $living;
+                fn thaw(&self) -> $living {
+                    match self {$(
+                        $name::$variant $(($($item),*))? $({ $($field),* })? => Source::$variant
+                            $(($($crate::__frozen_field!(thaw $item, $item_type $(, $item_kind)?)),*))?
+                            $({ $($field: $crate::__frozen_field!(thaw $field, $field_type $(, $field_kind)?)),* })?,
+                    )*}
+                }
+                fn freeze(living: &$living) -> $name {
+                    match living {
+                        $(Source::$variant $(($($item),*))? $({ $($field),* })? => $name::$variant
+                            $(($($crate::__frozen_field!(freeze $item, $item_type $(, $item_kind)?)),*))?
+                            $({ $($field: $crate::__frozen_field!(freeze $field, $field_type $(, $field_kind)?)),* })?,)*
+                        _ => $crate::__frozen_enum!(@newer $($newer)?),
+                    }
+                }
+                fn can_hold(living: &$living) -> bool {
+                    matches!(living, $(Source::$variant { .. })|*) || $crate::__frozen_enum!(@has $($newer)?)
+                }
+            }
+        };
+    };
+}
+
+pub use __frozen_enum as frozen_enum;
+pub use __frozen_struct as frozen_struct;
+pub use __like_living as like_living;

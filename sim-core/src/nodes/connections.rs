@@ -1,0 +1,22 @@
+//! The kind of connection over which a protocol's nodes talk.
+
+/// The services that connections add to a network of datagrams. A node's handlers `refusal`, `reply_while_paused`, `resets`
+/// and `on_disconnect` supply the protocol's own messages and reactions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Connections {
+    /// Duplicates that the network makes never reach a node.
+    pub drops_duplicates: bool,
+    /// When a process is killed, halts or has stopped, every other node that is up gets `Node::on_disconnect`.
+    pub reports_resets: bool,
+}
+
+impl Connections {
+    /// Datagrams.
+    pub const NONE: Connections = Connections { drops_duplicates: false, reports_resets: false };
+    /// A connection for each call, which nobody watches between calls.
+    pub const PER_CALL: Connections = Connections { drops_duplicates: true, reports_resets: false };
+    /// Lasting connections among all nodes.
+    pub const LASTING: Connections = Connections { drops_duplicates: true, reports_resets: true };
+    /// Datagrams, and resets when a peer's process ends. The protocol handles duplicates itself.
+    pub const RESETS_ONLY: Connections = Connections { drops_duplicates: false, reports_resets: true };
+}

@@ -1,0 +1,120 @@
+//! The wait between two attempts.
+
+use crate::env::random::Rng;
+use crate::types::describe::Describe;
+use crate::types::time::SimDuration;
+use serde::{Deserialize, Serialize};
+
+/// Wait before a retry.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub enum Backoff {
+    /// No wait.
+    #[default]
+    None,
+    /// Constant wait.
+    Fixed(SimDuration),
+    /// Exponential backoff: `base`·2ⁿ⁻¹ after attempt n, at most `cap`, with jitter.
+    Exponential {
+        /// First wait, above 0.
+        base: SimDuration,
+        /// Maximum wait, at least `base`.
+        cap: SimDuration,
+        /// Jitter of the wait. Default: `None`.
+        #[serde(default)]
+        jitter: Jitter,
+    },
+}
+
+/// Randomisation of a wait w (Brooker, "Exponential Backoff And Jitter", AWS 2015).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub enum Jitter {
+    /// No jitter.
+    #[default]
+    None,
+    /// Full jitter: uniform from 0 to w.
+    Full,
+    /// Equal jitter: w/2 plus a uniform time from 0 to w/2.
+    Equal,
+    /// Decorrelated jitter: uniform from `base` to three times the previous wait, at most `cap`.
+    Decorrelated,
+}
+
+impl Backoff {
+    /// Returns the backoff after attempt number `attempt` (from 1), given the previous backoff. Always consumes one
+    /// random draw.
+    #[must_use]
+    pub fn wait(&self, attempt: u32, previous: SimDuration, rng: &mut Rng) -> SimDuration {
+        let u = rng.unit();
+        match *self {
+            Backoff::None => SimDuration::ZERO,
+            Backoff::Fixed(span) => span,
+            Backoff::Exponential { base, cap, jitter } => {
+                let doubled = base
+                    .0
+                    .checked_shl(attempt.saturating_sub(1).min(62))
+                    .filter(|n| n >> (attempt.saturating_sub(1).min(62)) == base.0);
+                let whole = SimDuration(doubled.unwrap_or(u64::MAX)).min(cap);
+                match jitter {
+                    Jitter::None => whole,
+                    Jitter::Full => whole.times(u),
+                    Jitter::Equal => SimDuration(whole.0 / 2).saturating_add(whole.times(u / 2.0)),
+                    Jitter::Decorrelated => {
+                        let top = SimDuration(previous.max(base).0.saturating_mul(3));
+                        SimDuration(base.0.saturating_add(SimDuration(top.0 - base.0).times(u).0)).min(cap)
+                    }
+                }
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Backoff, Jitter};
+    use crate::env::random::Rng;
+    use crate::types::time::SimDuration;
+
+    fn waits(jitter: Jitter) -> Vec<SimDuration> {
+        let backoff = Backoff::Exponential { base: SimDuration::ms(10), cap: SimDuration::ms(100), jitter };
+        let (mut rng, mut previous) = (Rng::from_key(4), SimDuration::ZERO);
+        (1..=8)
+            .map(|attempt| {
+                previous = backoff.wait(attempt, previous, &mut rng);
+                previous
+            })
+            .collect()
+    }
+
+    #[test]
+    fn waits_double_up_to_the_cap() {
+        let expected = [10, 20, 40, 80, 100, 100, 100, 100].map(SimDuration::ms);
+        assert_eq!(waits(Jitter::None), expected);
+        let huge = Backoff::Exponential {
+            base: SimDuration::ms(1),
+            cap: SimDuration::FOREVER,
+            jitter: Jitter::None,
+        };
+        assert_eq!(huge.wait(4_000_000_000, SimDuration::ZERO, &mut Rng::from_key(1)), SimDuration::FOREVER);
+    }
+
+    #[test]
+    fn jitter_stays_in_its_range() {
+        let whole = waits(Jitter::None);
+        for (i, wait) in waits(Jitter::Full).into_iter().enumerate() {
+            assert!(wait <= whole[i]);
+        }
+        for (i, wait) in waits(Jitter::Equal).into_iter().enumerate() {
+            assert!(wait >= SimDuration(whole[i].0 / 2) && wait <= whole[i]);
+        }
+        let mut previous = SimDuration::ms(10);
+        for wait in waits(Jitter::Decorrelated) {
+            assert!(
+                wait >= SimDuration::ms(10) && wait.0 <= (previous.0 * 3).min(SimDuration::ms(100).0),
+                "{wait}"
+            );
+            previous = wait;
+        }
+    }
+}
