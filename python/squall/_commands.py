@@ -176,6 +176,7 @@ def hunt(
     *,
     set: Settings | None = None,
     runs: int | None = None,
+    max_time: Duration | None = None,
     for_: Duration | None = None,
     seed: int | None = None,
     by: str | None = None,
@@ -192,13 +193,13 @@ def hunt(
 ) -> Hunt:
     """Searches for rare failures. With `out`, the "file" of each failure is a scenario that repeats it.
 
-        found = squall.hunt("raft/forgotten-vote", for_="60s", first=True, out="failures")
+        found = squall.hunt("raft/forgotten-vote", max_time="60s", first=True, out="failures")
         squall.run(found["failures"][0]["file"])
 
-    `squall hunt --help` describes the options.
+    `squall hunt --help` describes the options. `for_` is another name for `max_time`.
     """
-    flags = options(runs=runs, for_=for_, seed=seed, by=by, keep_settings=keep_settings, exhaustive=exhaustive)
-    flags += options(first=first) + _campaign_options(set, jobs, max_events, max_memory)
+    flags = options(runs=runs, max_time=max_time, for_=for_, seed=seed, by=by, keep_settings=keep_settings)
+    flags += options(exhaustive=exhaustive, first=first) + _campaign_options(set, jobs, max_events, max_memory)
     flags += options(bin=bin, allow_programs=allow_programs)
     result = Hunt(*_campaign(Command.on(scenario, "hunt", flags), out, progress))
     if out is None:

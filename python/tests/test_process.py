@@ -82,7 +82,7 @@ def test_a_crash_is_an_internal_error(monkeypatch: pytest.MonkeyPatch, end: str,
 
 
 def test_only_long_work_shows_progress() -> None:
-    shown = on_terminal("squall.hunt('raft/two-operations', for_='3s', runs=10**9)")
+    shown = on_terminal("squall.hunt('raft/two-operations', max_time='3s', runs=10**9)")
     assert "runs" in shown and shown.endswith(" \r") and "\n" not in shown
     assert on_terminal("squall.hunt('raft/two-operations', for_='2s', runs=10**9, progress=False)") == ""
     assert on_terminal("squall.run('lesson/retry-storm')") == ""
