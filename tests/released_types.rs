@@ -11,7 +11,7 @@ use sim_core::{
     World, WorldConfig,
 };
 
-/// A node that logs a line and exits when it is asked to stop.
+/// A node that marks a beat. It logs a line and exits when it is asked to stop.
 struct Polite;
 
 impl Node for Polite {
@@ -20,11 +20,15 @@ impl Node for Polite {
     type Timer = ();
     const CONNECTIONS: bool = true;
 
-    fn boot(_: &u32, _: &mut Context<'_, (), ()>) -> Polite {
+    fn boot(_: &u32, ctx: &mut Context<'_, (), ()>) -> Polite {
+        ctx.arm((), SimDuration::ms(300));
         Polite
     }
     fn on_message(&mut self, _: Peer, (): (), _: &mut Context<'_, (), ()>) {}
-    fn on_timer(&mut self, (): (), _: &mut Context<'_, (), ()>) {}
+    fn on_timer(&mut self, (): (), ctx: &mut Context<'_, (), ()>) {
+        ctx.mark("beat");
+        ctx.arm((), SimDuration::ms(300));
+    }
     fn on_stop(&mut self, ctx: &mut Context<'_, (), ()>) -> Option<SimDuration> {
         ctx.log("bye".into());
         ctx.exit();
@@ -100,6 +104,31 @@ fn fault_specs_are_validated_after_the_faults_of_the_configuration() {
 }
 
 #[test]
+fn a_fault_spec_runs_like_a_line_with_its_setters() {
+    let gap = Distribution::Uniform { min: SimDuration::ms(100), max: SimDuration::ms(900) };
+    let when = Trigger::Every { gap, from: SimDuration::ZERO, until: None };
+    let line = sim_core::fault::FaultLine::new(when, Target::One, Fault::Pause).lasting(SimDuration::secs(1));
+    let (id, until, quiet_period) =
+        (7, Some(sim_core::fault::Event::Mark("beat".into())), SimDuration::ms(700));
+
+    let mut with_line = two_nodes();
+    with_line.faults.push(line.clone());
+    let mut world: World<Polite> = World::new(with_line).expect("valid");
+    world.name_faults(&[id]);
+    world.end_faults([until.clone()]);
+    world.space_faults([quiet_period]);
+    let expected = world.run_to_end();
+
+    let run = |spec: &FaultSpec| {
+        World::<Polite>::with_faults(two_nodes(), std::slice::from_ref(spec)).expect("valid").run_to_end()
+    };
+    let mut spec = FaultSpec::from(line);
+    assert_ne!(run(&spec).faults, expected.faults);
+    (spec.id, spec.until, spec.quiet_period) = (Some(id), until, quiet_period);
+    assert_eq!(run(&spec), expected);
+}
+
+#[test]
 fn the_old_fault_reads_and_writes_errors_as_a_variant() {
     let errors = Fault::errors(Ratio::new(0.25).expect("a ratio"));
     let text = serde_json::to_string(&errors).expect("JSON");
@@ -112,7 +141,7 @@ fn the_old_fault_reads_and_writes_errors_as_a_variant() {
 #[test]
 fn both_records_have_one_stored_form() {
     let mut reserved = Vec::new();
-    for name in ["operations/cleanest-hour", "service/pool-deadlock", "tx/outbox", "chain/tail-crash"] {
+    for name in ["operations/cleanest-hour", "service/pool-deadlock", "tx/dual-write", "chain/tail-crash"] {
         let loaded = scenarios::load(name, &[]).expect("a library scenario");
         let old: Record = scenarios::commands::run(&loaded, 1, &RunOptions::default()).record;
         let new =
@@ -133,8 +162,8 @@ fn both_records_have_one_stored_form() {
 #[test]
 fn the_old_scenario_keeps_the_failures_of_its_clients() {
     let set = ["clients[0].failures.late_replies=Discard".to_string()];
-    let ValidScenario { mut scenario, hash, .. } = scenarios::load("raft/healthy", &set).expect("valid");
-    assert_eq!(scenario.hash(), hash);
+    let ValidScenario { mut scenario, .. } = scenarios::load("raft/healthy", &set).expect("valid");
+    assert_eq!(scenario.hash(), living::load("raft/healthy", &set).expect("valid").scenario.hash());
     scenario.clients[0].count += 1;
     let reread = Scenario::parse(&scenario.to_text(), "text").expect("valid");
     assert_eq!((reread.failure_rules(0).late_replies, &reread), (Some(LateReplies::Discard), &scenario));

@@ -41,7 +41,7 @@ fn crates_depend_one_way() {
     let crates = [
         "squall-derive",
         "files",
-        "scenarios/import",
+        "import",
         "sim-core",
         "models",
         "checks",

@@ -164,7 +164,8 @@ fn there_is_one_clippy_file_and_no_glob_import() {
             let is_glob =
                 (code.starts_with("use ") || code.starts_with("pub use ")) && code.ends_with("::*;");
             // Glob re-exports are allowed only for the `compat` module's released names and for the alias crate
-            // `checks`.
+            // `checks`. A template is a user's program, and imports the prelude.
+            let is_glob = is_glob && !shown(&path).starts_with("src/templates/");
             if is_glob && !code.contains("crate::compat::") && code != "pub use squall_checks::*;" {
                 complaints.push(format!("{}:{}: a glob import", shown(&path), number + 1));
             }

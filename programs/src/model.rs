@@ -23,7 +23,7 @@ pub struct Watchdog;
 impl Observer<ProgramNode> for Watchdog {
     const NODES_ONLY: bool = true;
 
-    fn on_step(&mut self, step: &Step<'_, ProgramNode>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, ProgramNode>) -> ControlFlow<Violation> {
         let Some(ProgramNode::Host(host)) = step.states.get(step.node) else {
             return ControlFlow::Continue(());
         };

@@ -52,11 +52,9 @@ fn cases() -> Vec<(&'static str, Record)> {
     };
     let loops = |keep| {
         let line = often(1.2, SimDuration::ms(400), Fault::Crash(Crash::LoseUnsynced));
-        vec![{
-            let mut value = line;
-            value.min_running = keep;
-            value
-        }]
+        let mut line = line;
+        line.min_running = keep;
+        vec![line]
     };
     let mut violated = run("raft/local-reads", 23, 5, SimDuration::secs(30), 20.0, minority());
     violated.violation = Some(Violation {

@@ -181,6 +181,9 @@ fn every_fault_has_a_test_that_the_book_names() {
     for (fault, _, test) in sim_core::Fault::ORIGINS {
         assert!(tests.contains(&format!("#[test]\nfn {test}()")), "{fault}: there is no test {test}");
     }
+    for (fault, _) in &sim_core::__private::FaultKind::CATALOGUE[named.len()..] {
+        assert!(tests.contains(&format!("Fault::{fault}")), "no test of sim-core injects {fault}");
+    }
     let page = vocabulary::vocabulary();
     for word in [
         "| `sync` |",

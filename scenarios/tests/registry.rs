@@ -58,7 +58,7 @@ impl Node for OracleNode {
 pub struct NoDozen;
 
 impl Observer<OracleNode> for NoDozen {
-    fn on_step(&mut self, step: &Step<'_, OracleNode>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, OracleNode>) -> ControlFlow<Violation> {
         let replies = step.effects.iter().any(|effect| matches!(effect, Effect::Reply { .. }));
         if !replies || step.states.get(step.node).is_none_or(|node| node.0 != 12) {
             return ControlFlow::Continue(());

@@ -47,7 +47,7 @@
 //! assert!(world.run(Time(10_000_000_000), &mut ()).is_continue());
 //! let counts: Vec<u64> = world.states().live().map(|(_, node)| node.count).collect();
 //! assert!(counts.iter().all(|count| *count == counts[0]), "all nodes agree in the end: {counts:?}");
-//! let record = world.into_record();
+//! let record = world.finish();
 //! assert!(record.marks["learned"] > 0 && record.faults.len() == 1);
 //! ```
 //!

@@ -104,11 +104,8 @@ fn the_last_whole_copy_is_spared() {
             from: SimDuration::ZERO,
             until: None,
         };
-        config.faults = vec![{
-            let mut value = FaultSpec::new(every(100), target, Fault::BitFlips(1));
-            value.min_running = keep_up;
-            value
-        }];
+        config.faults = vec![FaultSpec::new(every(100), target, Fault::BitFlips(1))];
+        config.faults[0].min_running = keep_up;
         if restarts {
             config.faults.push(FaultSpec::new(
                 Trigger::At(SimDuration::ms(150)),

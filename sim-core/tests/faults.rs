@@ -288,17 +288,11 @@ fn targets_are_found_by_role_count_and_cause() {
 fn a_swarm_leaves_lines_out_and_a_line_spares_a_quorum() {
     let mut config = config(5, SimDuration::ms(100));
     let crash = FaultSpec::new(Trigger::At(SimDuration::secs(1)), Target::All, Fault::Crash(Crash::KeepAll));
-    config.faults.push({
-        let mut value = crash.clone();
-        value.min_running = 3;
-        value
-    });
+    config.faults = vec![crash.clone()];
+    config.faults[0].min_running = 3;
     assert_eq!(record(config.clone()).faults[0].targets.len(), 2);
-    config.faults = vec![{
-        let mut value = crash;
-        value.probability = Ratio::new(0.5).expect("a ratio");
-        value
-    }];
+    config.faults = vec![crash];
+    config.faults[0].probability = Ratio::new(0.5).expect("a ratio");
     let in_force = (0..200).filter(|seed| {
         config.seed = *seed;
         !record(config.clone()).faults.is_empty()
@@ -481,33 +475,4 @@ fn nodes_are_struck_in_turn() {
     let targets: Vec<Peer> = record(config).faults.iter().flat_map(|fault| fault.targets.clone()).collect();
     assert!(targets.len() >= 4, "{targets:?}");
     assert!(targets.iter().enumerate().all(|(turn, node)| node.index() == turn % 3), "{targets:?}");
-}
-
-#[test]
-fn a_fault_spec_runs_like_a_line_with_its_setters() {
-    let gap = Distribution::Uniform { min: SimDuration::ms(100), max: SimDuration::ms(900) };
-    let when = Trigger::Every { gap, from: SimDuration::ZERO, until: None };
-    let line = FaultSpec::new(when, Target::One, Fault::Pause).lasting(SimDuration::secs(1));
-    let (id, until, quiet_period) =
-        (7, Some(TriggerCondition::Mark("third beat".into())), SimDuration::ms(700));
-
-    let mut with_line = config(3, SimDuration::ms(100));
-    with_line.faults.push(line.clone());
-    let mut world: World<Beater> = World::create(with_line).expect("a sound configuration");
-    world.name_faults(&[id]);
-    world.end_faults([until.clone()]);
-    world.space_faults([quiet_period]);
-    let expected = world.run_to_record();
-
-    let run = |spec: &FaultSpec| {
-        let world = World::<Beater>::create(WorldConfig {
-            faults: vec![spec.clone()],
-            ..config(3, SimDuration::ms(100))
-        });
-        world.expect("a sound configuration").run_to_record()
-    };
-    let mut spec = line;
-    assert_ne!(run(&spec).faults, expected.faults);
-    (spec.id, spec.until, spec.quiet_period) = (Some(id), until, quiet_period);
-    assert_eq!(run(&spec), expected);
 }

@@ -37,9 +37,9 @@ fn groups_may_interleave_and_clients_have_none() {
 
 #[test]
 fn a_stored_record_without_groups_falls_back_on_names() {
-    let mut record = run(&[("web", 2), ("db1", 2)]);
+    let mut record = sim_core::Record::from(run(&[("web", 2), ("db1", 2)]));
     record.measures.clear();
-    assert_eq!(groups(&record), ["web", "web", "db1", "db1"]);
+    assert_eq!(groups(&record.into()), ["web", "web", "db1", "db1"]);
 }
 
 #[test]
@@ -48,15 +48,18 @@ fn the_cost_belongs_to_no_node() {
     assert_eq!(record.cost, None);
     record.set_cost(12.345);
     assert_eq!(record.cost, Some(12.345));
-    assert!(record.measures.values().flatten().all(|measure| measure.node == Peer::ENGINE));
+    let stored = sim_core::Record::from(record);
+    assert_eq!(stored.cost(), Some(12.345));
+    assert!(stored.measures.values().flatten().all(|measure| measure.node == Peer::ENGINE));
 }
 
 #[test]
 fn a_stored_record_with_the_cost_at_node_0_keeps_it() {
-    let mut record = Record::default();
+    let mut record = sim_core::Record::default();
     let stored = Measure { at: Time::ZERO, node: Peer::node(0), value: 2_500_000_000 };
     record.measures.insert("cost_billionths".into(), vec![stored]);
-    assert_eq!(record.cost, Some(2.5));
+    assert_eq!(record.cost(), Some(2.5));
+    assert_eq!(Record::from(record).cost, Some(2.5));
 }
 
 /// Ends the run after one second, normally or with a violation.
@@ -66,7 +69,7 @@ struct EndsRun {
 }
 
 impl Observer<Beater> for EndsRun {
-    fn on_step(&mut self, step: &Step<'_, Beater>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, Beater>) -> ControlFlow<Violation> {
         if step.at < at(1) {
             return ControlFlow::Continue(());
         }

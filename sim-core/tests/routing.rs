@@ -59,7 +59,7 @@ struct Paths {
 }
 
 impl Observer<Server> for Paths {
-    fn on_event(
+    fn on_engine_event(
         &mut self,
         _: Time,
         _: Fingerprint,

@@ -24,7 +24,7 @@ struct Drawn {
 struct Watch(Drawn);
 
 impl Observer<Beater> for Watch {
-    fn on_event(
+    fn on_engine_event(
         &mut self,
         at: Time,
         _: Fingerprint,
@@ -168,7 +168,7 @@ struct Order {
 }
 
 impl Observer<Beater> for Order {
-    fn on_event(
+    fn on_engine_event(
         &mut self,
         _: Time,
         _: Fingerprint,

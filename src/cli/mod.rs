@@ -37,8 +37,8 @@ use crate::commands::play::PlayArgs;
 use crate::commands::replay::ReplayArgs;
 use crate::commands::run::RunArgs;
 use crate::commands::run::report::ReportArgs;
-use crate::commands::schema::SchemaArgs;
 use crate::commands::shell::completions::CompletionsArgs;
+use crate::commands::shell::schema::SchemaArgs;
 use crate::commands::show::ShowArgs;
 use crate::commands::shrink::ShrinkArgs;
 use crate::commands::sweep::SweepArgs;
@@ -98,7 +98,7 @@ pub enum Command {
     Cluster(ClusterArgs),
     /// Replay a run event by event
     Replay(ReplayArgs),
-    /// Write a run in the format of another tool: Perfetto, OpenTelemetry, ShiViz, Mermaid, Prometheus …
+    /// Write a run for another tool: Perfetto, OpenTelemetry, ShiViz, Mermaid, Prometheus …
     Export(ExportArgs),
     /// Hunt for rare failures under random faults, guided by the coverage of earlier runs
     Hunt(HuntArgs),

@@ -22,7 +22,6 @@ pub(crate) mod new;
 pub(crate) mod play;
 pub(crate) mod replay;
 pub(crate) mod run;
-pub(crate) mod schema;
 pub(crate) mod shell;
 pub(crate) mod show;
 pub(crate) mod shrink;
@@ -32,7 +31,6 @@ pub(crate) mod test;
 
 use std::process::ExitCode;
 
-use clap::CommandFactory;
 use scenarios::__private::{panic_message, with_jobs};
 use scenarios::program;
 
@@ -109,7 +107,7 @@ fn dispatch(command: Command) -> Result<ExitCode, CliError> {
         Command::Diagnose(args) => with_jobs(args.jobs, || diagnose::run(&args)),
         Command::Lint(args) => lint::lint(&args),
         Command::List(args) => list::list(&args),
-        Command::Schema(args) => schema::schema(&args),
+        Command::Schema(args) => shell::schema::schema(&args),
         Command::Show(args) => show::show(&args),
         Command::Explain(args) => explain::explain(&args),
         Command::New(args) => new::new(&args),

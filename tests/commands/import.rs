@@ -114,7 +114,8 @@ fn an_export_keeps_routes_databases_and_sampling() {
 }
 
 fn recording(rate: u32, pool: u32) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("validation/traces/rate{rate}-pool{pool}.jsonl.gz"))
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join(format!("tools/validation/traces/rate{rate}-pool{pool}.jsonl.gz"))
 }
 
 #[test]

@@ -213,7 +213,7 @@ impl Model for Service {
     }
 
     fn probes(&self) -> Probes<'_, ServiceNode> {
-        Probes { deadlocks: (self.can_deadlock()).then_some(self), audit: Some(self), ..Probes::default() }
+        Probes { deadlocks: self.can_deadlock().then_some(self), audit: Some(self), ..Probes::default() }
     }
 }
 

@@ -107,7 +107,7 @@ impl Users {
                 ctx.reply_reset(pending.id);
                 return ctx.mark("reset");
             }
-            Outcome::Refused | Outcome::NoInstance => Reply::Failed(Reason::Unreachable),
+            Outcome::Refused | Outcome::Reset | Outcome::NoInstance => Reply::Failed(Reason::Unreachable),
             Outcome::Rejected | Outcome::ShortCircuit | Outcome::Limited => Reply::Failed(Reason::Rejected),
             _ => Reply::Failed(Reason::Aborted),
         };

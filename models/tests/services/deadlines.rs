@@ -16,7 +16,7 @@ use crate::services::{Run, even, mark, success, total};
 struct Told(BTreeMap<usize, Vec<Option<u64>>>);
 
 impl Observer<ServiceNode> for Told {
-    fn on_event(
+    fn on_engine_event(
         &mut self,
         _: Time,
         _: Fingerprint,
@@ -139,7 +139,7 @@ fn a_call_ends_with_the_deadline_and_no_other_follows() {
 struct Stops(Vec<Time>);
 
 impl Observer<ServiceNode> for Stops {
-    fn on_step(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
         let stops = step.effects.iter().filter(|effect| matches!(effect, Effect::Mark("stopped")));
         self.0.extend(stops.map(|_| step.at));
         ControlFlow::Continue(())

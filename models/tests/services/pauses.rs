@@ -15,7 +15,7 @@ use crate::services::{Run, even, mark};
 struct Said(Vec<(Time, &'static str)>);
 
 impl Observer<ServiceNode> for Said {
-    fn on_step(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
         for effect in step.effects.iter().filter(|_| step.node == Peer::node(1)) {
             match effect {
                 Effect::Send { message: Message::Return { outcome, .. }, .. } => {

@@ -28,7 +28,7 @@ const MARKS: [&str; 9] = [
 ];
 
 impl Observer<ServiceNode> for Life {
-    fn on_step(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
         for effect in step.effects.iter().filter(|_| step.node == Peer::node(1)) {
             if let Effect::Mark(mark) = effect
                 && MARKS.contains(mark)

@@ -17,7 +17,7 @@ struct Seen {
 }
 
 impl Observer<ServiceNode> for Seen {
-    fn on_step(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
         for effect in step.effects {
             let Effect::Mark(mark) = effect else { continue };
             let change = match *mark {

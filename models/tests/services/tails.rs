@@ -156,7 +156,7 @@ impl Stood {
 }
 
 impl Observer<ServiceNode> for Stood {
-    fn on_step(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, ServiceNode>) -> ControlFlow<Violation> {
         for effect in step.effects {
             match effect {
                 Effect::Mark("pause") => self.from.push((step.node, step.at)),

@@ -23,7 +23,7 @@ pub struct Watchdog;
 impl Observer<Host> for Watchdog {
     const NODES_ONLY: bool = true;
 
-    fn on_step(&mut self, step: &Step<'_, Host>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, Host>) -> ControlFlow<Violation> {
         let violation = step.states.get(step.node).and_then(|host| host.violation(step.at));
         violation.map_or(ControlFlow::Continue(()), ControlFlow::Break)
     }

@@ -49,7 +49,7 @@ impl Check for Answered {
     const SAFETY: bool = false;
 
     fn judge(&self, run: &Finished<'_>) -> DetailedVerdict {
-        let (names, entries) = (run.record.methods.clone(), &run.record.history.entries);
+        let (names, entries) = (&run.record.methods, &run.record.history.entries);
         let mut kinds: BTreeMap<&str, (u64, u64)> = BTreeMap::new();
         for entry in entries {
             let call = &entry.operation.call;
@@ -72,7 +72,7 @@ impl Check for Answered {
 
 /// Says what became of the first request of a kind.
 fn first_failure(record: &Record, kind: &str) -> String {
-    let names = record.methods.clone();
+    let names = &record.methods;
     let is_of_kind = |call: &Call| names.name_of(call).unwrap_or(call.name()) == kind;
     let Some(entry) = record.history.entries.iter().find(|entry| is_of_kind(&entry.operation.call)) else {
         return String::new();

@@ -134,6 +134,7 @@ impl<'a> Campaign<'a> {
 
     /// Runs each scenario with each seed, reusing logged runs. `scenarios` pairs each scenario with an index; the
     /// results are sorted by seed, then by that index. If the campaign is stopped, the results are partial.
+    #[doc(hidden)]
     pub fn run_all<T: Summarize>(
         &mut self,
         scenarios: &[(usize, &ValidScenario)],

@@ -320,7 +320,12 @@ fn lines_without(kind: &str, loaded: &ValidScenario, seed: u64, until: Time) -> 
 struct InjectedKinds(Vec<String>);
 
 impl Observer<AnyNode> for InjectedKinds {
-    fn on_event(&mut self, _: Time, _: Fingerprint, event: &SimEvent<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn on_engine_event(
+        &mut self,
+        _: Time,
+        _: Fingerprint,
+        event: &SimEvent<'_, AnyNode>,
+    ) -> ControlFlow<Violation> {
         if let SimEvent::Injected(injection) = event {
             self.0.push(injection.fault.to_string());
         }

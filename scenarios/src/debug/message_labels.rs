@@ -40,7 +40,7 @@ struct Kinds<'a> {
 }
 
 impl Observer<AnyNode> for Kinds<'_> {
-    fn on_event(
+    fn on_engine_event(
         &mut self,
         _: Time,
         _: Fingerprint,

@@ -13,7 +13,7 @@ use serde::Serialize;
 use sim_core::__private::{ClientConfig, OperationKind, Record};
 use sim_core::{Entry, SimDuration, Time, Value};
 
-use crate::format::schema::{CheckSpec, Expect, Scenario};
+use crate::format::schema::{CheckClass, CheckSpec, Expect, Scenario};
 use crate::format::syntax::nearest;
 use crate::format::{deadlock_check, unsupported_calls};
 
@@ -60,7 +60,7 @@ pub(crate) fn run_checks(scenario: &Scenario, record: &Record, metrics: &Metrics
         let (verdict, detail) =
             if let Some(judged) = trail.as_ref().and_then(|trail| audit(scenario, check, trail)) {
                 judged
-            } else if compares_values(check) && !scenario.model.get().constants().values {
+            } else if check.class() == CheckClass::Values && !scenario.model.get().constants().values {
                 unknown(format!("nothing to check: {} returns no values to clients", scenario.model.name()))
             } else {
                 run_check(scenario, check, record, &phases, metrics)
@@ -191,21 +191,6 @@ fn fresh(named: NamedHistory<'_>) -> DetailedVerdict {
     let verdict = staleness::check(named, none, &Value::Nil);
     let verdict = vacuity::unless_vacuous(verdict, || vacuity::freshness_vacuity(named.history));
     verdict::with_detail(verdict, "no read missed a completed write")
-}
-
-/// Returns whether a check compares the values that clients wrote and read.
-fn compares_values(check: &CheckSpec) -> bool {
-    matches!(
-        check,
-        CheckSpec::Linearizable
-            | CheckSpec::ReadYourWrites
-            | CheckSpec::MonotonicReads
-            | CheckSpec::MonotonicWrites
-            | CheckSpec::WritesFollowReads
-            | CheckSpec::Fresh
-            | CheckSpec::Converges(_)
-            | CheckSpec::Updates(_)
-    )
 }
 
 /// Checks that a log neither lost, duplicated nor reordered records, allowing for the retention rules in `keeps`.

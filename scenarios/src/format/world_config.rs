@@ -371,18 +371,7 @@ fn validate_checks(scenario: &Scenario) -> Result<(), InvalidSetting> {
     let has_clients = scenario.clients.iter().any(|group| group.count > 0);
     let mut names: Vec<String> = Vec::new();
     for (path, check) in scenario.checks_with_paths() {
-        let about_clients = !matches!(
-            check,
-            CheckSpec::Invariants
-                | CheckSpec::Reaches(_)
-                | CheckSpec::Sometimes(_)
-                | CheckSpec::Metric(..)
-                | CheckSpec::Count(..)
-                | CheckSpec::Agrees(_)
-                | CheckSpec::Steady(_)
-                | CheckSpec::Own(_)
-        );
-        if about_clients && !has_clients {
+        if check.requires_clients() && !has_clients {
             let field = if has_entry_points(scenario.model.name()) { "load" } else { "clients" };
             return plain(path, &format!("this check requires clients; add `{field}`"));
         }

@@ -142,7 +142,7 @@ fn advance_to_panic(
 struct LastCalled(Peer);
 
 impl Observer<AnyNode> for LastCalled {
-    fn on_event(
+    fn on_engine_event(
         &mut self,
         _: Time,
         _: Fingerprint,

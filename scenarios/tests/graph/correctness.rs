@@ -133,10 +133,7 @@ fn recording_changes_no_run() {
         let record = |set| run(&parse(text, set), 1, &RunOptions::default()).record;
         let (audited, plain) = (record(&[]), record(&["checks=[]"]));
         assert_eq!((audited.fingerprint, &audited.marks), (plain.fingerprint, &plain.marks));
-        assert!(
-            audited.audit_trail.iter().copied().count() > 100
-                && plain.audit_trail.iter().copied().count() == 0
-        );
+        assert!(audited.audit_trail.len() > 100 && plain.audit_trail.is_empty());
     }
 }
 

@@ -71,7 +71,7 @@ fn released_settings_give_the_same_run_verdicts_and_metrics() {
     let released: Service = loaded.scenario.model.settings().cloned().expect("released settings");
     loaded.scenario.model = ModelSpec::new(released);
     let frozen = run(&loaded, 1, &RunOptions::default());
-    assert!(living.record.audit_trail.iter().copied().count() > 0);
+    assert!(!living.record.audit_trail.is_empty());
     assert_eq!(frozen.record.fingerprint, living.record.fingerprint);
     for key in ["checks", "metrics", "marks"] {
         assert!(!living.to_json()[key].is_null(), "{key}");

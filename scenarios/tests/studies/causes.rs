@@ -18,8 +18,8 @@ struct Bare<M>(M);
 struct BareInvariants<I>(I);
 
 impl<N: Node, I: Observer<N>> Observer<N> for BareInvariants<I> {
-    fn on_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
-        self.0.on_step(step)
+    fn on_engine_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+        self.0.on_engine_step(step)
     }
 
     fn involved(&self) -> Option<sim_core::Involved> {

@@ -64,7 +64,7 @@ pub(super) enum SpeedChange {
 
 /// The object-safe part of [`Observer`] behind an [`AnyObserver`].
 trait Listener {
-    fn on_event(&mut self, at: Time, fingerprint: Fingerprint, event: &SimEvent<'_, AnyNode>) -> Flow;
+    fn on_engine_event(&mut self, at: Time, fingerprint: Fingerprint, event: &SimEvent<'_, AnyNode>) -> Flow;
     fn link(&mut self, link: CausalLink);
 }
 
@@ -93,7 +93,7 @@ impl Core {
     ) -> Flow {
         let Some(listener) = &mut observer.0 else { return ControlFlow::Continue(()) };
         cold_path();
-        listener.on_event(self.now, self.counts.fingerprint, event)
+        listener.on_engine_event(self.now, self.counts.fingerprint, event)
     }
 
     #[inline(always)]
@@ -138,11 +138,11 @@ impl<'a, N: EngineNode, O: Observer<N>> Adapter<'a, N, O> {
 }
 
 impl<N: EngineNode, O: Observer<N>> Listener for Adapter<'_, N, O> {
-    fn on_event(&mut self, at: Time, fingerprint: Fingerprint, event: &SimEvent<'_, AnyNode>) -> Flow {
+    fn on_engine_event(&mut self, at: Time, fingerprint: Fingerprint, event: &SimEvent<'_, AnyNode>) -> Flow {
         if !O::WANTS_DETAILS {
             return self.0.before_any(at);
         }
-        self.0.on_event(
+        self.0.on_engine_event(
             at,
             fingerprint,
             &event.with_node_type(|_| unreachable!("handlers have typed events")),

@@ -287,7 +287,7 @@ impl<N: EngineNode> World<N> {
     #[inline(always)]
     fn notify_before<O: Observer<N>>(&self, observer: &mut O, happening: &SimEvent<'_, N>) -> Flow {
         if O::WANTS_DETAILS {
-            observer.on_event(self.core.now, self.core.counts.fingerprint, happening)
+            observer.on_engine_event(self.core.now, self.core.counts.fingerprint, happening)
         } else {
             observer.before_any(self.core.now)
         }

@@ -158,7 +158,7 @@ pub trait Observer<N: EngineNode> {
     /// The engine calls this method, and Squall's own observers implement it. The default converts the event for `before`.
     #[doc(hidden)]
     #[inline]
-    fn on_event(
+    fn on_engine_event(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
@@ -167,10 +167,10 @@ pub trait Observer<N: EngineNode> {
         compat::SimEvent::with_frozen(event, |event| self.before(at, fingerprint, event))
     }
 
-    /// Like `on_event`, for `after`.
+    /// Like `on_engine_event`, for `after`.
     #[doc(hidden)]
     #[inline]
-    fn on_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
         compat::Step::with_frozen(step, !Self::NODES_ONLY, |step| self.after(step))
     }
 
@@ -207,6 +207,7 @@ pub trait DynObserver<N: EngineNode> {
         event: &compat::SimEvent<'_, N>,
     ) -> ControlFlow<Violation>;
     fn see_after(&mut self, step: &compat::Step<'_, N>) -> ControlFlow<Violation>;
+    #[doc(hidden)]
     fn see_event(
         &mut self,
         at: Time,
@@ -215,6 +216,7 @@ pub trait DynObserver<N: EngineNode> {
     ) -> ControlFlow<Violation> {
         compat::SimEvent::with_frozen(event, |event| self.see_before(at, fingerprint, event))
     }
+    #[doc(hidden)]
     fn see_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
         compat::Step::with_frozen(step, true, |step| self.see_after(step))
     }
@@ -245,10 +247,10 @@ impl<N: EngineNode, O: Observer<N>> DynObserver<N> for O {
         fingerprint: Fingerprint,
         event: &SimEvent<'_, N>,
     ) -> ControlFlow<Violation> {
-        self.on_event(at, fingerprint, event)
+        self.on_engine_event(at, fingerprint, event)
     }
     fn see_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
-        self.on_step(step)
+        self.on_engine_step(step)
     }
     fn see_link(&mut self, link: CausalLink) {
         self.link(link);
@@ -268,7 +270,7 @@ pub struct ErasedObserver<'a, N: EngineNode>(pub &'a mut dyn DynObserver<N>);
 
 impl<N: EngineNode> Observer<N> for ErasedObserver<'_, N> {
     crate::released_observer!(N);
-    fn on_event(
+    fn on_engine_event(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
@@ -276,7 +278,7 @@ impl<N: EngineNode> Observer<N> for ErasedObserver<'_, N> {
     ) -> ControlFlow<Violation> {
         self.0.see_event(at, fingerprint, event)
     }
-    fn on_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
         self.0.see_step(step)
     }
     fn link(&mut self, link: CausalLink) {
@@ -293,11 +295,11 @@ impl<N: EngineNode> Observer<N> for ErasedObserver<'_, N> {
 impl<N: EngineNode> Observer<N> for () {
     const ACTIVE: bool = false;
     #[inline(always)]
-    fn on_event(&mut self, _: Time, _: Fingerprint, _: &SimEvent<'_, N>) -> ControlFlow<Violation> {
+    fn on_engine_event(&mut self, _: Time, _: Fingerprint, _: &SimEvent<'_, N>) -> ControlFlow<Violation> {
         ControlFlow::Continue(())
     }
     #[inline(always)]
-    fn on_step(&mut self, _: &Step<'_, N>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, _: &Step<'_, N>) -> ControlFlow<Violation> {
         ControlFlow::Continue(())
     }
 }
@@ -316,19 +318,19 @@ impl<N: EngineNode, A: Observer<N>, B: Observer<N>> Observer<N> for (A, B) {
         self.1.before_any(at)
     }
     #[inline]
-    fn on_event(
+    fn on_engine_event(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
         event: &SimEvent<'_, N>,
     ) -> ControlFlow<Violation> {
-        self.0.on_event(at, fingerprint, event)?;
-        self.1.on_event(at, fingerprint, event)
+        self.0.on_engine_event(at, fingerprint, event)?;
+        self.1.on_engine_event(at, fingerprint, event)
     }
     #[inline(always)]
-    fn on_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
-        self.0.on_step(step)?;
-        self.1.on_step(step)
+    fn on_engine_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+        self.0.on_engine_step(step)?;
+        self.1.on_engine_step(step)
     }
     #[inline]
     fn link(&mut self, link: CausalLink) {
@@ -356,18 +358,19 @@ impl<N: EngineNode, A: Observer<N>> Observer<N> for Option<A> {
         self.as_mut().map_or(ControlFlow::Continue(()), |observer| observer.before_any(at))
     }
     #[inline]
-    fn on_event(
+    fn on_engine_event(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
         event: &SimEvent<'_, N>,
     ) -> ControlFlow<Violation> {
-        self.as_mut().map_or(ControlFlow::Continue(()), |observer| observer.on_event(at, fingerprint, event))
+        self.as_mut()
+            .map_or(ControlFlow::Continue(()), |observer| observer.on_engine_event(at, fingerprint, event))
     }
     #[inline(always)]
-    fn on_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
         match self {
-            Some(observer) if A::ACTIVE => observer.on_step(step),
+            Some(observer) if A::ACTIVE => observer.on_engine_step(step),
             _ => ControlFlow::Continue(()),
         }
     }
@@ -398,17 +401,17 @@ impl<N: EngineNode, A: Observer<N>> Observer<N> for &mut A {
         (**self).before_any(at)
     }
     #[inline]
-    fn on_event(
+    fn on_engine_event(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
         event: &SimEvent<'_, N>,
     ) -> ControlFlow<Violation> {
-        (**self).on_event(at, fingerprint, event)
+        (**self).on_engine_event(at, fingerprint, event)
     }
     #[inline(always)]
-    fn on_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
-        (**self).on_step(step)
+    fn on_engine_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+        (**self).on_engine_step(step)
     }
     #[inline]
     fn link(&mut self, link: CausalLink) {

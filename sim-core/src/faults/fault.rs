@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::env::disk::Crash;
 use crate::env::network::link::GilbertElliott;
 use crate::env::random::distribution::Distribution;
 use crate::faults::target::{Names, unknown_name_error};
@@ -135,24 +136,6 @@ pub enum ByzantineMode {
     Forge,
     /// Send the true message to even-numbered nodes, and the previous message of the same kind to the others.
     Equivocate,
-}
-
-/// Effect of a crash on the disk.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
-#[serde(deny_unknown_fields)]
-pub enum Crash {
-    /// Power loss: only synced data survives. New requests to the node are refused, as when the machine has rebooted
-    /// but the process has not.
-    #[default]
-    LoseUnsynced,
-    /// Process crash: the operating system still flushes all writes, and resets the connections of callers that are
-    /// waiting for a reply.
-    KeepAll,
-    /// Power loss during a write: of the unsynced data, random sectors of 512 bytes reach the disk, in any order.
-    /// Synced data survives. Files have their new lengths; missing parts read as zeros.
-    Torn,
-    /// Disk loss: all data is gone.
-    Wipe,
 }
 
 /// Shape of a partition.

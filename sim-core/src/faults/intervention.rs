@@ -6,6 +6,7 @@
 
 use std::fmt;
 
+use crate::types::vocabulary::ANY_KIND;
 use serde::{Deserialize, Serialize};
 
 use crate::faults::target::{Names, unknown_name_error};
@@ -210,10 +211,7 @@ impl Change {
             if sender == receiver {
                 return Err(("to", "no link leads from a node to itself".into(), names.nodes.clone()));
             }
-            if !known
-                .iter()
-                .any(|known_kind| known_kind == kind || known_kind == crate::types::vocabulary::ANY_KIND)
-            {
+            if !known.iter().any(|known_kind| known_kind == kind || known_kind == ANY_KIND) {
                 return Err(("kind", format!("{from} sends {to} no \"{kind}\" messages"), known));
             }
             if number == 0 {

@@ -14,7 +14,8 @@ pub(crate) mod target;
 mod trigger;
 pub(crate) mod validate_names;
 
-pub use fault::{ByzantineMode, Crash, Fault, PartitionShape};
+pub use crate::env::disk::Crash;
+pub use fault::{ByzantineMode, Fault, PartitionShape};
 pub use kind::{FaultArea, FaultKind};
 pub use planned::PlannedFault;
 pub use spec::FaultSpec;

@@ -138,7 +138,8 @@ pub trait Node: Sized {
     #[doc(hidden)]
     const TRANSPORT: Connections = Connections::NONE;
 
-    /// Returns the connections of a run. Only a node that embeds the protocols which its configuration selects overrides it.
+    /// Returns the connections of a run. Only a node that embeds the protocols which its configuration selects
+    /// overrides it.
     #[doc(hidden)]
     fn connections(config: &Self::Config) -> Connections {
         let _ = config;

@@ -3,13 +3,13 @@
 /// The limit that ended a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Limit {
-    /// The run reached [`Limits::events`].
+    /// The run reached `Limits::events`.
     Events,
-    /// The run reached [`Limits::at_once`].
+    /// The run reached `Limits::at_once`.
     AtOnce,
-    /// The run reached [`Limits::memory`].
+    /// The run reached `Limits::memory`.
     Memory,
-    /// Another thread stopped the run through its [`ProgressHandle`].
+    /// Another thread stopped the run through its `ProgressHandle`.
     Stopped,
     /// Another thread stopped the run because the host was low on memory.
     Machine,

@@ -1,7 +1,7 @@
 //! Version 1 of a record's stored form, as in `record.json`.
 //!
 //! That version has no fields for some facts. It keeps them as measures with reserved names, as a suffix of an
-//! injection's `detail`, and in the `property` of the violation. Only this module knows these encodings.
+//! injection's `detail`, and in the `property` of the violation. No code that computes knows these encodings.
 
 use std::borrow::Cow;
 
@@ -12,8 +12,8 @@ use super::audit::{Fact, KINDS, Subject};
 use super::history::History;
 use super::terminology::{EpochName, RoleClass};
 use super::{
-    Abort, ConvergedInterval, DeadlockReport, Injection, Limit, Measure, NodeInfo, PartitionGroups,
-    ProcessChange, Record, StatusChange, TraceSpan, Violation,
+    Abort, ConvergedInterval, DeadlockReport, Injection as LivingInjection, Limit, Measure, NodeInfo,
+    PartitionGroups, ProcessChange, Record, StatusChange, TraceSpan, Violation,
 };
 use crate::env::fingerprint::Fingerprint;
 use crate::env::network::counts::NetworkCounts;
@@ -35,8 +35,8 @@ const DEADLOCK: &str = "squall: deadlock\n";
 /// The method number of `Call::Insert`.
 const INSERT: u32 = u32::MAX / 2;
 /// The start of the `property` of a panic, before its file and line.
-const PANIC: &str = "@PANIC@";
-/// The start of the suffix that [`Injection::description`] writes.
+const PANIC: &str = "panic at ";
+/// The start of the suffix that `Injection::description` writes.
 const NO_EFFECT: &str = "(no effect: ";
 
 #[derive(Serialize, Deserialize)]
@@ -57,7 +57,7 @@ struct StoredRecord<'a> {
     marks: Cow<'a, IndexMap<String, u64>>,
     statuses: Cow<'a, [StatusChange]>,
     lives: Cow<'a, [ProcessChange]>,
-    faults: Vec<StoredInjection>,
+    faults: Vec<Injection>,
     #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
     parted: Cow<'a, [PartitionGroups]>,
     network: NetworkCounts,
@@ -71,8 +71,7 @@ struct StoredRecord<'a> {
 
 /// One injection of a fault.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename = "Injection")]
-pub struct StoredInjection {
+pub struct Injection {
     /// Time at which the fault began.
     pub at: Time,
     /// Time at which the fault ended. `None` if it lasted until the end of the run or has no duration.
@@ -111,7 +110,7 @@ impl Serialize for Record {
             agreed: Cow::Borrowed(&self.agreed),
             spans: Cow::Borrowed(&self.spans),
             violation: Cow::Borrowed(&self.violation),
-            faults: self.faults.iter().map(StoredInjection::from).collect(),
+            faults: self.faults.iter().map(Injection::from).collect(),
             measures: own.chain(reserved).collect(),
         };
         stored.serialize(serializer)
@@ -141,7 +140,7 @@ impl<'de> Deserialize<'de> for Record {
             agreed: stored.agreed.into_owned(),
             spans: stored.spans.into_owned(),
             violation: stored.violation.into_owned(),
-            faults: stored.faults.iter().map(Injection::from).collect(),
+            faults: stored.faults.iter().map(LivingInjection::from).collect(),
             measures: stored
                 .measures
                 .into_iter()
@@ -152,20 +151,22 @@ impl<'de> Deserialize<'de> for Record {
     }
 }
 
-impl From<&Injection> for StoredInjection {
-    fn from(injection: &Injection) -> StoredInjection {
-        let Injection { at, until, ref fault, ref targets, line, .. } = *injection;
+#[doc(hidden)]
+impl From<&LivingInjection> for Injection {
+    fn from(injection: &LivingInjection) -> Injection {
+        let LivingInjection { at, until, ref fault, ref targets, line, .. } = *injection;
         let (fault, detail) = (fault.to_string(), injection.description().into_owned());
-        StoredInjection { at, until, fault, targets: targets.clone(), detail, line }
+        Injection { at, until, fault, targets: targets.clone(), detail, line }
     }
 }
 
-impl From<&StoredInjection> for Injection {
-    fn from(stored: &StoredInjection) -> Injection {
-        let StoredInjection { at, until, ref fault, ref targets, ref detail, line } = *stored;
+#[doc(hidden)]
+impl From<&Injection> for LivingInjection {
+    fn from(stored: &Injection) -> LivingInjection {
+        let Injection { at, until, ref fault, ref targets, ref detail, line } = *stored;
         let (detail, no_effect) = split_detail(detail);
         let (detail, no_effect) = (detail.into(), no_effect.map(String::from));
-        Injection {
+        LivingInjection {
             at,
             until,
             fault: FaultKind::named(fault),
@@ -312,13 +313,14 @@ mod tests {
 
     #[test]
     fn every_encoded_fact_survives_storage_under_its_released_name() {
-        for abort in [Abort::Limit(Limit::Memory), Abort::Panic("src/lib.rs:7".into())] {
+        let panic = (Abort::Panic("src/lib.rs:7".into()), "panic at src/lib.rs:7");
+        for (abort, property) in [(Abort::Limit(Limit::Memory), "limit of memory"), panic] {
             let deadlock = DeadlockReport { headline: "a waits for b".into(), story: vec!["b waits".into()] };
             let mut record = Record { managed_nodes: 2, deadlock: Some(deadlock), ..Record::default() };
             record.set_groups(&["db".into(), "db".into(), "api".into()]);
             record.set_cost(1.25);
             record.add_fact(Fact::new(FactKind::Kept, Subject::named("db"), 3, 4), Time(5), Peer::node(1));
-            record.set_abort(abort, Time(6), Peer::node(0), "detail".into());
+            assert_eq!(record.set_abort(abort, Time(6), Peer::node(0), "detail".into()).property, property);
             record.faults.push(Injection::new(FaultKind::Errors, Time(1), None, Vec::new()));
             record.faults[0].mark_no_effect("a share of 0");
             assert_eq!(round_trip(&record), record);

@@ -1,4 +1,5 @@
-//! The commands that fit Squall into a shell: completion scripts and the manual page.
+//! The commands that fit Squall into a shell or an editor: completion scripts, the manual page and the JSON Schema.
 
 pub(crate) mod completions;
 pub(super) mod man;
+pub(crate) mod schema;

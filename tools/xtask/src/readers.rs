@@ -55,6 +55,6 @@ fn open_in_perfetto(sh: &Shell, python: &Path) -> Result<()> {
     let browser =
         ["chromium-headless-shell", "chromium", "google-chrome"].into_iter().find_map(project::which);
     let browser = browser.context("Chromium is missing; run: apt-get install chromium-headless-shell")?;
-    let (script, player) = (script("perfetto.mjs"), project::root().join("player"));
+    let (script, player) = (script("perfetto.mjs"), project::root().join("reports/player"));
     Ok(cmd!(sh, "node {script} {browser} {player} {package}/web_dist run.json").run()?)
 }

@@ -90,13 +90,14 @@ pub mod linearizability {
 }
 
 pub mod metrics {
-    pub use crate::compat::released::{MetricSet, compute, elections_won, leaderless, sustained_recovery};
+    pub use crate::compat::released::{
+        IDENTITIES, MetricSet, compute, elections_won, leaderless, sustained_recovery,
+    };
     #[expect(deprecated, reason = "a released name")]
     pub use crate::metric::CATALOGUE;
     pub use crate::metric::{
-        IDENTITIES, METRICS, MetricDescriptor as About, Metrics, Phases, add, all, compute_for_load,
-        descriptor as about, is_extended, is_known, is_per_client as of_one_client, leads, resolution,
-        share_ok,
+        METRICS, MetricDescriptor as About, Metrics, Phases, add, all, compute_for_load, descriptor as about,
+        is_extended, is_known, is_per_client as of_one_client, leads, resolution, share_ok,
     };
     pub mod backlog {
         pub use crate::metric::messaging::backlog::store as keep;

@@ -13,7 +13,8 @@ use crate::services::database::embedded::{DbMessage, DbTimer};
 use crate::services::message::{self, Baggage, DbCall, Route, Tie};
 use crate::services::platform::autoscaling::desired_replicas::Load;
 
-/// Converts the outcome of a reply. The released type holds a reset as `NoInstance`, which otherwise arises only at a caller.
+/// Converts the outcome of a reply. The released type holds a reset as `NoInstance`, which otherwise arises only at a
+/// caller.
 mod reply {
     use sim_core::__private::Outcome as Living;
 

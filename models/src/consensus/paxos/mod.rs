@@ -62,6 +62,7 @@ impl Model for Paxos {
         crate::kit::KvStore::offers(call)
     }
 
+    /// `consensus/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, cluster: &Cluster) -> Vec<Knob> {
         vec![
             majorities(cluster),

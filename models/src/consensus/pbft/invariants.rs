@@ -22,7 +22,7 @@ impl Observer<Member> for Invariants {
         self.0.involved()
     }
 
-    fn on_step(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
         match step.states.get(step.node) {
             Some(Member::Replica(replica)) if replica.shared.lie(step.node).is_none() => self.0.compare(
                 (step.at, step.node),

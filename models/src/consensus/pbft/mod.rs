@@ -81,6 +81,7 @@ impl Model for Pbft {
         1,
     ));
 
+    /// `consensus/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
         vec![
             // The number of replicas follows from `f`, and the other nodes are clients.

@@ -117,6 +117,7 @@ impl Model for Raft {
         })
     }
 
+    /// `consensus/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, cluster: &Cluster) -> Vec<Knob> {
         let mut knobs = vec![
             majorities(cluster),

@@ -22,7 +22,7 @@ impl Observer<Server> for Invariants {
         self.0.involved()
     }
 
-    fn on_step(&mut self, step: &Step<'_, Server>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, Server>) -> ControlFlow<Violation> {
         let Some(server) = step.states.get(step.node) else { return ControlFlow::Continue(()) };
         self.compare(step.at, server)
     }

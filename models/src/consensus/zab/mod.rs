@@ -68,6 +68,7 @@ impl Model for Zab {
         crate::kit::KvStore::offers(call)
     }
 
+    /// `consensus/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, cluster: &Cluster) -> Vec<Knob> {
         let mut knobs = vec![majorities(cluster), Knob::scaled("heartbeat", self.heartbeat, [0.4])];
         // A read after `sync` is fresh only if a deposed leader times out before the next one is elected.

@@ -26,7 +26,7 @@ impl Observer<Member> for Invariants {
         self.involved.clone()
     }
 
-    fn on_step(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
         let Some(Member::Service(service)) = step.states.get(step.node) else {
             return ControlFlow::Continue(());
         };

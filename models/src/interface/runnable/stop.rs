@@ -52,7 +52,7 @@ impl<'a> StopAt<'a> {
 impl<N: EngineNode> Observer<N> for StopAt<'_> {
     const WANTS_DETAILS: bool = false;
 
-    fn on_event(&mut self, at: Time, _: Fingerprint, _: &SimEvent<'_, N>) -> ControlFlow<Violation> {
+    fn on_engine_event(&mut self, at: Time, _: Fingerprint, _: &SimEvent<'_, N>) -> ControlFlow<Violation> {
         Observer::<N>::before_any(self, at)
     }
 
@@ -75,7 +75,7 @@ impl<N: EngineNode> Observer<N> for StopAt<'_> {
     }
 
     #[inline(always)]
-    fn on_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
         if self.trigger.is_some() {
             self.count(step.effects);
         }

@@ -65,8 +65,8 @@ impl Node for Broker {
     type Message = Message;
     type Timer = Timer;
     const MESSAGE_KINDS: &'static [&'static str] = Message::KINDS;
-    const TRANSPORT: Connections = Connections::LASTING;
     // Only clients react to a reset. Brokers and the controller wait until the peer's session expires.
+    const TRANSPORT: Connections = Connections::LASTING;
 
     fn boot(shared: &Arc<NodeConfig>, ctx: &mut Ctx<'_>) -> Broker {
         let mut restored = empty_replicas(shared, ctx.me());

@@ -219,6 +219,7 @@ impl Model for PartitionedLog {
 
     const NODE_COUNT: Option<NodeCount> = Some(NodeCount::BROKERS);
 
+    /// `messaging/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
         let mut knobs = vec![
             Knob::scaled("session_timeout", self.session_timeout, SOONER).with(Knob::scaled(

@@ -161,6 +161,7 @@ impl Model for TaskQueue {
 
     const NODE_COUNT: Option<NodeCount> = Some(NodeCount::BROKERS);
 
+    /// `messaging/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
         let mut knobs = vec![Knob::scaled("session_timeout", self.heartbeat, SOONER)];
         if let Queue::Classic { tick, .. } = self.queue {

@@ -179,12 +179,10 @@ impl Node for ServiceNode {
     const TRANSPORT: Connections = Connections::PER_CALL;
 
     fn connections(config: &NodePlan) -> Connections {
-        let is_lasting = {
-            config.plan.parts.iter().any(|part| match &part.kind {
-                PartKind::Store(db) => db.has_connections,
-                _ => part.cluster().is_some_and(|cluster| cluster.has_connections),
-            })
-        };
+        let is_lasting = config.plan.parts.iter().any(|part| match &part.kind {
+            PartKind::Store(db) => db.has_connections,
+            _ => part.cluster().is_some_and(|cluster| cluster.has_connections),
+        });
         if is_lasting { Connections::LASTING } else { Connections::PER_CALL }
     }
 

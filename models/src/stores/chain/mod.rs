@@ -69,6 +69,7 @@ impl Model for Chain {
 
     const NODE_COUNT: Option<NodeCount> = Some(NodeCount::SERVERS);
 
+    /// `stores/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
         // The margin stays, so a shorter lease tolerates more drift.
         vec![

@@ -113,6 +113,7 @@ impl Model for Replication {
 
     const NODE_COUNT: Option<NodeCount> = Some(NodeCount::DATABASES);
 
+    /// `stores/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
         // These two kinds of fencing assume that a pause or a partition is short beside the lease.
         if matches!(self.fencing, Fencing::Loop | Fencing::Replicas { .. }) {

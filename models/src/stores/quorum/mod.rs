@@ -131,8 +131,9 @@ impl Model for Quorum {
         matches!(call, Call::Read | Call::Write(_) | Call::Delete)
     }
 
+    /// `stores/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, cluster: &Cluster) -> Vec<Knob> {
-        // Further nodes would be stand-ins in a sloppy self. Commands and zones depend on the nodes that there are.
+        // Further nodes would be stand-ins in a sloppy quorum. Commands and zones depend on the nodes that there are.
         let is_plain = self.sloppy.is_none()
             && self.members.is_none()
             && self.admin.is_empty()

@@ -4,12 +4,12 @@
 
 use std::cmp::Reverse;
 
-use crate::kit::tcp::RTO_MIN;
 use sim_core::{Peer, SimDuration, Time};
 
 use super::instance::{INFO_PERIOD, Instance, PING_PERIOD, Reconfiguration};
 use super::message::{Ctx, Message, Vote};
 use super::monitor::Monitor;
+use crate::kit::tcp::RTO_MIN;
 
 const ASK_PERIOD: SimDuration = SimDuration::secs(1);
 const MAX_DESYNC: SimDuration = SimDuration::secs(1);

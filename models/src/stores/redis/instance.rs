@@ -2,12 +2,12 @@
 //!
 //! All times are on the sentinel's clock, on which `Time::ZERO` is long ago.
 
-use crate::kit::tcp::RTO_MIN;
 use sim_core::{Peer, Rng, SimDuration, Time};
 
 use super::config::Sentinel;
 use super::message::{Ctx, Message, Report, Vote};
 use super::tcp::Retransmission;
+use crate::kit::tcp::RTO_MIN;
 
 pub(super) const PING_PERIOD: SimDuration = SimDuration::secs(1);
 pub(super) const HELLO_PERIOD: SimDuration = SimDuration::secs(2);

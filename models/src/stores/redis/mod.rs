@@ -191,6 +191,7 @@ impl Model for Sentinel {
 
     const NODE_COUNT: Option<NodeCount> = Some(NodeCount::SERVERS);
 
+    /// `stores/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
         let mut knobs = vec![Knob::new("parallel_syncs", [1, 5]), Knob::new("repl_diskless_sync_delay", [0])];
         // With `min-replicas-to-write`, safety rests on the primary stopping before the sentinels replace it.

@@ -2,8 +2,9 @@
 //!
 //! Source: `tcp_syn_linear_timeouts` in Linux's ip-sysctl.rst. The other timeouts are Linux's defaults.
 
-use crate::kit::tcp::{RTO_MAX, RTO_MIN, SYN_TIMEOUT};
 use sim_core::{SimDuration, Time};
+
+use crate::kit::tcp::{RTO_MAX, RTO_MIN, SYN_TIMEOUT};
 
 /// The retransmission timer of a message that has no reply yet. It runs on the monotonic clock.
 #[derive(Clone, Copy, Debug)]

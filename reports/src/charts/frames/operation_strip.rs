@@ -55,7 +55,7 @@ fn times(record: &Record, chart: &Chart, kind: OutcomeKind) -> Vec<f64> {
 }
 
 fn marks(canvas: &mut Canvas, record: &Record, chart: &Chart, kind: OutcomeKind, rect: Rect) {
-    let (middle, methods) = (rect.y + rect.h / 2.0, record.methods.clone());
+    let (middle, methods) = (rect.y + rect.h / 2.0, &record.methods);
     for entry in InFlight::of(record).others(record).filter(|entry| outcome_kind(entry) == kind) {
         let (x, end) = (chart.at_x(entry.invoked.0 as f64), chart.at_x(completion_time(entry).0 as f64));
         let tip = format!(

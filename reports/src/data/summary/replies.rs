@@ -43,7 +43,7 @@ pub(super) fn describe_result(record: &Record, entry: &Entry) -> String {
     let case = ViolationContext::for_run(record);
     let client = case.process_name(entry.process);
     let is_request = matches!(entry.operation.call, Call::Invoke { .. });
-    let request = match record.methods.clone().name_of(&entry.operation.call) {
+    let request = match record.methods.name_of(&entry.operation.call) {
         Some(method) => format!("request to {method}"),
         None => "request".into(),
     };

@@ -183,7 +183,7 @@ fn operations(run: &Run<'_>, timeline: &Timeline<'_>) -> Vec<Step> {
         let client = attempt.map(|event| events.who[event]);
         let name = client.and_then(|code| record.clients.get(usize::try_from(-code - 1).ok()?).cloned());
         let name = name.unwrap_or_else(|| format!("process {}", entry.process));
-        let call = record.methods.clone().describe(&entry.operation);
+        let call = record.methods.describe(&entry.operation);
         let mut add = |at, text, who: Option<i64>| {
             steps.push(Step { at, text, kind: "operation", rank: MINOR, who: Vec::from_iter(who) });
         };

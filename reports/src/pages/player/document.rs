@@ -270,7 +270,7 @@ fn is_acknowledgement(entry: &Entry) -> bool {
 fn operations(run: &Run<'_>, recording: &Recording) -> Operations {
     let in_witness: Vec<usize> =
         run.witnesses().flat_map(|(_, witness)| witness.entries.iter().copied()).collect();
-    let (mut all, methods) = (Operations::default(), run.record.methods.clone());
+    let (mut all, methods) = (Operations::default(), &run.record.methods);
     for (index, entry) in run.record.history.entries.iter().enumerate() {
         let is_recorded = entry.invoked <= recording.until && entry.completed >= recording.from;
         if !is_recorded && !in_witness.contains(&index) {

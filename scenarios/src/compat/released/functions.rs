@@ -160,8 +160,7 @@ pub fn write_trace(
     crate::runner::replay::write_trace(&loaded.thaw(), seed, options, out).map(Outcome::from)
 }
 
-/// Runs a scenario once. A panic in the model propagates, unless the scenario came from a capsule. Use [`attempt`] to
-/// catch panics.
+/// Runs a scenario once. A panic in the model propagates, unless the scenario came from a capsule.
 #[must_use]
 pub fn run(loaded: &ValidScenario, seed: u64, options: &RunOptions) -> Outcome {
     crate::runner::run(&loaded.thaw(), seed, options).into()

@@ -12,7 +12,7 @@ frozen_struct! {
     /// A distinct failure that a hunt found in one or more runs.
     #[derive(Clone, Debug)]
     Bug = crate::studies::hunt::Bug {
-        /// The check that fails, or [`panics::CHECK`].
+        /// The check that fails, or `panic`.
         pub check: String,
         /// The kind of violation, or the source line of the panic.
         pub anomaly: String,
@@ -46,13 +46,11 @@ frozen_struct! {
         pub changed: BTreeMap<String, u64>,
         /// The runs that neither passed nor failed, by cause.
         pub unjudged: BTreeMap<Cause, Unjudged>,
-        /// Every run, in order, if [`HuntOptions::lists_runs`] was set.
+        /// Every run, in order, if `HuntOptions::lists_runs` was set.
         #[doc(hidden)]
         pub listed: Option<Vec<ListedRun>>,
         seen: Coverage,
-        /// The hunt's [`HuntOptions::by`].
         by: Option<Strategy>,
-        /// The hunt's [`HuntOptions::keeps_settings`].
         keeps_settings: bool,
     }
 }

@@ -58,7 +58,8 @@ impl Summarize for RunSummary {
 }
 
 impl Campaign<'_> {
-    /// Runs each scenario with each seed, and returns the summaries of the runs.
+    /// Runs each scenario with each seed, reusing logged runs. `scenarios` pairs each scenario with an index; the
+    /// results are sorted by seed, then by that index. If the campaign is stopped, the results are partial.
     pub fn run<T: Summarize>(
         &mut self,
         scenarios: &[(usize, &ValidScenario)],

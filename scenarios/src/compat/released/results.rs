@@ -27,6 +27,7 @@ frozen_struct! {
     }
 }
 
+#[doc(hidden)]
 impl From<crate::runner::Outcome> for Outcome {
     fn from(outcome: crate::runner::Outcome) -> Outcome {
         let crate::runner::Outcome { record, checks, metrics, as_expected } = outcome;
@@ -108,7 +109,7 @@ frozen_struct! {
         pub before: Size,
         /// Size of the shrunk run.
         pub after: Size,
-        /// Number of latency factors in [`LATENCIES`] under which the shrunk run still fails. 0 if shrinking was
+        /// Number of latency factors in `LATENCIES` under which the shrunk run still fails. 0 if shrinking was
         /// interrupted.
         pub survived: usize,
         /// Number of runs that shrinking took.
@@ -150,7 +151,6 @@ impl fmt::Display for Inspection {
 }
 
 frozen_enum! {
-    #[non_exhaustive]
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     Format = crate::debug::export::Format {
         Perfetto,

@@ -292,6 +292,7 @@ frozen_struct! {
     }
 }
 
+#[doc(hidden)]
 impl From<&crate::format::validated::ValidScenario> for ValidScenario {
     fn from(living: &crate::format::validated::ValidScenario) -> ValidScenario {
         ValidScenario::freeze(living)

@@ -262,7 +262,7 @@ impl Indexer<'_> {
 }
 
 impl Observer<AnyNode> for Indexer<'_> {
-    fn on_event(
+    fn on_engine_event(
         &mut self,
         at: Time,
         _: Fingerprint,
@@ -281,7 +281,7 @@ impl Observer<AnyNode> for Indexer<'_> {
         ControlFlow::Continue(())
     }
 
-    fn on_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
         let mut lines = self.lines.borrow_mut();
         let Some([handler, effects @ ..]) = last_step(&mut lines, step) else {
             return ControlFlow::Continue(());

@@ -87,7 +87,7 @@ fn traces(run: &Run<'_>, record: &Record, out: &mut dyn Write) -> io::Result<()>
 /// Writes the operations that begin in the exported time window. Each client process in the history becomes an instance
 /// of the service `clients`.
 fn operations(run: &Run<'_>, record: &Record, out: &mut dyn Write) -> io::Result<()> {
-    let (entries, methods) = (&record.history.entries, record.methods.clone());
+    let (entries, methods) = (&record.history.entries, &record.methods);
     let mut by_process: BTreeMap<u32, Vec<usize>> = BTreeMap::new();
     for (index, entry) in entries.iter().enumerate().skip(entries.len() - run.operations(record).len()) {
         by_process.entry(entry.process).or_default().push(index);

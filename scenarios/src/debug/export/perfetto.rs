@@ -132,7 +132,7 @@ fn messages(
 }
 
 fn operations(run: &Run<'_>, record: &Record, pid: usize, events: &mut Events<'_>) -> io::Result<()> {
-    let methods = record.methods.clone();
+    let methods = &record.methods;
     for entry in run.operations(record) {
         let word = if entry.is_ok() {
             ""

@@ -13,7 +13,6 @@ use crate::format::syntax::write::{at, at_mut, fields, tree, without};
 use crate::format::syntax::{Kind, Node, read_node};
 use crate::runner::failure_predicate::FailureOracle;
 use crate::runner::{panics, parallel};
-use crate::studies::hunt::holds_under_any_faults;
 
 /// A shrinking pass. Returns a smaller scenario that still fails, or `None`.
 pub(super) type Pass = fn(&FailureOracle<'_>, &Scenario) -> Option<Scenario>;
@@ -58,7 +57,7 @@ fn only_check(judge: &FailureOracle<'_>, scenario: &Scenario) -> Option<Scenario
     if [panics::CHECK, external::CHECK].contains(&judge.target.check.as_str()) {
         // A scenario cannot expect a panic or a broken program. Keep only safety checks, which must pass in the shrunk
         // run once that is fixed.
-        smaller.checks.retain(holds_under_any_faults);
+        smaller.checks.retain(CheckSpec::holds_under_any_faults);
         smaller.expect = Expect::Holds;
     } else {
         smaller.checks.retain(|check| check.name() == judge.target.check);

@@ -35,7 +35,7 @@ struct TriggerLog {
 }
 
 impl Observer<AnyNode> for TriggerLog {
-    fn on_event(
+    fn on_engine_event(
         &mut self,
         at: Time,
         _: Fingerprint,
@@ -51,7 +51,7 @@ impl Observer<AnyNode> for TriggerLog {
         ControlFlow::Continue(())
     }
 
-    fn on_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
         for effect in step.effects {
             let event = match effect {
                 Effect::Send { message, .. } => TriggerCondition::Sends(AnyNode::kind(message).into()),

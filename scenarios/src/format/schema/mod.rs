@@ -5,6 +5,7 @@
 //! are consistent.
 
 mod check;
+mod check_class;
 mod check_text;
 mod constructors;
 pub(crate) mod load;
@@ -25,6 +26,7 @@ use sim_core::{
 };
 
 pub use check::CustomCheck;
+pub(crate) use check_class::CheckClass;
 pub(crate) use constructors::DEFAULT_NETWORK;
 pub use model::ModelSpec;
 pub(crate) use model::{AnyModel, InvalidSetting, ModelConstants};
@@ -378,20 +380,6 @@ pub(crate) fn plain_link() -> LinkConfig {
 }
 
 impl CheckSpec {
-    /// Returns whether the check bounds an aggregate over all operations: a success rate, a duration or a metric.
-    pub(crate) fn is_aggregate(&self) -> bool {
-        matches!(
-            self,
-            CheckSpec::Available(_)
-                | CheckSpec::Live(_)
-                | CheckSpec::Recovers(_)
-                | CheckSpec::Latency { .. }
-                | CheckSpec::Objective { .. }
-                | CheckSpec::Share { .. }
-                | CheckSpec::Metric(..)
-        )
-    }
-
     /// Returns the check's name, as used in results and in `expect`.
     #[must_use]
     pub fn name(&self) -> String {

@@ -81,7 +81,7 @@ fn summarize(at: Time, fingerprint: Fingerprint, happening: &SimEvent<'_, AnyNod
 pub(super) struct Recorder(Vec<EventSummary>);
 
 impl Observer<AnyNode> for Recorder {
-    fn on_event(
+    fn on_engine_event(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
@@ -116,7 +116,7 @@ impl<'a> Comparer<'a> {
 }
 
 impl Observer<AnyNode> for Comparer<'_> {
-    fn on_event(
+    fn on_engine_event(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
@@ -148,7 +148,7 @@ fn describe(at: Time, fingerprint: Fingerprint, happening: &SimEvent<'_, AnyNode
         description = format!("{what}{way}{}", line.peer);
     });
     // A trace never stops the run, so the result can be ignored.
-    let _ = trace.on_event(at, fingerprint, happening);
+    let _ = trace.on_engine_event(at, fingerprint, happening);
     drop(trace);
     description
 }

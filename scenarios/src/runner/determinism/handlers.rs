@@ -82,7 +82,7 @@ impl HandlerLog {
 }
 
 impl Observer<AnyNode> for HandlerLog {
-    fn on_event(
+    fn on_engine_event(
         &mut self,
         at: Time,
         _: Fingerprint,
@@ -97,7 +97,7 @@ impl Observer<AnyNode> for HandlerLog {
         ControlFlow::Continue(())
     }
 
-    fn on_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
         self.in_handler = false;
         let Some(call) = self.calls.last_mut() else { return ControlFlow::Continue(()) };
         for effect in step.effects {

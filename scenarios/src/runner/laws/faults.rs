@@ -37,7 +37,12 @@ impl BehaviourHash {
 }
 
 impl Observer<AnyNode> for BehaviourHash {
-    fn on_event(&mut self, at: Time, _: Fingerprint, what: &SimEvent<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn on_engine_event(
+        &mut self,
+        at: Time,
+        _: Fingerprint,
+        what: &SimEvent<'_, AnyNode>,
+    ) -> ControlFlow<Violation> {
         match what {
             SimEvent::Work { node, work } => match work {
                 NodeInput::Boot => self.is_booting = true,
@@ -56,7 +61,7 @@ impl Observer<AnyNode> for BehaviourHash {
         ControlFlow::Continue(())
     }
 
-    fn on_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
         if std::mem::take(&mut self.is_booting) {
             let disk = step.states.disk(step.node);
             let files = disk.iter().flat_map(|disk| disk.files().map(|file| disk.read_durable(file)));

@@ -219,7 +219,7 @@ pub fn find(
 /// Returns the scenario with only its safety checks, which must hold under any faults. Fails if there are none.
 fn with_safety_checks(loaded: &ValidScenario) -> Result<Scenario, String> {
     let mut base = loaded.scenario.clone();
-    base.checks.retain(holds_under_any_faults);
+    base.checks.retain(CheckSpec::holds_under_any_faults);
     base.shows.clear();
     base.expect = Expect::Holds;
     if base.checks.is_empty() {
@@ -234,7 +234,7 @@ fn with_safety_checks(loaded: &ValidScenario) -> Result<Scenario, String> {
 /// faults.
 #[must_use]
 pub fn judges(loaded: &ValidScenario, check: &str) -> bool {
-    let is_safety = |spec: &CheckSpec| spec.name() == check && holds_under_any_faults(spec);
+    let is_safety = |spec: &CheckSpec| spec.name() == check && spec.holds_under_any_faults();
     let is_of_program = check == models::__private::CHECK && loaded.scenario.model.external().is_some();
     check == panics::CHECK || is_of_program || loaded.scenario.checks.iter().any(is_safety)
 }
@@ -329,17 +329,4 @@ impl Hunt {
             events,
         });
     }
-}
-
-/// Returns whether a check is a safety property, which must hold under any faults. Availability and latency checks are
-/// not.
-pub(crate) fn holds_under_any_faults(check: &CheckSpec) -> bool {
-    if let CheckSpec::Own(custom) = check {
-        return custom.is_safety();
-    }
-    let is_of_marks = matches!(
-        check,
-        CheckSpec::Count(..) | CheckSpec::Steady(_) | CheckSpec::Reaches(_) | CheckSpec::Sometimes(_)
-    );
-    !check.is_aggregate() && !is_of_marks
 }

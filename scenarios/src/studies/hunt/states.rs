@@ -184,7 +184,7 @@ impl Watcher {
 }
 
 impl Observer<AnyNode> for Watcher {
-    fn on_event(
+    fn on_engine_event(
         &mut self,
         at: Time,
         _: Fingerprint,
@@ -221,7 +221,7 @@ impl Observer<AnyNode> for Watcher {
         ControlFlow::Continue(())
     }
 
-    fn on_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
         let moment = Moment { at: SimDuration(step.at.0), node: step.node };
         let before = *self.node(step.node);
         let progress = step.states.get(step.node).map_or(before.progress, EngineNode::progress);

@@ -46,6 +46,9 @@ impl<T: Frozen> Frozen for Option<T> {
     fn freeze(living: &Self::Living) -> Self {
         living.as_ref().map(T::freeze)
     }
+    fn can_hold(living: &Self::Living) -> bool {
+        living.iter().all(T::can_hold)
+    }
 }
 
 impl<T: Frozen> Frozen for IndexMap<String, T> {
@@ -55,6 +58,9 @@ impl<T: Frozen> Frozen for IndexMap<String, T> {
     }
     fn freeze(living: &Self::Living) -> Self {
         living.iter().map(|(name, item)| (name.clone(), T::freeze(item))).collect()
+    }
+    fn can_hold(living: &Self::Living) -> bool {
+        living.values().all(T::can_hold)
     }
 }
 
@@ -66,6 +72,9 @@ impl<T: Frozen> Frozen for BTreeMap<String, T> {
     fn freeze(living: &Self::Living) -> Self {
         living.iter().map(|(name, item)| (name.clone(), T::freeze(item))).collect()
     }
+    fn can_hold(living: &Self::Living) -> bool {
+        living.values().all(T::can_hold)
+    }
 }
 
 impl<T: Frozen, Same: Clone> Frozen for (T, Same) {
@@ -76,6 +85,9 @@ impl<T: Frozen, Same: Clone> Frozen for (T, Same) {
     fn freeze(living: &Self::Living) -> Self {
         (T::freeze(&living.0), living.1.clone())
     }
+    fn can_hold(living: &Self::Living) -> bool {
+        T::can_hold(&living.0)
+    }
 }
 
 impl<T: Frozen> Frozen for Box<T> {
@@ -85,6 +97,9 @@ impl<T: Frozen> Frozen for Box<T> {
     }
     fn freeze(living: &Self::Living) -> Self {
         Box::new(T::freeze(living))
+    }
+    fn can_hold(living: &Self::Living) -> bool {
+        T::can_hold(living)
     }
 }
 

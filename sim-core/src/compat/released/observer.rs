@@ -124,8 +124,8 @@ impl<N: EngineNode> Step<'_, N> {
     }
 }
 
-/// Implements `before` and `after` through `on_event` and `on_step`, for an observer that programs can call. The observer
-/// must implement both of those, or set `NODES_ONLY` and implement `on_step`.
+/// Implements `before` and `after` through `on_engine_event` and `on_engine_step`, for an observer that programs can
+/// call. The observer must implement both of those, or set `NODES_ONLY` and implement `on_engine_step`.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! released_observer {
@@ -139,11 +139,11 @@ macro_rules! released_observer {
             if <Self as $crate::Observer<$node>>::NODES_ONLY {
                 return std::ops::ControlFlow::Continue(());
             }
-            event.with_living(|event| self.on_event(at, fingerprint, event))
+            event.with_living(|event| self.on_engine_event(at, fingerprint, event))
         }
 
         fn after(&mut self, step: &$crate::Step<'_, $node>) -> std::ops::ControlFlow<$crate::Violation> {
-            step.with_living(|step| self.on_step(step))
+            step.with_living(|step| self.on_engine_step(step))
         }
     };
 }

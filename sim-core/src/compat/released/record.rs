@@ -8,7 +8,7 @@ use crate::env::fingerprint::Fingerprint;
 use crate::env::network::counts::NetworkCounts;
 use crate::records::history::History;
 use crate::records::involved::Involved;
-pub use crate::records::stored::StoredInjection as Injection;
+pub use crate::records::stored::Injection;
 use crate::records::{
     self as living, Abort, ConvergedInterval, Limit, Measure, NodeInfo, PartitionGroups, ProcessChange,
     StatusChange, TraceSpan, Violation, groups, stored,
@@ -97,6 +97,7 @@ macro_rules! convert {
     }};
 }
 
+#[doc(hidden)]
 impl From<living::Record> for Record {
     fn from(mut record: living::Record) -> Record {
         record.measures.extend(stored::reserved_measures(&record));
@@ -104,6 +105,7 @@ impl From<living::Record> for Record {
     }
 }
 
+#[doc(hidden)]
 impl From<Record> for living::Record {
     fn from(record: Record) -> living::Record {
         let (faults, measures) = (record.faults.thaw(), record.measures);

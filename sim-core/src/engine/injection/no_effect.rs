@@ -137,7 +137,8 @@ impl Injector<'_> {
             .sum()
     }
 
-    /// Returns the explanation for why a fault had no effect, or `None` for faults that always have an effect.
+    /// Returns the explanation for why a fault had no effect, or `None` for faults that always have an effect. A fault
+    /// counts as having none until [`uses_during`] or `check_fault_effect` finds one.
     fn no_effect_reason(&self, fault: &Fault, targets: &[Peer]) -> Option<&'static str> {
         let never_sync = || targets.iter().all(|node| self.core.cold_slots[node.index()].syncs_ever == 0);
         Some(match fault {

@@ -131,7 +131,20 @@ impl dyn AnyWorld + '_ {
             Fault::Unusual(_) => injector.hardware(node).chances.buggify.retain(|(of, _)| *of != id),
             Fault::Lie { .. } => self.remove_liars(id),
             Fault::SyncLies(_) => injector.disk(node).lying.retain(|(of, _)| *of != id),
-            _ => {}
+            // These leave nothing to undo at a node.
+            Fault::BitFlips(_)
+            | Fault::Truncate(_)
+            | Fault::Misdirect(_)
+            | Fault::HotKey(_)
+            | Fault::Partition { .. }
+            | Fault::Loss(_)
+            | Fault::Delay(_)
+            | Fault::Duplicate(_)
+            | Fault::Reorder { .. }
+            | Fault::Bandwidth(_)
+            | Fault::BurstLoss(_)
+            | Fault::Corrupt(_)
+            | Fault::Mtu(_) => {}
         }
         ControlFlow::Continue(())
     }

@@ -417,7 +417,7 @@ impl<N: Node + 'static, O: Observer<N>> Observer<AnyNode> for TypedObserver<N, O
     const ACTIVE: bool = O::ACTIVE;
     crate::released_observer!(AnyNode);
 
-    fn on_event(
+    fn on_engine_event(
         &mut self,
         at: Time,
         fingerprint: Fingerprint,
@@ -427,20 +427,20 @@ impl<N: Node + 'static, O: Observer<N>> Observer<AnyNode> for TypedObserver<N, O
             return ControlFlow::Continue(());
         }
         let mut work = None;
-        self.0.on_event(
+        self.0.on_engine_event(
             at,
             fingerprint,
             &happening.with_node_type(|any| work.insert(downcast_input::<N>(any))),
         )
     }
 
-    fn on_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
         let timer = |timer| downcast_timer::<N>(&timer);
         let seen = if O::NODES_ONLY { &[] } else { step.effects };
         let effects = seen.iter().map(|effect| effect.clone().map(downcast::<N>, timer));
         let effects: Vec<EffectOf<N>> = effects.collect();
         let states = step.states.typed(AnyNode::get::<N>);
-        self.0.on_step(&Step { at: step.at, node: step.node, effects: &effects, states })
+        self.0.on_engine_step(&Step { at: step.at, node: step.node, effects: &effects, states })
     }
 
     fn involved(&self) -> Option<Involved> {

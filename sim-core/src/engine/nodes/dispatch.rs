@@ -1,8 +1,8 @@
 //! The engine's interface to nodes, independent of their protocol.
 //!
 //! Every [`Node`] implements `EngineNode`, so a `World` can be compiled for that node type.
-//! [`AnyNode`](crate::engine::nodes::any_node::AnyNode) also implements `EngineNode`, so all protocols can instead share one
-//! compiled `World`. Protocols implement [`Node`], never `EngineNode` directly.
+//! [`AnyNode`](crate::engine::nodes::any_node::AnyNode) also implements `EngineNode`, so all protocols can instead
+//! share one compiled `World`. Protocols implement [`Node`], never `EngineNode` directly.
 
 use std::fmt::Debug;
 use std::hash::Hash;

@@ -21,7 +21,6 @@ use crate::collections::fifo::Fifo;
 use crate::env::in_progress::InProgress;
 use crate::env::random::Rng;
 use crate::env::random::distribution::Distribution;
-use crate::faults::Crash;
 use crate::types::describe::Describe;
 use crate::types::time::{SimDuration, Time};
 use crate::types::units::Bandwidth;
@@ -35,6 +34,24 @@ const SECTOR: usize = 512;
 
 /// Identifies a file on a node's disk.
 pub type FileId = u32;
+
+/// Effect of a crash on the disk.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+pub enum Crash {
+    /// Power loss: only synced data survives. New requests to the node are refused, as when the machine has rebooted
+    /// but the process has not.
+    #[default]
+    LoseUnsynced,
+    /// Process crash: the operating system still flushes all writes, and resets the connections of callers that are
+    /// waiting for a reply.
+    KeepAll,
+    /// Power loss during a write: of the unsynced data, random sectors of 512 bytes reach the disk, in any order.
+    /// Synced data survives. Files have their new lengths; missing parts read as zeros.
+    Torn,
+    /// Disk loss: all data is gone.
+    Wipe,
+}
 
 /// Sequence number of a sync. Restarts from 1 at each boot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -373,7 +373,12 @@ impl<N: EngineNode, L: FnMut(&N, &mut StateSnapshot)> Observer<N> for Recorder<L
         self.recording.is_cut
     }
 
-    fn on_event(&mut self, at: Time, _: Fingerprint, happening: &SimEvent<'_, N>) -> ControlFlow<Violation> {
+    fn on_engine_event(
+        &mut self,
+        at: Time,
+        _: Fingerprint,
+        happening: &SimEvent<'_, N>,
+    ) -> ControlFlow<Violation> {
         if self.recording.events.len() >= self.range.events && at > self.last.0 {
             (self.recording.until, self.recording.is_cut) = (self.last.0, true);
             return observer::stop(at);
@@ -394,7 +399,7 @@ impl<N: EngineNode, L: FnMut(&N, &mut StateSnapshot)> Observer<N> for Recorder<L
         ControlFlow::Continue(())
     }
 
-    fn on_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
         let in_range = step.at >= self.range.from;
         let event = self.step.saturating_sub(1);
         for effect in step.effects {

@@ -200,7 +200,7 @@ pub(crate) fn process_event_name(life: ProcessEvent) -> &'static str {
 impl<N: EngineNode, F: FnMut(TraceLine)> Observer<N> for Trace<F> {
     crate::released_observer!(N);
 
-    fn on_event(
+    fn on_engine_event(
         &mut self,
         at: Time,
         _: crate::env::fingerprint::Fingerprint,
@@ -239,7 +239,7 @@ impl<N: EngineNode, F: FnMut(TraceLine)> Observer<N> for Trace<F> {
         ControlFlow::Continue(())
     }
 
-    fn on_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, N>) -> ControlFlow<Violation> {
         for effect in step.effects {
             self.next = self.links.effect(step.node, effect);
             if step.at >= self.from {

@@ -20,7 +20,7 @@ pub struct Call {
 /// An action that a policy stack asks its owner (the client or node that makes the calls) to perform.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PolicyAction {
-    /// Send an attempt, and report its outcome to [`Stack::ended`](crate::policy::Stack::ended).
+    /// Send an attempt, and report its outcome to [`Stack::end_attempt`](crate::policy::Stack::end_attempt).
     Send {
         /// Token that identifies the attempt.
         attempt: Token,

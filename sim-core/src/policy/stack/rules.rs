@@ -63,7 +63,7 @@ impl Stack {
         Stack { rules: (!layers.is_empty() && !rules.is_default()).then(state), ..Stack::of(layers) }
     }
 
-    /// Like [`Stack::ended`], for an attempt that failed as `kind`. The outcome alone does not tell a reset from a
+    /// Like [`Stack::end_attempt`], for an attempt that failed as `kind`. The outcome alone does not tell a reset from a
     /// refusal. With `None`, the outcome has its usual kind.
     #[inline]
     pub fn ended_as(

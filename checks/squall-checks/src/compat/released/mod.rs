@@ -13,3 +13,24 @@ pub use functions::{
     recovers, retained_check_run, service_of, services, sometimes, steady, steady_state, suspicions,
     sustained_recovery, tables_objective, tables_traces,
 };
+
+/// Includes the reserved names of the released `Record`.
+pub const IDENTITIES: &[&str] = &[
+    "applied",
+    "backlog_at_end",
+    "audit_trail",
+    "cost_billionths",
+    "node_group_starts",
+    "managed_nodes",
+    "declared_dead",
+    "effect",
+    "error_ppb",
+    "handled",
+    "lost_write_ns",
+    "settled",
+    "suspected",
+    "task_done",
+    "trusted",
+    "unanswered",
+    "watches",
+];

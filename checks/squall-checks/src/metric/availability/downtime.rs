@@ -342,53 +342,53 @@ mod tests {
     use super::{InFlight, Success, Successes, Timeline};
 
     proptest::proptest! {
-            /// Compares with a sweep for each class.
-            #[test]
-            fn calls_of_one_method_share_their_sweep(calls in proptest::collection::vec((1u64..50, 0u64..90, 0u8..3), 0..40)) {
-                let mut record = Record::default();
-    record.ended = Time(2_100);
-    record.clients = vec!["c0".into()];
-                let mut now = Time::ZERO;
-                for (gap, took, outcome) in calls {
-                    now.0 += gap;
-                    let call = Call::Invoke { method: 1, payload: Value::Nil };
-                    let outcome = match outcome {
-                        0 => Outcome::Ok(Answer::Value(Value::Nil)),
-                        _ => Outcome::Failed(Reason::Timeout),
-                    };
-                    record.history.entries.push(Entry {
-                        process: 0,
-                        operation: Operation { key: None, call },
-                        invoked: now,
-                        invoked_index: 0,
-                        completed: Time(now.0 + took),
-                        completed_index: 0,
-                        outcome,
-                        attempts: 1,
-                        answered_by: None,
-                    });
-                }
-                let timeline = || Timeline::new(&record, record.ended, InFlight::of(&record));
-                let (shared, apart) = (timeline(), Timeline { is_one_method: false.into(), ..timeline() });
-                assert_eq!(shared.is_one_method(), !record.history.entries.is_empty());
-                assert_eq!(shared.write_downtime(), apart.write_downtime());
+        /// Compares with a sweep for each class.
+        #[test]
+        fn calls_of_one_method_share_their_sweep(calls in proptest::collection::vec((1u64..50, 0u64..90, 0u8..3), 0..40)) {
+            let mut record = Record::default();
+            record.ended = Time(2_100);
+            record.clients = vec!["c0".into()];
+            let mut now = Time::ZERO;
+            for (gap, took, outcome) in calls {
+                now.0 += gap;
+                let call = Call::Invoke { method: 1, payload: Value::Nil };
+                let outcome = match outcome {
+                    0 => Outcome::Ok(Answer::Value(Value::Nil)),
+                    _ => Outcome::Failed(Reason::Timeout),
+                };
+                record.history.entries.push(Entry {
+                    process: 0,
+                    operation: Operation { key: None, call },
+                    invoked: now,
+                    invoked_index: 0,
+                    completed: Time(now.0 + took),
+                    completed_index: 0,
+                    outcome,
+                    attempts: 1,
+                    answered_by: None,
+                });
             }
+            let timeline = || Timeline::new(&record, record.ended, InFlight::of(&record));
+            let (shared, apart) = (timeline(), Timeline { is_one_method: false.into(), ..timeline() });
+            assert_eq!(shared.is_one_method(), !record.history.entries.is_empty());
+            assert_eq!(shared.write_downtime(), apart.write_downtime());
+        }
 
-            #[test]
-            fn successes_leave_in_sorted_order(steps in proptest::collection::vec((0u64..30, 0u64..3, 0u8..3), 0..80)) {
-                let (mut queue, mut list) = (Successes::default(), Vec::<Success>::new());
-                for (at, invoked, what) in steps {
-                    if what == 0 {
-                        let expected = list.first().is_some_and(|first| first.completed.0 <= at).then(|| list.remove(0));
-                        assert!(queue.pop_by(Time(at)) == expected);
-                    } else {
-                        let success = Success { completed: Time(at), invoked: Time(invoked), attempts: 1 };
-                        queue.push(success);
-                        list.push(success);
-                        list.sort();
-                    }
-                    assert_eq!(queue.is_empty(), list.is_empty());
+        #[test]
+        fn successes_leave_in_sorted_order(steps in proptest::collection::vec((0u64..30, 0u64..3, 0u8..3), 0..80)) {
+            let (mut queue, mut list) = (Successes::default(), Vec::<Success>::new());
+            for (at, invoked, what) in steps {
+                if what == 0 {
+                    let expected = list.first().is_some_and(|first| first.completed.0 <= at).then(|| list.remove(0));
+                    assert!(queue.pop_by(Time(at)) == expected);
+                } else {
+                    let success = Success { completed: Time(at), invoked: Time(invoked), attempts: 1 };
+                    queue.push(success);
+                    list.push(success);
+                    list.sort();
                 }
+                assert_eq!(queue.is_empty(), list.is_empty());
             }
         }
+    }
 }

@@ -21,7 +21,7 @@ pub(crate) const METRICS: &[MetricDescriptor] = &[
 ];
 
 pub(crate) fn measure(record: &Record, in_flight: InFlight, metrics: &mut Metrics) {
-    let names = record.methods.clone();
+    let names = &record.methods;
     let second = Call::Invoke { method: 1, payload: Value::Nil };
     if names.name_of(&second).is_none() {
         return;

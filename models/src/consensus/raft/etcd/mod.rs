@@ -49,7 +49,7 @@ impl Observer<Member> for MemberInvariants {
         Observer::<RaftNode>::involved(&self.0)
     }
 
-    fn on_step(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, Member>) -> ControlFlow<Violation> {
         let server = |peer| step.states.get(peer).map(|member| &member.raft);
         let Some(state) = server(step.node) else { return ControlFlow::Continue(()) };
         let now = ServerStep { at: step.at, node: step.node, state };
@@ -83,6 +83,7 @@ impl Model for Etcd {
         true
     }
 
+    /// `consensus/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, cluster: &Cluster) -> Vec<Knob> {
         vec![
             majorities(cluster),

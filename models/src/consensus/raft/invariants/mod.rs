@@ -135,7 +135,7 @@ impl Observer<RaftNode> for Invariants {
     }
 
     #[inline(always)]
-    fn on_step(&mut self, step: &Step<'_, RaftNode>) -> Flow {
+    fn on_engine_step(&mut self, step: &Step<'_, RaftNode>) -> Flow {
         let Some(state) = step.states.get(step.node) else { return ControlFlow::Continue(()) };
         let now = ServerStep { at: step.at, node: step.node, state };
         self.check_step(&now, step.states.boots(step.node), |peer| step.states.get(peer))

@@ -58,6 +58,7 @@ impl Model for ZooKeeper {
         crate::kit::KvStore::offers(call)
     }
 
+    /// `consensus/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, cluster: &Cluster) -> Vec<Knob> {
         let mut knobs = vec![majorities(cluster), Knob::new("leaderConnectDelayDuringRetryMs", [0, 10])];
         // As in `zab`.
@@ -106,7 +107,7 @@ impl Observer<QuorumPeer> for Invariants {
         self.0.involved()
     }
 
-    fn on_step(&mut self, step: &Step<'_, QuorumPeer>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, QuorumPeer>) -> ControlFlow<Violation> {
         let Some(node) = step.states.get(step.node) else { return ControlFlow::Continue(()) };
         self.0.compare(step.at, &node.server)
     }

@@ -115,6 +115,7 @@ impl Model for Kafka {
 
     const NODE_COUNT: Option<NodeCount> = Some(NodeCount::BROKERS);
 
+    /// `messaging/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
         let mut knobs = vec![
             sooner("broker_session_timeout_ms", self.broker_session_timeout_ms)

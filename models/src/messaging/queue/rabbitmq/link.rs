@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use crate::kit::tcp::RTO_MIN;
 use sim_core::{Peer, SimDuration, Time};
 
 use super::message::{Ctx, Frame, Message, Segment};
+use crate::kit::tcp::RTO_MIN;
 
 /// Interval of `Timer::Tick`, which is also that of the heartbeats between brokers (aten's `heartbeat_interval`).
 pub(super) const TICK: SimDuration = SimDuration::ms(100);

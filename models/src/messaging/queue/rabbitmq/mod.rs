@@ -152,6 +152,7 @@ impl Model for RabbitMq {
         matches!(call, Call::Enqueue(_) | Call::Read)
     }
 
+    /// `messaging/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
         vec![
             sooner("net_ticktime", self.net_ticktime),

@@ -115,6 +115,7 @@ impl Model for Patroni {
 
     const NODE_COUNT: Option<NodeCount> = Some(NodeCount::DATABASES);
 
+    /// `stores/knobs.rs` says which settings are left out, and why.
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
         // `ttl` stays: without a watchdog, it must outlast a primary's demotion.
         vec![

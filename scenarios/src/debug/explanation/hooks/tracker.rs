@@ -156,7 +156,7 @@ impl<'a> Tracker<'a> {
 }
 
 impl Observer<AnyNode> for Tracker<'_> {
-    fn on_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
         let mut lines = self.lines.borrow_mut();
         let (Some([handler, effects @ ..]), Some(state)) =
             (last_step(&mut lines, step), step.states.get(step.node))

@@ -267,7 +267,7 @@ impl Capture<'_, '_> {
 }
 
 impl Observer<AnyNode> for Capture<'_, '_> {
-    fn on_event(
+    fn on_engine_event(
         &mut self,
         at: Time,
         _: Fingerprint,
@@ -284,7 +284,7 @@ impl Observer<AnyNode> for Capture<'_, '_> {
         ControlFlow::Continue(())
     }
 
-    fn on_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn on_engine_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
         for (line, effect) in self.lines.take().iter().zip(step.effects) {
             let head = self.effect_head(step.node, effect);
             self.push(line, head);

@@ -1,0 +1,74 @@
+//! The class of each check, which decides what it requires and how hunts and the shrinker treat it.
+
+use super::CheckSpec;
+
+/// The evidence that a check judges.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum CheckClass {
+    /// The values that clients wrote and read.
+    Values,
+    /// The effects of operations, which a model may report without values in its replies.
+    Effects,
+    /// The state of the nodes.
+    State,
+    /// A share or a percentile of all operations.
+    Objective,
+    /// A metric of the run.
+    Metric,
+    /// The marks and roles that nodes report.
+    Marks,
+    /// A check of another crate, which declares itself whether it is a safety property.
+    Custom { is_safety: bool },
+}
+
+impl CheckSpec {
+    pub(crate) fn class(&self) -> CheckClass {
+        match self {
+            CheckSpec::Linearizable
+            | CheckSpec::ReadYourWrites
+            | CheckSpec::MonotonicReads
+            | CheckSpec::MonotonicWrites
+            | CheckSpec::WritesFollowReads
+            | CheckSpec::Fresh
+            | CheckSpec::Converges(_)
+            | CheckSpec::Updates(_) => CheckClass::Values,
+            CheckSpec::Durable(_)
+            | CheckSpec::Delivery { .. }
+            | CheckSpec::Consumed { .. }
+            | CheckSpec::Effects { .. } => CheckClass::Effects,
+            CheckSpec::Invariants | CheckSpec::Agrees(_) => CheckClass::State,
+            CheckSpec::Available(_)
+            | CheckSpec::Live(_)
+            | CheckSpec::Recovers(_)
+            | CheckSpec::Latency { .. }
+            | CheckSpec::Objective { .. }
+            | CheckSpec::Share { .. } => CheckClass::Objective,
+            CheckSpec::Metric(..) => CheckClass::Metric,
+            CheckSpec::Count(..) | CheckSpec::Steady(_) | CheckSpec::Reaches(_) | CheckSpec::Sometimes(_) => {
+                CheckClass::Marks
+            }
+            CheckSpec::Own(custom) => CheckClass::Custom { is_safety: custom.is_safety() },
+        }
+    }
+
+    pub(crate) fn requires_clients(&self) -> bool {
+        matches!(self.class(), CheckClass::Values | CheckClass::Effects | CheckClass::Objective)
+    }
+
+    /// Returns whether the check is a safety property, which must hold under any faults. Availability and latency checks
+    /// are not.
+    pub(crate) fn holds_under_any_faults(&self) -> bool {
+        matches!(
+            self.class(),
+            CheckClass::Values
+                | CheckClass::Effects
+                | CheckClass::State
+                | CheckClass::Custom { is_safety: true }
+        )
+    }
+
+    /// Returns whether the check bounds an aggregate over all operations: a success rate, a duration or a metric.
+    pub(crate) fn is_aggregate(&self) -> bool {
+        matches!(self.class(), CheckClass::Objective | CheckClass::Metric)
+    }
+}
