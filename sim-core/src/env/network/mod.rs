@@ -84,7 +84,7 @@ pub enum DropReason {
     Overflow,
     /// Corrupted in transit and dropped by the checksum.
     Corrupted,
-    /// Dropped by a `Drop` intervention in the scenario ([`crate::faults::intervention`]).
+    /// Dropped by a `Drop` intervention in the scenario.
     ByChange,
 }
 
