@@ -178,7 +178,20 @@ fn uses_during(fault: &Fault) -> &'static [Activity] {
         Fault::ClockForward(_) | Fault::ClockBack(_) => &[Activity::WallClock],
         Fault::ClockDrift { .. } => &[Activity::WallClock, Activity::Timer],
         Fault::Unusual(_) => &[Activity::Unusual],
-        _ => &[],
+        // These report their effects where they happen. A wildcard would call every new fault ineffective.
+        Fault::Crash(_) | Fault::Restart | Fault::Slow { .. } | Fault::Errors(_) | Fault::HotKey(_) => &[],
+        Fault::Partition { .. }
+        | Fault::Loss(_)
+        | Fault::BurstLoss(_)
+        | Fault::Corrupt(_)
+        | Fault::Mtu(_) => &[],
+        Fault::Delay(_)
+        | Fault::Duplicate(_)
+        | Fault::Reorder { .. }
+        | Fault::Bandwidth(_)
+        | Fault::Lie { .. } => &[],
+        Fault::SlowDisk { .. } | Fault::SyncFails(_) | Fault::SyncLies(_) => &[],
+        Fault::BitFlips(_) | Fault::Truncate(_) | Fault::Misdirect(_) | Fault::Stale(_) => &[],
     }
 }
 
