@@ -48,6 +48,7 @@ pub use crate::records::audit::{
 };
 pub use crate::records::debug_format::{humanize, humanize_truncated};
 pub use crate::records::history::DEGRADED;
+pub use crate::records::series::Series;
 pub use crate::records::terminology::{MethodNames, Roles};
 pub use crate::records::{
     ConvergedInterval, Injection, NodeInfo, PartitionGroups, ProcessChange, ProcessEvent, Record,

@@ -1,12 +1,10 @@
 //! Formats the summary tables for a run of a service graph: rate, errors and duration (RED); utilization, saturation
 //! and errors (USE); the calls between services; and the critical path.
 
-use checks::__private::{
-    EDGE_PREFIXES, GraphStats, LAG_PREFIX, RESOURCE_PREFIXES, SERVICE_MEASURES, graph_stats,
-};
+use checks::__private::{GraphStats, SERVICE_MEASURES, graph_stats};
 use reports::__private::{FigureTable, service_tables};
 use scenarios::__private::Outcome;
-use sim_core::__private::{number, percent_fixed};
+use sim_core::__private::{Series, number, percent_fixed};
 
 use crate::terminal::table::Column::{Left, Right};
 use crate::terminal::table::Table;
@@ -30,8 +28,7 @@ pub fn summary(outcome: &Outcome) -> String {
 pub fn in_tables(metric: &str) -> bool {
     let Some(name) = metric.strip_prefix("measure_") else { return false };
     let known = |start: &str| name.strip_prefix(start).is_some_and(|rest| rest.starts_with('_'));
-    SERVICE_MEASURES.iter().any(|measure| known(measure))
-        || EDGE_PREFIXES.iter().chain(&RESOURCE_PREFIXES).chain(&[LAG_PREFIX]).any(|of| name.starts_with(of))
+    SERVICE_MEASURES.iter().any(|measure| known(measure)) || Series::is_of_graph(name)
 }
 
 fn services(figures: &GraphStats) -> String {

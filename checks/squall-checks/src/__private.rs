@@ -27,12 +27,11 @@ pub use crate::metric::gossip::detection::{Suspicion, suspicions};
 pub use crate::metric::gossip::infection_curve::{Curve, SpreadKind};
 pub use crate::metric::gossip::{HEARD, broadcast_hops, first_hearings};
 pub use crate::metric::maelstrom::SERVER_MESSAGES;
-pub use crate::metric::messaging::progress::{LAG_PREFIX, Progress, of_topics, subscriptions};
-pub use crate::metric::services::resources::{RESOURCE_PREFIXES, ResourceUse, resources};
+pub use crate::metric::messaging::progress::{Progress, of_topics, subscriptions};
+pub use crate::metric::services::resources::{ResourceUse, resources};
 pub use crate::metric::services::tables::{Load, cell, loads};
 pub use crate::metric::services::{
-    EDGE_PREFIXES, EdgeStats, GraphStats, SERVICE_MEASURES, edges, graph_stats, measures_named, service_of,
-    window,
+    EdgeStats, GraphStats, SERVICE_MEASURES, edges, graph_stats, measures_named, service_of, window,
 };
 pub use crate::metric::{IDENTITIES, is_known, is_per_client, resolution};
 pub use crate::properties::bounds::{BurnWindow, Goal, burn_windows, in_days, periods};

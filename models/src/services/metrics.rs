@@ -8,6 +8,7 @@
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 
+use sim_core::__private::Series;
 use sim_core::{SimDuration, Time};
 
 /// Process-wide string interner. Metric names must be `&'static str`, but service names come from scenario files.
@@ -160,15 +161,16 @@ impl EdgeNames {
     /// Builds the metric names of the edge between two services.
     #[must_use]
     pub fn new(from: &str, to: &str) -> EdgeNames {
-        let of = |what: &str| intern(&format!("{what} {from}→{to}"));
+        let edge = Series::edge(from, to);
+        let of = |series: Series| intern(&series.of(&edge));
         EdgeNames {
-            calls: of("calls"),
-            attempts: of("attempts"),
-            failures: of("failures"),
-            breaker: of("breaker"),
-            lesser: of("lesser"),
-            hosts_open: of("hosts open"),
-            plain: intern(&format!("{from}→{to}")),
+            calls: of(Series::Calls),
+            attempts: of(Series::Attempts),
+            failures: of(Series::Failures),
+            breaker: of(Series::Breaker),
+            lesser: of(Series::Degraded),
+            hosts_open: of(Series::OpenHosts),
+            plain: intern(&edge),
         }
     }
 }

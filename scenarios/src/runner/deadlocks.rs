@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use models::__private::{Deadlock, Deadlocks};
-use sim_core::__private::{DeadlockReport, Record};
+use sim_core::__private::{DeadlockReport, Record, Series};
 use sim_core::{Measure, Peer, SimDuration, Time};
 
 use crate::format::deadlock_check::CHECK;
@@ -65,7 +65,7 @@ impl DeadlockWatch {
             self.count += u64::from(!deadlock.members.iter().any(|member| earlier.contains(member)));
             for (name, node, waiters) in &deadlock.awaited {
                 let measure = Measure { at, node: *node, value: i64::from(*waiters) };
-                self.series.push((format!("deadlocked {name}"), measure));
+                self.series.push((Series::Deadlocked.of(name), measure));
             }
             self.first.get_or_insert((at, deadlock));
         }

@@ -7,6 +7,7 @@ pub(crate) mod history;
 mod injection;
 pub(crate) mod involved;
 mod limit;
+pub(crate) mod series;
 pub(crate) mod stored;
 pub(crate) mod terminology;
 

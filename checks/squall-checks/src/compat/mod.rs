@@ -143,9 +143,12 @@ pub mod property {
 pub mod services {
     pub use crate::compat::released::{edges, graph_stats as figures, measures_named as told, service_of};
     pub use crate::metric::services::{
-        EDGE_PREFIXES as OF_EDGES, EdgeStats as EdgeFigures, GraphStats as Figures, SERVICE_MEASURES as OWN,
+        EdgeStats as EdgeFigures, GraphStats as Figures, SERVICE_MEASURES as OWN,
         ServiceStats as ServiceFigures,
     };
+    /// Name prefixes of the per-edge measures.
+    pub const OF_EDGES: [&str; 6] =
+        ["calls ", "attempts ", "failures ", "lesser ", "breaker ", "hosts open "];
     pub mod tables {
         pub use crate::compat::released::{
             edge_windows, goodput, loads, services, tables_objective as objective, tables_traces as traces,

@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::Record;
+use sim_core::__private::{Record, Series};
 use sim_core::{Entry, Outcome, Reason, SimDuration, Time};
 
 use crate::metric::leaderless;
@@ -266,9 +266,8 @@ impl Reasons {
     fn of(record: &Record) -> Reasons {
         let mut windows: Vec<(Time, MissReason)> = Vec::new();
         for (edge, ..) in edges(record) {
-            let open = measures_named(record, &format!("breaker {edge}"))
-                .iter()
-                .filter(|measure| measure.value == 2);
+            let open =
+                measures_named(record, &Series::Breaker.of(edge)).iter().filter(|measure| measure.value == 2);
             windows.extend(open.map(|measure| (measure.at, MissReason::BreakerOpen(edge.to_string()))));
         }
         let shed = measures_named(record, "turned away").iter().filter(|measure| measure.value > 0);

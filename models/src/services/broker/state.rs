@@ -6,6 +6,7 @@
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 
+use sim_core::__private::Series;
 use sim_core::{SimDuration, Time};
 
 use super::cluster::HostedCluster;
@@ -35,8 +36,8 @@ impl TopicState {
         let gauges = spec.subscriptions.iter().map(|subscription| Gauge {
             lag: AtomicU64::new(0),
             dead_letters: AtomicU64::new(0),
-            lag_series: intern(&format!("lag {name}/{}", subscription.name())),
-            done_series: intern(&format!("done {name}/{}_ns", subscription.name())),
+            lag_series: intern(&Series::Lag.of(&format!("{name}/{}", subscription.name()))),
+            done_series: intern(&Series::Done.of(&format!("{name}/{}", subscription.name()))),
         });
         TopicState { gauges: gauges.collect(), window: AtomicU64::new(0), cluster }
     }

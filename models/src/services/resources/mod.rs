@@ -6,6 +6,7 @@ pub(crate) mod wait_graph;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use sim_core::__private::Series;
 use sim_core::{Peer, SimDuration, Time};
 
 use super::config::ServiceSpec;
@@ -190,13 +191,13 @@ impl Session {
             if usage.reported >= end {
                 continue;
             }
-            let mut emit = |what: &str, value: u32| {
-                measure(intern(&format!("{what} {}", resource.name)), i64::from(value));
+            let mut emit = |what: Series, value: u32| {
+                measure(intern(&what.of(&resource.name)), i64::from(value));
             };
-            emit("held", usage.held_max);
-            resource.size.into_iter().for_each(|size| emit("size", size));
-            emit("waiting", usage.waiting_max);
-            emit("wait timeouts", usage.timeouts);
+            emit(Series::Held, usage.held_max);
+            resource.size.into_iter().for_each(|size| emit(Series::Size, size));
+            emit(Series::Waiting, usage.waiting_max);
+            emit(Series::WaitTimeouts, usage.timeouts);
             (usage.held_max, usage.waiting_max) = (usage.held, usage.waiting);
             (usage.timeouts, usage.reported) = (0, end);
         }

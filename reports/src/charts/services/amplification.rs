@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use checks::__private::{edges, measures_named};
+use sim_core::__private::Series;
 
 use crate::charts::frames::time_series::{ChartOptions, Line, highest, over_time};
 use crate::data::Run;
@@ -22,7 +23,7 @@ pub fn amplification(run: &Run<'_>) -> Option<String> {
     };
     let mut lines = Vec::new();
     for (edge, _, _) in edges(record) {
-        let (calls, attempts) = (windows(&format!("calls {edge}")), windows(&format!("attempts {edge}")));
+        let (calls, attempts) = (windows(&Series::Calls.of(edge)), windows(&Series::Attempts.of(edge)));
         let (all, tried) = (calls.values().sum::<i64>(), attempts.values().sum::<i64>());
         if tried <= all {
             continue;

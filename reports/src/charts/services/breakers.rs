@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use checks::__private::{edges, measures_named};
+use sim_core::__private::Series;
 
 use crate::charts::frames::time_series::{ChartOptions, Line, over_time};
 use crate::data::Run;
@@ -16,7 +17,7 @@ pub fn breakers(run: &Run<'_>) -> Option<String> {
     let mut lines = Vec::new();
     for (edge, _, _) in edges(record) {
         let mut windows: BTreeMap<u64, (f64, f64)> = BTreeMap::new();
-        for measure in measures_named(record, &format!("breaker {edge}")) {
+        for measure in measures_named(record, &Series::Breaker.of(edge)) {
             let window = windows.entry(measure.at.0).or_default();
             window.0 += measure.value as f64 / 2.0;
             window.1 += 1.0;

@@ -3,11 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use checks::__private::{
-    EDGE_PREFIXES, LAG_PREFIX, RESOURCE_PREFIXES, SERVICE_MEASURES, select_percentile, window,
-};
+use checks::__private::{SERVICE_MEASURES, select_percentile, window};
 use serde::Serialize;
-use sim_core::__private::Record;
+use sim_core::__private::{Record, Series};
 use sim_core::{Measure, Peer, Time};
 
 /// Maximum number of bins, apart from a last one that the end of the run cuts short.
@@ -70,13 +68,7 @@ impl<'a> Traffic<'a> {
 }
 
 fn is_of_services(name: &str) -> bool {
-    SERVICE_MEASURES.contains(&name)
-        || name == "lag"
-        || EDGE_PREFIXES
-            .iter()
-            .chain(&RESOURCE_PREFIXES)
-            .chain(&[LAG_PREFIX])
-            .any(|prefix| name.starts_with(prefix))
+    SERVICE_MEASURES.contains(&name) || name == "lag" || Series::is_of_graph(name)
 }
 
 /// Returns a multiple of the window or, without one, a round length that has several operations on average.

@@ -2,7 +2,7 @@
 //!
 //! A subscription is one of a topic in a service graph, a consumer group of a log, or the workers of a task queue.
 
-use sim_core::__private::Record;
+use sim_core::__private::{Record, Series};
 use sim_core::{Call, Measure, SimDuration, Time, Value};
 
 use crate::consistency::intern::Table;
@@ -10,8 +10,6 @@ use crate::consistency::workloads::consumed;
 use crate::metric::services::measures_named;
 use crate::stats::summary::select_percentile;
 
-/// Prefix of the measure `lag TOPIC/SUBSCRIPTION`.
-pub const LAG_PREFIX: &str = "lag ";
 /// Number of instants at which the lag of a log's consumer group is computed.
 const SAMPLES: u64 = 400;
 
@@ -62,8 +60,8 @@ pub fn subscriptions(record: &Record) -> Vec<Progress> {
 #[must_use]
 pub fn of_topics(record: &Record) -> Vec<Progress> {
     let of_measure = |(name, lag): (&String, &Vec<Measure>)| {
-        let name = name.strip_prefix(LAG_PREFIX)?;
-        let done = measures_named(record, &format!("done {name}_ns")).iter();
+        let name = Series::Lag.subject_in(name)?;
+        let done = measures_named(record, &Series::Done.of(name)).iter();
         let done = done.map(|sample| (sample.at, SimDuration(sample.value.unsigned_abs()))).collect();
         Some(Progress { name: name.into(), lag: highest_per_instant(lag), done })
     };

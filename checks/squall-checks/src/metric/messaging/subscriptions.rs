@@ -1,30 +1,25 @@
 //! Metrics of the subscriptions in a service graph, under the names of a consumer group's metrics. The group is
 //! `topic/subscription`.
 
-use sim_core::__private::Record;
+use sim_core::__private::{Record, Series};
 
 use crate::metric::Metrics;
 use crate::stats::summary::select_percentiles;
 
-/// Returns the subscription whose times from publish to done a series holds.
-fn done_series(name: &str) -> Option<&str> {
-    name.strip_prefix("done ")?.strip_suffix("_ns")
-}
-
 /// Returns the subscription whose lag a series holds.
 fn lag_series(name: &str) -> Option<&str> {
-    name.strip_prefix("lag ").filter(|group| group.contains('/'))
+    Series::Lag.subject_in(name).filter(|group| group.contains('/'))
 }
 
 /// Returns whether this module summarizes the series.
 pub(crate) fn summarizes(name: &str) -> bool {
-    done_series(name).or(lag_series(name)).is_some()
+    Series::Done.subject_in(name).or(lag_series(name)).is_some()
 }
 
 pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
     for (name, samples) in record.measures.iter().filter(|(_, samples)| !samples.is_empty()) {
         let values = samples.iter().map(|sample| sample.value);
-        if let Some(group) = done_series(name) {
+        if let Some(group) = Series::Done.subject_in(name) {
             let mut times: Vec<i64> = values.collect();
             for (end, ns) in
                 ["p50", "p99", "max"].into_iter().zip(select_percentiles(&mut times, [0.5, 0.99, 1.0]))

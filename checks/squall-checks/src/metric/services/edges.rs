@@ -1,7 +1,7 @@
 //! Per-edge and per-service metrics of a service graph. They are computed from counters that nodes record for each time
 //! window: `calls a→b`, `attempts a→b`, `failures a→b`, `lesser a→b` (degraded replies), `requests` and `errors`.
 
-use sim_core::__private::{FxIndexMap, Record};
+use sim_core::__private::{FxIndexMap, Record, Series};
 use sim_core::Peer;
 
 use crate::metric::services::instance::service_of;
@@ -26,12 +26,12 @@ pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
         list.iter().map(|measure| measure.value as f64).sum()
     };
     for name in record.measures.keys() {
-        let Some(edge) = name.strip_prefix("calls ") else { continue };
+        let Some(edge) = Series::Calls.subject_in(name) else { continue };
         let calls = sum(name);
         if calls > 0.0 {
-            metrics.insert(format!("amplification_{edge}"), sum(&format!("attempts {edge}")) / calls);
-            metrics.insert(format!("failures_{edge}"), sum(&format!("failures {edge}")) / calls);
-            let degraded = format!("lesser {edge}");
+            metrics.insert(format!("amplification_{edge}"), sum(&Series::Attempts.of(edge)) / calls);
+            metrics.insert(format!("failures_{edge}"), sum(&Series::Failures.of(edge)) / calls);
+            let degraded = Series::Degraded.of(edge);
             if record.measures.contains_key(&degraded) {
                 metrics.insert(format!("lesser_{edge}"), sum(&degraded) / calls);
             }

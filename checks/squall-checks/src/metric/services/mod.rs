@@ -17,7 +17,7 @@ pub(crate) mod tables;
 use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::{IndexMap, IndexSet};
-use sim_core::__private::Record;
+use sim_core::__private::{Record, Series};
 use sim_core::{Measure, Peer, Time};
 
 use crate::metric::critical_path;
@@ -34,9 +34,6 @@ pub const SERVICE_MEASURES: [&str; 8] = [
     "utilisation %",
     "queue",
 ];
-/// Name prefixes of the per-edge measures.
-pub const EDGE_PREFIXES: [&str; 6] =
-    ["calls ", "attempts ", "failures ", "lesser ", "breaker ", "hosts open "];
 
 /// Totals of one service over a run.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -134,8 +131,8 @@ pub(crate) fn edges_in(
     measures: &IndexMap<String, Vec<Measure>>,
 ) -> impl Iterator<Item = (&str, &str, &str)> {
     measures.keys().filter_map(|name| {
-        let edge = name.strip_prefix("calls ")?;
-        let (from, to) = edge.split_once('→')?;
+        let edge = Series::Calls.subject_in(name)?;
+        let (from, to) = Series::ends_of(edge)?;
         Some((edge, from, to))
     })
 }
@@ -148,15 +145,15 @@ pub fn graph_stats(record: &Record) -> Option<GraphStats> {
     }
     let sum = |name: String| measures_named(record, &name).iter().map(|measure| measure.value).sum::<i64>();
     let edge = |(name, from, to): (&str, &str, &str)| {
-        let breaker = measures_named(record, &format!("breaker {name}"));
+        let breaker = measures_named(record, &Series::Breaker.of(name));
         let open = breaker.iter().filter(|measure| measure.value == 2).count();
         EdgeStats {
             from: from.to_string(),
             to: to.to_string(),
-            calls: sum(format!("calls {name}")),
-            attempts: sum(format!("attempts {name}")),
-            failures: sum(format!("failures {name}")),
-            lesser: sum(format!("lesser {name}")),
+            calls: sum(Series::Calls.of(name)),
+            attempts: sum(Series::Attempts.of(name)),
+            failures: sum(Series::Failures.of(name)),
+            lesser: sum(Series::Degraded.of(name)),
             open: (!breaker.is_empty()).then(|| open as f64 / breaker.len() as f64),
         }
     };

@@ -6,13 +6,10 @@
 use std::collections::BTreeMap;
 
 use indexmap::IndexSet;
-use sim_core::__private::Record;
+use sim_core::__private::{Record, Series};
 use sim_core::{Peer, Time};
 
 use super::{measures_named, service_of, window};
-
-/// Name prefixes of the measures of pools and locks.
-pub const RESOURCE_PREFIXES: [&str; 5] = ["held ", "size ", "waiting ", "wait timeouts ", "deadlocked "];
 
 /// The use of one pool or lock. Each series adds up the peaks of the service's instances in each window.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,23 +42,23 @@ impl ResourceUse {
 pub fn resources(record: &Record) -> Vec<ResourceUse> {
     let mut all: IndexSet<(&str, &str)> = IndexSet::new();
     for (measure, samples) in &record.measures {
-        let Some(name) = measure.strip_prefix("held ") else { continue };
+        let Some(name) = Series::Held.subject_in(measure) else { continue };
         all.extend(samples.iter().map(|sample| (service_of(record, sample.node), name)));
     }
     let window = window(record).unwrap_or(1);
     let of_resource = |(service, name): (&str, &str)| {
-        let series = |what: &str| totals(record, service, &format!("{what} {name}"), window);
-        let own = |what: &str| {
-            let all = measures_named(record, &format!("{what} {name}")).iter();
+        let series = |what: Series| totals(record, service, &what.of(name), window);
+        let own = |what: Series| {
+            let all = measures_named(record, &what.of(name)).iter();
             all.filter(|sample| service_of(record, sample.node) == service)
         };
         ResourceUse {
             name: format!("{service}/{name}"),
-            size: Some(highest(&series("size"))).filter(|size| *size > 0),
-            held_max: highest(&series("held")),
-            waiting: series("waiting"),
-            timeouts: own("wait timeouts").map(|sample| sample.value.unsigned_abs()).sum(),
-            deadlocked_at: own("deadlocked").map(|sample| sample.at).min(),
+            size: Some(highest(&series(Series::Size))).filter(|size| *size > 0),
+            held_max: highest(&series(Series::Held)),
+            waiting: series(Series::Waiting),
+            timeouts: own(Series::WaitTimeouts).map(|sample| sample.value.unsigned_abs()).sum(),
+            deadlocked_at: own(Series::Deadlocked).map(|sample| sample.at).min(),
         }
     };
     all.into_iter().map(of_resource).collect()

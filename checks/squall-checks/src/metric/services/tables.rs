@@ -5,10 +5,10 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use sim_core::__private::Record;
+use sim_core::__private::{Record, Series};
 use sim_core::{Outcome, Peer, Time};
 
-use super::{EDGE_PREFIXES, SERVICE_MEASURES, edges, measures_named, service_of};
+use super::{SERVICE_MEASURES, edges, measures_named, service_of};
 use crate::metric::critical_path;
 use crate::properties::bounds::{self, BurnWindow, Goal};
 
@@ -70,7 +70,7 @@ pub fn edge_windows(record: &Record) -> String {
     let mut text =
         "window_end_s,node,from,to,calls,attempts,failures,lesser,breaker,hosts_open\n".to_string();
     for (edge, from, to) in edges(record) {
-        for ((at, node), row) in windows(record, &EDGE_PREFIXES.map(|what| format!("{what}{edge}"))) {
+        for ((at, node), row) in windows(record, &Series::OF_EDGES.map(|series| series.of(edge))) {
             let name = node_name(record, Peer::node(node as u32));
             let (from, to) = (cell(from), cell(to));
             let _ = writeln!(text, "{:.9},{name},{from},{to},{}", at.as_secs_f64(), cells(&row));

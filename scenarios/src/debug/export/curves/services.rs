@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use checks::__private::{edges, measures_named, resources, service_of, window};
 use indexmap::IndexSet;
-use sim_core::__private::Record;
+use sim_core::__private::{Record, Series};
 use sim_core::{Measure, Peer, Time};
 
 use super::{Curves, Grid, Values, max, mean};
@@ -33,11 +33,11 @@ const OF_SERVICES: [(&str, &str, Reduce); 7] = [
 ];
 
 /// The measures of an edge. A breaker reports 0 if it is closed, 1 if it is half-open and 2 if it is open.
-const OF_EDGES: [(&str, &str, Reduce); 4] = [
-    ("calls", "calls_per_s", Reduce::Rate),
-    ("attempts", "attempts_per_s", Reduce::Rate),
-    ("failures", "failures_per_s", Reduce::Rate),
-    ("breaker", "breaker_open_share", Reduce::Mean(2.0)),
+const OF_EDGES: [(Series, &str, Reduce); 4] = [
+    (Series::Calls, "calls_per_s", Reduce::Rate),
+    (Series::Attempts, "attempts_per_s", Reduce::Rate),
+    (Series::Failures, "failures_per_s", Reduce::Rate),
+    (Series::Breaker, "breaker_open_share", Reduce::Mean(2.0)),
 ];
 
 pub(super) fn add(record: &Record, grid: &Grid, curves: &mut Curves) {
@@ -60,7 +60,7 @@ pub(super) fn add(record: &Record, grid: &Grid, curves: &mut Curves) {
     }
     for (edge, ..) in edges(record) {
         for (measure, name, reduce) in OF_EDGES {
-            let reports = measures_named(record, &format!("{measure} {edge}"));
+            let reports = measures_named(record, &measure.of(edge));
             curves.add_if_any(&format!("edge {edge} {name}"), reduced(reports, reduce, window, grid));
         }
     }
