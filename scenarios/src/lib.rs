@@ -55,8 +55,8 @@ pub use crate::campaigns::Campaign;
 pub use crate::campaigns::seeds::Seeds;
 pub use crate::compat::released::{Bug, Hunt, Outcome, Shrunk};
 pub use crate::debug::diagnose::Diagnosis;
-pub use crate::format::run_checks::CheckResult;
 pub use crate::runner::RunOptions;
+pub use crate::runner::verdicts::CheckResult;
 pub use crate::studies::explore::Exploration;
 
 /// The functions behind the commands of the same names.

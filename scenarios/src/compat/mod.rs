@@ -278,7 +278,7 @@ pub mod run {
     pub use crate::compat::released::{
         Outcome, PartialRun as Part, run, run_interruptible as run_in_part, run_with_pulse,
     };
-    pub use crate::format::run_checks::CheckResult;
+    pub use crate::runner::verdicts::CheckResult;
     pub use crate::runner::{RunOptions, attempt};
     pub use sim_core::__private::WITHOUT_TARGET;
     pub use sim_core::{History, Injection, Record};

@@ -13,7 +13,6 @@ use sim_core::__private::{AnyNode, Change, Entity, SimEvent, TraceLine};
 use sim_core::{Fingerprint, Observer, SimDuration, Time, Violation};
 
 use crate::debug::explanation::{Explanation, Narrative, narrate};
-use crate::format::run_checks::CheckResult;
 use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;
 use crate::runner::attempt;
@@ -21,6 +20,7 @@ use crate::runner::driver::{drive_until_panic, named_trace};
 use crate::runner::failure_predicate::FailureOracle;
 use crate::runner::parallel::par_filter;
 use crate::runner::replay::lines;
+use crate::runner::verdicts::CheckResult;
 
 /// Number of reseeded continuations to run from one instant.
 pub const FUTURES: u64 = 24;

@@ -1,10 +1,8 @@
-//! Default resource limits for a run, and the result reported when a run hits a limit.
+//! Default resource limits for a run, and the message reported when a run hits a limit.
 
-use checks::verdict::Verdict;
 use sim_core::__private::{Abort, Limit, Limits, Record};
 use sim_core::{Bytes, Time, Violation};
 
-use crate::format::run_checks::CheckResult;
 use crate::format::schema::Scenario;
 
 pub use sim_core::__private::ProgressHandle;
@@ -78,14 +76,14 @@ pub(crate) fn header_only(record: &Record) -> Record {
     header
 }
 
-/// Returns a check result that says which limit the run hit, when, and how to raise it. Returns `None` if it hit no
+/// Returns a message that says which limit the run hit, when, and how to raise it. Returns `None` if it hit no
 /// limit.
-pub(crate) fn reached(scenario: &Scenario, record: &Record) -> Option<CheckResult> {
+pub(crate) fn reached(scenario: &Scenario, record: &Record) -> Option<String> {
     let violation = record.violation.as_ref()?;
     let limits = of(scenario);
     let end = Time::ZERO + scenario.run.schedule().end_at;
     let after = format!("at {} of {end}", violation.at);
-    let message = match record.limit()? {
+    Some(match record.limit()? {
         Limit::Events => format!(
             "stopped {after}, at the limit of {} events; raise it with --max-events or run.limits.events",
             limits.events
@@ -105,6 +103,5 @@ pub(crate) fn reached(scenario: &Scenario, record: &Record) -> Option<CheckResul
                            --max-events"
                 .to_string()
         }
-    };
-    Some(CheckResult { name: CHECK.into(), verdict: Verdict::Unknown(message.clone()), detail: message })
+    })
 }

@@ -3,7 +3,6 @@
 pub(crate) mod arrivals;
 pub(crate) mod build_id;
 pub(crate) mod capsule;
-pub(crate) mod deadlock_check;
 pub(crate) mod error;
 pub(crate) mod escape;
 pub(crate) mod header_comment;
@@ -11,9 +10,8 @@ pub(crate) mod input;
 pub(crate) mod library;
 pub(crate) mod limits;
 pub(crate) mod mixed_versions;
+pub(crate) mod object_model;
 pub(crate) mod presets;
-pub(crate) mod program_check;
-pub(crate) mod run_checks;
 pub(crate) mod schema;
 pub(crate) mod short_forms;
 pub(crate) mod syntax;

@@ -389,7 +389,7 @@ fn validate_checks(scenario: &Scenario) -> Result<(), InvalidSetting> {
             );
         }
         if *check == CheckSpec::Linearizable
-            && let Err(reason) = crate::format::run_checks::object_model(&scenario.clients)
+            && let Err(reason) = crate::format::object_model::object_model(&scenario.clients)
         {
             return plain(path, &reason);
         }

@@ -8,9 +8,9 @@ use std::collections::BTreeMap;
 use sim_core::__private::Record;
 use sim_core::{SimDuration, Time};
 
-use crate::format::run_checks::run_checks;
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::runner::Outcome;
+use crate::runner::verdicts::run_checks;
 
 /// Evaluates each such check that failed again, without the reads that came too soon after a fault. A failure that
 /// remains keeps its original witness, which is the one that a replay shows.

@@ -8,8 +8,8 @@ use models::__private::{Deadlock, Deadlocks};
 use sim_core::__private::{DeadlockReport, Record, Series};
 use sim_core::{Measure, Peer, SimDuration, Time};
 
-use crate::format::deadlock_check::CHECK;
 use crate::format::schema::Scenario;
+use crate::runner::verdicts::deadlock::CHECK;
 
 /// Interval between searches.
 const INTERVAL: SimDuration = SimDuration::ms(100);

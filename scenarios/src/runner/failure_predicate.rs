@@ -7,7 +7,6 @@ use sim_core::__private::{Change, Record};
 use sim_core::Time;
 
 use crate::format::escape::shortened;
-use crate::format::run_checks::CheckResult;
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::format::syntax::nearest;
 use crate::format::validated::ValidScenario;
@@ -15,6 +14,7 @@ use crate::format::world_config;
 use crate::runner::deadlines::count_from_last_fault;
 use crate::runner::driver::run_with_message_log;
 use crate::runner::panics::catch;
+use crate::runner::verdicts::CheckResult;
 use crate::runner::{Outcome, attempt};
 
 /// The failure that a modified scenario must reproduce.

@@ -23,6 +23,7 @@ pub(crate) mod probe;
 pub(crate) mod recording;
 pub(crate) mod replay;
 mod truncated_run;
+pub(crate) mod verdicts;
 
 use std::sync::Arc;
 
@@ -36,12 +37,11 @@ use sim_core::{Peer, Time};
 use crate::format::limits::{self, ProgressHandle};
 use crate::format::schema::{CheckSpec, Expect, Scenario};
 use crate::format::validated::{ValidScenario, format_range};
-use crate::format::{program_check, run_checks};
 use panics::{Panic, catch};
 
 pub use sim_core::__private::{Injection, Record};
 
-pub use crate::format::run_checks::CheckResult;
+pub use crate::runner::verdicts::CheckResult;
 
 /// Options for a single run.
 #[derive(Clone, Copy, Debug, Default)]
@@ -81,33 +81,32 @@ impl Outcome {
         if let Some(panic) = Panic::of(&record) {
             return Outcome::of_panic(loaded, record, &panic);
         }
-        if let Some(limit) = limits::reached(scenario, &record) {
+        if let Some(detail) = limits::reached(scenario, &record) {
+            let limit =
+                CheckResult { name: limits::CHECK.into(), verdict: Verdict::Unknown(detail.clone()), detail };
             // A partial run proves nothing, and its metrics are not comparable with those of full runs.
             record = limits::reproducible_record(record);
-            let mut checks = run_checks::undecided(scenario, "the run ended early, at a limit");
+            let mut checks = verdicts::undecided(scenario, "the run ended early, at a limit");
             checks.push(limit);
             return Outcome { record, checks, metrics: Metrics::default(), as_expected: false };
         }
-        if let Some(broken) = program_check::broken(scenario, &record) {
-            let mut checks = run_checks::undecided(scenario, "the run ended early");
+        if let Some(broken) = verdicts::program::broken(scenario, &record) {
+            let mut checks = verdicts::undecided(scenario, "the run ended early");
             // The check has the evidence. Stories and charts quote a violation as one sentence.
             record.violation.iter_mut().for_each(|violation| violation.detail.clone_from(&broken.detail));
             checks.push(broken);
             return Outcome { record, checks, metrics: Metrics::default(), as_expected: false };
         }
-        let metrics = metric::compute_for_load(
-            &record,
-            &run_checks::phases(scenario),
-            run_checks::load_interval(scenario),
-        );
+        let metrics =
+            metric::compute_for_load(&record, &verdicts::phases(scenario), verdicts::load_interval(scenario));
         let checks =
-            if options.unchecked { Vec::new() } else { run_checks::run_checks(scenario, &record, &metrics) };
-        let as_expected = run_checks::as_expected(scenario.all_checks(), &loaded.expects(), &checks);
+            if options.unchecked { Vec::new() } else { verdicts::run_checks(scenario, &record, &metrics) };
+        let as_expected = verdicts::as_expected(scenario.all_checks(), &loaded.expects(), &checks);
         Outcome { record, checks, metrics, as_expected }
     }
 
     fn of_panic(loaded: &ValidScenario, record: Record, panic: &Panic) -> Outcome {
-        let mut checks = run_checks::undecided(&loaded.scenario, "the run ended early, in a panic");
+        let mut checks = verdicts::undecided(&loaded.scenario, "the run ended early, in a panic");
         checks.push(panic.result(&record));
         Outcome { record, checks, metrics: Metrics::default(), as_expected: false }
     }
@@ -115,7 +114,7 @@ impl Outcome {
     /// Returns the worst verdict of any check: `pass`, `fail` or `unknown`.
     #[must_use]
     pub fn verdict(&self) -> &'static str {
-        run_checks::worst_verdict(&self.checks)
+        verdicts::worst_verdict(&self.checks)
     }
 
     /// Returns the `invoked_index` of the offending operation, which is the last of the operations that demonstrate a
@@ -143,7 +142,7 @@ impl Outcome {
         let failed =
             |check: &&CheckResult| check.name == CheckSpec::Linearizable.name() && check.verdict.is_fail();
         self.checks.iter().find(failed)?;
-        run_checks::violated_keys(&loaded.scenario.clients, &self.record)
+        verdicts::violated_keys(&loaded.scenario.clients, &self.record)
     }
 
     /// Returns a message for each of the scenario's `changes` that never took effect, usually because the scenario was

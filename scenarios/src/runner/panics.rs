@@ -14,7 +14,7 @@ use sim_core::__private::{Abort, Record};
 use sim_core::Peer;
 
 use crate::format::escape::{panic_message, shortened};
-use crate::format::run_checks::CheckResult;
+use crate::runner::verdicts::CheckResult;
 
 /// The name of the check that a panic fails. The failure's `anomaly` is the source line, such as `src/main.rs:14`.
 pub const CHECK: &str = "panic";

@@ -11,13 +11,13 @@ use models::StateView;
 use sim_core::__private::{AnyNode, NODES_MAX, Recorder, RecordingRange, StateSnapshot};
 use sim_core::{Key, Load, SimDuration, Time};
 
-use crate::format::run_checks::CheckResult;
 use crate::format::schema::CheckSpec;
 use crate::format::validated::ValidScenario;
 use crate::runner::Outcome;
 use crate::runner::convergence_sampler::ReplicaSampler;
 use crate::runner::driver::drive_to_panic;
 use crate::runner::involved::involved;
+use crate::runner::verdicts::CheckResult;
 
 pub use sim_core::__private::{Annotations, Recording};
 

@@ -4,9 +4,9 @@ use checks::verdict::Verdict;
 use serde::Serialize;
 
 use crate::format::error::ScenarioError;
-use crate::format::run_checks::CheckResult;
 use crate::format::schema::teaching::{Puzzle, PuzzleSetting, RequiredVerdict, Teaching};
 use crate::format::validated::ValidScenario;
+use crate::runner::verdicts::CheckResult;
 use crate::teaching::edits::{Edits, offered_choice, offered_setting, split_override};
 use crate::teaching::link::Link;
 use crate::teaching::moves::Addition;

@@ -6,10 +6,10 @@ use serde_json::{Map, Value, json};
 use sim_core::__private::Record;
 
 use crate::format::library;
-use crate::format::run_checks::CheckResult;
 use crate::format::schema::teaching::{Caption, PuzzleSetting, Teaching};
 use crate::format::teaching::teaching_field;
 use crate::format::validated::ValidScenario;
+use crate::runner::verdicts::CheckResult;
 use crate::teaching::edits::{Edits, offered_choice, split_override};
 use crate::teaching::judge::Referee;
 use crate::teaching::world::World;

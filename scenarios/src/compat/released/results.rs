@@ -3,8 +3,8 @@
 use super::{Capsule, Scenario, ValidScenario};
 use crate::debug::inspect::InspectedNode;
 use crate::debug::shrink::Size;
-use crate::format::run_checks;
-use crate::format::run_checks::CheckResult;
+use crate::runner::verdicts;
+use crate::runner::verdicts::CheckResult;
 use checks::Metrics;
 use serde_json::Value;
 use sim_core::__private::compat::{Frozen, frozen_enum, frozen_struct};
@@ -39,7 +39,7 @@ impl Outcome {
     /// Returns the worst verdict of any check: `pass`, `fail` or `unknown`.
     #[must_use]
     pub fn verdict(&self) -> &'static str {
-        run_checks::worst_verdict(&self.checks)
+        verdicts::worst_verdict(&self.checks)
     }
 
     /// Returns the `invoked_index` of the offending operation, which is the last of the operations that demonstrate a

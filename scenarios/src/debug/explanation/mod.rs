@@ -25,9 +25,9 @@ use serde::Serialize;
 use sim_core::__private::TraceLine;
 use sim_core::Time;
 
-use crate::format::run_checks::CheckResult;
 use crate::format::validated::ValidScenario;
 use crate::runner::Outcome;
+use crate::runner::verdicts::CheckResult;
 use draft::Drafts;
 use explainer::Explainer;
 pub use for_player::story_for_player;

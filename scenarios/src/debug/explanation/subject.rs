@@ -5,10 +5,10 @@ use models::__private::external;
 use sim_core::__private::FxIndexSet;
 use sim_core::{Call, Entry, Key, MicroOp, SimDuration, Time, Value};
 
-use crate::format::run_checks::CheckResult;
 use crate::format::schema::CheckSpec;
 use crate::format::validated::ValidScenario;
 use crate::runner::involved::involved;
+use crate::runner::verdicts::CheckResult;
 use crate::runner::{Outcome, panics};
 
 /// Maximum number of a witness's operations in a story.

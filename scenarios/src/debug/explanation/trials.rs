@@ -11,11 +11,11 @@ use sim_core::{Entry, Ratio, SimDuration, Time, Value};
 
 use super::subject::{Kind, Subject};
 use crate::debug::shrink::materialize::injected_fault;
-use crate::format::run_checks::CheckResult;
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::format::validated::ValidScenario;
 use crate::format::world_config;
 use crate::runner::determinism::is_repeatable;
+use crate::runner::verdicts::CheckResult;
 use crate::runner::{Outcome, attempt, panics};
 
 /// Maximum number of runs for one story.

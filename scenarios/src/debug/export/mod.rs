@@ -195,7 +195,7 @@ struct Run<'r> {
 impl Run<'_> {
     /// Returns the notes, with those on a run that ended early.
     fn into_notes(mut self, record: &Record) -> Vec<String> {
-        self.notes.extend(limits::reached(&self.loaded.scenario, record).map(|limit| limit.detail));
+        self.notes.extend(limits::reached(&self.loaded.scenario, record));
         if self.from > record.ended {
             self.notes.push(format!("the run ends at {}, before --from {}", record.ended, self.from));
         }

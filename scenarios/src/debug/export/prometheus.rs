@@ -9,7 +9,7 @@ use sim_core::{Outcome, Time};
 
 use super::Run;
 use crate::format::limits::reached;
-use crate::format::run_checks::phases;
+use crate::runner::verdicts::phases;
 
 /// Upper bounds of the histogram's buckets, in seconds.
 pub(super) const BOUNDS: [f64; 16] =

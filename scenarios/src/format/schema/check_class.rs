@@ -1,6 +1,6 @@
 //! The class of each check, which decides what it requires and how hunts and the shrinker treat it.
 
-use super::CheckSpec;
+use super::{CheckSpec, Scenario};
 
 /// The evidence that a check judges.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -70,5 +70,23 @@ impl CheckSpec {
     /// Returns whether the check bounds an aggregate over all operations: a success rate, a duration or a metric.
     pub(crate) fn is_aggregate(&self) -> bool {
         matches!(self.class(), CheckClass::Objective | CheckClass::Metric)
+    }
+
+    /// Returns whether the check reads the model's audit trail, if there is one.
+    pub(crate) fn reads_audit_trail(&self) -> bool {
+        matches!(
+            self,
+            CheckSpec::Durable(_)
+                | CheckSpec::Effects { .. }
+                | CheckSpec::Consumed { .. }
+                | CheckSpec::ReadYourWrites
+        )
+    }
+}
+
+impl Scenario {
+    /// Returns whether the model must record its audit trail, if it has one. Mixed versions cannot share a trail.
+    pub(crate) fn is_audited(&self) -> bool {
+        self.cluster.versions.is_empty() && self.all_checks().any(CheckSpec::reads_audit_trail)
     }
 }

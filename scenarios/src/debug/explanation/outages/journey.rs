@@ -11,7 +11,7 @@ use super::log::{Cargo, What};
 use super::story::{Part, Story, times};
 use super::subject::{BACKLOG, DONE, samples, value_of};
 use super::trail::Trail;
-use crate::format::run_checks::CheckResult;
+use crate::runner::verdicts::CheckResult;
 
 /// Maximum number of a value's hops that a story lists.
 const HOPS_MAX: usize = 5;

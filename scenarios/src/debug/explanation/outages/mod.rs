@@ -29,9 +29,9 @@ mod trail;
 use sim_core::Time;
 
 use super::Narrative;
-use crate::format::run_checks::CheckResult;
 use crate::format::validated::ValidScenario;
 use crate::runner::Outcome;
+use crate::runner::verdicts::CheckResult;
 use story::{Part, Story};
 use subject::{Subject, Symptom};
 

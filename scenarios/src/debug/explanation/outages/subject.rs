@@ -5,8 +5,8 @@ use checks::verdict::{Verdict, Witness};
 use sim_core::__private::{Record, Roles, request_id};
 use sim_core::{Entry, Key, Measure, Peer, SimDuration, Time, Value};
 
-use crate::format::run_checks::{CheckResult, phases};
 use crate::format::schema::{CheckSpec, Scenario};
+use crate::runner::verdicts::{CheckResult, phases};
 
 /// The measures by which a model tells the checkers that a consumer has finished the work for a value.
 pub(super) const DONE: [&str; 2] = ["handled", "task_done"];

@@ -3,8 +3,8 @@
 use checks::verdict::{Verdict, Witness};
 use sim_core::__private::{DeadlockReport, Record};
 
-use crate::format::run_checks::CheckResult;
 use crate::format::schema::{CheckSpec, Scenario};
+use crate::runner::verdicts::CheckResult;
 
 /// Name of the mark that counts deadlocks, and of the check that a run with a deadlock fails.
 pub(crate) const CHECK: &str = "deadlock";

@@ -4,8 +4,8 @@ use checks::verdict::{Verdict, Witness};
 use models::__private::CHECK;
 use sim_core::__private::Record;
 
-use crate::format::run_checks::CheckResult;
 use crate::format::schema::Scenario;
+use crate::runner::verdicts::CheckResult;
 
 /// Returns the result of the check [`CHECK`], if a program has ended the run. The run must not have reached one of the
 /// engine's limits.

@@ -1,5 +1,8 @@
 //! Evaluates a scenario's checks on a run's record and compares the verdicts with the scenario's expectations.
 
+pub(crate) mod deadlock;
+pub(crate) mod program;
+
 use std::ops::Range;
 
 use checks::__private::{
@@ -10,12 +13,13 @@ use checks::__private::{
 use checks::verdict::{self, DetailedVerdict, Verdict, Witness, unknown};
 use checks::{Metrics, Phases};
 use serde::Serialize;
-use sim_core::__private::{ClientConfig, OperationKind, Record};
+use sim_core::__private::{ClientConfig, Record};
 use sim_core::{Entry, SimDuration, Time, Value};
 
+use crate::format::object_model::object_model;
 use crate::format::schema::{CheckClass, CheckSpec, Expect, Scenario};
 use crate::format::syntax::nearest;
-use crate::format::{deadlock_check, unsupported_calls};
+use crate::format::unsupported_calls;
 
 /// Number of search states after which the linearizability check gives up. Exploring that many takes a few seconds.
 const CONFIGURATIONS_MAX: u64 = 5_000_000;
@@ -53,8 +57,11 @@ pub(crate) fn load_interval(scenario: &Scenario) -> Range<Time> {
 /// Evaluates all of a scenario's checks on a finished run.
 pub(crate) fn run_checks(scenario: &Scenario, record: &Record, metrics: &Metrics) -> Vec<CheckResult> {
     let phases = phases(scenario);
-    let contract =
-        scenario.all_checks().any(reads_audit_trail).then(|| scenario.model.get().contract()).flatten();
+    let contract = scenario
+        .all_checks()
+        .any(CheckSpec::reads_audit_trail)
+        .then(|| scenario.model.get().contract())
+        .flatten();
     let trail = contract.as_ref().map(|contract| Trail::new(record, contract));
     let result = |check: &CheckSpec| {
         let (verdict, detail) =
@@ -72,7 +79,7 @@ pub(crate) fn run_checks(scenario: &Scenario, record: &Record, metrics: &Metrics
         CheckResult { name: unsupported_calls::CHECK.into(), verdict, detail }
     });
     let mut results = scenario.all_checks().map(result).chain(unsupported).collect();
-    deadlock_check::report(scenario, record, &mut results);
+    deadlock::report(scenario, record, &mut results);
     results
 }
 
@@ -153,27 +160,10 @@ fn run_check(
     }
 }
 
-impl Scenario {
-    /// Returns whether the model must record its audit trail, if it has one. Mixed versions cannot share a trail.
-    pub(crate) fn is_audited(&self) -> bool {
-        self.cluster.versions.is_empty() && self.all_checks().any(reads_audit_trail)
-    }
-}
-
-fn reads_audit_trail(check: &CheckSpec) -> bool {
-    matches!(
-        check,
-        CheckSpec::Durable(_)
-            | CheckSpec::Effects { .. }
-            | CheckSpec::Consumed { .. }
-            | CheckSpec::ReadYourWrites
-    )
-}
-
 /// Evaluates a check on the audit trail. Returns `None` for a check that does not read it.
 fn audit(scenario: &Scenario, check: &CheckSpec, trail: &Trail<'_>) -> Option<DetailedVerdict> {
     Some(match *check {
-        _ if reads_audit_trail(check) && !scenario.is_audited() => unknown(
+        _ if check.reads_audit_trail() && !scenario.is_audited() => unknown(
             "nothing to check: this model records no facts in a cluster with `versions`; remove `cluster.versions`",
         ),
         CheckSpec::Durable(after) => trail.check_durable(after),
@@ -290,44 +280,6 @@ fn linearizable(clients: &[ClientConfig], record: &Record) -> DetailedVerdict {
     (verdict, detail)
 }
 
-/// Infers the object type for the linearizability check from the clients' operations.
-pub(crate) fn object_model(clients: &[ClientConfig]) -> Result<linearizability::Model, String> {
-    use linearizability::Model;
-    let asks = || {
-        let lines = clients.iter().flat_map(|group| &group.mix.operations);
-        lines.filter(|(_, weight)| *weight > 0.0).map(|(ask, _)| *ask)
-    };
-    type Fits = fn(OperationKind) -> bool;
-    let kinds: [(Model, Fits); 6] = [
-        (Model::KeyValue, |ask| {
-            matches!(
-                ask,
-                OperationKind::Read
-                    | OperationKind::Write
-                    | OperationKind::Cas
-                    | OperationKind::Delete
-                    | OperationKind::Append
-            )
-        }),
-        (Model::Set, |ask| {
-            matches!(ask, OperationKind::Read | OperationKind::Insert | OperationKind::Remove)
-        }),
-        (Model::Counter, |ask| {
-            matches!(ask, OperationKind::Read | OperationKind::Increment | OperationKind::Decrement)
-        }),
-        (Model::Queue, |ask| matches!(ask, OperationKind::Enqueue | OperationKind::Dequeue)),
-        (Model::Mutex, |ask| {
-            matches!(ask, OperationKind::Acquire | OperationKind::Release | OperationKind::Lock)
-        }),
-        (Model::MultiRegister, |ask| matches!(ask, OperationKind::TxnWrite { .. })),
-    ];
-    kinds.iter().find(|(_, fits)| asks().all(fits)).map(|(model, _)| *model).ok_or_else(|| {
-        "linearizability applies to one kind of object; these clients mix operations of several kinds, or append in \
-         transactions. Remove the check or change the workload"
-            .to_string()
-    })
-}
-
 /// Returns the worst verdict of the checks: `fail`, then `unknown`, then `pass`.
 pub(crate) fn worst_verdict(checks: &[CheckResult]) -> &'static str {
     let words = || checks.iter().map(|check| check.verdict.word());
@@ -349,7 +301,7 @@ pub(crate) fn as_expected<'s>(
     {
         return false;
     }
-    if checks.iter().any(|check| check.name == deadlock_check::CHECK && check.verdict.is_fail()) {
+    if checks.iter().any(|check| check.name == deadlock::CHECK && check.verdict.is_fail()) {
         return false;
     }
     let is_cured = matches!(expect, Expect::Violates { check, share } if share.0.get() == 0.0
