@@ -12,7 +12,7 @@ use nix::unistd::Pid;
 use rustix::process::{WaitOptions, WaitStatus};
 use syscalls::Sysno;
 
-use super::tracee::{Fault, Result, Tracee, gone};
+use super::tracee::{CallError, Result, Tracee, gone};
 use super::x86_64::Registers;
 use crate::step::End;
 
@@ -79,7 +79,7 @@ impl Events {
         match self.wait(tracee) {
             event @ Event::Ended(_) => {
                 self.put_back(tracee, event);
-                Err(Fault::Gone)
+                Err(CallError::Gone)
             }
             event => Ok(event),
         }

@@ -18,7 +18,7 @@ use syscalls::Sysno;
 
 use super::calls::{FOLDER, Pipes};
 use super::events::{Event, Events};
-use super::tracee::{Fault, PAGE_BYTES, Result, Tracee, gone};
+use super::tracee::{CallError, PAGE_BYTES, Result, Tracee, gone};
 use super::x86_64::{self, Registers};
 use crate::command::Command;
 use crate::environment;
@@ -67,8 +67,8 @@ pub(super) fn execute(
     }
     let mut call = |number: Sysno, args: &[u64]| match events.inject(tracee, instruction, number, args)? {
         result @ 0.. => Ok(result.cast_unsigned()),
-        error if number == Sysno::execve => Err(Fault::Errno(Errno::from_raw(-error as i32))),
-        _ => Err(Fault::Unsupported(number.name().into())),
+        error if number == Sysno::execve => Err(CallError::Errno(Errno::from_raw(-error as i32))),
+        _ => Err(CallError::Unsupported(number.name().into())),
     };
     let size = Block::of(command, &filter, 0)?.bytes.len() as u64;
     let (protection, flags) = (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS);
@@ -102,7 +102,7 @@ fn seize(tracee: Tracee, events: &mut Events) -> Result<()> {
         | Options::PTRACE_O_TRACEFORK
         | Options::PTRACE_O_TRACEVFORK
         | Options::PTRACE_O_TRACEEXEC;
-    ptrace::seize(tracee.0, options).map_err(|_| Fault::Unsupported("ptrace".into()))?;
+    ptrace::seize(tracee.0, options).map_err(|_| CallError::Unsupported("ptrace".into()))?;
     ptrace::interrupt(tracee.0).map_err(gone)?;
     events.wait(tracee);
     while events.advance(tracee)? != Event::Boundary

@@ -8,7 +8,7 @@ use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
 
 use super::clock::SECOND_NS;
 use super::state::{Id, Member, Next, Origin, State, Wait, Zombie};
-use super::tracee::{Fault, Result, Tracee};
+use super::tracee::{CallError, Result, Tracee};
 use super::{Program, x86_64};
 use crate::step::End;
 
@@ -18,7 +18,7 @@ const LAUNCHERS_MAX: u32 = 10;
 impl Program {
     pub(super) fn add_member(&mut self, id: Id, leader: Tracee, parent: Id, group: Id) -> Result<()> {
         let pidfd =
-            Arc::new(pidfd_open(Pid::from_raw(leader.id()).ok_or(Fault::Gone)?, PidfdFlags::empty())?);
+            Arc::new(pidfd_open(Pid::from_raw(leader.id()).ok_or(CallError::Gone)?, PidfdFlags::empty())?);
         self.watch.add(leader, Arc::clone(&pidfd));
         let origins = BTreeMap::new();
         self.members
@@ -33,7 +33,7 @@ impl Program {
         let words: Vec<u64> = vector.as_chunks().0.iter().map(|word| u64::from_ne_bytes(*word)).collect();
         let entry =
             |key: u64| words.as_chunks().0.iter().find(|[name, _]| *name == key).map(|[_, value]| *value);
-        let random = entry(libc::AT_RANDOM).ok_or(Fault::Unsupported("a 32-bit program".into()))?;
+        let random = entry(libc::AT_RANDOM).ok_or(CallError::Unsupported("a 32-bit program".into()))?;
         tracee.write(random, &self.entropy.bytes(16))?;
         self.member().page = None;
         if self.is_java() {

@@ -13,7 +13,7 @@ use super::clock::{SECOND_NS, TICK_NS};
 use super::events::Event;
 use super::machine::Seat;
 use super::state::{Call, Id, Next, State, Thread, Wait};
-use super::tracee::{Fault, Result, gone};
+use super::tracee::{CallError, Result, gone};
 use super::x86_64::{self, Registers, Trapped};
 use crate::step::{Clocks, End, Step};
 
@@ -79,8 +79,8 @@ impl Program {
             }
             match self.run_thread() {
                 Ok(()) => {}
-                Err(Fault::Unsupported(call)) => self.end = Some(End::Unsupported { call }),
-                Err(Fault::Gone | Fault::Errno(_)) => self.kill_member(self.process_id()),
+                Err(CallError::Unsupported(call)) => self.end = Some(End::Unsupported { call }),
+                Err(CallError::Gone | CallError::Errno(_)) => self.kill_member(self.process_id()),
             }
         }
         let blocked = || self.threads.values().filter(|thread| matches!(thread.state, State::Blocked(_)));
@@ -179,7 +179,7 @@ impl Program {
                 Event::Signal(number) => signal = self.deliver(Signal::try_from(number).ok())?,
                 event @ Event::Ended(_) => {
                     self.events.put_back(tracee, event);
-                    return Err(Fault::Gone);
+                    return Err(CallError::Gone);
                 }
                 Event::Boundary | Event::Clone | Event::Exec | Event::Stop => {}
             }
@@ -189,7 +189,7 @@ impl Program {
     /// Attempts the current thread's call. Returns how the thread goes on, or nothing at a scheduling point.
     fn attempt(&mut self) -> Result<Option<Next>> {
         let outcome = match self.handle_call() {
-            Err(Fault::Errno(errno)) => Outcome::Return(-(errno as i64)),
+            Err(CallError::Errno(errno)) => Outcome::Return(-(errno as i64)),
             outcome => outcome?,
         };
         if matches!(outcome, Outcome::Switch) {

@@ -13,10 +13,10 @@ pub(super) const PAGE_BYTES: u64 = 4096;
 pub(super) const TIMESPEC: u64 = 1;
 pub(super) const TIMEVAL: u64 = 1_000;
 
-pub(super) type Result<T> = std::result::Result<T, Fault>;
+pub(super) type Result<T> = std::result::Result<T, CallError>;
 
 #[derive(Debug)]
-pub(super) enum Fault {
+pub(super) enum CallError {
     /// The call fails with this error, and the program goes on.
     Errno(Errno),
     /// The program ends because of this call.
@@ -113,34 +113,34 @@ impl Tracee {
 }
 
 /// Converts the error of a ptrace request, which fails only if the thread is no longer stopped.
-pub(super) fn gone(_: Errno) -> Fault {
-    Fault::Gone
+pub(super) fn gone(_: Errno) -> CallError {
+    CallError::Gone
 }
 
-impl From<Errno> for Fault {
-    fn from(errno: Errno) -> Fault {
-        Fault::Errno(errno)
+impl From<Errno> for CallError {
+    fn from(errno: Errno) -> CallError {
+        CallError::Errno(errno)
     }
 }
 
-impl From<rustix::io::Errno> for Fault {
-    fn from(errno: rustix::io::Errno) -> Fault {
-        Fault::Errno(Errno::from_raw(errno.raw_os_error()))
+impl From<rustix::io::Errno> for CallError {
+    fn from(errno: rustix::io::Errno) -> CallError {
+        CallError::Errno(Errno::from_raw(errno.raw_os_error()))
     }
 }
 
-impl From<io::Error> for Fault {
-    fn from(error: io::Error) -> Fault {
-        Fault::Errno(error.raw_os_error().map_or(Errno::EIO, Errno::from_raw))
+impl From<io::Error> for CallError {
+    fn from(error: io::Error) -> CallError {
+        CallError::Errno(error.raw_os_error().map_or(Errno::EIO, Errno::from_raw))
     }
 }
 
-impl From<Fault> for io::Error {
-    fn from(fault: Fault) -> io::Error {
-        match fault {
-            Fault::Errno(errno) => errno.into(),
-            Fault::Unsupported(call) => io::Error::other(format!("{call} is not permitted")),
-            Fault::Gone => io::Error::other("the process was killed while it started"),
+impl From<CallError> for io::Error {
+    fn from(error: CallError) -> io::Error {
+        match error {
+            CallError::Errno(errno) => errno.into(),
+            CallError::Unsupported(call) => io::Error::other(format!("{call} is not permitted")),
+            CallError::Gone => io::Error::other("the process was killed while it started"),
         }
     }
 }

@@ -20,7 +20,7 @@ use crate::traced::Program;
 use crate::traced::clock::{EPOCH_NS, SECOND_NS};
 use crate::traced::machine::USER_ID;
 use crate::traced::state::{Id, Wait};
-use crate::traced::tracee::{Fault, PAGE_BYTES, Result};
+use crate::traced::tracee::{CallError, PAGE_BYTES, Result};
 use crate::traced::x86_64::stat;
 
 /// The kernel cannot report that a lock has become free, so a waiter tries again at this interval.
@@ -214,7 +214,7 @@ impl Program {
         };
         match self.execute([number, without_waiting as u64, lock, 0, 0, 0])? {
             result if result == -(Errno::EAGAIN as i64) => {
-                Err(Fault::Unsupported("fcntl(F_SETLKW) on a held lock".into()))
+                Err(CallError::Unsupported("fcntl(F_SETLKW) on a held lock".into()))
             }
             result => Ok(Outcome::Return(result)),
         }

@@ -8,7 +8,7 @@ use super::time::Spin;
 use crate::traced::Program;
 use crate::traced::clock::Deadline;
 use crate::traced::state::{Id, Next, State, Thread, Wait};
-use crate::traced::tracee::{Fault, Result, TIMESPEC, Tracee};
+use crate::traced::tracee::{CallError, Result, TIMESPEC, Tracee};
 
 const ANY: u32 = u32::MAX;
 
@@ -48,7 +48,7 @@ impl Program {
                 }
                 Ok(Outcome::Return(count))
             }
-            _ => Err(Fault::Unsupported(format!("futex(operation {operation})"))),
+            _ => Err(CallError::Unsupported(format!("futex(operation {operation})"))),
         }
     }
 

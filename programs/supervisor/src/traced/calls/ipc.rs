@@ -12,7 +12,7 @@ use syscalls::Sysno;
 use super::Outcome;
 use crate::traced::Program;
 use crate::traced::state::{Id, Origin};
-use crate::traced::tracee::{Fault, Result};
+use crate::traced::tracee::{CallError, Result};
 
 #[derive(Default)]
 pub(in crate::traced) struct Ipc {
@@ -97,7 +97,7 @@ impl Program {
     pub(in crate::traced) fn attach_segment(&mut self, id: Id, address: u64) -> Result<Outcome> {
         let segment = self.ipc.segments.get_mut(&id).ok_or(Errno::EINVAL)?;
         if std::mem::replace(&mut segment.is_attached, true) {
-            return Err(Fault::Unsupported("shmat of a segment that is attached".into()));
+            return Err(CallError::Unsupported("shmat of a segment that is attached".into()));
         }
         let (protection, flags) =
             (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_SHARED | libc::MAP_ANONYMOUS);

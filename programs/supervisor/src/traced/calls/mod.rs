@@ -27,7 +27,7 @@ use rustix::process::{PidfdGetfdFlags, pidfd_getfd};
 
 use super::events::Event;
 use super::state::{Call, Wait};
-use super::tracee::{Fault, Result};
+use super::tracee::{CallError, Result};
 use super::x86_64::Registers;
 use super::{Program, x86_64};
 pub(super) use files::Files;
@@ -71,8 +71,8 @@ impl Program {
         match pidfd_getfd(&self.member().pidfd, number as i32, PidfdGetfdFlags::empty()) {
             Ok(copy) => Ok(copy),
             Err(rustix::io::Errno::BADF) => Err(Errno::EBADF.into()),
-            Err(rustix::io::Errno::SRCH) => Err(Fault::Gone),
-            Err(errno) => Err(Fault::Unsupported(format!("access to a descriptor: {errno}"))),
+            Err(rustix::io::Errno::SRCH) => Err(CallError::Gone),
+            Err(errno) => Err(CallError::Unsupported(format!("access to a descriptor: {errno}"))),
         }
     }
 

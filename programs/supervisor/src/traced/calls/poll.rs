@@ -9,7 +9,7 @@ use rustix::event::{PollFd, PollFlags, Timespec};
 use super::Outcome;
 use crate::traced::Program;
 use crate::traced::state::Wait;
-use crate::traced::tracee::{Fault, Result};
+use crate::traced::tracee::{CallError, Result};
 
 const DESCRIPTORS_MAX: u64 = 4096;
 
@@ -97,7 +97,7 @@ impl Program {
         for (number, flags) in interests {
             match self.descriptor(number) {
                 Ok(copy) => copies.push((copy, flags)),
-                Err(Fault::Errno(_)) => return Ok(None),
+                Err(CallError::Errno(_)) => return Ok(None),
                 Err(fault) => return Err(fault),
             }
         }

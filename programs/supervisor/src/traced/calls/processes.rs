@@ -10,7 +10,7 @@ use super::time::Spin;
 use crate::traced::Program;
 use crate::traced::events::Event;
 use crate::traced::state::{Id, Next, Origin, State, Thread, Wait, Zombie};
-use crate::traced::tracee::{Fault, Result, Tracee, gone};
+use crate::traced::tracee::{CallError, Result, Tracee, gone};
 use crate::traced::x86_64::Registers;
 
 /// Beyond this, creating a thread fails as it does at the system's limit.
@@ -55,7 +55,7 @@ impl Program {
         let (id, process, group) = (self.last_id, self.process_id(), self.member().group);
         if !has(libc::CLONE_THREAD) {
             self.add_member(id, child, process, group)
-                .map_err(|_| Fault::Unsupported("fork without a free descriptor".into()))?;
+                .map_err(|_| CallError::Unsupported("fork without a free descriptor".into()))?;
         }
         let mut thread = Thread::new(child, if has(libc::CLONE_THREAD) { process } else { id });
         thread.exit_futex = if has(libc::CLONE_CHILD_CLEARTID) { in_child } else { 0 };
@@ -76,7 +76,7 @@ impl Program {
     pub(in crate::traced) fn execute_program(&mut self, args: [u64; 6], index: usize) -> Result<Outcome> {
         let (tracee, process) = (self.tracee(), self.process_id());
         if self.current != process {
-            return Err(Fault::Unsupported("execve outside the main thread".into()));
+            return Err(CallError::Unsupported("execve outside the main thread".into()));
         }
         let (number, real) = (self.call().registers.number(), self.real_args(args, &[index])?);
         if self.begin(number, real)? != Event::Exec {

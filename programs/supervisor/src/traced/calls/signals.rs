@@ -11,7 +11,7 @@ use super::Outcome;
 use crate::traced::Program;
 use crate::traced::events::Event;
 use crate::traced::state::{Id, Next, Origin, State, Thread, Wait};
-use crate::traced::tracee::{Fault, Result, TIMESPEC, Tracee, gone};
+use crate::traced::tracee::{CallError, Result, TIMESPEC, Tracee, gone};
 use crate::traced::x86_64::Registers;
 use crate::usage;
 
@@ -103,7 +103,7 @@ impl Program {
             Event::Signal(other) => Ok(Signal::try_from(other).ok()),
             event => {
                 self.events.put_back(tracee, event);
-                Err(Fault::Gone)
+                Err(CallError::Gone)
             }
         }
     }
@@ -237,10 +237,12 @@ impl Program {
 /// Returns the signal with a number, or nothing for 0, which only tests whether the target exists.
 pub(super) fn supported(call: &str, number: i32) -> Result<Option<Signal>> {
     match Signal::try_from(number) {
-        Ok(signal) if STOPPING.contains(&signal) => Err(Fault::Unsupported(format!("{call}({signal})"))),
+        Ok(signal) if STOPPING.contains(&signal) => Err(CallError::Unsupported(format!("{call}({signal})"))),
         Ok(signal) => Ok(Some(signal)),
         Err(_) if number == 0 => Ok(None),
-        Err(_) if (32..=64).contains(&number) => Err(Fault::Unsupported(format!("{call}(real-time signal)"))),
+        Err(_) if (32..=64).contains(&number) => {
+            Err(CallError::Unsupported(format!("{call}(real-time signal)")))
+        }
         Err(errno) => Err(errno.into()),
     }
 }

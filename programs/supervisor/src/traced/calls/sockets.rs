@@ -5,7 +5,7 @@ use nix::libc;
 
 use super::Outcome;
 use crate::traced::Program;
-use crate::traced::tracee::{Fault, Result};
+use crate::traced::tracee::{CallError, Result};
 
 impl Program {
     pub(in crate::traced) fn socket(&mut self, family: i32, kind: i32) -> Result<Outcome> {
@@ -16,7 +16,7 @@ impl Program {
             // Probes must fail softly: Java's for IPv4 when it opens a file, libuuid's for a MAC address through a
             // datagram socket, and those of many libraries for IPv6.
             libc::AF_INET if is_stream && !self.is_java() => {
-                Err(Fault::Unsupported("socket(AF_INET)".into()))
+                Err(CallError::Unsupported("socket(AF_INET)".into()))
             }
             _ => Err(Errno::EAFNOSUPPORT.into()),
         }

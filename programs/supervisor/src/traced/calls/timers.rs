@@ -14,7 +14,7 @@ use super::{Outcome, any_ready, signals};
 use crate::traced::Program;
 use crate::traced::clock::{Clock, Deadline, SECOND_NS};
 use crate::traced::state::{Id, Origin};
-use crate::traced::tracee::{Fault, Result, TIMESPEC, TIMEVAL};
+use crate::traced::tracee::{CallError, Result, TIMESPEC, TIMEVAL};
 use crate::usage;
 
 #[derive(Default)]
@@ -142,7 +142,7 @@ impl Program {
                 let signal = signals::supported("timer_create", words[1] as i32)?.ok_or(Errno::EINVAL)?;
                 Effect::Signal(process, signal, Origin::Timer { id, value: words[0] })
             }
-            _ => return Err(Fault::Unsupported("timer_create(SIGEV_THREAD)".into())),
+            _ => return Err(CallError::Unsupported("timer_create(SIGEV_THREAD)".into())),
         };
         self.tracee().write_i32(result, id)?;
         self.timers.add(Name::Posix(process, id), clock, effect);

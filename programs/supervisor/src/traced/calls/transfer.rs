@@ -17,7 +17,7 @@ use super::{Outcome, any_ready};
 use crate::step::End;
 use crate::traced::Program;
 use crate::traced::state::Wait;
-use crate::traced::tracee::{Fault, Result, Tracee};
+use crate::traced::tracee::{CallError, Result, Tracee};
 
 /// More than a pipe or a socket holds.
 pub(super) const CHUNK_BYTES: u64 = 1 << 20;
@@ -84,7 +84,7 @@ impl Program {
             return self.wait_on(copy, PollFlags::IN, flags);
         }
         if flags & libc::MSG_WAITALL != 0 && (1..length).contains(&rustix::io::ioctl_fionread(&copy)?) {
-            return Err(Fault::Unsupported("recv(MSG_WAITALL)".into()));
+            return Err(CallError::Unsupported("recv(MSG_WAITALL)".into()));
         }
         self.has_transferred = true;
         self.thread().spin = None;
@@ -127,7 +127,7 @@ impl Program {
         let [number, message, flags, ..] = args;
         let copy = self.descriptor(number)?;
         if self.tracee().read_words(message, 1)?[0] != 0 {
-            return Err(Fault::Unsupported("sendmsg(address)".into()));
+            return Err(CallError::Unsupported("sendmsg(address)".into()));
         }
         if !any_ready([PollFd::new(&copy, PollFlags::OUT)]) {
             return self.wait_on(copy, PollFlags::OUT, flags as i32);

@@ -6,7 +6,7 @@ use syscalls::Sysno;
 
 use crate::traced::Program;
 use crate::traced::calls::{Buffers, Outcome, Timeout};
-use crate::traced::tracee::{Fault, Result, TIMESPEC, TIMEVAL};
+use crate::traced::tracee::{CallError, Result, TIMESPEC, TIMEVAL};
 
 pub(super) type Table = fn(&mut Program, Sysno, [u64; 6]) -> Option<Result<Outcome>>;
 
@@ -14,11 +14,11 @@ pub(super) const CWD: u64 = libc::AT_FDCWD as u64;
 
 pub(in crate::traced) fn handle(program: &mut Program, number: u64, args: [u64; 6]) -> Result<Outcome> {
     let call =
-        Sysno::new(number as usize).ok_or_else(|| Fault::Unsupported(format!("system call {number}")))?;
+        Sysno::new(number as usize).ok_or_else(|| CallError::Unsupported(format!("system call {number}")))?;
     let tables: [Table; 7] = [waits, descriptors, paths, processes, signals, system, refusals];
     let first = if program.seat.is_some() { &super::machine_table::TABLES[..] } else { &[] };
     let outcome = first.iter().chain(&tables).find_map(|table| table(program, call, args));
-    outcome.unwrap_or_else(|| Err(Fault::Unsupported(call.name().into())))
+    outcome.unwrap_or_else(|| Err(CallError::Unsupported(call.name().into())))
 }
 
 fn waits(program: &mut Program, call: Sysno, args: [u64; 6]) -> Option<Result<Outcome>> {
@@ -53,7 +53,7 @@ fn descriptors(program: &mut Program, call: Sysno, args: [u64; 6]) -> Option<Res
         Sysno::preadv => program.read_at(a, Buffers::Vector(b, c)),
         Sysno::write => program.scheduled(|p| p.write(a, Buffers::One(b, c), 0)),
         Sysno::writev => program.scheduled(|p| p.write(a, Buffers::Vector(b, c), 0)),
-        Sysno::sendto if e != 0 => Err(Fault::Unsupported("sendto(address)".into())),
+        Sysno::sendto if e != 0 => Err(CallError::Unsupported("sendto(address)".into())),
         Sysno::sendto => program.scheduled(|p| p.write(a, Buffers::One(b, c), d as i32)),
         Sysno::sendmsg => program.scheduled(|p| p.send_message(args)),
         Sysno::socket => program.socket(a as i32, b as i32),

@@ -15,7 +15,7 @@ use super::cpuid::TRAP_CPUID;
 use super::registers::{Registers, SYSCALL};
 use crate::traced::clock::TICK_NS;
 use crate::traced::events::Events;
-use crate::traced::tracee::{Fault, PAGE_BYTES, Result, Tracee, gone};
+use crate::traced::tracee::{CallError, PAGE_BYTES, Result, Tracee, gone};
 
 /// Below 4 GB, so that a jump to it fits in one word.
 const PAGE: u64 = 0x7000_0000;
@@ -106,7 +106,7 @@ pub(in crate::traced) fn install_clock(tracee: Tracee, events: &mut Events, vdso
     let mapped =
         events.inject(tracee, entry, Sysno::mmap, &[PAGE, 3 * PAGE_BYTES, protection, flags, u64::MAX])?;
     if mapped.cast_unsigned() != PAGE {
-        return Err(Fault::Unsupported("mmap of the clock page".into()));
+        return Err(CallError::Unsupported("mmap of the clock page".into()));
     }
     // This fails on CPUs that lack the feature.
     events.inject(tracee, entry, Sysno::arch_prctl, &TRAP_CPUID)?;
@@ -118,7 +118,7 @@ pub(in crate::traced) fn install_clock(tracee: Tracee, events: &mut Events, vdso
     let offsets = match OFFSETS.get() {
         Some(offsets) => offsets,
         None => {
-            let found = offsets(tracee, vdso).ok_or(Fault::Unsupported("reading the vDSO".into()))?;
+            let found = offsets(tracee, vdso).ok_or(CallError::Unsupported("reading the vDSO".into()))?;
             OFFSETS.get_or_init(|| found)
         }
     };
@@ -142,7 +142,7 @@ pub(in crate::traced) fn publish_time(tracee: Tracee, monotonic: u64, wall: u64)
 /// Writes to memory that the process itself may not write.
 fn poke(tracee: Tracee, address: u64, word: i64) -> Result<()> {
     ptrace::write(tracee.0, address as AddressType, word)
-        .map_err(|_| Fault::Unsupported("patching code".into()))
+        .map_err(|_| CallError::Unsupported("patching code".into()))
 }
 
 /// Returns the offset of each of `FUNCTIONS` in the vDSO, which is the same in all processes.

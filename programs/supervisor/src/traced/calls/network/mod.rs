@@ -19,7 +19,7 @@ use super::transfer::is_nonblocking;
 use crate::traced::Program;
 use crate::traced::machine::interfaces;
 use crate::traced::machine::network::{Connect, Kind, Network};
-use crate::traced::tracee::{Fault, Result};
+use crate::traced::tracee::{CallError, Result};
 use crate::traced::x86_64::SCRATCH;
 
 const SOCKET_FLAGS: i32 = libc::SOCK_CLOEXEC | libc::SOCK_NONBLOCK;
@@ -279,8 +279,8 @@ fn errno(error: Error) -> Errno {
     }
 }
 
-impl From<Error> for Fault {
-    fn from(error: Error) -> Fault {
+impl From<Error> for CallError {
+    fn from(error: Error) -> CallError {
         errno(error).into()
     }
 }

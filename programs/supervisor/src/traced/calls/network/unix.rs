@@ -11,7 +11,7 @@ use rustix::event::{PollFd, PollFlags};
 use crate::traced::Program;
 use crate::traced::calls::{Outcome, any_ready};
 use crate::traced::machine::Place;
-use crate::traced::tracee::{Fault, Result};
+use crate::traced::tracee::{CallError, Result};
 use crate::traced::x86_64::SCRATCH;
 
 const ADDRESS_BYTES_MAX: usize = size_of::<libc::sockaddr_un>();
@@ -65,7 +65,7 @@ impl Program {
     fn execute_named(&mut self, mut args: [u64; 6], index: usize, name: &[u8]) -> Result<i64> {
         let address = [&(libc::AF_UNIX as u16).to_ne_bytes(), name].concat();
         if address.len() > ADDRESS_BYTES_MAX {
-            return Err(Fault::Unsupported(
+            return Err(CallError::Unsupported(
                 "a Unix socket with a long name; set TMPDIR to a shorter path".into(),
             ));
         }
