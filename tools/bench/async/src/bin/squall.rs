@@ -4,9 +4,9 @@ use std::io;
 use std::sync::LazyLock;
 
 use async_bench::{HEAD_START, LATENCY, PORT, Payload, Workload, echo, exchange, measure};
+use scenarios::__private::ValidScenario;
 use scenarios::__private::registry;
 use scenarios::RunOptions;
-use scenarios::__private::ValidScenario;
 use serde::{Deserialize, Serialize};
 use squall_tokio::net::{TcpListener, TcpStream};
 use squall_tokio::{Node, Service, Tokio};
