@@ -63,7 +63,7 @@ impl<M, T> Embedding<M, T> {
     }
 
     /// Emits all effects through the host. `wrap` converts their messages and timers.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn forward<H: Host>(
         &mut self,
         host: &mut H,
@@ -73,18 +73,22 @@ impl<M, T> Embedding<M, T> {
     }
 
     /// Offers each effect to `filter`, in order, and forwards those that it returns.
-    #[inline]
+    // Out of line, this costs 4% of a task queue's instructions.
+    #[inline(always)]
     pub(crate) fn intercept<H: Host>(
         &mut self,
         host: &mut H,
         (message, timer): (impl Fn(M) -> H::Message, impl Fn(T) -> H::Timer),
         mut filter: impl FnMut(Effect<M, T>, &mut H) -> Option<Effect<M, T>>,
     ) {
-        for effect in self.0.drain(..) {
+        if self.0.is_empty() {
+            return;
+        }
+        self.0.drain(..).for_each(|effect| {
             if let Some(effect) = filter(effect, host) {
                 host.emit(effect.map(&message, &timer));
             }
-        }
+        });
     }
 }
 
