@@ -48,7 +48,7 @@ pub struct ExportArgs {
     #[arg(long, value_name = "DATE", value_parser = start_ms)]
     pub start: Option<u64>,
     /// Write to FILE instead of standard output
-    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub out: Option<PathBuf>,
 }
 

@@ -262,29 +262,45 @@ fn the_public_hotel_traces_match_at_their_own_load() {
     }
 }
 
+/// Validates two client groups against their own export. Service `b` is slower than an impatient client's timeout.
+fn validate_own_export(name: &str, [first, second]: [&str; 2]) -> (i32, Value) {
+    let dir = folder(name);
+    let (scenario, traces) = (dir.join("f.ron"), dir.join("t.json"));
+    let services = r#"{"a": (workers: 50, steps: [Work("1ms")]), "b": (workers: 50, steps: [Work("50ms")])}"#;
+    let model =
+        format!(r#"Service(trace_every: 1, users: (calls: [(to: "a"), (to: "b")]), services: {services})"#);
+    let ron = format!(r#"(model: {model}, clients: [{first}, {second}], run: (duration: "30s"))"#);
+    std::fs::write(&scenario, ron).unwrap();
+    assert_eq!(code(&squall(&["export", text(&scenario), "--format", "otlp", "-o", text(&traces)])), 0);
+    validate(&scenario, &traces, &["--seeds", "2"])
+}
+
+fn client_group(rate: u32, call: u32, settings: &str) -> String {
+    let workload = format!("(operations: [(Invoke({call}), 1)], keys: 1)");
+    format!(r#"(count: 1, routing: Node(0), load: Open(rate: "{rate}/s"), workload: {workload}, {settings})"#)
+}
+
+const IMPATIENT: &str = r#"retry: (timeout: "10ms", attempts: 3, backoff: None)"#;
+
 /// `validate` replaces the client groups. Each must keep its own `failures`, whatever their order.
 #[test]
 fn a_validated_group_keeps_its_own_failures() {
-    let impatient = r#"(count: 1, routing: Node(0), load: Open(rate: "20/s", arrivals: Poisson),
-        workload: (operations: [(Invoke(1), 1)], keys: 1),
-        retry: (timeout: "10ms", attempts: 3, backoff: None), failures: (retry_on: [Refused]))"#;
-    let plain = r#"(count: 1, routing: Node(0), load: Open(rate: "40/s", arrivals: Poisson),
-        workload: (operations: [(Invoke(0), 1)], keys: 1))"#;
-    for (first, second) in [(impatient, plain), (plain, impatient)] {
-        let dir = folder("import/failures");
-        let (scenario, traces) = (dir.join("f.ron"), dir.join("t.json"));
-        let services =
-            r#"{"a": (workers: 50, steps: [Work("1ms")]), "b": (workers: 50, steps: [Work("50ms")])}"#;
-        let model = format!(
-            r#"Service(trace_every: 1, users: (calls: [(to: "a"), (to: "b")]), services: {services})"#
-        );
-        let ron = format!(r#"(model: {model}, clients: [{first}, {second}], run: (duration: "30s"))"#);
-        std::fs::write(&scenario, ron).unwrap();
-        assert_eq!(
-            code(&squall(&["export", text(&scenario), "--format", "otlp", "--out", text(&traces)])),
-            0
-        );
-        let (exit, document) = validate(&scenario, &traces, &["--seeds", "2"]);
-        assert_eq!(exit, 0, "{document:#}");
+    let impatient = client_group(20, 1, &format!("{IMPATIENT}, failures: (retry_on: [Refused])"));
+    let plain = client_group(40, 0, "");
+    for groups in [[&*impatient, &plain], [&plain, &impatient]] {
+        let (exit, document) = validate_own_export("import/failures", groups);
+        assert!(exit == 0 && !document.to_string().contains("count twice"), "{document:#}");
+    }
+}
+
+/// The recorded 60/s are 10/s with three attempts, and 30/s with one. A quarter of them is tried three times again.
+#[test]
+fn groups_that_share_a_route_keep_their_own_settings() {
+    let (impatient, plain) = (client_group(10, 1, IMPATIENT), client_group(30, 1, ""));
+    for groups in [[&*impatient, &plain], [&plain, &impatient]] {
+        let (_, document) = validate_own_export("import/shared-route", groups);
+        let excess = document["routes"][0]["rate"]["error"].as_f64().unwrap();
+        assert!((0.35..0.65).contains(&excess), "{document:#}");
+        assert!(document.to_string().contains("count twice"), "{document:#}");
     }
 }

@@ -18,6 +18,10 @@ const SPANS_MAX: f64 = 1_000_000.0;
 const TRACES_WANTED: usize = 40_000;
 const SEEDS_MAX: u64 = 50;
 
+/// Traces do not say whether a request at an entry point is a client's first attempt.
+const RETRIES_COUNT_TWICE: &str = "the scenario's clients retried; if the recorded load includes the real clients' \
+                                   retries, these count twice, and --keep-load avoids that";
+
 /// The result of all runs.
 pub(super) struct Simulated {
     pub(super) prediction: Prediction,
@@ -53,6 +57,7 @@ pub(super) fn simulate(
     run.drain = run.drain.max(SimDuration::secs(10));
     let seconds = (run.duration + run.settle + run.calm).as_secs_f64();
     let (mut prediction, mut marks, mut runs, mut traces) = (Prediction::default(), Vec::new(), 0, 0);
+    let mut has_retries = false;
     while seeds.map_or(runs < SEEDS_MAX && traces < TRACES_WANTED, |seeds| runs < seeds) {
         runs += 1;
         let outcome = scenarios::__private::run(&loaded, runs, &RunOptions { unchecked: true });
@@ -60,8 +65,12 @@ pub(super) fn simulate(
             return Err(cli_error(format!("the run with seed {runs} ended early: {}", check.detail)));
         }
         traces += outcome.record.history.entries.len() / every as usize;
+        has_retries |= outcome.record.history.entries.iter().any(|entry| entry.attempts > 1);
         marks.extend(outcome.record.marks.keys().map(|mark| mark.to_string()));
         prediction.add(spans_of(&loaded, &outcome.record), 1.0 / every, seconds);
+    }
+    if has_retries && recorded.is_some() {
+        notes.push(RETRIES_COUNT_TWICE.into());
     }
     notes.extend(extrapolation::warning(marks.iter().map(String::as_str)));
     Ok(Simulated { prediction, runs, seconds, notes })
@@ -73,29 +82,15 @@ fn replace_load(loaded: &mut ValidScenario, recorded: &Recorded, seconds: f64) -
     let calls = scenario.model.settings::<models::Service>().map_or(&[][..], |graph| &graph.users.calls);
     let routes: Vec<(&str, &str)> =
         calls.iter().map(|call| (&*call.to, call.route.as_deref().unwrap_or(""))).collect();
-    let own_group = |call: usize| {
-        let invokes = |group: &&ClientConfig| {
-            group.mix.operations.iter().any(|(kind, _)| *kind == OperationKind::Invoke(call as u32))
-        };
-        scenario.clients.iter().find(invokes).or(scenario.clients.first())
-    };
-    let own_rate = |call: &usize| match own_group(*call).map(|group| &group.load) {
-        Some(Load::Open { rate, .. }) => rate.get(),
-        _ => 1.0,
-    };
     let mut groups = Vec::new();
     for entry in &recorded.entries {
         let matches = matching_routes(&entry.service, &entry.operation, &routes);
-        let total: f64 = matches.iter().map(own_rate).sum();
-        for call in &matches {
-            let Some((template, load)) =
-                own_group(*call).zip(load_of(entry, own_rate(call) / total, seconds))
-            else {
-                continue;
-            };
-            let mut group = template.clone();
-            (group.count, group.load, group.start, group.stop) = (1, load, SimDuration::ZERO, None);
-            group.mix.operations = vec![(OperationKind::Invoke(*call as u32), 1.0)];
+        let callers =
+            Vec::from_iter(matches.iter().flat_map(|call| callers(&scenario.clients, *call as u32)));
+        let total: f64 = callers.iter().map(|(_, rate)| rate).sum();
+        for (mut group, rate) in callers {
+            let Some(load) = load_of(entry, rate / total, seconds) else { continue };
+            group.load = load;
             groups.push(group);
         }
     }
@@ -118,6 +113,26 @@ fn replace_load(loaded: &mut ValidScenario, recorded: &Recorded, seconds: f64) -
     (run.duration, run.settle, run.calm) =
         (SimDuration::from_ns_f64(seconds * 1e9), SimDuration::ZERO, SimDuration::ZERO);
     Ok(())
+}
+
+/// Returns a group for each kind of client that makes a call, with the rate of those clients. Without such clients, the
+/// first group stands in. The load of the returned groups means nothing.
+fn callers(clients: &[ClientConfig], call: u32) -> Vec<(ClientConfig, f64)> {
+    let invoke = OperationKind::Invoke(call);
+    let invokes = |group: &&ClientConfig| group.mix.operations.iter().any(|(kind, _)| *kind == invoke);
+    let stand_in = clients.first().filter(|_| !clients.iter().any(|group| invokes(&group)));
+    let mut callers: Vec<(ClientConfig, f64)> = Vec::new();
+    for template in clients.iter().filter(invokes).chain(stand_in) {
+        let rate = if let Load::Open { rate, .. } = &template.load { rate.get() } else { 1.0 };
+        let mut group = template.clone();
+        (group.count, group.start, group.stop) = (1, SimDuration::ZERO, None);
+        (group.load, group.mix.operations) = (Load::Replay(Vec::new()), vec![(invoke, 1.0)]);
+        match callers.iter_mut().find(|(known, _)| *known == group) {
+            Some((_, sum)) => *sum += rate,
+            None => callers.push((group, rate)),
+        }
+    }
+    callers
 }
 
 /// Returns a share of an entry's load: the recorded arrivals if all are known and wanted, or else their rate.
