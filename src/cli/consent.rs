@@ -20,11 +20,11 @@ pub struct ConsentArgs {
     page_consent: Option<Consent>,
 }
 
-/// The commands that never start a program.
-const WITHOUT_PROGRAMS: [&str; 11] =
-    ["advise", "check", "completions", "explain", "import", "lint", "list", "man", "new", "schema", "show"];
+/// The commands that need no consent. `lint` starts nothing, but a scenario is valid only with consent.
+const WITHOUT_PROGRAMS: [&str; 10] =
+    ["advise", "check", "completions", "explain", "import", "list", "man", "new", "schema", "show"];
 
-/// Hides the options, and gives each command that can start a program a visible copy.
+/// Hides the options, and gives each command that needs them a visible copy.
 pub(super) fn show_where_needed(command: Command) -> Command {
     let is_consent = |argument: &&clap::Arg| argument.is_global_set() && !argument.is_hide_set();
     let visible = Vec::from_iter(command.get_arguments().filter(is_consent).cloned());

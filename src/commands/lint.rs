@@ -83,8 +83,11 @@ pub(super) fn advice_for_check(file: &Path) -> Option<String> {
         file.is_file() && ["ron", "yaml", "yml"].iter().any(|known| extension.eq_ignore_ascii_case(known));
     let is_small = name != scenarios::__private::STDIN
         && file.metadata().map_or(true, |about| about.is_file() && about.len() <= SCENARIO_BYTES_MAX);
-    (is_named || is_small && load(name, &[]).is_ok()).then(|| {
-        let (program, file) = (program(), file_argument(name));
-        format!("a scenario, not a history; `{program} lint {file}` checks the file, and `{program} run {file}` runs it")
-    })
+    let (program, file) = (program(), file_argument(name));
+    if (is_named || is_small) && load(name, &[]).is_ok() {
+        return Some(format!(
+            "a scenario, not a history; `{program} lint {file}` checks the file, and `{program} run {file}` runs it"
+        ));
+    }
+    is_named.then(|| format!("not a history; if it is a scenario, `{program} lint {file}` checks it"))
 }

@@ -64,7 +64,9 @@ fn help_groups_the_commands_by_job() {
 #[cfg(feature = "programs")]
 #[test]
 fn an_option_is_shown_only_where_it_applies_and_accepted_everywhere() {
-    assert!(out(&squall(&["run", "--help"])).contains("--allow-programs"));
+    for command in ["run", "lint"] {
+        assert!(out(&squall(&[command, "--help"])).contains("--allow-programs"));
+    }
     for arguments in [&["--help"][..], &["list", "--help"]] {
         assert!(!out(&squall(arguments)).contains("--allow-programs"));
     }

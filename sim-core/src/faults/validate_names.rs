@@ -108,7 +108,8 @@ fn require_known<'a>(
     if words.clone().any(|word| *word == name) {
         return Ok(());
     }
-    let names: Vec<String> = words.by_ref().map(ToString::to_string).collect();
+    let distinct: indexmap::IndexSet<&str> = words.by_ref().copied().collect();
+    let names: Vec<String> = distinct.into_iter().map(String::from).collect();
     let list = if names.is_empty() { "none".to_string() } else { names.join(", ") };
     let message = format!("no node of this model {says} \"{name}\"; there are: {list}");
     Err(UndefinedName { error: ConfigError { path: path.to_string(), message }, names })

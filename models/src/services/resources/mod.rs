@@ -192,7 +192,7 @@ impl Session {
                 continue;
             }
             let mut emit = |what: Series, value: u32| {
-                measure(intern(&what.of(&resource.name)), i64::from(value));
+                measure(intern(&what.of(resource.name)), i64::from(value));
             };
             emit(Series::Held, usage.held_max);
             resource.size.into_iter().for_each(|size| emit(Series::Size, size));
