@@ -177,7 +177,6 @@ def hunt(
     set: Settings | None = None,
     runs: int | None = None,
     max_time: Duration | None = None,
-    for_: Duration | None = None,
     seed: int | None = None,
     by: str | None = None,
     keep_settings: bool = False,
@@ -190,6 +189,7 @@ def hunt(
     allow_programs: bool = False,
     out: StrPath | None = None,
     progress: ProgressOption = True,
+    **aliases: Duration | None,
 ) -> Hunt:
     """Searches for rare failures. With `out`, the "file" of each failure is a scenario that repeats it.
 
@@ -198,7 +198,9 @@ def hunt(
 
     `squall hunt --help` describes the options. `for_` is another name for `max_time`.
     """
-    flags = options(runs=runs, max_time=max_time, for_=for_, seed=seed, by=by, keep_settings=keep_settings)
+    if unknown := aliases.keys() - {"for_"}:
+        raise TypeError(f"hunt() got an unexpected keyword argument {min(unknown)!r}")
+    flags = options(runs=runs, max_time=max_time, seed=seed, by=by, keep_settings=keep_settings, **aliases)
     flags += options(exhaustive=exhaustive, first=first) + _campaign_options(set, jobs, max_events, max_memory)
     flags += options(bin=bin, allow_programs=allow_programs)
     result = Hunt(*_campaign(Command.on(scenario, "hunt", flags), out, progress))

@@ -206,3 +206,8 @@ def test_every_flag_is_a_keyword(name: str) -> None:
     # A shard has no result, and the others only choose the output.
     flags -= {"bin", "allow-programs"} if name == "check" else set()  # A history starts no program.
     assert flags - {"shard", "json", "all", "metrics", "timing"} == keywords - {"progress", "labels"}
+
+
+def test_hunt_refuses_a_misspelled_keyword() -> None:
+    with pytest.raises(TypeError, match="'fro_'"):
+        squall.hunt("raft/healthy", fro_="1s")
