@@ -293,13 +293,15 @@ fn a_validated_group_keeps_its_own_failures() {
     }
 }
 
-/// The recorded 60/s are 10/s with three attempts, and 30/s with one. A quarter of them is tried three times again.
+/// The recorded 60/s of `b` are 10/s with three attempts, and 30/s with one. A quarter of them gets three attempts again.
 #[test]
 fn groups_that_share_a_route_keep_their_own_settings() {
-    let (impatient, plain) = (client_group(10, 1, IMPATIENT), client_group(30, 1, ""));
+    let impatient = client_group(10, 1, IMPATIENT);
+    let plain = client_group(120, 1, "").replace("[(Invoke(1), 1)]", "[(Invoke(0), 3), (Invoke(1), 1)]");
     for groups in [[&*impatient, &plain], [&plain, &impatient]] {
         let (_, document) = validate_own_export("import/shared-route", groups);
-        let excess = document["routes"][0]["rate"]["error"].as_f64().unwrap();
+        let route = document["routes"].as_array().unwrap().iter().find(|route| route["route"] == "users → b");
+        let excess = route.unwrap()["rate"]["error"].as_f64().unwrap();
         assert!((0.35..0.65).contains(&excess), "{document:#}");
         assert!(document.to_string().contains("count twice"), "{document:#}");
     }

@@ -115,15 +115,24 @@ fn replace_load(loaded: &mut ValidScenario, recorded: &Recorded, seconds: f64) -
     Ok(())
 }
 
-/// Returns a group for each kind of client that makes a call, with the rate of those clients. Without such clients, the
+/// Returns a group for each kind of client that makes a call, with the rate of their calls. Without such clients, the
 /// first group stands in. The load of the returned groups means nothing.
 fn callers(clients: &[ClientConfig], call: u32) -> Vec<(ClientConfig, f64)> {
     let invoke = OperationKind::Invoke(call);
-    let invokes = |group: &&ClientConfig| group.mix.operations.iter().any(|(kind, _)| *kind == invoke);
-    let stand_in = clients.first().filter(|_| !clients.iter().any(|group| invokes(&group)));
+    let share_of_call = |group: &ClientConfig| {
+        let lines = || group.mix.operations.iter();
+        let own: f64 = lines().filter(|(kind, _)| *kind == invoke).map(|(_, weight)| weight).sum();
+        (own > 0.0).then(|| own / lines().map(|(_, weight)| weight).sum::<f64>())
+    };
+    let mut templates =
+        Vec::from_iter(clients.iter().filter_map(|group| Some((group, share_of_call(group)?))));
+    if templates.is_empty() {
+        templates.extend(clients.first().map(|group| (group, 1.0)));
+    }
     let mut callers: Vec<(ClientConfig, f64)> = Vec::new();
-    for template in clients.iter().filter(invokes).chain(stand_in) {
-        let rate = if let Load::Open { rate, .. } = &template.load { rate.get() } else { 1.0 };
+    for (template, share) in templates {
+        let each = if let Load::Open { rate, .. } = &template.load { rate.get() } else { 1.0 };
+        let rate = each * f64::from(template.count) * share;
         let mut group = template.clone();
         (group.count, group.start, group.stop) = (1, SimDuration::ZERO, None);
         (group.load, group.mix.operations) = (Load::Replay(Vec::new()), vec![(invoke, 1.0)]);
