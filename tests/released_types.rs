@@ -6,9 +6,9 @@ use scenarios::{__private as living, RunOptions, Scenario, ValidScenario};
 use sim_core::__private::{FaultKind, Record as LivingRecord};
 use sim_core::node::{Effect, Work};
 use sim_core::{
-    Context, Distribution, FailureRules, Fault, FaultSpec, Fingerprint, LateReplies, Node, NodeHarness,
-    Observer, Peer, Ratio, Record, Signal, SimDuration, SimEvent, Step, Target, Time, Trigger, Violation,
-    World, WorldConfig,
+    Context, Distribution, FailureRules, Fault, FaultSpec, Fingerprint, LateReplies, Measure, Node,
+    NodeHarness, Observer, Peer, Ratio, Record, RoleClass, Signal, SimDuration, SimEvent, Step, Target, Time,
+    Trigger, Violation, World, WorldConfig,
 };
 
 /// A node that marks a beat. It logs a line and exits when it is asked to stop.
@@ -137,11 +137,11 @@ fn the_old_fault_reads_and_writes_errors_as_a_variant() {
     assert_eq!((errors.name(), Fault::CATALOGUE.last().map(|(name, _)| *name)), ("Errors", Some("Errors")));
 }
 
-/// Between them, these runs have groups, a cost, an audit trail, role classes, methods and a deadlock.
+/// Between them, these runs have groups, a cost, an audit trail, methods and a deadlock.
 #[test]
 fn both_records_have_one_stored_form() {
     let mut reserved = Vec::new();
-    for name in ["operations/cleanest-hour", "service/pool-deadlock", "tx/dual-write", "chain/tail-crash"] {
+    for name in ["operations/cleanest-hour", "service/pool-deadlock", "tx/compensation-overtakes"] {
         let loaded = scenarios::load(name, &[]).expect("a library scenario");
         let old: Record = scenarios::commands::run(&loaded, 1, &RunOptions::default()).record;
         let new =
@@ -153,10 +153,20 @@ fn both_records_have_one_stored_form() {
         assert!(new.faults.iter().all(|fault| !matches!(fault.fault, FaultKind::Other(_))));
         reserved.extend(old.measures.keys().filter(|name| !new.measures.contains_key(*name)).cloned());
     }
-    for start in ["node_group", "cost_", "audit_trail", "squall: class", "squall: method", "squall: deadlock"]
-    {
+    for start in ["node_group", "cost_", "audit_trail", "squall: method", "squall: deadlock"] {
         assert!(reserved.iter().any(|name| name.starts_with(start)), "no run has {start}: {reserved:?}");
     }
+}
+
+/// Only unconventional roles have a stored class, and the library has none.
+#[test]
+fn a_stored_class_of_a_role_is_no_measure() {
+    let class = Measure { at: Time::ZERO, node: Peer::node(0), value: RoleClass::Leader as i64 };
+    let mut old = Record::default();
+    old.measures.insert("squall: class of boss".into(), vec![class]);
+    let new = LivingRecord::from(old.clone());
+    assert!(new.measures.is_empty());
+    assert_eq!(Record::from(new).measures, old.measures);
 }
 
 #[test]
