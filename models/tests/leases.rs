@@ -13,7 +13,7 @@ use sim_core::{
 use crate::common::{clients, network_chaos};
 
 /// Returns a fault that is injected into the primary every two seconds on average.
-fn strikes(fault: Fault) -> FaultSpec {
+fn random_fault(fault: Fault) -> FaultSpec {
     let rate = Rate::per_second(0.5).expect("a rate");
     let when = Trigger::Randomly { rate, from: SimDuration::ZERO, until: None };
     let mut line = FaultSpec::new(when, Target::Role("primary".into()), fault);
@@ -42,7 +42,7 @@ fn primaries(seed: u64) -> BTreeSet<u32> {
     let latency = Distribution::Uniform { min: SimDuration::us(200), max: SimDuration::ms(4) };
     let usual = WorldConfig::new(seed, 4, (), LinkConfig::with_latency(latency), vec![clients(4, 5.0)]);
     let mut faults = network_chaos();
-    faults.extend([strikes(Fault::Pause), strikes(Fault::Crash(Crash::LoseUnsynced))]);
+    faults.extend([random_fault(Fault::Pause), random_fault(Fault::Crash(Crash::LoseUnsynced))]);
     let mut config = WorldConfig {
         seed,
         groups: model.groups(&cluster),
