@@ -356,9 +356,7 @@ impl PendingResult<'_> {
             Inner::Decision(decision, history, model) => {
                 let mut answer = QueryResult::from(decision.explain(&self.options));
                 if answer.verdict.is_fail() {
-                    answer.notes.extend(keys::violated(history, &self.options.names, |part| {
-                        linearizability::decide(part, model, &self.options).word() == "fail"
-                    }));
+                    answer.notes.extend(keys::not_linearizable(history, model, &self.options));
                 }
                 answer
             }

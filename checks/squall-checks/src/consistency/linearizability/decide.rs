@@ -5,6 +5,7 @@ use sim_core::History;
 
 use super::explain::explain;
 use super::partition::{Part, parts};
+use super::search::short_budget;
 use super::shrink::shrink;
 use super::solve::solve_with;
 use super::spec::SearchResult;
@@ -30,28 +31,37 @@ enum Finding<'a> {
     Undecided(String),
 }
 
-/// Decides whether a history is linearizable, without explaining a violation.
+/// Factor by which an object's share of the budget grows from one round to the next.
+const GROWTH: u64 = 8;
+
+/// Decides whether a history is linearizable, without explaining a violation. The objects take turns with growing shares
+/// of their budget, so that a hard one cannot hide an easy violation.
 #[must_use]
 pub fn decide<'a>(history: &'a History, model: Model, options: &Options) -> Decision<'a> {
-    let mut open = None;
-    let mut values = ValueInterner::default();
-    for part in parts(history, model) {
-        match solve_with(model, &part.deeds, options, &mut values, &Work::unlimited()) {
-            SearchResult::Yes => {}
-            SearchResult::No(position) => {
-                return Decision { history, model, finding: Finding::Violated(part, position) };
-            }
-            SearchResult::Exhausted => {
-                open.get_or_insert_with(|| {
-                    format!("gave up after {} configurations of one object", options.configurations_max)
-                });
-            }
-            SearchResult::Unsupported(reason) => {
-                return Decision { history, model, finding: Finding::Undecided(reason) };
+    let (mut open, mut values) = (parts(history, model), ValueInterner::default());
+    let (max, mut factor, mut finding) = (options.configurations_max, 1_u64, Finding::Holds);
+    while !open.is_empty() {
+        let is_alone = open.len() == 1;
+        for part in std::mem::take(&mut open) {
+            let share = short_budget(part.deeds.len()).saturating_mul(factor);
+            let budget = if is_alone { max } else { share.min(max) };
+            match solve_with(model, &part.deeds, (options, budget), &mut values, &Work::unlimited()) {
+                SearchResult::Yes => {}
+                SearchResult::No(position) => {
+                    return Decision { history, model, finding: Finding::Violated(part, position) };
+                }
+                SearchResult::Exhausted if budget < max => open.push(part),
+                SearchResult::Exhausted => {
+                    finding = Finding::Undecided(format!("gave up after {max} configurations of one object"));
+                }
+                SearchResult::Unsupported(reason) => {
+                    return Decision { history, model, finding: Finding::Undecided(reason) };
+                }
             }
         }
+        factor = factor.saturating_mul(GROWTH);
     }
-    Decision { history, model, finding: open.map_or(Finding::Holds, Finding::Undecided) }
+    Decision { history, model, finding }
 }
 
 impl Decision<'_> {

@@ -87,6 +87,10 @@ impl<T: Hash + Eq> Interner<T> {
         }
     }
 
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &T> {
+        self.items.iter()
+    }
+
     /// Returns the value with this id.
     pub(crate) fn get(&self, number: u32) -> &T {
         &self.items[number as usize]

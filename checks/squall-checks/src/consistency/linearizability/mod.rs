@@ -37,6 +37,7 @@ use crate::verdict::Verdict;
 pub use decide::{Decision, decide};
 pub use object::{Object, check_object};
 pub use partition::objects;
+pub(crate) use search::short_budget;
 
 /// The data type to check a history against. If operations have keys, each key is a separate object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -46,14 +46,14 @@ fn first_position(deeds: &[Op<'_>]) -> i64 {
 
 /// Checks one object's operations for linearizability.
 pub(super) fn solve(model: Model, deeds: &[Op<'_>], options: &Options, work: &Work) -> SearchResult {
-    solve_with(model, deeds, options, &mut ValueInterner::default(), work)
+    solve_with(model, deeds, (options, options.configurations_max), &mut ValueInterner::default(), work)
 }
 
-/// Like `solve`, but reuses the `values` table across objects.
+/// Like `solve`, but visits at most `budget` configurations, and reuses the `values` table across objects.
 pub(super) fn solve_with<'a>(
     model: Model,
     deeds: &[Op<'a>],
-    options: &'a Options,
+    (options, budget): (&'a Options, u64),
     values: &mut ValueInterner<'a>,
     work: &Work,
 ) -> SearchResult {
@@ -70,7 +70,7 @@ pub(super) fn solve_with<'a>(
     {
         return solved;
     }
-    with_spec(model, deeds, options, Search(deeds, options.configurations_max, work))
+    with_spec(model, deeds, options, Search(deeds, budget, work))
 }
 
 /// Returns the object's value after these operations, with a description. Returns `None` if several states are possible

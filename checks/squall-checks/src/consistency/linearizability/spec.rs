@@ -59,6 +59,10 @@ pub(crate) trait Spec {
         None
     }
 
+    /// Allows one state to stand for all those that no operation can tell apart. Called after all operations were
+    /// converted to actions, and only if no state will be shown.
+    fn merge_unseen_states(&mut self) {}
+
     /// Returns true if a pending operation with this action cannot help to explain any reply. Called after all
     /// operations were converted to actions.
     fn is_irrelevant(&self, _action: Self::Action) -> bool {

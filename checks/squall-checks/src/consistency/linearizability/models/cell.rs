@@ -16,7 +16,13 @@ pub(crate) struct Cell {
     /// Cache of append results: (state, appended value) → new state.
     appended: IndexMap<(u32, u32), u32, BuildQuickHasher>,
     weight: u64,
+    /// The sorted texts of all operations, if every string that starts none of them becomes [`UNSEEN`].
+    texts: Option<Vec<Value>>,
+    has_appends: bool,
 }
+
+/// The value that stands for the strings which no operation reads, whatever is appended to them.
+const UNSEEN: Value = Value::Bool(false);
 
 /// An operation on a cell, with values as interned ids.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,14 +45,20 @@ impl Cell {
     pub(crate) fn new(initial: &Value) -> Cell {
         let mut values = Interner::new();
         let initial = values.intern_ref(initial);
-        Cell { values, initial, appended: IndexMap::default(), weight: 0 }
+        Cell { values, initial, appended: IndexMap::default(), weight: 0, texts: None, has_appends: false }
     }
 
     fn append(&mut self, state: u32, tail: u32) -> u32 {
         if let Some(known) = self.appended.get(&(state, tail)) {
             return *known;
         }
-        let joined = join(self.values.get(state), self.values.get(tail));
+        let joined = match (&self.texts, self.values.get(state)) {
+            (Some(_), head) if *head == UNSEEN => UNSEEN,
+            (texts, head) => {
+                let joined = join(head, self.values.get(tail));
+                if texts.as_ref().is_none_or(|texts| starts_any(texts, &joined)) { joined } else { UNSEEN }
+            }
+        };
         self.weight += match &joined {
             Value::Text(text) => 16 + text.len() as u64 / 8,
             Value::List(items) => 16 + 3 * items.len() as u64,
@@ -56,6 +68,15 @@ impl Cell {
         self.appended.insert((state, tail), joined);
         joined
     }
+}
+
+fn text(value: &Value) -> &str {
+    if let Value::Text(text) = value { text } else { "" }
+}
+
+fn starts_any(sorted: &[Value], start: &Value) -> bool {
+    let next = sorted.partition_point(|value| text(value) < text(start));
+    sorted.get(next).is_some_and(|value| text(value).starts_with(text(start)))
 }
 
 /// Appends `tail` to `head`. Strings are concatenated; any other `tail` becomes a list element. A nil `head` is empty,
@@ -86,7 +107,10 @@ impl Spec for Cell {
             },
             Call::Write(value) => Action::Write(self.values.intern_ref(value)),
             Call::Delete => Action::Write(self.values.intern(Value::Nil)),
-            Call::Append(value) => Action::Append(self.values.intern_ref(value)),
+            Call::Append(value) => {
+                self.has_appends = true;
+                Action::Append(self.values.intern_ref(value))
+            }
             Call::Cas { from, to } => {
                 let (from, to) = (self.values.intern_ref(from), self.values.intern_ref(to));
                 match op.value() {
@@ -143,6 +167,15 @@ impl Spec for Cell {
             *value != initial && brought.get(value).is_none_or(|&begun| begun > op.returned)
         });
         early.map(|(op, _)| op.returned).min()
+    }
+
+    fn merge_unseen_states(&mut self) {
+        let is_text = |value: &Value| matches!(value, Value::Text(_) | Value::Nil);
+        if self.has_appends && self.values.iter().all(is_text) {
+            let mut texts: Vec<Value> = self.values.iter().cloned().collect();
+            texts.sort_unstable_by(|left, right| text(left).cmp(text(right)));
+            self.texts = Some(texts);
+        }
     }
 
     fn memory_words(&self) -> u64 {

@@ -21,8 +21,10 @@ use super::work::Work;
 use cache::VisitedCache;
 use plan::{NONE, Plan, Required, plan};
 
-/// Base number of configurations that the first, short search may visit. The limit grows by four for each operation.
-const SHORT_BUDGET: u64 = 20_000;
+/// Returns the number of configurations that the first, short search may visit.
+pub(crate) fn short_budget(operations: usize) -> u64 {
+    20_000 + 4 * operations as u64
+}
 
 /// Memory limit for one object's states and configurations, in 8-byte words (1 GiB).
 const MEMORY_WORDS_MAX: u64 = 1 << 27;
@@ -85,8 +87,9 @@ pub(crate) fn solve<S: Spec>(spec: &mut S, deeds: &[Op<'_>], budget: u64, work: 
         Ok(plan) => plan,
         Err(reason) => return SearchResult::Unsupported(reason),
     };
+    spec.merge_unseen_states();
     let state = spec.initial();
-    let short = budget.min(SHORT_BUDGET + 4 * deeds.len() as u64);
+    let short = budget.min(short_budget(deeds.len()));
     let solved = Search::new(spec, plan.clone(), false).run(state, short, work);
     if solved != SearchResult::Exhausted || short == budget {
         return solved;
