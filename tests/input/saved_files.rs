@@ -151,7 +151,7 @@ fn arrivals_are_read_whole_or_refused_with_their_place() {
         }
     }
     for (text, location) in [
-        ("1734500000.5,/a\n", "line 1, column 1: \"1734500000.5\" counts from 1970"),
+        ("1734500000.5,/a\n0.75,/b\n", "line 2, column 1: expected a Unix time"),
         ("1,200.5\n", "line 1, column 1: \"1,200.5\" is one number or two columns"),
         ("0.25\nnoon\n", "line 2, column 1: expected seconds"),
     ] {

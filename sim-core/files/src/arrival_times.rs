@@ -12,16 +12,17 @@ pub struct ArrivalTimes {
     pub values: Vec<f64>,
     /// The header of the time column, if the table has one.
     pub heading: Option<String>,
-    /// The earliest timestamp, which becomes second 0. `None` unless the column contains dates.
+    /// The earliest timestamp, which becomes second 0. `None` unless the column contains dates or Unix times.
     pub origin: Option<String>,
 }
 
-/// Values of at least this many seconds are taken to be Unix times rather than offsets, and are rejected.
+/// Values of at least this many seconds are taken to be Unix times rather than offsets.
 const MIN_UNIX_TIME: f64 = 1e9;
+const MAX_UNIX_TIME: f64 = 4.1e9;
 
 /// Parses arrival times from the first column whose header names a time, or else from the first column. The default
-/// unit is seconds; a header such as `time_ms` selects another. Dates such as `2026-03-01T12:00:00Z` become seconds
-/// since the earliest date.
+/// unit is seconds; a header such as `time_ms` selects another. Dates such as `2026-03-01T12:00:00Z`, and Unix times,
+/// become seconds since the earliest.
 ///
 /// # Errors
 /// Returns the position of the first invalid or ambiguous value.
@@ -62,30 +63,49 @@ pub fn parse_arrival_times(text: &str) -> Result<ArrivalTimes, TableError> {
     let sign = decimal_separator(&cells, &rows, separator, &lines)?;
     let value = |(line, cell): &(usize, &str)| {
         let seconds = number::parse(cell, sign).map(|number| number * unit).filter(|seconds| *seconds >= 0.0);
-        match seconds {
-            Some(seconds) if seconds < MIN_UNIX_TIME => Ok(seconds),
-            Some(_) => {
-                let reason = format!(
-                    "\"{cell}\" counts from 1970; expected seconds since the start: subtract the first instant from all"
-                );
-                Err(error_at(*line, cell, &lines, reason))
-            }
-            None => {
-                let hint = if cell.trim_start_matches('-').contains([':', '/', '-']) {
-                    "; write dates with the year first, as in 2026-03-01T12:00:00Z"
-                } else {
-                    ""
-                };
-                Err(error_at(
-                    *line,
-                    cell,
-                    &lines,
-                    format!("expected seconds, 0 or more, found \"{cell}\"{hint}"),
-                ))
-            }
-        }
+        seconds.ok_or_else(|| {
+            let is_date = cell.trim_start_matches('-').contains([':', '/', '-']);
+            let hint =
+                if is_date { "; write dates with the year first, as in 2026-03-01T12:00:00Z" } else { "" };
+            error_at(*line, cell, &lines, format!("expected seconds, 0 or more, found \"{cell}\"{hint}"))
+        })
     };
-    Ok(ArrivalTimes { values: cells.iter().map(value).collect::<Result<_, _>>()?, heading, origin: None })
+    let values: Vec<f64> = cells.iter().map(value).collect::<Result<_, _>>()?;
+    count_from_earliest(values, &cells, &lines).map(|(values, origin)| ArrivalTimes {
+        values,
+        heading,
+        origin,
+    })
+}
+
+/// Converts Unix times to seconds since the earliest, and also names that time. Other values stay as they are.
+fn count_from_earliest(
+    values: Vec<f64>,
+    cells: &[(usize, &str)],
+    lines: &[&str],
+) -> Result<(Vec<f64>, Option<String>), TableError> {
+    let Some(absolute) = values.iter().position(|seconds| *seconds >= MIN_UNIX_TIME) else {
+        return Ok((values, None));
+    };
+    // The magnitude tells seconds, milliseconds, microseconds and nanoseconds apart.
+    let per_second = |time: f64| [1e9, 1e6, 1e3, 1.0].into_iter().find(|count| time / count >= MIN_UNIX_TIME);
+    let scale = per_second(values[absolute]);
+    if scale.is_some_and(|scale| values[absolute] / scale > MAX_UNIX_TIME) {
+        let (line, cell) = cells[absolute];
+        let reason =
+            format!("\"{cell}\" is no Unix time before 2100; write a date as in 2026-03-01T12:00:00Z");
+        return Err(error_at(line, cell, lines, reason));
+    }
+    if let Some(odd) = values.iter().position(|time| per_second(*time) != scale) {
+        let ((line, cell), (_, unix)) = (cells[odd], cells[absolute]);
+        let reason = format!("expected a Unix time with as many digits as \"{unix}\", found \"{cell}\"");
+        return Err(error_at(line, cell, lines, reason));
+    }
+    let earliest = (0..values.len()).min_by(|a, b| values[*a].total_cmp(&values[*b])).unwrap_or(absolute);
+    // A Unix time in a double is exact to a microsecond.
+    let since = |time: &f64| ((time - values[earliest]) / scale.unwrap_or(1.0) * 1e6).round() / 1e6;
+    let origin = Some(format!("the Unix time {}", cells[earliest].1));
+    Ok((values.iter().map(since).collect(), origin))
 }
 
 /// Converts dates to seconds since the earliest date, and also returns that date. `first` is any cell with a valid
@@ -394,7 +414,7 @@ mod tests {
         for (text, expected) in [
             ("0.25\nlater\n", "line 2, column 1: expected seconds, 0 or more, found \"later\""),
             ("time;url\n0,25;/a\n;/b\n", "line 3, column 1: expected seconds"),
-            ("1734500000.5,/a\n", "line 1, column 1: \"1734500000.5\" counts from 1970"),
+            ("1734500000.5,/a\n0.75,/b\n", "line 2, column 1: expected a Unix time with as many digits"),
             ("1,200.5\n", "line 1, column 1: \"1,200.5\" is one number or two columns"),
             ("0,25\n0,5\n", "is one number or two columns"),
             ("0,25,/a\n", "line 1, column 1: \"0,25\" is one number or two columns"),

@@ -10,6 +10,7 @@ mod arrival_times;
 mod compat;
 mod date;
 mod file_type;
+mod gzip;
 pub mod lookalike;
 mod number;
 mod stream;

@@ -2,7 +2,8 @@
 
 use std::io::{Cursor, Read, Result};
 
-use crate::text::{check_format, damaged_gzip, detect_utf_16, text};
+use crate::gzip::{MAGIC, Unpacked};
+use crate::text::{check_format, detect_utf_16, text};
 
 /// Number of bytes from which the format is told.
 const HEAD: u64 = 1 << 16;
@@ -16,10 +17,9 @@ const HEAD: u64 = 1 << 16;
 pub fn stream<'a>(source: impl Read + 'a) -> Result<(Vec<u8>, Box<dyn Read + 'a>)> {
     let (mut rest, mut head): (Box<dyn Read + 'a>, _) = (Box::new(source), Vec::new());
     rest.by_ref().take(HEAD).read_to_end(&mut head)?;
-    if head.starts_with(&[0x1f, 0x8b]) {
-        rest =
-            Box::new(flate2::read::MultiGzDecoder::new(Cursor::new(std::mem::take(&mut head)).chain(rest)));
-        rest.by_ref().take(HEAD).read_to_end(&mut head).map_err(|reason| damaged_gzip(&reason))?;
+    if head.starts_with(&MAGIC) {
+        rest = Box::new(Unpacked::of(Cursor::new(std::mem::take(&mut head)).chain(rest)));
+        rest.by_ref().take(HEAD).read_to_end(&mut head)?;
     }
     check_format(&head)?;
     if detect_utf_16(&head).is_some() {

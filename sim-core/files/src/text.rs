@@ -5,6 +5,7 @@ use std::io::{Error, ErrorKind, Read, Result};
 use std::path::Path;
 
 use crate::file_type;
+use crate::gzip::{MAGIC, Unpacked};
 
 /// Reads a file as text.
 ///
@@ -24,10 +25,9 @@ pub fn read(path: &Path) -> Result<String> {
 /// Fails on a non-text format or an invalid encoding. The error names the format or the first invalid byte, and says
 /// how to convert the file.
 pub fn text(bytes: &[u8]) -> Result<Cow<'_, str>> {
-    if bytes.starts_with(&[0x1f, 0x8b]) {
+    if bytes.starts_with(&MAGIC) {
         let mut unpacked = Vec::with_capacity(bytes.len().saturating_mul(8).min(1 << 28));
-        let read = flate2::read::MultiGzDecoder::new(bytes).read_to_end(&mut unpacked);
-        read.map_err(|reason| damaged_gzip(&reason))?;
+        Unpacked::of(bytes).read_to_end(&mut unpacked)?;
         return Ok(Cow::Owned(decoded(&unpacked)?.into_owned()));
     }
     decoded(bytes)
@@ -41,10 +41,6 @@ pub fn line_and_column(text: &[u8], at: usize) -> (usize, usize) {
     let line = 1 + before.iter().filter(|&&byte| byte == b'\n').count();
     // Count characters by skipping UTF-8 continuation bytes (10xxxxxx).
     (line, 1 + before[start..].iter().filter(|&&byte| byte & 0xc0 != 0x80).count())
-}
-
-pub(crate) fn damaged_gzip(reason: &Error) -> Error {
-    unreadable(format!("this gzip file is cut off or damaged ({reason}); get it again"))
 }
 
 /// Fails if the bytes begin a format that is not text.

@@ -100,9 +100,11 @@ impl FromStr for Rate {
         let wrong = || format!("expected a rate such as \"50/s\" (units: /s /min /h), found \"{text}\"");
         let (number, unit) = text.split_once('/').ok_or_else(wrong)?;
         let seconds = match unit.trim() {
-            "s" => 1.0,
-            "min" => 60.0,
-            "h" => 3600.0,
+            "ms" => 1e-3,
+            "s" | "sec" | "second" => 1.0,
+            "min" | "minute" => 60.0,
+            "h" | "hr" | "hour" => 3600.0,
+            "d" | "day" => 86_400.0,
             _ => return Err(wrong()),
         };
         let value: f64 = number.trim().replace('_', "").parse().map_err(|_| wrong())?;
@@ -218,7 +220,10 @@ impl FromStr for Bandwidth {
     type Err = String;
     fn from_str(text: &str) -> Result<Bandwidth, String> {
         let wrong = || format!("expected a bandwidth such as \"10MB/s\" or \"1Gbit/s\", found \"{text}\"");
-        let amount = text.trim().strip_suffix("/s").ok_or_else(wrong)?;
+        let amount = ["/s", "/sec", "/second"]
+            .iter()
+            .find_map(|unit| text.trim().strip_suffix(unit))
+            .ok_or_else(wrong)?;
         let bits = [("Gbit", 1e9), ("Mbit", 1e6), ("Kbit", 1e3), ("kbit", 1e3), ("bit", 1.0)];
         let value = match bits.iter().find_map(|(unit, scale)| Some((amount.strip_suffix(unit)?, scale))) {
             Some((number, scale)) => number.trim().parse::<f64>().map_err(|_| wrong())? * scale / 8.0,
