@@ -48,7 +48,7 @@ pub use crate::services::policy::shed::ShedConfig;
 pub use crate::stores::primary_backup::{Commit, Member};
 
 pub use crate::interface::capabilities::{
-    Capabilities, ClientRules, FaultWarnings, LiveNodes, Probes, TotalsProbe,
+    Capabilities, ClientRules, FaultWarnings, LiveNodes, Probes, ReadinessProbe, TotalsProbe,
 };
 
 pub mod compat {

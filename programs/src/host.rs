@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::{Map, Value as Json, json};
+use sim_core::__private::Unready;
 use sim_core::{Context, Peer, Reply, Request, RequestId, SimDuration, Time, Violation};
 use supervisor::{Clocks, End, Process};
 
@@ -114,6 +115,17 @@ impl Host {
             &self.last_input,
             self.last_errors.iter(),
         ))
+    }
+
+    /// Describes the node if its program has not answered the requests of the setup.
+    pub(crate) fn unready(&self) -> Option<Unready> {
+        let reason = format!("it has not answered \"{}\"", self.setup?);
+        Some(Unready {
+            node: self.me,
+            limit: SETUP_TIMEOUT,
+            reason,
+            log: self.last_errors.iter().cloned().collect(),
+        })
     }
 
     pub(crate) fn last_error(&self) -> Option<&str> {

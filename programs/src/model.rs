@@ -4,10 +4,12 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use checks::__private::SERVER_MESSAGES;
-use models::__private::{Capabilities, ClientRules, External, FaultWarnings, LiveNodes, Probes, TotalsProbe};
+use models::__private::{
+    Capabilities, ClientRules, External, FaultWarnings, LiveNodes, Probes, ReadinessProbe, TotalsProbe,
+};
 use models::{Cluster, Delays, Knob, Model, NodeState, StateView};
-use sim_core::__private::{ClientConfig, Fault, MethodNames, Refiner, Step};
-use sim_core::{Call, ConfigError, Crash, NodeGroup, Observer, Routing, SimDuration, Violation};
+use sim_core::__private::{ClientConfig, Fault, MethodNames, Refiner, Step, Unready};
+use sim_core::{Call, ConfigError, Crash, NodeGroup, Observer, Routing, SimDuration, Time, Violation};
 
 use crate::config::Program;
 use crate::consent;
@@ -83,7 +85,7 @@ impl Model for Program {
     }
 
     fn probes(&self) -> Probes<'_, ProgramNode> {
-        Probes { totals: Some(self), ..Probes::default() }
+        Probes { totals: Some(self), readiness: Some(self), ..Probes::default() }
     }
 }
 
@@ -110,6 +112,15 @@ impl FaultWarnings for Program {
                 Fault::Crash(Crash::Torn) | Fault::SlowDisk { .. } | Fault::SyncFails(_) | Fault::SyncLies(_)
             );
         is_of_disk.then(|| "a program's files are real, so faults of the disk do not change them".into())
+    }
+}
+
+impl ReadinessProbe<ProgramNode> for Program {
+    fn unready(&self, mut nodes: LiveNodes<'_, '_, ProgramNode>, _: Time) -> Option<Unready> {
+        (&mut nodes).find_map(|(_, node)| match node {
+            ProgramNode::Host(host) => host.unready(),
+            ProgramNode::Services(_) => None,
+        })
     }
 }
 

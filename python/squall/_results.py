@@ -58,6 +58,11 @@ class Result(ABC):
     def __contains__(self, key: str) -> bool:
         return key in self.json
 
+    @property
+    def caveats(self) -> list[dict[str, Any]]:
+        """The reasons to doubt the result, each with its `kind` and its sentence, `detail`."""
+        return cast("list[dict[str, Any]]", self.json.get("caveats", []))
+
     def __bool__(self) -> bool:
         """Returns `ok`, so that `assert squall.run(…)` can fail."""
         return self.ok
@@ -80,7 +85,8 @@ class Result(ABC):
         details = self._details()
         if len(details) > DETAILS_SHOWN:
             details[DETAILS_SHOWN:] = [f"… and {len(details) - DETAILS_SHOWN} more in .json"]
-        return [f"{self._subject()}: {self.verdict}{remarks}", *details]
+        caveats = [f"caveat: {caveat['detail']}" for caveat in self.caveats]
+        return [f"{self._subject()}: {self.verdict}{remarks}", *caveats, *details]
 
 
 @dataclass(frozen=True)

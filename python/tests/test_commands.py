@@ -211,3 +211,10 @@ def test_every_flag_is_a_keyword(name: str) -> None:
 def test_hunt_refuses_a_misspelled_keyword() -> None:
     with pytest.raises(TypeError, match="'fro_'"):
         squall.hunt("raft/healthy", fro_="1s")
+
+
+def test_an_overloaded_run_has_caveats_and_bounds():
+    result = squall.run("service/m-m-1", set={"load.front": "300/s", "run.duration": "20s"})
+    assert result.caveats[0]["kind"] == "unfinished_work"
+    assert result["bounds"]["availability"]["min"] < 0.5
+    assert "caveat: overload" in repr(result)

@@ -10,7 +10,6 @@ pub use crate::charts::run_charts::run_pictures;
 pub use crate::charts::studies::distributions::distributions;
 #[cfg(feature = "pictures")]
 pub use crate::charts::timeline::timeline;
-pub use crate::data::Run;
 #[cfg(feature = "pictures")]
 pub use crate::data::comparison::{ComparedMetric, ComparedPolicy, Comparison};
 pub use crate::data::phases::{Mean, Measure, PhaseTable, Unit};
@@ -22,6 +21,7 @@ pub use crate::data::summary::story;
 pub use crate::data::sweep::{Parameter, Point, Sensitivity, Sweep};
 pub use crate::data::validation::{RouteCurves, ValidationReport};
 pub use crate::data::violation_context::ViolationContext;
+pub use crate::data::{Doubts, Run};
 #[cfg(feature = "pictures")]
 pub use crate::draw::axis::{Axis, Scale};
 pub use crate::draw::canvas::Canvas;
@@ -50,7 +50,7 @@ pub mod markup {
 pub mod write_reports {
     #[cfg(feature = "pictures")]
     pub use crate::pages::write_reports::{
-        write_comparison, write_comparison_slides, write_player, write_slides, write_stability, write_sweep,
-        write_validation, write_violation,
+        write_comparison, write_comparison_slides, write_exploration_with, write_player, write_slides,
+        write_stability, write_sweep, write_validation, write_violation,
     };
 }

@@ -1,5 +1,6 @@
 //! The items that Squall's other crates and this crate's tests use. They are outside the promise of compatibility.
 
+pub use crate::campaigns::caveat_tally::CaveatTally;
 pub use crate::campaigns::folder::Folder;
 pub use crate::campaigns::log::{Log, RUNS, WORLDS};
 pub use crate::campaigns::manifest::{RUN_MANIFEST, RunManifest};
@@ -35,8 +36,9 @@ pub use crate::format::schema::{
 };
 pub use crate::format::validated::ValidScenario;
 pub use crate::resolve::load;
+pub use crate::runner::caveats::Caveat;
 pub use crate::runner::determinism::{Nondeterminism, check, check_model};
-pub use crate::runner::extrapolation::warning;
+pub use crate::runner::interrupt::interrupt_runs;
 pub use crate::runner::objectives::{goals, objectives};
 pub use crate::runner::panics::{install_hook, quietly};
 pub use crate::runner::parallel::with_jobs;
@@ -57,12 +59,15 @@ pub use crate::studies::compare::file::{SHAPE, sources};
 pub use crate::studies::compare::{
     Comparison, Gate, MetricComparison, Source, candidates, reject_duplicates,
 };
-pub use crate::studies::explore::{PANIC, SeedRun, SeedSummary, causes, explore};
+pub use crate::studies::explore::{
+    Explored, PANIC, SeedRun, SeedSummary, causes, explore, explore_with_caveats,
+};
 pub use crate::studies::findings::RunFindings;
 pub use crate::studies::hunt::exhaustive::search;
 pub use crate::studies::hunt::shard::{HUNTS, seeds_of};
 pub use crate::studies::hunt::{
-    Bug, Changed, Hunt, HuntOptions, ListedRun, ROUND, Strategy, Unjudged, find, hunt, hunt_with, judges,
+    Bug, Changed, Hunt, HuntOptions, ListedRun, ROUND, Strategy, Unjudged, find, hunt, hunt_with, is_hunted,
+    judges,
 };
 pub use crate::studies::metastable::setup::{SearchOptions, Setup};
 pub use crate::studies::metastable::{Probe, Region, StabilityMap, Threshold};
@@ -101,10 +106,6 @@ pub mod exhaustive {
 
 pub mod export {
     pub use crate::debug::export::{write, write_sampled, write_timeseries};
-}
-
-pub mod extrapolation {
-    pub use crate::runner::extrapolation::warning;
 }
 
 pub mod field_paths {

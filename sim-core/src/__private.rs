@@ -88,7 +88,7 @@ pub mod vec_growth {
 }
 pub use crate::faults::{FaultArea, FaultKind};
 pub use crate::nodes::Connections;
-pub use crate::records::{Abort, DeadlockReport, Limit};
+pub use crate::records::{Abort, DeadlockReport, Limit, Unready};
 
 /// For the `compat` modules of the other crates.
 pub mod compat {

@@ -7,9 +7,11 @@ use std::process::ExitCode;
 use std::sync::atomic::AtomicBool;
 
 use scenarios::__private::{
-    Candidate, Folder, MANIFEST, Manifest, RunKey, RunTable, SeedShard, ValidScenario, command, quoted,
+    Candidate, CaveatTally, Folder, MANIFEST, Manifest, RunKey, RunTable, SeedShard, ValidScenario, command,
+    quoted,
 };
 use scenarios::{Campaign, ScenarioError, program};
+use serde_json::Value;
 
 use crate::cli::error::{self, CliError, file_error};
 use crate::out_dir::{atomic_write, deferred_errors, overwrite_guard};
@@ -110,6 +112,17 @@ pub fn finish<'a>(
 pub fn extent(candidates: &[Candidate], seeds: &Range<u64>) -> (u64, Vec<String>) {
     let runs = (seeds.end - seeds.start).saturating_mul(candidates.len() as u64);
     (runs, candidates.iter().map(|candidate| candidate.loaded.hash.clone()).collect::<Vec<_>>())
+}
+
+/// Counts the caveats of the candidates' runs.
+pub fn caveats(candidates: &[Candidate], runs: &RunTable) -> CaveatTally {
+    runs.caveats(|candidate| Some(&candidates.get(candidate)?.label))
+}
+
+/// Adds the key `caveats` to a JSON document.
+pub fn with_caveats(mut document: Value, caveats: &CaveatTally) -> Value {
+    document["caveats"] = caveats.to_json();
+    document
 }
 
 /// Returns this process's command line, without the options that do not affect results.

@@ -5,8 +5,8 @@ use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
 use scenarios::__private::{
-    Advice, Architecture, AuditResult, Folder, Requirements, STARTER, Study, Verification, consistency_name,
-    file_argument, format_cost, format_ms,
+    Advice, Architecture, AuditResult, CaveatTally, Folder, Requirements, STARTER, Study, Verification,
+    consistency_name, file_argument, format_cost, format_ms,
 };
 use scenarios::{ScenarioError, program};
 use serde_json::json;
@@ -67,7 +67,13 @@ pub fn advise(args: &AdviseArgs) -> Result<ExitCode, CliError> {
     let (study, advice, worlds) = meter.follow(|| study.run(&mut runs));
     let verifications: Vec<Verification> =
         (0..advice.labels.len()).filter_map(|candidate| study.verification(candidate, &worlds)).collect();
-    let mut document = advice.document(&study);
+    // The recommendation rests on its own runs. Without one, all runs count.
+    let label = |candidate: usize| {
+        advice.choice.is_none_or(|choice| choice == candidate).then(|| advice.labels[candidate].as_str())
+    };
+    let (caveats, ties) = (worlds.caveats(label).without_faults(), study.ties(&advice, &worlds));
+    let mut document = campaign::with_caveats(advice.document(&study), &caveats);
+    document["tied"] = ties.iter().map(|tie| advice.labels[*tie].as_str()).collect();
     document["verification"] =
         json!(verifications.iter().find(|entry| entry.candidate == document["recommended"]));
     document["refuted"] = json!(verifications.iter().filter(|entry| !entry.holds).collect::<Vec<_>>());
@@ -79,7 +85,7 @@ pub fn advise(args: &AdviseArgs) -> Result<ExitCode, CliError> {
     if args.json {
         terminal::print_json(&document)?;
     } else {
-        terminal::print(&summary(&study, &advice, &verifications))?;
+        terminal::print(&summary(&study, &advice, (&ties, &caveats), &verifications))?;
         terminal::print(&next_step(args, written))?;
     }
     if let Some(code) = campaign::report_incomplete(&study.plan.candidates, &worlds) {
@@ -134,7 +140,12 @@ fn next_step(args: &AdviseArgs, written: Option<&Path>) -> String {
 }
 
 /// Formats the recommendation, the evidence, why other candidates fail, and which requirements would change the result.
-fn summary(study: &Study, advice: &Advice, verifications: &[Verification]) -> String {
+fn summary(
+    study: &Study,
+    advice: &Advice,
+    (ties, caveats): (&[usize], &CaveatTally),
+    verifications: &[Verification],
+) -> String {
     let runs = advice.comparison.seeds.len();
     if runs == 0 {
         return "no result: no seed finished for all candidates\n".into();
@@ -145,14 +156,21 @@ fn summary(study: &Study, advice: &Advice, verifications: &[Verification]) -> St
     }
     text.push_str(&match advice.choice {
         Some(best) => format!(
-            "Choose {}: {}.\nOf the candidates that meet every requirement in all {runs} runs, it is the cheapest, and the \
-             fastest of the cheapest.\nProducts: {}.\n",
+            "Choose {}: {}.\nOf the candidates that meet every requirement in all {runs} runs, it is the cheapest, and none \
+             at that cost is clearly faster.\nProducts: {}.\n",
             advice.labels[best],
             study.designs[best].0.about,
             study.designs[best].0.products.join("; ")
         ),
         None => format!("No candidate meets every requirement in all {runs} runs: none is recommended.\n"),
     });
+    for tie in ties {
+        let (label, products) = (&advice.labels[*tie], study.designs[*tie].0.products.join("; "));
+        text.push_str(&format!(
+            "It ties with {label}, which costs as much and is about as fast. Products: {products}.\n"
+        ));
+    }
+    text.push_str(&terminal::caveats::lines(caveats.sentences()));
     text.push_str(&table(advice));
     text.extend(verifications.iter().map(format_verification));
     if advice
@@ -224,12 +242,12 @@ fn table(advice: &Advice) -> String {
         ]);
     }
     format!("\n{}", table.render())
-        + "  * recommended, - does not meet the requirements. Latencies are means over runs without a\n  failure; all else is the worst run.\n"
+        + "  * recommended, - does not meet the requirements. Latencies are means over runs without a\n  failure; lost writes are those of the worst failure, and all else is the worst run.\n"
 }
 
 #[cfg(test)]
 mod tests {
-    use scenarios::__private::RunTable;
+    use scenarios::__private::{CaveatTally, RunTable};
 
     use super::{Requirements, STARTER, Study, summary};
 
@@ -238,7 +256,8 @@ mod tests {
         let needs =
             Requirements::parse(STARTER, "starter.ron", &[]).unwrap_or_else(|reason| panic!("{reason}"));
         let study = Study::of(needs, 1..2).unwrap_or_else(|reason| panic!("{reason}"));
-        let text = summary(&study, &study.judge(&RunTable::default(), true), &[]);
+        let text =
+            summary(&study, &study.judge(&RunTable::default(), true), (&[], &CaveatTally::default()), &[]);
         assert_eq!(text, "no result: no seed finished for all candidates\n");
     }
 }

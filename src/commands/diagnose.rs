@@ -18,7 +18,7 @@ use sim_core::Time;
 use crate::cli::arguments::ScenarioArgs;
 use crate::cli::determinism_guard;
 use crate::cli::error::CliError;
-use crate::cli::signals::on_ctrl_c;
+use crate::cli::signals::{self, on_ctrl_c};
 use crate::terminal;
 use crate::terminal::sequence_diagram::diagram;
 use crate::terminal::table::Column::{Left, Right};
@@ -53,7 +53,7 @@ pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, CliError> {
     if let Some(code) = determinism_guard::check_sample([&loaded], seed) {
         return Ok(code);
     }
-    let stop = on_ctrl_c()?;
+    let (stop, _waiting) = (on_ctrl_c()?, signals::waiting());
     let (error, causes) = (Mutex::new(None), OnceLock::new());
     let again = command("replay", &args.scenario.scenario, &args.scenario.set, seed);
     let on_story = |failed: &CheckResult, story: &Narrative| {

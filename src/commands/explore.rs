@@ -8,7 +8,8 @@ use std::process::ExitCode;
 use checks::__private::is_per_client;
 use clap::{Args, ValueHint};
 use scenarios::__private::{
-    CHECK, CheckSpec, Folder, Manifest, RUNS, SeedRun, SeedShard, ValidScenario, extrapolation,
+    CHECK, CheckSpec, Explored, Folder, Manifest, RUNS, SeedRun, SeedShard, ValidScenario,
+    explore_with_caveats,
 };
 use scenarios::{Exploration, Seeds};
 use sim_core::__private::number;
@@ -63,19 +64,19 @@ pub fn explore(args: &ExploreArgs) -> Result<ExitCode, CliError> {
     let runner = (args.jobs, &meter, stopping);
     let mut campaign =
         campaign::open((folder.as_ref(), args.shard), RUNS, runner, |hash| hash == loaded.hash)?;
-    let result = meter.follow(|| scenarios::__private::explore(&loaded, &seeds, &mut campaign));
-    if let Some(code) = determinism_guard::confirm_exploration(&loaded, &result) {
+    let result = meter.follow(|| explore_with_caveats(&loaded, &seeds, &mut campaign));
+    if let Some(code) = determinism_guard::confirm_exploration(&loaded, &result.found) {
         return Ok(code);
     }
     if let Some(folder) = folder.as_ref().filter(|_| part != SeedShard::WHOLE) {
         campaign.close()?;
         let manifest = Manifest::of_exploration(&args.scenario.scenario, &loaded, range, part);
-        return campaign::end_shard(folder, &manifest, result.stopped);
+        return campaign::end_shard(folder, &manifest, result.found.stopped);
     }
     let written =
         campaign::finish(&mut campaign, folder.as_ref(), |out_dir| write_result(out_dir, &loaded, &result));
     print(&loaded, &result, written, args.json)?;
-    Ok(exit_code(&result))
+    Ok(exit_code(&result.found))
 }
 
 /// Returns the exit code: 3 if a run panicked, 1 if the results are unexpected or incomplete.
@@ -87,21 +88,19 @@ pub fn exit_code(result: &Exploration) -> ExitCode {
 }
 
 /// Writes `explore.json`, `runs.csv` and the exploration's report to `folder`.
-pub fn write_result(folder: &Folder, loaded: &ValidScenario, result: &Exploration) -> Result<(), CliError> {
+pub fn write_result(folder: &Folder, loaded: &ValidScenario, result: &Explored) -> Result<(), CliError> {
     folder.write("explore.json", format!("{:#}\n", result.to_json()).as_bytes())?;
-    tables::write_exploration(folder.path(), result);
+    tables::write_exploration(folder.path(), &result.found);
     charts::write_exploration(loaded, result, folder.path())
 }
 
 /// Prints an exploration as text or JSON.
 pub fn print(
     loaded: &ValidScenario,
-    result: &Exploration,
+    result: &Explored,
     out: Option<&Path>,
     json: bool,
 ) -> Result<(), CliError> {
-    extrapolation::warning(result.marks.keys().map(String::as_str))
-        .inspect(|warning| say!("squall: {warning}"));
     if json {
         terminal::print_json(&result.to_json())
     } else {
@@ -153,7 +152,7 @@ fn undecided(result: &Exploration) -> String {
 }
 
 /// Formats the number of runs that failed or are undecided, and lists the first of them.
-pub fn verdicts(loaded: &ValidScenario, result: &Exploration) -> String {
+pub fn verdicts(loaded: &ValidScenario, Explored { found: result, caveats }: &Explored) -> String {
     let mut text = String::new();
     let expected = loaded.expectation(result.as_expected);
     let is_open = |run: &&SeedRun| {
@@ -202,12 +201,13 @@ pub fn verdicts(loaded: &ValidScenario, result: &Exploration) -> String {
             result.failed() - FAILURES_SHOWN as u64
         );
     }
-    text + &undecided(result)
+    text + &undecided(result) + &terminal::caveats::lines(caveats.sentences())
 }
 
 /// Formats an exploration. `out` is the folder that has its files.
-pub fn summary(loaded: &ValidScenario, result: &Exploration, out: Option<&Path>) -> String {
-    let mut text = verdicts(loaded, result) + &table(result);
+pub fn summary(loaded: &ValidScenario, explored: &Explored, out: Option<&Path>) -> String {
+    let result = &explored.found;
+    let mut text = verdicts(loaded, explored) + &table(result);
     let marks: Vec<String> = result.marks.iter().map(|(name, count)| format!("{name} {count}")).collect();
     if !marks.is_empty() {
         let (behaviours, chance) = result.behaviours();

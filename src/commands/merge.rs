@@ -33,7 +33,7 @@ pub fn merge(args: &MergeArgs) -> Result<ExitCode, CliError> {
     let merged = shard::merge(&args.dirs)?;
     finish(&merged, args)?;
     Ok(match &merged.found {
-        MergedResult::Exploration(_, found) => explore::exit_code(found),
+        MergedResult::Exploration(_, found) => explore::exit_code(&found.found),
         MergedResult::Comparison(plan, found, worlds) => compare::exit_code(plan, found, worlds),
         MergedResult::Sweep(plan, found, worlds) => sweep::exit_code(plan, found, worlds),
         MergedResult::Hunt(_, found) => hunt::exit_code(found),
@@ -56,8 +56,10 @@ fn finish(merged: &Merged, args: &MergeArgs) -> Result<(), CliError> {
         MergedResult::Exploration(loaded, found) => {
             explore::print(loaded, found, written, args.json)?;
         }
-        MergedResult::Comparison(plan, found, _) => compare::print(plan, found, args.json, args.all)?,
-        MergedResult::Sweep(plan, found, _) => sweep::print(plan, found, args.json)?,
+        MergedResult::Comparison(plan, found, runs) => {
+            compare::print(plan, found, runs, args.json, args.all)?
+        }
+        MergedResult::Sweep(plan, found, runs) => sweep::print(plan, found, runs, args.json)?,
         MergedResult::Hunt(loaded, found) => {
             if let Some(build) = found.bugs.iter().find_map(|bug| bug.capsule.build.as_ref()) {
                 say!(

@@ -8,7 +8,8 @@ use checks::__private::wilson;
 use clap::{Args, ValueHint};
 use scenarios::__private::metastable::Search;
 use scenarios::__private::{
-    Folder, Parameter, Region, Requirement, SearchOptions, Setup, StabilityMap, Threshold, WORLDS,
+    CaveatTally, Folder, Parameter, Region, Requirement, SearchOptions, Setup, StabilityMap, Threshold,
+    WORLDS,
 };
 use sim_core::Ratio;
 
@@ -95,25 +96,34 @@ pub fn metastable(args: &MetastableArgs) -> Result<ExitCode, CliError> {
     let found = meter.follow(|| search.run());
     let panicked = campaign::report_panics(search.panicked_runs());
     let (probes, runs) = search.into_runs();
-    runs.extrapolation_warning(&[]).inspect(|warning| say!("squall: {warning}"));
+    let labels: Vec<String> = probes.iter().map(|probe| probe.settings.join(" ")).collect();
+    let caveats = runs.caveats(|probe| Some(labels.get(probe)?));
     let write = |out_dir: &Folder| {
         tables::write_probes(out_dir.path(), &probes, &setup.recovered.metric, &runs);
-        found.iter().try_for_each(|found| write_result(out_dir, &setup, found))
+        found.iter().try_for_each(|found| write_result(out_dir, &setup, found, &caveats))
     };
     campaign::finish(&mut campaign, folder.as_ref(), write);
     let found = found?;
     if args.json {
-        terminal::print_json(&found.to_json(&setup))?;
+        terminal::print_json(&campaign::with_caveats(found.to_json(&setup), &caveats))?;
     } else {
-        terminal::print(&summary(&setup, &found))?;
+        terminal::print(&(summary(&setup, &found) + &terminal::caveats::lines(caveats.sentences())))?;
     }
     let otherwise = || if found.stopped { signals::stopped_code() } else { ExitCode::SUCCESS };
     Ok(panicked.unwrap_or_else(otherwise))
 }
 
-fn write_result(folder: &Folder, setup: &Setup, found: &StabilityMap) -> Result<(), CliError> {
-    folder.write("metastable.json", format!("{:#}\n", found.to_json(setup)).as_bytes())?;
-    charts::write_metastable(setup, found, folder.path())
+fn write_result(
+    folder: &Folder,
+    setup: &Setup,
+    found: &StabilityMap,
+    caveats: &CaveatTally,
+) -> Result<(), CliError> {
+    folder.write(
+        "metastable.json",
+        format!("{:#}\n", campaign::with_caveats(found.to_json(setup), caveats)).as_bytes(),
+    )?;
+    charts::write_metastable(setup, found, caveats, folder.path())
 }
 
 /// Formats " (stuck in N of M runs)", or nothing if none or all of the runs got stuck.

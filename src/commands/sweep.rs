@@ -107,7 +107,7 @@ pub fn sweep(args: &SweepArgs) -> Result<ExitCode, CliError> {
         return campaign::end_shard(folder, &Manifest::of_sweep(&args.scenario.set, &plan), result.stopped);
     }
     campaign::finish(&mut campaign, folder.as_ref(), |item| write_result(item, &plan, &result, &worlds));
-    print(&plan, &result, args.json)?;
+    print(&plan, &result, &worlds, args.json)?;
     Ok(exit_code(&plan, &result, &worlds))
 }
 
@@ -195,22 +195,30 @@ fn plan(args: &SweepArgs) -> Result<Plan, CliError> {
 
 /// Writes `sweep.json`, `runs.csv` and the sweep's report to `folder`.
 pub fn write_result(folder: &Folder, plan: &Plan, result: &Sweep, worlds: &RunTable) -> Result<(), CliError> {
-    folder.write("sweep.json", format!("{:#}\n", result.document(plan)).as_bytes())?;
+    let caveats = campaign::caveats(&plan.candidates, worlds);
+    folder.write(
+        "sweep.json",
+        format!("{:#}\n", campaign::with_caveats(result.document(plan), &caveats)).as_bytes(),
+    )?;
     tables::write_candidates(folder.path(), &plan.candidates, &plan.metrics(), worlds);
-    charts::write_sweep(plan, result, folder.path())
+    charts::write_sweep(plan, result, (&plan.listed_metrics(worlds), &caveats), folder.path())
 }
 
 /// Prints a sweep as text or JSON.
-pub fn print(plan: &Plan, result: &Sweep, json: bool) -> Result<(), CliError> {
-    if json { terminal::print_json(&result.document(plan)) } else { terminal::print(&summary(plan, result)) }
+pub fn print(plan: &Plan, result: &Sweep, runs: &RunTable, json: bool) -> Result<(), CliError> {
+    let caveats = campaign::caveats(&plan.candidates, runs);
+    if json {
+        terminal::print_json(&campaign::with_caveats(result.document(plan), &caveats))
+    } else {
+        terminal::print(&(summary(plan, result, runs) + &terminal::caveats::lines(caveats.sentences())))
+    }
 }
 
 /// Maximum number of points listed. The rest are only counted.
 const POINTS_SHOWN: usize = 40;
 
 /// Formats a table of the first `POINTS_SHOWN` points, with each point's runs, metrics and remarks.
-fn point_table(plan: &Plan, result: &Sweep) -> String {
-    let metrics = plan.metrics();
+fn point_table(metrics: &[String], result: &Sweep) -> String {
     let columns = [vec![Left(0), Right(7)], vec![Right(26); metrics.len()], vec![Left(0)]].concat();
     let mut table = Table::new(0, &columns);
     table.row(["point", "runs"].into_iter().chain(metrics.iter().map(String::as_str)));
@@ -232,8 +240,8 @@ fn point_table(plan: &Plan, result: &Sweep) -> String {
     table.render()
 }
 
-fn summary(plan: &Plan, result: &Sweep) -> String {
-    let mut text = point_table(plan, result);
+fn summary(plan: &Plan, result: &Sweep, runs: &RunTable) -> String {
+    let mut text = point_table(&plan.listed_metrics(runs), result);
     // Writing to a string does not fail.
     if result.points.len() > POINTS_SHOWN {
         let _ = writeln!(

@@ -16,8 +16,8 @@ use checks::verdict::Verdict;
 use reports::__private::{EngineLocation, Player, PlayerData, Run, Source};
 use reports::Finding;
 use scenarios::__private::{
-    CAPSULE, CHECK, Capsule, Outcome, PartialRun, ValidScenario, command, for_player, recording, registry,
-    run, story_for_player,
+    CAPSULE, CHECK, Capsule, Caveat, Outcome, PartialRun, ValidScenario, command, for_player, recording,
+    registry, run, story_for_player,
 };
 use scenarios::{CheckResult, RunOptions};
 use serde::{Deserialize, Serialize};
@@ -61,6 +61,8 @@ struct StoredRun {
     about: String,
     #[serde(default)]
     as_expected: Option<bool>,
+    #[serde(default)]
+    caveats: Vec<Caveat>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -120,6 +122,7 @@ fn write_recorded(
         replay,
         about: loaded.about(),
         as_expected,
+        caveats: outcome.caveats,
         record: outcome.record,
     };
     let (seed, fingerprint) = (stored.record.seed, Some(stored.record.fingerprint));
@@ -238,7 +241,9 @@ fn write_report(
     dir: &Path,
 ) -> Result<Vec<PathBuf>, CliError> {
     let findings = findings(stored.checks);
+    let caveats: Vec<String> = stored.caveats.iter().map(ToString::to_string).collect();
     let run = Run {
+        caveats: &caveats,
         record: &stored.record,
         findings: &findings,
         metrics: &stored.metrics,

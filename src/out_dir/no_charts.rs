@@ -30,15 +30,15 @@ pub fn write_exploration<S, E>(_: S, _: E, _: &Path) -> Result<(), CliError> {
     unavailable()
 }
 
-pub fn write_comparison<C>(_: C, _: &Path, _: bool) -> Result<(), CliError> {
+pub fn write_comparison<C, T>(_: C, _: T, _: &Path, _: bool) -> Result<(), CliError> {
     unavailable()
 }
 
-pub fn write_sweep<P, S>(_: P, _: S, _: &Path) -> Result<(), CliError> {
+pub fn write_sweep<P, S, T>(_: P, _: S, _: T, _: &Path) -> Result<(), CliError> {
     unavailable()
 }
 
-pub fn write_metastable<S, M>(_: S, _: M, _: &Path) -> Result<(), CliError> {
+pub fn write_metastable<S, M, T>(_: S, _: M, _: T, _: &Path) -> Result<(), CliError> {
     unavailable()
 }
 

@@ -11,7 +11,7 @@ use sim_core::__private::{ProgressHandle, short};
 use sim_core::Time;
 
 use crate::cli::memory_guard::{self, MemoryGauge, MemoryPressure};
-use crate::cli::signals::quietly;
+use crate::cli::signals::{self, quietly};
 use crate::terminal::estimate::Estimate;
 use crate::terminal::progress_format::{self, ESTIMATE_AFTER, Update, clear, has_line, is_json, now};
 
@@ -56,7 +56,7 @@ impl ProgressMeter {
 
     /// Calls `work` with panic messages suppressed, while another thread monitors progress and memory.
     pub fn follow<T>(&self, work: impl FnOnce() -> T) -> T {
-        let (ended, end) = channel::<()>();
+        let (_waiting, (ended, end)) = (signals::waiting(), channel::<()>());
         let result = std::thread::scope(|scope| {
             scope.spawn(move || {
                 self.watch(&|| {
@@ -74,6 +74,9 @@ impl ProgressMeter {
     fn watch(&self, is_running: &dyn Fn() -> bool) {
         let (terminal, mut announced, mut gauge) = (has_line(), false, MemoryGauge::new());
         while is_running() {
+            if signals::is_stopped() {
+                self.running().iter().for_each(|(_, pulse)| pulse.stop());
+            }
             match gauge.poll() {
                 MemoryPressure::Enough => {}
                 MemoryPressure::Scarce => self.stop_largest_run(),

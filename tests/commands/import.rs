@@ -151,15 +151,15 @@ fn one_recording_of_a_real_application_predicts_the_others() {
 fn a_run_past_the_recorded_load_says_so() {
     let (_, scenario) = import(&[&recording(20, 4)], &folder("import/warning"));
     let (scenario, warning) = (text(&scenario), "prices, shop ran past the recorded load");
-    assert!(!err(&squall(&["run", scenario])).contains("recorded load"));
-    assert!(err(&squall(&["run", scenario, "--set", "load.shop=40/s"])).contains(warning));
+    assert!(!out(&squall(&["run", scenario])).contains("recorded load"));
+    assert!(out(&squall(&["run", scenario, "--set", "load.shop=40/s"])).contains(warning));
     assert!(
-        err(&squall(&["explore", scenario, "--seeds", "1", "--set", "load.shop=40/s"])).contains(warning)
+        out(&squall(&["explore", scenario, "--seeds", "1", "--set", "load.shop=40/s"])).contains(warning)
     );
     let compared = squall(&["compare", scenario, "--seeds", "2", "--vary", "load.shop=20/s,40/s", "--json"]);
-    assert!(
-        json(&compared)["conclusions"][0].as_str().unwrap().starts_with(&format!("shop=40/s: {warning}"))
-    );
+    let caveats = json(&compared)["caveats"].take();
+    let is_warning = |caveat: &&serde_json::Value| caveat["detail"].as_str().unwrap().starts_with(warning);
+    assert_eq!(caveats.as_array().unwrap().iter().find(is_warning).unwrap()["candidates"][0], "shop=40/s");
 }
 
 #[test]

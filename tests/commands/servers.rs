@@ -282,3 +282,26 @@ fn yaml_keeps_the_text_of_commands_and_files() {
         assert_eq!(data(&format!("{name}.yaml")), data(name));
     }
 }
+
+/// The lock file of the first start keeps the server from starting again.
+#[test]
+fn a_server_that_is_not_ready_after_the_last_fault_fails_run_and_hunt() {
+    let Some(project) = Project::new("never-ready") else { return };
+    let locked = |then: &str| {
+        project.write_server(&format!(
+            "if [ -e lock ]; then {then}; fi; touch lock; sync; echo up; exec sleep 100000"
+        ));
+    };
+    let long = ["model.Servers.limits.ready=5s", "run.recovery=6s"];
+    locked("exec sleep 100000");
+    assert_says(&project.squall("run file.ron", &long), 1, "n0 is still not ready");
+    assert_says(&project.squall("hunt file.ron --runs 1 --by seeds", &long), 1, "no recovery");
+    for command in ["run file.ron", "explore file.ron --seeds 2"] {
+        let output = project.squall(command, &[]);
+        assert!(out(&output).contains("caveat: n0 is not ready at the end"), "{}", out(&output));
+    }
+    locked("exit 1");
+    assert_eq!(json(&project.squall("run file.ron --json", &long))["verdict"], "fail");
+    locked("sleep 2");
+    assert_eq!(json(&project.squall("run file.ron --json", &long))["verdict"], "pass");
+}

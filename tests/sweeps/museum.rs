@@ -55,9 +55,12 @@ fn every_fix_passes_on_the_seeds_of_its_mistake() {
 /// Number of runs per hunt in the test below. `cargo run --release --example scoreboard` runs the full hunts.
 const RUNS: u64 = 6;
 
-/// Bugs for which a hunt also finds failures that the bug's fix does not address. The book's scoreboard explains each.
-const OTHER_FAILURES: [&str; 4] =
-    ["log/min-isr", "log/retries-out-of-order", "log/truncation-before-epochs", "product/sentinel"];
+/// The failures that a hunt of `RUNS` runs also finds, and that the bug's fix does not address: the scenario, the check
+/// and the anomaly. The book's scoreboard explains each.
+const OTHER_FAILURES: [(&str, &str, &str); 2] = [
+    ("log/retries-out-of-order", "delivery", "duplicated record"),
+    ("product/sentinel", "durable", "lost write"),
+];
 
 /// For every bug, a hunt must find a failing run that passes once the fix is applied. Any failure that remains with the
 /// fix must have a known reason.
@@ -68,8 +71,10 @@ fn every_bug_is_cured_by_its_fix_on_the_capsule_of_a_hunt() {
     let mut complaints = Vec::new();
     for (name, Search { find, rejected }) in &searches {
         let failures = rejected.iter().filter(|(_, reason)| matches!(reason, Rejection::Fails(_)));
-        let unexplained = failures.filter(|_| !OTHER_FAILURES.contains(name));
-        complaints.extend(unexplained.map(|(bug, reason)| format!("{name}, run {}: {reason}", bug.first)));
+        let found = BTreeSet::from_iter(failures.map(|(bug, _)| (*name, &*bug.check, &*bug.anomaly)));
+        let excused = BTreeSet::from_iter(OTHER_FAILURES.into_iter().filter(|(of, ..)| of == name));
+        complaints.extend(found.difference(&excused).map(|other| format!("{other:?} stays with the fix")));
+        complaints.extend(excused.difference(&found).map(|other| format!("{other:?} needs no excuse")));
         let Some(find) = find else {
             complaints.push(format!("{name}: the fix cures no failing run"));
             continue;

@@ -1,6 +1,6 @@
 //! The items that Squall's other crates and this crate's tests use. They are outside the promise of compatibility.
 
-pub use crate::consistency::anomalies::{all_anomalies, describe_anomaly};
+pub use crate::consistency::anomalies::{NO_RECOVERY, all_anomalies, describe_anomaly, is_lateness};
 pub use crate::consistency::audit::Trail;
 pub use crate::consistency::linearizability::decide;
 pub use crate::consistency::transactions::version_search::{Isolation, LENGTH_MAX, OrderConstraint};
@@ -33,6 +33,7 @@ pub use crate::metric::services::tables::{Load, cell, loads};
 pub use crate::metric::services::{
     EdgeStats, GraphStats, SERVICE_MEASURES, edges, graph_stats, measures_named, service_of, window,
 };
+pub use crate::metric::unfinished::{Backlog, Measured, Unfinished};
 pub use crate::metric::{IDENTITIES, is_known, is_per_client, resolution};
 pub use crate::properties::bounds::{BurnWindow, Goal, burn_windows, in_days, periods};
 pub use crate::properties::custom::Finished;
@@ -68,7 +69,7 @@ pub mod bank {
 }
 
 pub mod bounds {
-    pub use crate::properties::bounds::{count, metric_of_run, objective_over, share};
+    pub use crate::properties::bounds::{count, metric_of_run, objective_over, share, throughout};
 }
 
 pub mod consumed {
@@ -104,7 +105,7 @@ pub mod isolation {
 }
 
 pub mod keys {
-    pub use crate::query::keys::violated;
+    pub use crate::query::keys::not_linearizable;
 }
 
 pub mod lattice {
@@ -124,11 +125,15 @@ pub mod lost_update {
 }
 
 pub mod lost_writes {
+    pub use crate::metric::replicas::anomalies::invocations;
     pub use crate::metric::replicas::lost_writes::{acknowledged, store_missing};
 }
 
 pub mod metric {
-    pub use crate::metric::{add, all, compute, compute_for_load, descriptor, is_extended, is_known};
+    pub use crate::metric::{
+        add, all, compute, compute_for_load, descriptor, is_delivery_time, is_extended, is_known, is_latency,
+        measure,
+    };
 }
 
 pub mod outage {

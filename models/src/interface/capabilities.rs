@@ -1,13 +1,13 @@
 //! Optional capabilities of a model. Generic code asks [`Model::capabilities`](super::Model) for one, and never for the
 //! model's name. A new fact about models becomes a method of a capability, or a new capability.
 
-use sim_core::__private::{ClientConfig, Contract, Fact, Fault};
-use sim_core::{Node, NodeGroup, Peer, Time, TraceSpan};
+use sim_core::__private::{ClientConfig, Contract, Fact, Fault, Unready};
+use sim_core::{Node, NodeGroup, Peer, SimDuration, Time, TraceSpan};
 
-use super::Cluster;
 use super::deadlock::Deadlocks;
 use super::external::External;
 use super::spans::TraceDetails;
+use super::{Cluster, Model, Vocabulary};
 
 /// The capabilities that depend only on a model's settings.
 #[derive(Clone, Copy, Default)]
@@ -16,6 +16,7 @@ pub struct Capabilities<'a> {
     pub clients: Option<&'a dyn ClientRules>,
     pub faults: Option<&'a dyn FaultWarnings>,
     pub tracing: Option<&'a dyn Tracing>,
+    pub roles: Option<&'a dyn RoleWords>,
     /// The nodes are processes outside Squall.
     pub external: Option<&'a dyn External>,
 }
@@ -26,6 +27,8 @@ pub struct Probes<'a, N: Node> {
     pub deadlocks: Option<&'a dyn DeadlockProbe<N>>,
     pub audit: Option<&'a dyn AuditProbe<N>>,
     pub totals: Option<&'a dyn TotalsProbe<N>>,
+    pub readiness: Option<&'a dyn ReadinessProbe<N>>,
+    pub queues: Option<&'a dyn QueueProbe<N>>,
 }
 
 /// The nodes that are up, in index order.
@@ -55,6 +58,22 @@ pub trait ClientRules {
 /// A model that reacts to some faults unlike the products that users may take it for.
 pub trait FaultWarnings {
     fn warning(&self, cluster: &Cluster, fault: &Fault) -> Option<String>;
+}
+
+/// A model whose roles differ between its groups of nodes, or have other names in a product's documentation.
+pub trait RoleWords {
+    /// Returns each word for a role in `group`, or in any group, with the role that it means. A role's own name comes first.
+    fn role_words(&self, group: Option<&str>) -> Vec<(&'static str, &'static str)>;
+}
+
+/// Returns the words of [`RoleWords`] for a model, whether or not it has that capability.
+pub(crate) fn role_words_of<M: Model>(model: &M) -> Vec<(&'static str, &'static str)> {
+    model.capabilities().roles.map_or_else(|| own_names(M::WORDS), |roles| roles.role_words(None))
+}
+
+/// Returns each role of a vocabulary as the word for itself.
+pub(crate) fn own_names(words: Option<Vocabulary>) -> Vec<(&'static str, &'static str)> {
+    words.iter().flat_map(|words| words.roles).map(|role| (*role, *role)).collect()
 }
 
 /// A model whose spans stand for those of a tracing system.
@@ -87,6 +106,18 @@ pub trait TotalsProbe<N> {
     fn final_marks(&self, nodes: LiveNodes<'_, '_, N>) -> Vec<(&'static str, u64)>;
 }
 
+/// Nodes that must become ready again after faults.
+pub trait ReadinessProbe<N> {
+    /// Returns the first node that is not ready at `at`.
+    fn unready(&self, nodes: LiveNodes<'_, '_, N>, at: Time) -> Option<Unready>;
+}
+
+/// Nodes that keep messages for subscriptions, where the clients' history does not show them.
+pub trait QueueProbe<N> {
+    /// Returns the name of each subscription, with the ages at `at` of the messages that it has not finished.
+    fn open_messages(&self, nodes: LiveNodes<'_, '_, N>, at: Time) -> Vec<(String, Vec<SimDuration>)>;
+}
+
 impl Capabilities<'_> {
     /// See [`Sizing::other_nodes`].
     #[must_use]
@@ -97,6 +128,6 @@ impl Capabilities<'_> {
 
 impl<N: Node> Default for Probes<'_, N> {
     fn default() -> Self {
-        Probes { deadlocks: None, audit: None, totals: None }
+        Probes { deadlocks: None, audit: None, totals: None, readiness: None, queues: None }
     }
 }

@@ -152,7 +152,16 @@ impl Log {
         {
             self.truncate(index - 1);
             self.push(Arc::new(entry));
+        } else if let Some(end) = read_truncation(record) {
+            self.truncate(end.min(self.end()));
         }
+    }
+
+    /// Encodes a disk record that discards the entries after `end`. It has the index 0, which no entry has.
+    pub(crate) fn write_truncation(end: u64, out: &mut impl Sink) {
+        let mut writer = Writer(out);
+        writer.number(0);
+        writer.number(end);
     }
 }
 
@@ -182,6 +191,12 @@ impl Entry {
         self.write(0, &mut bytes);
         bytes.0 as u32
     }
+}
+
+fn read_truncation(record: &[u8]) -> Option<u64> {
+    let mut reader = Reader(record);
+    let (index, end) = (reader.number()?, reader.number()?);
+    (index == 0 && reader.is_empty()).then_some(end)
 }
 
 fn read(record: &[u8]) -> Option<(u64, Entry)> {

@@ -100,6 +100,11 @@ pub(crate) trait Hosted: 'static {
     /// Reports what a broker or coordinator knows about lag.
     fn positions(node: &Self::Node, report: &mut dyn FnMut(Position));
 
+    /// Returns the number of messages that a consumer has yet to finish, although the broker has deleted them.
+    fn held(_node: &Self::Node) -> usize {
+        0
+    }
+
     /// Adds a guest's state to a snapshot.
     fn glance(node: &Self::Node, snapshot: &mut StateSnapshot);
 }

@@ -36,7 +36,8 @@ use sim_core::__private::{ClientConfig, Contract, Fact};
 use sim_core::{NodeGroup, Peer, RoleClass, SimDuration, Terminology, Time, TraceSpan};
 
 use crate::interface::capabilities::{
-    AuditProbe, Capabilities, ClientRules, DeadlockProbe, LiveNodes, Probes, Tracing,
+    AuditProbe, Capabilities, ClientRules, DeadlockProbe, LiveNodes, Probes, QueueProbe, RoleWords, Tracing,
+    own_names,
 };
 use crate::interface::deadlock::Deadlocks;
 use crate::interface::spans::{SpanKind, TraceDetails};
@@ -63,13 +64,11 @@ impl Model for Service {
     }
 
     fn has_planned_stops(&self) -> bool {
-        !self.proxies.is_empty()
-            || self.has_brokers()
-            || self.stores.values().any(|store| store.model.has_connections())
+        true
     }
 
     fn discards_late_replies(&self) -> bool {
-        !self.proxies.is_empty()
+        self.users.calls.iter().any(|call| self.proxies.contains_key(&call.to))
     }
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<NodePlan>> {
@@ -209,17 +208,54 @@ impl Model for Service {
     compile_here!();
 
     fn capabilities(&self) -> Capabilities<'_> {
-        Capabilities { clients: Some(self), tracing: Some(self), ..Capabilities::default() }
+        Capabilities {
+            clients: Some(self),
+            tracing: Some(self),
+            roles: Some(self),
+            ..Capabilities::default()
+        }
     }
 
     fn probes(&self) -> Probes<'_, ServiceNode> {
-        Probes { deadlocks: self.can_deadlock().then_some(self), audit: Some(self), ..Probes::default() }
+        Probes {
+            deadlocks: self.can_deadlock().then_some(self),
+            audit: Some(self),
+            queues: (!self.topics.is_empty()).then_some(self),
+            ..Probes::default()
+        }
     }
 }
 
 impl ClientRules for Service {
     fn check_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
         config::validate_clients::validate(self, cluster.nodes, clients)
+    }
+}
+
+impl RoleWords for Service {
+    fn role_words(&self, group: Option<&str>) -> Vec<(&'static str, &'static str)> {
+        let is_meant = |name: &String| group.is_none_or(|group| group == name);
+        let stores =
+            self.stores.iter().filter(|(name, _)| is_meant(name)).map(|(_, store)| store.model.role_words());
+        let brokers = self.topics.iter().filter(|(name, _)| is_meant(name));
+        let brokers = brokers.filter_map(|(_, topic)| Some(topic.broker.as_ref()?.role_words()));
+        let mut guests: Vec<_> = stores.chain(brokers).collect();
+        if group.is_none() || guests.is_empty() {
+            guests.push(own_names(Some(vocabulary::GRAPH_VOCABULARY)));
+        }
+        let mut words = guests.concat();
+        words.sort_by_key(|(word, role)| word != role);
+        words
+    }
+}
+
+impl QueueProbe<ServiceNode> for Service {
+    fn open_messages(
+        &self,
+        nodes: LiveNodes<'_, '_, ServiceNode>,
+        at: Time,
+    ) -> Vec<(String, Vec<SimDuration>)> {
+        node::open_messages::collect(&nodes.map(|(_, node)| node).collect::<Vec<_>>(), at)
     }
 }
 

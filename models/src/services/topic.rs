@@ -70,11 +70,19 @@ impl SubscriptionQueue {
     fn len(&self) -> usize {
         self.messages.len() - self.free.len()
     }
+
+    fn kept(&self) -> impl Iterator<Item = &QueuedMessage> {
+        let free: BTreeSet<u32> = self.free.iter().copied().collect();
+        (0..).zip(&self.messages).filter(move |(slot, _)| !free.contains(slot)).map(|(_, queued)| queued)
+    }
 }
 
 impl Topic {
     pub(super) fn new(spec: &TopicSpec, state: &Arc<TopicState>, audit: Audit) -> Topic {
-        (0..state.subscriptions()).for_each(|subscription| state.set_lag(subscription, 0));
+        for subscription in 0..state.subscriptions() {
+            state.lost(subscription).extend(state.last_counted(subscription));
+            state.set_lag(subscription, 0);
+        }
         let numbered = (0..).zip(&spec.subscriptions);
         Topic {
             audit,
@@ -152,7 +160,7 @@ impl Topic {
 
     fn deliver(&mut self, spec: &TopicSpec, number: u16, caller: &mut Caller, ctx: &mut Ctx<'_>) {
         let queue = &mut self.queues[usize::from(number)];
-        self.state.set_lag(number, queue.len() as u64);
+        self.state.set_lag_at(number, queue.len() as u64, ctx.now());
         if !spec.subscriptions[usize::from(number)].is_open(ctx.now()) {
             return;
         }
@@ -263,11 +271,19 @@ impl Topic {
 
     /// Returns the subscription and the request of each message that the topic still has.
     pub(super) fn unfinished(&self) -> impl Iterator<Item = (u16, u64)> {
-        (0..).zip(&self.queues).flat_map(|(number, queue)| {
-            let free: BTreeSet<u32> = queue.free.iter().copied().collect();
-            let used = (0..).zip(&queue.messages).filter(move |(slot, _)| !free.contains(slot));
-            used.map(move |(_, queued)| (number, queued.baggage.request))
-        })
+        (0..)
+            .zip(&self.queues)
+            .flat_map(|(number, queue)| queue.kept().map(move |queued| (number, queued.baggage.request)))
+    }
+
+    /// Returns the time of publication of each message that a subscription has neither finished nor given up.
+    pub(super) fn open_since(&self, subscription: u16) -> Vec<Time> {
+        let kept = self.queues[usize::from(subscription)].kept();
+        kept.filter(|queued| !queued.is_dead).map(|queued| queued.published).collect()
+    }
+
+    pub(super) fn heap_bytes(&self) -> usize {
+        self.queues.iter().map(|queue| queue.messages.len() * size_of::<(QueuedMessage, u32)>()).sum()
     }
 
     /// Returns the number of undelivered messages across all subscriptions.

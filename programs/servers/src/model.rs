@@ -3,12 +3,14 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use models::__private::{Capabilities, ClientRules, External, FaultWarnings, LiveNodes, Probes, TotalsProbe};
+use models::__private::{
+    Capabilities, ClientRules, External, FaultWarnings, LiveNodes, Probes, ReadinessProbe, TotalsProbe,
+};
 use models::{Cluster, Delays, Model, NodeState, StateView};
 use programs::__private::consent;
 use programs::{MaelstromWorkload, Program};
-use sim_core::__private::{ClientConfig, Fault, MethodNames, Refiner, Step};
-use sim_core::{Call, ConfigError, Crash, NodeGroup, Observer, Value, Violation};
+use sim_core::__private::{ClientConfig, Fault, MethodNames, Refiner, Step, Unready};
+use sim_core::{Call, ConfigError, Crash, NodeGroup, Observer, Time, Value, Violation};
 
 use crate::bank::Transfers;
 use crate::config::{ServerClient, ServerWorkload, Servers, invalid};
@@ -96,7 +98,7 @@ impl Model for Servers {
     }
 
     fn probes(&self) -> Probes<'_, Host> {
-        Probes { totals: Some(self), ..Probes::default() }
+        Probes { totals: Some(self), readiness: Some(self), ..Probes::default() }
     }
 }
 
@@ -133,6 +135,16 @@ impl TotalsProbe<Host> for Servers {
     fn final_marks(&self, mut nodes: LiveNodes<'_, '_, Host>) -> Vec<(&'static str, u64)> {
         let reason = (&mut nodes).find_map(|(_, host)| host.total_failure());
         reason.map(|reason| (programs::intern(&format!("no success: {reason}")), 1)).into_iter().collect()
+    }
+}
+
+impl ReadinessProbe<Host> for Servers {
+    fn unready(&self, mut nodes: LiveNodes<'_, '_, Host>, at: Time) -> Option<Unready> {
+        // A full disk is a fault too.
+        let mut full_disks = self.groups.iter().flat_map(|group| &group.disk_full);
+        let is_excused =
+            full_disks.any(|(_, _, end)| Time::ZERO + end.saturating_add(self.limits.ready) > at);
+        (&mut nodes).find_map(|(_, host)| host.unready(at)).filter(|_| !is_excused)
     }
 }
 

@@ -53,6 +53,8 @@ pub struct Run<'a> {
     pub about: &'a str,
     /// Whether the verdicts match the scenario's expectation; `None` if unknown.
     pub as_expected: Option<bool>,
+    /// The reasons to doubt the verdict, one sentence each.
+    pub caveats: &'a [String],
     /// Whether to lay out charts for slides: at half the width, so that text appears twice as large on screen.
     pub is_slide: bool,
 }
@@ -61,7 +63,16 @@ impl<'a> Run<'a> {
     /// Creates a `Run` with no check results or metrics.
     #[must_use]
     pub fn of(record: &'a Record) -> Run<'a> {
-        Run { record, findings: &[], metrics: &[], replay: "", about: "", as_expected: None, is_slide: false }
+        Run {
+            record,
+            findings: &[],
+            metrics: &[],
+            replay: "",
+            about: "",
+            as_expected: None,
+            caveats: &[],
+            is_slide: false,
+        }
     }
 
     /// Returns the layout width of the charts, in pixels.
@@ -106,6 +117,19 @@ pub struct Distributions {
     pub replay: String,
     /// Infection curves (spread of an update across nodes), for the runs that have one.
     pub curves: Vec<Curve>,
+}
+
+/// The reasons why an exploration without failures may prove less than it seems to.
+#[derive(Clone, Debug)]
+pub struct Doubts {
+    pub has_checks: bool,
+    /// Number of runs that neither passed nor failed.
+    pub undecided: u64,
+    pub sentences: Vec<String>,
+}
+
+impl Doubts {
+    pub const NONE: Doubts = Doubts { has_checks: true, undecided: 0, sentences: Vec::new() };
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -16,7 +16,7 @@ use crate::data::service_tables::{FigureTable, service_tables};
 use crate::data::summary::{Moment, story};
 use crate::data::violation_context::ViolationContext;
 use crate::data::witness::{entry_details, witness_operations};
-use crate::data::{Distributions, Run};
+use crate::data::{Distributions, Doubts, Run};
 use crate::draw::heading::run_name;
 use crate::draw::markup;
 use crate::draw::number::{duration, instant, metric, unit_of, whole as grouped};
@@ -70,6 +70,7 @@ fn report(run: &Run<'_>, pictures: &[Picture]) -> Markup {
         h1 { (run_name(record)) }
         @if !run.about.is_empty() { p { (run.about) } }
         p class={ "verdict " (verdict) } { (conclusion(run)) (expected) }
+        @for caveat in run.caveats { p { "Caveat: " (caveat) } }
         (replay_command(run.replay))
         (run_details(record))
         (checks(run))
@@ -83,19 +84,19 @@ fn report(run: &Run<'_>, pictures: &[Picture]) -> Markup {
 /// Renders the HTML report of an exploration (one scenario, many seeds).
 #[must_use]
 pub fn exploration_page(input: &Distributions, pictures: &[&str]) -> String {
-    exploration_page_with(input, None, pictures)
+    exploration_page_with(input, &Doubts::NONE, pictures)
 }
 
-pub(crate) fn exploration_page_with(
-    input: &Distributions,
-    caveat: Option<&str>,
-    pictures: &[&str],
-) -> String {
+pub(crate) fn exploration_page_with(input: &Distributions, doubts: &Doubts, pictures: &[&str]) -> String {
     let scenario = if input.scenario.is_empty() { "unnamed scenario" } else { &input.scenario };
     let title = format!("{scenario} · {}", count(input.seeds.len() as u64, "seed"));
     let failed = input.failures.len() as u64;
     let (class, text) = match (failed, input.seeds.is_empty()) {
         (_, true) => ("unknown", "No runs.".to_string()),
+        (0, false) if !doubts.has_checks => ("unknown", "No checks were run.".to_string()),
+        (0, false) if doubts.undecided > 0 => {
+            ("unknown", format!("No verdict in {}.", count(doubts.undecided, "run")))
+        }
         (0, false) => ("pass", "Every check passed on every seed.".to_string()),
         _ => ("fail", format!("{}.", count(failed, "failure"))),
     };
@@ -110,7 +111,7 @@ pub(crate) fn exploration_page_with(
     let body = html! {
         h1 { (title) }
         p class={ "verdict " (class) } { (text) }
-        @if let Some(caveat) = caveat { p { (caveat) } }
+        @for sentence in &doubts.sentences { p { (sentence) } }
         (replay_command(&input.replay))
         @for svg in pictures { (figure(svg, None)) }
         (table("Failures", &["seed", "check", "why", "replay"], &rows, &[0]))

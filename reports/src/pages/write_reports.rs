@@ -23,7 +23,7 @@ use crate::data::stability::Stability;
 use crate::data::sweep::Sweep;
 use crate::data::validation::ValidationReport;
 use crate::data::violation_context::ViolationContext;
-use crate::data::{Distributions, Run};
+use crate::data::{Distributions, Doubts, Run};
 use crate::draw::paint::to_dark_theme;
 use crate::draw::text::count;
 use crate::pages::atomic_write::{PAGE, ReportError, make_folder, remove_stale, write_file};
@@ -117,14 +117,13 @@ fn write(
 /// # Errors
 /// Fails if a file cannot be written. Each file is written atomically.
 pub fn write_exploration(input: &Distributions, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
-    write_exploration_with(input, None, folder)
+    write_exploration_with(input, &Doubts::NONE, folder)
 }
 
-/// Like [`write_exploration`], with a sentence on the limit of the results.
-#[doc(hidden)]
+/// Like [`write_exploration`], with the reasons for doubt.
 pub fn write_exploration_with(
     input: &Distributions,
-    caveat: Option<&str>,
+    doubts: &Doubts,
     folder: &Path,
 ) -> Result<Vec<PathBuf>, ReportError> {
     make_folder(folder)?;
@@ -134,7 +133,7 @@ pub fn write_exploration_with(
         None => remove_stale(folder, "infection.svg")?,
     }
     let svgs: Vec<&str> = pictures.iter().map(|(_, svg)| svg.as_str()).collect();
-    let mut paths = vec![write_file(folder, PAGE, &exploration_page_with(input, caveat, &svgs))?];
+    let mut paths = vec![write_file(folder, PAGE, &exploration_page_with(input, doubts, &svgs))?];
     for (name, svg) in &pictures {
         paths.push(write_file(folder, name, svg)?);
     }

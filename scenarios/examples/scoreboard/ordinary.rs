@@ -12,12 +12,13 @@ enum Source {
 }
 
 /// The ordinary scenarios, by model.
-const SCENARIOS: [(&str, Source); 11] = [
+const SCENARIOS: [(&str, Source); 12] = [
     ("Raft", Source::Library("raft/healthy")),
     ("Paxos", Source::Library("paxos/stable-leader")),
     ("Quorum", Source::Library("quorum/strict")),
     ("LockService", Source::Text(include_str!("ordinary/lock.ron"))),
     ("PartitionedLog", Source::Text(include_str!("ordinary/log.ron"))),
+    ("Patroni", Source::Text(include_str!("ordinary/patroni.ron"))),
     ("TaskQueue", Source::Text(include_str!("ordinary/queue.ron"))),
     ("RabbitMq", Source::Text(include_str!("ordinary/rabbitmq.ron"))),
     ("Replication", Source::Text(include_str!("ordinary/replication.ron"))),
@@ -41,6 +42,7 @@ const BUGS: &[(&str, &[&str])] = &[
     ("log/truncation-before-epochs", &["model.truncation=HighWatermark"]),
     ("log/unclean-election", &["model.unclean_leader_election=true"]),
     ("paxos/kept-promise", &["model.bug=KeepsPromise"]),
+    ("product/patroni-stale-primary", &["model.stale_primary_check=false"]),
     ("product/rabbitmq", &["model.x_queue_type=Classic"]),
     ("product/sentinel", &["model.appendonly=false"]),
     ("queue/lost-with-worker", &["model.acknowledge=Automatic"]),

@@ -3,8 +3,9 @@
 //!
 //! `explore`, `compare`, `sweep` and `metastable` are built on it. [`disk`] abstracts the file system, and [`folder`]
 //! locks and writes the output folder. `log_format` and [`log`] store finished runs, and [`manifest`] their
-//! scenarios. [`seeds`] shards the seeds, and `run_summary` is the per-run summary that comparisons store.
+//! scenarios. [`seeds`] shards the seeds, and `run_summary` is the per-run summary that comparisons store. `caveat_tally` counts the caveats of runs.
 
+pub(crate) mod caveat_tally;
 #[cfg(test)]
 mod crash_disk;
 pub(crate) mod disk;
@@ -170,7 +171,7 @@ impl<'a> Campaign<'a> {
         let attempt = |(seed, candidate, loaded): (u64, usize, &ValidScenario)| {
             let key = RunKey { seed, candidate };
             if let Some(summary) = log.and_then(|log| log.found().get(&loaded.hash, seed)) {
-                return (key, summary);
+                return Some((key, summary));
             }
             let pulse = Arc::new(ProgressHandle::default());
             self.progress.run_began(loaded, &pulse);
@@ -180,19 +181,23 @@ impl<'a> Campaign<'a> {
                 (outcome.record.events, T::of(outcome))
             }));
             let (events, summary) = ended.unwrap_or_else(|panic| (0, T::panicked(panic_message(&*panic))));
+            if pulse.is_stopped() {
+                return None;
+            }
             // Do not log a run that exhausted this machine's resources, so that it is retried later, perhaps elsewhere.
             if let Some(log) = log.filter(|_| !pulse.is_low_on_memory()) {
                 log.add(&loaded.hash, seed, &summary);
             }
             self.progress.ended(summary.is_failure(), events);
-            (key, summary)
+            Some((key, summary))
         };
         // Iterate lazily, so that seeds that never run cost nothing.
         let all =
             seeds.iter().flat_map(|seed| scenarios.iter().map(move |(index, own)| (seed, *index, *own)));
         let wanted = all.take_while(|_| !self.is_stopped());
-        let mut runs: Vec<(RunKey, T)> =
-            crate::runner::parallel::with_jobs(self.jobs, || wanted.par_bridge().map(attempt).collect());
+        let mut runs: Vec<(RunKey, T)> = crate::runner::parallel::with_jobs(self.jobs, || {
+            wanted.par_bridge().filter_map(attempt).collect()
+        });
         runs.sort_by_key(|(key, _)| *key);
         runs
     }

@@ -6,8 +6,10 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::Summarize;
+use super::caveat_tally::CaveatTally;
 use crate::format::limits::CHECK;
-use crate::runner::{Outcome, extrapolation};
+use crate::runner::Outcome;
+use crate::runner::caveats::Caveat;
 
 /// Prefix of the metrics that count marks (named events that a model reports).
 pub const MARK_PREFIX: &str = "mark_";
@@ -38,13 +40,49 @@ pub struct RunSummary {
     pub limit: Option<String>,
 }
 
-/// A line of the run log: a summary, and the names of the checks that failed.
-#[derive(Debug, Serialize, Deserialize)]
+/// A line of the run log: a summary, with the facts that the released summary lacks.
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct LoggedSummary {
     #[serde(flatten)]
     pub(crate) summary: RunSummary,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) failed_checks: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) caveats: Vec<Caveat>,
+    /// The metrics that unfinished work leaves without an upper bound.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) unbounded: Vec<String>,
+}
+
+impl From<RunSummary> for LoggedSummary {
+    fn from(summary: RunSummary) -> LoggedSummary {
+        LoggedSummary { summary, failed_checks: Vec::new(), caveats: Vec::new(), unbounded: Vec::new() }
+    }
+}
+
+/// The share of its work that a run may leave unfinished, unless it is overloaded or a compared metric depends on it.
+const UNFINISHED_MAX: f64 = 0.01;
+
+impl LoggedSummary {
+    pub(crate) fn is_overloaded(&self) -> bool {
+        self.caveats.iter().any(|caveat| matches!(caveat, Caveat::UnfinishedWork { overload: true, .. }))
+    }
+
+    /// Returns the largest share of the operations, or of a subscription's messages, that is unfinished.
+    pub(crate) fn unfinished_share(&self) -> f64 {
+        let share = |caveat: &Caveat| match caveat {
+            Caveat::UnfinishedWork { open, total, .. } => *open as f64 / *total as f64,
+            _ => 0.0,
+        };
+        self.caveats.iter().map(share).fold(0.0, f64::max)
+    }
+
+    /// Returns whether `metrics` may look good only because the run left work unfinished.
+    pub(crate) fn is_behind(&self, metrics: &[String]) -> bool {
+        self.is_overloaded()
+            || self.unfinished_share() > UNFINISHED_MAX
+            || metrics.iter().any(|metric| self.unbounded.contains(metric))
+    }
 }
 
 /// Prefix of the error-rate metrics. Each is derived from the `AVAILABILITY` metric with the same suffix.
@@ -104,14 +142,17 @@ impl Summarize for RunSummary {
 }
 
 impl Summarize for LoggedSummary {
-    fn of(outcome: Outcome) -> LoggedSummary {
+    fn of(mut outcome: Outcome) -> LoggedSummary {
         let failed = outcome.checks.iter().filter(|check| check.verdict.is_fail());
         let failed_checks = failed.map(|check| check.name.clone()).collect();
-        LoggedSummary { summary: RunSummary::of(outcome), failed_checks }
+        let unbounded = outcome.upper_bounds.iter().filter(|(_, upper)| upper.is_infinite());
+        let unbounded = unbounded.map(|(name, _)| name.clone()).collect();
+        let caveats = std::mem::take(&mut outcome.caveats);
+        LoggedSummary { summary: RunSummary::of(outcome), failed_checks, caveats, unbounded }
     }
 
     fn panicked(message: String) -> LoggedSummary {
-        LoggedSummary { summary: RunSummary::panicked(message), failed_checks: Vec::new() }
+        RunSummary::panicked(message).into()
     }
 
     fn is_failure(&self) -> bool {
@@ -122,9 +163,7 @@ impl Summarize for LoggedSummary {
 /// Summaries of finished runs, ordered by seed and candidate regardless of completion order.
 #[derive(Clone, Debug, Default)]
 pub struct RunTable {
-    table: BTreeMap<RunKey, RunSummary>,
-    /// The names of the failed checks, for the runs that have any.
-    failed_checks: BTreeMap<RunKey, Vec<String>>,
+    table: BTreeMap<RunKey, LoggedSummary>,
 }
 
 impl RunTable {
@@ -135,27 +174,24 @@ impl RunTable {
 
     #[must_use]
     pub fn get(&self, key: RunKey) -> Option<&RunSummary> {
+        self.logged(key).map(|run| &run.summary)
+    }
+
+    pub(crate) fn logged(&self, key: RunKey) -> Option<&LoggedSummary> {
         self.table.get(&key)
     }
 
     pub fn extend(&mut self, more: Vec<(RunKey, RunSummary)>) {
-        self.table.extend(more);
+        self.table.extend(more.into_iter().map(|(key, summary)| (key, summary.into())));
     }
 
-    /// Like `extend`, but also keeps the names of the failed checks.
     pub(crate) fn add(&mut self, more: Vec<(RunKey, LoggedSummary)>) {
-        for (key, LoggedSummary { summary, failed_checks }) in more {
-            self.table.insert(key, summary);
-            if !failed_checks.is_empty() {
-                self.failed_checks.insert(key, failed_checks);
-            }
-        }
+        self.table.extend(more);
     }
 
     /// Iterates over the runs, each with the names of its failed checks.
     pub fn iter(&self) -> impl Iterator<Item = (RunKey, &RunSummary, &[String])> + Clone {
-        let failed = |key: &RunKey| self.failed_checks.get(key).map_or(&[][..], Vec::as_slice);
-        self.table.iter().map(move |(key, summary)| (*key, summary, failed(key)))
+        self.table.iter().map(|(key, run)| (*key, &run.summary, run.failed_checks.as_slice()))
     }
 
     /// Returns the highest seed in the table plus one, or 0 if the table is empty.
@@ -164,34 +200,23 @@ impl RunTable {
         self.table.last_key_value().map_or(0, |(key, _)| key.seed.saturating_add(1))
     }
 
-    /// Returns a warning if runs went past a recorded load. It names their candidates, unless all did.
-    #[must_use]
-    pub fn extrapolation_warning(&self, labels: &[&str]) -> Option<String> {
-        let marks = |candidate: Option<usize>| {
-            let runs =
-                self.table.iter().filter(move |(key, _)| candidate.is_none_or(|own| own == key.candidate));
-            runs.flat_map(|(_, summary)| {
-                summary.metrics.keys().filter_map(|name| name.strip_prefix(MARK_PREFIX))
-            })
-        };
-        let warning = extrapolation::warning(marks(None))?;
-        let affected =
-            (0..labels.len()).filter(|index| extrapolation::warning(marks(Some(*index))).is_some());
-        Some(match affected.map(|index| labels[index]).collect::<Vec<_>>() {
-            all if all.len() == labels.len() => warning,
-            few if few.len() <= 3 => format!("{}: {warning}", few.join("; ")),
-            many => format!("in {} of {} candidates, {warning}", many.len(), labels.len()),
-        })
+    /// Counts the caveats of the runs whose candidate has a label.
+    pub fn caveats<'l>(&self, label: impl Fn(usize) -> Option<&'l str>) -> CaveatTally {
+        let mut tally = CaveatTally::default();
+        for (key, run) in &self.table {
+            label(key.candidate).inspect(|label| tally.add(key.seed, Some(label), &run.caveats));
+        }
+        tally
     }
 
     /// Returns the runs that panicked, each with its message.
     pub fn panics(&self) -> impl Iterator<Item = (RunKey, &str)> {
-        self.table.iter().filter_map(|(key, summary)| Some((*key, summary.panic.as_deref()?)))
+        self.iter().filter_map(|(key, summary, _)| Some((key, summary.panic.as_deref()?)))
     }
 
     /// Returns the runs that hit a limit, each with its message.
     pub fn limited(&self) -> impl Iterator<Item = (RunKey, &str)> {
-        self.table.iter().filter_map(|(key, summary)| Some((*key, summary.limit.as_deref()?)))
+        self.iter().filter_map(|(key, summary, _)| Some((key, summary.limit.as_deref()?)))
     }
 
     /// Returns a candidate's value of `metric` for each seed, or `None` if any run lacks it.

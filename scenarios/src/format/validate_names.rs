@@ -3,20 +3,24 @@
 //!
 //! The engine checks the names of nodes, zones and groups. Metric names are known only after a run.
 
-use sim_core::__private::UndefinedName;
-use sim_core::{ConfigError, Target, Vocabulary};
+use indexmap::IndexSet;
+use sim_core::__private::{TriggerCondition, UndefinedName};
+use sim_core::{ConfigError, Target, Trigger, Vocabulary};
 
 use crate::format::schema::{CheckSpec, Scenario, Stop};
 
 /// Checks the names used in faults, the stop condition and checks against the model's vocabulary.
 pub(crate) fn validate(scenario: &Scenario, words: &Vocabulary) -> Result<(), UndefinedName> {
-    words.check_plan(&scenario.fault_specs())?;
     check_groups_of_roles(scenario, words)?;
+    check_roles_of_parts(scenario, words)?;
+    words.check_plan(&scenario.fault_specs())?;
     match &scenario.run.stop {
         Some(Stop::Mark(name) | Stop::Times(name, _) | Stop::All(name)) => {
             words.check_mark("run.stop", name)?;
         }
-        Some(Stop::Becomes(name)) => words.check_role("run.stop", name)?,
+        Some(Stop::Becomes(name)) => {
+            words.check_role("run.stop", scenario.role_named(None, name).unwrap_or(name))?
+        }
         None => {}
     }
     for (path, check) in scenario.checks_with_paths() {
@@ -41,4 +45,43 @@ fn check_groups_of_roles(scenario: &Scenario, words: &Vocabulary) -> Result<(), 
         }
     }
     Ok(())
+}
+
+/// Checks roles against the parts that this scenario has. A vocabulary lists those of all parts that a model can have.
+fn check_roles_of_parts(scenario: &Scenario, words: &Vocabulary) -> Result<(), UndefinedName> {
+    let Some(roles) = scenario.model.get().capabilities().roles else { return Ok(()) };
+    let check = |path: String, group: Option<&str>, role: &str| {
+        let known = roles.role_words(group);
+        if known.iter().any(|(word, _)| *word == role) {
+            return Ok(());
+        }
+        let own: IndexSet<&str> = known.into_iter().map(|(_, role)| role).collect();
+        let names: Vec<String> = own.into_iter().map(String::from).collect();
+        let list = if names.is_empty() { "none".into() } else { names.join(", ") };
+        let owner = group.map_or("this model".into(), |group| format!("\"{group}\""));
+        let message = format!("no node of {owner} has the role \"{role}\"; there are: {list}");
+        Err(UndefinedName { error: ConfigError { path, message }, names })
+    };
+    for (i, fault) in scenario.fault_specs().iter().enumerate() {
+        if let Target::Role(target) | Target::NotRole(target) = &fault.target {
+            let (group, role) =
+                words.split_role(target).map_or((None, target.as_str()), |(group, role)| (Some(group), role));
+            check(format!("faults[{i}].target"), group, role)?;
+        }
+        let triggers = match &fault.when {
+            Trigger::On { event, .. } => std::slice::from_ref(event),
+            Trigger::InOrder { events, .. } => events,
+            _ => &[],
+        };
+        let events = triggers.iter().map(|event| ("when", event));
+        for (field, event) in events.chain(fault.until.iter().map(|event| ("until", event))) {
+            if let TriggerCondition::Becomes(role) = event {
+                check(format!("faults[{i}].{field}"), None, role)?;
+            }
+        }
+    }
+    match &scenario.run.stop {
+        Some(Stop::Becomes(role)) => check("run.stop".into(), None, role),
+        _ => Ok(()),
+    }
 }

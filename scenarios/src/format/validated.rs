@@ -231,10 +231,7 @@ fn warnings(scenario: &Scenario) -> Vec<String> {
     for (i, line) in scenario.faults.iter().enumerate() {
         let reason = model.doubtful_fault(&cluster, &line.fault);
         found.extend(reason.map(|reason| format!("faults[{i}].fault: {reason}")));
-        if line.fault == sim_core::__private::Fault::Restart
-            && line.lasts.is_some()
-            && !model.has_planned_stops()
-        {
+        if scenario.ignores_duration(line) {
             found.push(format!(
                 "faults[{i}].duration has no effect, because this model boots at once after a Restart; \
                  Crash(KeepAll) keeps a node down"

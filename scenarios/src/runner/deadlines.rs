@@ -22,7 +22,11 @@ pub(crate) fn count_from_last_fault(scenario: &Scenario, outcome: &mut Outcome) 
     for (check, result) in scenario.all_checks().zip(&mut outcome.checks) {
         let Some(after) = deadline(check).filter(|_| result.verdict.is_fail()) else { continue };
         let alone = Scenario { checks: vec![check.clone()], shows: Vec::new(), ..scenario.clone() };
-        let again = run_checks(&alone, &without_early_reads(&outcome.record, after), &outcome.metrics);
+        let again = run_checks(
+            &alone,
+            &without_early_reads(&outcome.record, after),
+            (&outcome.metrics, &outcome.upper_bounds),
+        );
         if let Some(again) = again.into_iter().next().filter(|again| !again.verdict.is_fail()) {
             *result = again;
         }

@@ -13,9 +13,9 @@ use models::__private::{
 };
 use models::SurvivingWrites;
 use sim_core::__private::{
-    AnyNode, Change, DynObserver, ErasedObserver, ProgressHandle, Record, SimEvent, Trace, TraceLine,
+    AnyNode, Change, DynObserver, ErasedObserver, ProgressHandle, Record, Series, SimEvent, Trace, TraceLine,
 };
-use sim_core::{Fingerprint, LateReplies, Observer, Peer, Time, Violation, World};
+use sim_core::{Fingerprint, LateReplies, Measure, Observer, Peer, SimDuration, Time, Violation, World};
 
 use crate::format::schema::{AnyModel, CheckSpec, Scenario, Stop};
 use crate::format::{limits, mixed_versions};
@@ -28,12 +28,21 @@ pub(crate) type OptionalObserver<'a> = Option<&'a mut dyn DynObserver<AnyNode>>;
 /// Runs a scenario to the end. Other threads can follow its progress through `pulse`.
 pub(crate) fn run_to_end(scenario: &Scenario, seed: u64, pulse: Option<&Arc<ProgressHandle>>) -> Record {
     let model = scenario.model.get();
-    run_typed(scenario, seed, pulse, |run| model.runnable().run_typed(run)).unwrap_or_else(|| {
-        let mut looks = ReplicaSampler::of(scenario);
-        let mut world = build_world(scenario, model, seed, pulse);
-        advance(&mut world, scenario, model, Time::NEVER, (None, &mut looks));
-        record(scenario, ending(scenario, model, world), looks)
-    })
+    run_typed(scenario, seed, pulse, |run| model.runnable().run_typed(run))
+        .unwrap_or_else(|| drive_with_pulse(scenario, seed, pulse, None))
+}
+
+/// Runs a scenario to the end with type-erased nodes.
+pub(crate) fn drive_with_pulse(
+    scenario: &Scenario,
+    seed: u64,
+    pulse: Option<&Arc<ProgressHandle>>,
+    observer: OptionalObserver<'_>,
+) -> Record {
+    let (model, mut looks) = (scenario.model.get(), ReplicaSampler::of(scenario));
+    let mut world = build_world(scenario, model, seed, pulse);
+    advance(&mut world, scenario, model, Time::NEVER, (observer, &mut looks));
+    record(scenario, ending(scenario, model, world), looks)
 }
 
 /// Runs a scenario to the end with `run`. Returns `None` if the scenario requires type-erased nodes, or `run` has no
@@ -261,7 +270,9 @@ fn stop_at(scenario: &Scenario) -> StopAt<'_> {
         Some(Stop::Mark(mark)) => StopAt::new(StopTrigger::Mark(mark), 1),
         Some(Stop::Times(mark, times)) => StopAt::new(StopTrigger::Mark(mark), *times),
         Some(Stop::All(mark)) => StopAt::new(StopTrigger::Mark(mark), u64::from(scenario.cluster.nodes)),
-        Some(Stop::Becomes(role)) => StopAt::new(StopTrigger::Role(role), 1),
+        Some(Stop::Becomes(role)) => {
+            StopAt::new(StopTrigger::Role(scenario.role_named(None, role).unwrap_or(role)), 1)
+        }
     }
 }
 
@@ -289,6 +300,13 @@ fn record(scenario: &Scenario, ending: Ending, looks: ReplicaSampler) -> Record 
     looks.write_to(&mut record);
     record.marks.extend(last.marks.into_iter().map(|(name, count)| (name.to_string(), count)));
     last.facts.into_iter().for_each(|fact| record.add_fact(fact, record.ended, Peer::ENGINE));
+    record.unready = last.unready;
+    for (subscription, ages) in last.open_messages.into_iter().filter(|(_, ages)| !ages.is_empty()) {
+        let sample =
+            |age: SimDuration| Measure { at: record.ended, node: Peer::ENGINE, value: age.0.cast_signed() };
+        let samples = ages.into_iter().map(sample).collect();
+        record.measures.insert(Series::Open.of(&subscription), samples);
+    }
     if cost.is_some() || machines.is_some() {
         record.set_cost(cost.unwrap_or(0.0) + machines.unwrap_or(0.0));
     }

@@ -2,14 +2,15 @@
 //!
 //! Submodules also replay and record a run, check its determinism, and catch a model's panics.
 
+pub(crate) mod caveats;
 pub(crate) mod convergence_sampler;
 pub(crate) mod deadlines;
 pub(crate) mod deadlocks;
 pub(crate) mod determinism;
 pub(crate) mod driver;
 mod dyn_model;
-pub(crate) mod extrapolation;
 pub(crate) mod failure_predicate;
+pub(crate) mod interrupt;
 pub(crate) mod involved;
 pub(crate) mod knobs;
 #[cfg(test)]
@@ -27,7 +28,7 @@ pub(crate) mod verdicts;
 
 use std::sync::Arc;
 
-use checks::__private::{SteadyState, metric, steady_state};
+use checks::__private::{Measured, SteadyState, metric, steady_state};
 use checks::Metrics;
 use checks::verdict::Verdict;
 use serde_json::{Value, json};
@@ -37,6 +38,7 @@ use sim_core::{Peer, Time};
 use crate::format::limits::{self, ProgressHandle};
 use crate::format::schema::{CheckSpec, Expect, Scenario};
 use crate::format::validated::{ValidScenario, format_range};
+use caveats::Caveat;
 use panics::{Panic, catch};
 
 pub use sim_core::__private::{Injection, Record};
@@ -61,6 +63,10 @@ pub struct Outcome {
     pub metrics: Metrics,
     /// True if the verdicts match what the scenario expects of a single run.
     pub as_expected: bool,
+    /// The upper bound of each metric that unfinished work makes uncertain. The metric itself is the lower bound.
+    pub upper_bounds: Metrics,
+    /// The reasons to doubt the verdicts and the metrics.
+    pub caveats: Vec<Caveat>,
 }
 
 impl Outcome {
@@ -82,33 +88,47 @@ impl Outcome {
             return Outcome::of_panic(loaded, record, &panic);
         }
         if let Some(detail) = limits::reached(scenario, &record) {
+            let caveats = vec![Caveat::Limit { reason: detail.clone() }];
             let limit =
                 CheckResult { name: limits::CHECK.into(), verdict: Verdict::Unknown(detail.clone()), detail };
             // A partial run proves nothing, and its metrics are not comparable with those of full runs.
             record = limits::reproducible_record(record);
             let mut checks = verdicts::undecided(scenario, "the run ended early, at a limit");
             checks.push(limit);
-            return Outcome { record, checks, metrics: Metrics::default(), as_expected: false };
+            return Outcome { caveats, ..Outcome::cut_short(record, checks) };
         }
         if let Some(broken) = verdicts::program::broken(scenario, &record) {
             let mut checks = verdicts::undecided(scenario, "the run ended early");
             // The check has the evidence. Stories and charts quote a violation as one sentence.
             record.violation.iter_mut().for_each(|violation| violation.detail.clone_from(&broken.detail));
             checks.push(broken);
-            return Outcome { record, checks, metrics: Metrics::default(), as_expected: false };
+            return Outcome::cut_short(record, checks);
         }
-        let metrics =
-            metric::compute_for_load(&record, &verdicts::phases(scenario), verdicts::load_interval(scenario));
-        let checks =
-            if options.unchecked { Vec::new() } else { verdicts::run_checks(scenario, &record, &metrics) };
+        let Measured { metrics, upper_bounds, unfinished } =
+            metric::measure(&record, &verdicts::phases(scenario), verdicts::load_interval(scenario));
+        let mut caveats = caveats::of_run(scenario, &record, unfinished);
+        let mut checks = Vec::new();
+        if !options.unchecked {
+            checks = verdicts::run_checks(scenario, &record, (&metrics, &upper_bounds));
+            verdicts::program::judge_readiness(scenario, &record, &mut checks, &mut caveats);
+            let is_unknown = |check: &CheckResult| matches!(check.verdict, Verdict::Unknown(_));
+            caveats
+                .extend((!checks.is_empty() && checks.iter().all(is_unknown)).then_some(Caveat::NoVerdict));
+        }
         let as_expected = verdicts::as_expected(scenario.all_checks(), &loaded.expects(), &checks);
-        Outcome { record, checks, metrics, as_expected }
+        Outcome { record, checks, metrics, as_expected, upper_bounds, caveats }
     }
 
     fn of_panic(loaded: &ValidScenario, record: Record, panic: &Panic) -> Outcome {
         let mut checks = verdicts::undecided(&loaded.scenario, "the run ended early, in a panic");
         checks.push(panic.result(&record));
-        Outcome { record, checks, metrics: Metrics::default(), as_expected: false }
+        Outcome::cut_short(record, checks)
+    }
+
+    /// Returns the outcome of a run that has no metrics, because it did not reach its end.
+    pub(crate) fn cut_short(record: Record, checks: Vec<CheckResult>) -> Outcome {
+        let (metrics, upper_bounds) = Default::default();
+        Outcome { record, checks, metrics, as_expected: false, upper_bounds, caveats: Vec::new() }
     }
 
     /// Returns the worst verdict of any check: `pass`, `fail` or `unknown`.
@@ -215,6 +235,10 @@ impl Outcome {
                 })
             })
             .collect();
+        // JSON writes an infinite bound as null.
+        let bounds = |(name, max): (&String, &f64)| {
+            (name.clone(), json!({ "min": self.metrics.get(name), "max": max }))
+        };
         json!({
             "schema": 1,
             "scenario": record.scenario,
@@ -227,7 +251,9 @@ impl Outcome {
             "verdict": self.verdict(),
             "as_expected": self.as_expected,
             "checks": self.checks.iter().map(check_json).collect::<Vec<_>>(),
+            "caveats": self.caveats.iter().map(Caveat::to_json).collect::<Vec<_>>(),
             "metrics": self.metrics,
+            "bounds": self.upper_bounds.iter().map(bounds).collect::<serde_json::Map<_, _>>(),
             "marks": sorted(&record.marks),
             "faults": faults,
             "steady": steady_state(record).map(|course| match course {
@@ -342,6 +368,7 @@ pub fn run_interruptible(
     for check in ended.checks.iter_mut().filter(|check| check.name == limits::CHECK) {
         (check.verdict, check.detail) = (Verdict::Unknown(reason.clone()), reason.clone());
     }
+    ended.caveats = vec![Caveat::Limit { reason }];
     (outcome, Some(PartialRun { loaded: part, outcome: ended }))
 }
 

@@ -9,11 +9,13 @@ use sim_core::{Fingerprint, Ratio};
 
 pub use checks::Summary;
 
+use crate::campaigns::caveat_tally::CaveatTally;
 use crate::campaigns::seeds::Seeds;
-use crate::campaigns::{Campaign, Summarize};
+use crate::campaigns::{Campaign, RunKey, Summarize};
 use crate::format::schema::{CheckSpec, Expect};
 use crate::format::validated::ValidScenario;
 use crate::runner::Outcome;
+use crate::runner::caveats::Caveat;
 
 /// The result of one seed in an exploration.
 #[derive(Clone, Debug)]
@@ -23,22 +25,25 @@ pub struct SeedRun {
     pub result: Result<SeedSummary, String>,
 }
 
-/// A run's entry in the campaign log. Exactly one field is set.
+/// A run's entry in the campaign log. It has either `panic` or `run`.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct LoggedRun {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     panic: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     run: Option<SeedSummary>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    caveats: Vec<Caveat>,
 }
 
 impl Summarize for LoggedRun {
-    fn of(outcome: Outcome) -> LoggedRun {
-        LoggedRun { panic: None, run: Some(SeedSummary::new(outcome)) }
+    fn of(mut outcome: Outcome) -> LoggedRun {
+        let caveats = std::mem::take(&mut outcome.caveats);
+        LoggedRun { panic: None, run: Some(SeedSummary::new(outcome)), caveats }
     }
 
     fn panicked(message: String) -> LoggedRun {
-        LoggedRun { panic: Some(message), run: None }
+        LoggedRun { panic: Some(message), run: None, caveats: Vec::new() }
     }
 
     fn is_failure(&self) -> bool {
@@ -162,7 +167,7 @@ impl Exploration {
         crate::studies::hunt::mark_coverage(self.summaries().map(|(_, summary)| &summary.marks))
     }
 
-    /// Returns the JSON document that `explore --json` prints.
+    /// Returns the JSON document that `explore --json` prints, without its caveats.
     #[must_use]
     pub fn to_json(&self) -> Value {
         let failures: Vec<Value> = self.runs.iter().flat_map(|run| self.failures(run)).collect();
@@ -327,16 +332,43 @@ impl SeedRun {
     }
 }
 
+/// An exploration with the caveats of its runs.
+#[derive(Clone, Debug)]
+pub struct Explored {
+    pub found: Exploration,
+    pub caveats: CaveatTally,
+}
+
+impl Explored {
+    /// Aggregates `runs`, which must be sorted by seed.
+    pub(crate) fn of(loaded: &ValidScenario, runs: Vec<(RunKey, LoggedRun)>, stopped: bool) -> Explored {
+        let mut caveats = CaveatTally::default();
+        runs.iter().for_each(|(key, run)| caveats.add(key.seed, None, &run.caveats));
+        let runs = runs.into_iter().map(|(key, run)| run.into_seed_run(key.seed)).collect();
+        Explored { found: Exploration::of(loaded, runs, stopped), caveats }
+    }
+
+    /// Returns the JSON document that `explore --json` prints.
+    #[must_use]
+    pub fn to_json(&self) -> Value {
+        let mut document = self.found.to_json();
+        document["caveats"] = self.caveats.to_json();
+        document
+    }
+}
+
 /// Runs a scenario once per seed. If the campaign is interrupted, returns the runs finished so far.
 #[must_use]
 pub fn explore(loaded: &ValidScenario, seeds: &Seeds, campaign: &mut Campaign) -> Exploration {
+    explore_with_caveats(loaded, seeds, campaign).found
+}
+
+/// Like [`explore`], with the caveats of the runs.
+#[must_use]
+pub fn explore_with_caveats(loaded: &ValidScenario, seeds: &Seeds, campaign: &mut Campaign) -> Explored {
     let runs = campaign.run_all::<LoggedRun>(&[(0, loaded)], seeds);
     let stopped = (runs.len() as u64) < seeds.count();
-    Exploration::of(
-        loaded,
-        runs.into_iter().map(|(key, ended)| ended.into_seed_run(key.seed)).collect::<Vec<_>>(),
-        stopped,
-    )
+    Explored::of(loaded, runs, stopped)
 }
 
 impl SeedSummary {
@@ -344,7 +376,7 @@ impl SeedSummary {
     #[must_use]
     pub fn new(outcome: Outcome) -> SeedSummary {
         let verdict = outcome.verdict().to_string();
-        let Outcome { record, checks, mut metrics, as_expected } = outcome;
+        let Outcome { record, checks, mut metrics, as_expected, .. } = outcome;
         // JSON cannot represent NaN or infinity.
         metrics.retain(|_, value| value.is_finite());
         let failed = checks.into_iter().filter(|check| check.verdict != Verdict::Pass);

@@ -198,7 +198,7 @@ fn latency_excludes_the_failover_and_the_second_reading_can_reject_a_choice() {
         r#"(consistency: Linearizable, reads: "20/s", writes: "4/s", read_p99: "10ms", write_p99: "20ms")"#,
     );
     assert!(found.of("Raft, 3 nodes").latency_ms[1].is_some_and(|ms| (3.0..4.0).contains(&ms)));
-    assert_eq!(found.choice(), Some("Raft, leader leases, 3 nodes"));
+    assert_eq!(found.choice(), Some("synchronous standby and witness, 2 nodes"));
 
     let Advised(study, advice, worlds) = found;
     let key = RunKey { seed: 1, candidate: advice.choice.expect("a choice") };

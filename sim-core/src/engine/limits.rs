@@ -12,19 +12,23 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use crate::engine::nodes::dispatch::EngineNode;
 use crate::engine::nodes::inbox::Task;
+use crate::engine::timers::Armed;
 use crate::engine::{ColdSlot, Core, Event, Flow, Slot, World, queue};
 use crate::nodes::{Reply, Request};
 use crate::records::audit::RecordedFact;
-use crate::records::history::Entry;
+use crate::records::history::{Answer, Entry};
 use crate::records::{Abort, Injection, Limit, Measure, ProcessChange, StatusChange, TraceSpan};
 use crate::types::peer::Peer;
 use crate::types::time::Time;
+use crate::types::value::{MicroOp, Value};
 
 /// Event loop iterations between two limit checks. Small enough for a stop request to take effect quickly, even if some
 /// events take milliseconds.
 const CHECK_INTERVAL: u64 = 1 << 12;
-/// Minimum number of event loop iterations between two measurements of the memory that all disks use.
-const DISK_CHECK_INTERVAL: u64 = 1 << 16;
+/// The same for nodes that are processes, whose events take a thousand times longer.
+const SLOW_CHECK_INTERVAL: u64 = 16;
+/// Size of an answer that makes the limits worth checking at once.
+const LARGE_ANSWER_BYTES: u64 = 1 << 12;
 /// Extra events allowed at one instant for each event or task that was already pending. A large backlog is not a
 /// livelock.
 const EVENTS_PER_WAITING: u64 = 10;
@@ -37,7 +41,8 @@ pub struct Limits {
     /// Maximum number of events at one simulated instant. This catches livelocks, in which events trigger each other
     /// and time never advances. Work that was already pending at that instant raises the limit.
     pub at_once: u64,
-    /// Maximum growth, in bytes, of the record, the pending events and the disks since the start of the run.
+    /// Maximum growth, in bytes, of the record, the pending events and the nodes' queues, timers and disks
+    /// since the start of the run.
     pub memory: u64,
 }
 
@@ -58,6 +63,7 @@ pub(super) struct LimitChecker {
     /// Number of event loop iterations so far.
     turns: u64,
     step: u64,
+    step_max: u64,
     /// Simulated time of the last check.
     instant: Time,
     at_once: u64,
@@ -65,8 +71,11 @@ pub(super) struct LimitChecker {
     backlog: u64,
     /// Memory use at the first check, in bytes. The memory limit applies to growth beyond this.
     base: Option<u64>,
-    disks: u64,
-    next_disk_check: u64,
+    /// Bytes of all disks, inboxes and timers when they were last measured.
+    per_node: u64,
+    next_node_check: u64,
+    /// Heap bytes of the answers in the history.
+    answers: u64,
 }
 
 impl ProgressHandle {
@@ -80,6 +89,13 @@ impl ProgressHandle {
     /// Stops the run at its next limit check.
     pub fn stop(&self) {
         self.stop.store(true, Ordering::Relaxed);
+    }
+
+    /// Returns whether [`ProgressHandle::stop`] was called.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_stopped(&self) -> bool {
+        self.stop.load(Ordering::Relaxed)
     }
 
     /// Stops the run at its next limit check, and reports low host memory as the reason.
@@ -96,7 +112,12 @@ impl ProgressHandle {
 
 impl LimitChecker {
     /// Updates the measurements, publishes progress, and returns the limit that the run has reached, if any.
-    fn check(&mut self, core: &Core, messages: usize, tasks: usize) -> Option<Limit> {
+    fn check(
+        &mut self,
+        core: &Core,
+        (messages, tasks): (usize, usize),
+        of_nodes: &dyn Fn() -> u64,
+    ) -> Option<Limit> {
         self.turns += self.step;
         if core.now == self.instant {
             self.at_once += self.step;
@@ -104,16 +125,14 @@ impl LimitChecker {
             (self.instant, self.at_once) = (core.now, 0);
             self.backlog = (core.queue.len() + tasks) as u64;
         }
-        if self.turns >= self.next_disk_check {
-            self.disks = core
-                .cold_slots
-                .iter()
-                .filter_map(|rest| rest.disk.as_ref())
-                .map(|disk| disk.memory_bytes())
-                .sum();
-            self.next_disk_check = self.turns + DISK_CHECK_INTERVAL.max(4 * core.cold_slots.len() as u64);
+        if self.turns >= self.next_node_check {
+            let disks = core.cold_slots.iter().filter_map(|rest| rest.disk.as_ref());
+            self.per_node = disks.map(|disk| disk.memory_bytes()).sum::<u64>() + of_nodes();
+            // The measurement visits every node, so a large cluster has it less often.
+            let nodes = core.cold_slots.len() as u64;
+            self.next_node_check = self.turns + (64 * nodes).clamp(CHECK_INTERVAL, (4 * nodes).max(1 << 16));
         }
-        let bytes = core.estimate_memory(messages, tasks) + self.disks;
+        let bytes = core.estimate_memory(messages, tasks) + self.per_node + self.answers;
         let memory = bytes.saturating_sub(*self.base.get_or_insert(bytes));
         let events = core.counts.events.max(self.turns);
         let (stopped, short) = self.progress.as_ref().map_or((false, false), |pulse| {
@@ -122,7 +141,7 @@ impl LimitChecker {
             pulse.memory.store(bytes, Ordering::Relaxed);
             (pulse.stop.load(Ordering::Relaxed), pulse.is_low_on_memory())
         });
-        self.step = CHECK_INTERVAL.min(self.limits.events.saturating_sub(events)).max(1);
+        self.step = self.step_max.min(self.limits.events.saturating_sub(events)).max(1);
         let reached = [
             (events >= self.limits.events, Limit::Events),
             (
@@ -141,7 +160,8 @@ impl<N: EngineNode> World<N> {
     /// Sets the run's limits. Call this before or between calls to [`World::run`]. A run that reaches a limit ends with
     /// a violation, and its record names the limit. Other threads can follow or stop the run through `pulse`.
     pub fn limit(&mut self, limits: Limits, pulse: Option<Arc<ProgressHandle>>) {
-        let step = CHECK_INTERVAL.min(limits.events).max(1);
+        let step_max = if self.core.clients.refiner.is_some() { SLOW_CHECK_INTERVAL } else { CHECK_INTERVAL };
+        let step = step_max.min(limits.events).max(1);
         self.core.limit_checker = Some(Box::new(LimitChecker {
             limits,
             progress: pulse,
@@ -151,8 +171,10 @@ impl<N: EngineNode> World<N> {
             at_once: 0,
             backlog: 0,
             base: None,
-            disks: 0,
-            next_disk_check: 0,
+            step_max,
+            per_node: 0,
+            next_node_check: 0,
+            answers: 0,
         }));
         self.core.until_limit_check = step;
     }
@@ -160,17 +182,23 @@ impl<N: EngineNode> World<N> {
     #[cold]
     #[inline(never)]
     pub(super) fn check_limits(&mut self) -> Flow {
-        self.core.check_limits(self.messages.len(), self.tasks.len())
+        let (slots, sizes) = (&self.slots, self.core.node_traits.sizes);
+        let of_slot = |slot: &Slot<N>| {
+            let queued = slot.machine.as_ref().map_or(0, |machine| machine.inbox.queued.len());
+            let own = slot.state.as_ref().map_or(0, N::queued_bytes);
+            (queued * sizes.task + slot.timers.indexed() * sizes.indexed_timer + own) as u64
+        };
+        self.core.check_limits((self.messages.len(), self.tasks.len()), &|| slots.iter().map(of_slot).sum())
     }
 }
 
 impl Core {
     /// Checks the limits, and breaks with a violation if the run has reached one. `messages` and `tasks` count
-    /// those in flight.
-    fn check_limits(&mut self, messages: usize, tasks: usize) -> Flow {
+    /// those in flight. `of_nodes` returns the bytes of all inboxes and timers.
+    fn check_limits(&mut self, (messages, tasks): (usize, usize), of_nodes: &dyn Fn() -> u64) -> Flow {
         self.until_limit_check = u64::MAX;
         let Some(mut watch) = self.limit_checker.take() else { return ControlFlow::Continue(()) };
-        let reached = watch.check(self, messages, tasks);
+        let reached = watch.check(self, (messages, tasks), of_nodes);
         self.until_limit_check = watch.step;
         self.limit_checker = Some(watch);
         let Some(limit) = reached else { return ControlFlow::Continue(()) };
@@ -178,8 +206,27 @@ impl Core {
         ControlFlow::Break(self.record.set_abort(Abort::Limit(limit), self.now, Peer::node(0), detail))
     }
 
-    /// Estimates the bytes used by the record, the pending events and the node slots. Excludes disks and the nodes'
-    /// heap allocations.
+    /// Counts the memory of an answer that holds more than a number.
+    #[inline(never)]
+    pub(super) fn count_answer(&mut self, answer: &Answer) {
+        let Some(watch) = &mut self.limit_checker else { return };
+        let bytes = match answer {
+            Answer::Value(value) => heap_bytes(value),
+            Answer::Txn(steps) => {
+                let read = |step: &MicroOp| {
+                    if let MicroOp::Read(_, Some(value)) = step { heap_bytes(value) } else { 0 }
+                };
+                steps.iter().map(read).sum::<u64>() + size_of_val(steps.as_slice()) as u64
+            }
+        };
+        watch.answers += bytes;
+        if bytes >= LARGE_ANSWER_BYTES {
+            watch.step -= self.until_limit_check - 1;
+            self.until_limit_check = 1;
+        }
+    }
+
+    /// Estimates the bytes used by the record, the pending events and the node slots. Excludes what each node holds.
     fn estimate_memory(&self, messages: usize, tasks: usize) -> u64 {
         let (record, sizes) = (&self.record, &self.node_traits.sizes);
         let measures: usize = self.counts.measures.values().map(Vec::len).sum();
@@ -210,11 +257,25 @@ pub(crate) struct TypeSizes {
     slot: usize,
     message: usize,
     task: usize,
+    indexed_timer: usize,
 }
 
 impl TypeSizes {
     pub(crate) fn of<N: EngineNode>() -> TypeSizes {
-        TypeSizes { slot: size_of::<Slot<N>>(), message: size_of::<N::Message>(), task: size_of::<Task<N>>() }
+        TypeSizes {
+            slot: size_of::<Slot<N>>(),
+            message: size_of::<N::Message>(),
+            task: size_of::<Task<N>>(),
+            indexed_timer: 2 * size_of::<(Armed<N::Timer>, [usize; 2])>(),
+        }
+    }
+}
+
+fn heap_bytes(value: &Value) -> u64 {
+    match value {
+        Value::Text(text) => text.len() as u64,
+        Value::List(items) => items.iter().map(|item| size_of::<Value>() as u64 + heap_bytes(item)).sum(),
+        Value::Nil | Value::Bool(_) | Value::Int(_) => 0,
     }
 }
 

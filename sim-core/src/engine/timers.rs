@@ -84,6 +84,11 @@ impl<T: Clone + Eq + Hash> TimerIndex<T> {
 }
 
 impl<T: Clone + Eq + Hash> Timers<T> {
+    /// Returns the number of timers, if there are enough to need an index.
+    pub(super) fn indexed(&self) -> usize {
+        if let Timers::Indexed(index) = self { index.timers.len() } else { 0 }
+    }
+
     /// Arms a timer, replacing any equal timer.
     #[inline(always)]
     pub(super) fn arm(&mut self, armed: Armed<T>) {

@@ -109,6 +109,9 @@ impl Target {
     pub fn validate(&self, names: &Names) -> Result<(), String> {
         let count = names.nodes.len();
         match self {
+            Target::Nodes(_) | Target::Zone(_) | Target::Group(_) | Target::OneOf(_) if count == 0 => Err(
+                "a cluster of more than 100,000 nodes has no names; use fewer nodes, or a target such as One or All".into(),
+            ),
             Target::Some(n) if *n == 0 || *n as usize > count => {
                 Err(format!("Some({n}): the cluster has {count} nodes; use 1 to {count}"))
             }

@@ -8,15 +8,21 @@ pub struct Connections {
     pub drops_duplicates: bool,
     /// When a process is killed, halts or has stopped, every other node that is up gets `Node::on_disconnect`.
     pub reports_resets: bool,
+    /// A node stays down for the duration of a `Restart`, although it reports no resets and has no planned stop.
+    pub stays_down: bool,
 }
 
 impl Connections {
     /// Datagrams.
-    pub const NONE: Connections = Connections { drops_duplicates: false, reports_resets: false };
+    pub const NONE: Connections =
+        Connections { drops_duplicates: false, reports_resets: false, stays_down: false };
     /// A connection for each call, which nobody watches between calls.
-    pub const PER_CALL: Connections = Connections { drops_duplicates: true, reports_resets: false };
+    pub const PER_CALL: Connections =
+        Connections { drops_duplicates: true, reports_resets: false, stays_down: false };
     /// Lasting connections among all nodes.
-    pub const LASTING: Connections = Connections { drops_duplicates: true, reports_resets: true };
+    pub const LASTING: Connections =
+        Connections { drops_duplicates: true, reports_resets: true, stays_down: false };
     /// Datagrams, and resets when a peer's process ends. The protocol handles duplicates itself.
-    pub const RESETS_ONLY: Connections = Connections { drops_duplicates: false, reports_resets: true };
+    pub const RESETS_ONLY: Connections =
+        Connections { drops_duplicates: false, reports_resets: true, stays_down: false };
 }

@@ -138,12 +138,22 @@ pub trait Node: Sized {
     #[doc(hidden)]
     const TRANSPORT: Connections = Connections::NONE;
 
+    /// Estimates the bytes of the node's queues, for the memory limit. It must not depend on the allocator.
+    #[doc(hidden)]
+    fn heap_bytes(&self) -> usize {
+        0
+    }
+
     /// Returns the connections of a run. Only a node that embeds the protocols which its configuration selects
     /// overrides it.
     #[doc(hidden)]
     fn connections(config: &Self::Config) -> Connections {
         let _ = config;
-        Connections { drops_duplicates: Self::CONNECTED, reports_resets: Self::CONNECTIONS }
+        Connections {
+            drops_duplicates: Self::CONNECTED,
+            reports_resets: Self::CONNECTIONS,
+            stays_down: false,
+        }
     }
 
     /// Returns true if the nodes need [`Node::on_silence`].

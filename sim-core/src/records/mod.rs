@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use crate::env::fingerprint::Fingerprint;
 use crate::env::network::counts::NetworkCounts;
 use crate::types::peer::Peer;
-use crate::types::time::Time;
+use crate::types::time::{SimDuration, Time};
 use crate::types::value::{Key, Value};
 use audit::RecordedFact;
 use history::History;
@@ -75,6 +75,8 @@ pub struct Record {
     pub abort: Option<Abort>,
     /// The first deadlock among the nodes, if any.
     pub deadlock: Option<DeadlockReport>,
+    /// A process that is not ready at the end of the run, if any. A stored run has only the resulting verdict.
+    pub unready: Option<Unready>,
     /// The cost of the run in the currency of the scenario's prices. `None` if the scenario has no prices.
     pub cost: Option<f64>,
     /// The facts that the nodes recorded, in order. Empty unless a check needed them.
@@ -104,6 +106,17 @@ pub enum Abort {
 pub struct DeadlockReport {
     pub headline: String,
     pub story: Vec<String>,
+}
+
+/// A process that is not ready to serve.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Unready {
+    pub node: Peer,
+    /// Time after the last fault in which it must become ready.
+    pub limit: SimDuration,
+    pub reason: String,
+    /// The last lines that it has written.
+    pub log: Vec<String>,
 }
 
 /// A node's name and zone.

@@ -30,6 +30,8 @@ pub enum Series {
     Lag,
     /// Nanoseconds from the publication of a message until a subscription has finished it.
     Done,
+    /// Age in nanoseconds of each message that a subscription has not finished when the run ends.
+    Open,
 }
 
 impl Series {
@@ -62,6 +64,7 @@ impl Series {
             Series::Deadlocked => ("deadlocked ", ""),
             Series::Lag => ("lag ", ""),
             Series::Done => ("done ", "_ns"),
+            Series::Open => ("still open ", "_ns"),
         }
     }
 

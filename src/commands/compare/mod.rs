@@ -9,13 +9,15 @@ use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use checks::__private::metric::is_latency;
 use clap::{Args, ValueHint};
 use scenarios::__private::compare::Plan;
 use scenarios::__private::{
     Candidate, Comparison, Folder, Gate, MARGIN, Manifest, Metric, Requirement, RunTable, SeedShard, Vary,
     WORLDS, candidates, direction_name, reject_duplicates, sources,
 };
-use sim_core::__private::{mean_with_interval, number};
+use serde_json::Value;
+use sim_core::__private::{mean_with_interval, number, percent_trimmed};
 use sim_core::Ratio;
 
 use crate::cli::arguments::{LimitArgs, Seeds, seeds};
@@ -134,11 +136,7 @@ pub fn compare(args: &CompareArgs) -> Result<ExitCode, CliError> {
     if let Some(path) = &args.junit {
         deferred_errors::defer(junit::write(path, &result));
     }
-    print(&plan, &result, args.json, args.all)?;
-    // The overview shows no conclusions, which otherwise have this warning.
-    if plan.metrics.is_empty() && !args.all {
-        worlds.extrapolation_warning(&labels).inspect(|warning| say!("squall: {warning}"));
-    }
+    print(&plan, &result, &worlds, args.json, args.all)?;
     Ok(exit_code(&plan, &result, &worlds))
 }
 
@@ -258,15 +256,39 @@ pub fn write_result(
     worlds: &RunTable,
     slides: bool,
 ) -> Result<(), CliError> {
-    folder.write("compare.json", format!("{:#}\n", result.to_json()).as_bytes())?;
+    folder.write("compare.json", format!("{:#}\n", document(plan, result, worlds)).as_bytes())?;
     let asked: Vec<String> = plan.all_metrics().into_iter().map(|metric| metric.name).collect();
     tables::write_candidates(folder.path(), &plan.candidates, &asked, worlds);
-    charts::write_comparison(result, folder.path(), slides)
+    charts::write_comparison(result, &campaign::caveats(&plan.candidates, worlds), folder.path(), slides)
 }
 
 /// Prints a comparison as text or JSON. With `all`, the text has a table for each of its metrics.
-pub fn print(plan: &Plan, result: &Comparison, json: bool, all: bool) -> Result<(), CliError> {
-    if json { terminal::print_json(&result.to_json()) } else { terminal::print(&summary(plan, result, all)) }
+pub fn print(
+    plan: &Plan,
+    result: &Comparison,
+    runs: &RunTable,
+    json: bool,
+    all: bool,
+) -> Result<(), CliError> {
+    if json {
+        terminal::print_json(&document(plan, result, runs))
+    } else {
+        terminal::print(&summary(plan, result, runs, all))
+    }
+}
+
+fn document(plan: &Plan, result: &Comparison, runs: &RunTable) -> Value {
+    let mut document = campaign::with_caveats(result.to_json(), &campaign::caveats(&plan.candidates, runs));
+    for candidate in 0..result.labels.len() {
+        document["candidates"][candidate]["error_rate"] = error_rate(result, runs, candidate).into();
+    }
+    document
+}
+
+/// Returns the mean share of a candidate's operations that did not succeed.
+fn error_rate(result: &Comparison, runs: &RunTable, candidate: usize) -> Option<f64> {
+    let rates = runs.values(&result.seeds, candidate, "error_rate").filter(|rates| !rates.is_empty())?;
+    Some(rates.iter().sum::<f64>() / rates.len() as f64)
 }
 
 fn baseline(candidates: &[Candidate], named: Option<&str>) -> Result<usize, CliError> {
@@ -292,7 +314,8 @@ fn baseline(candidates: &[Candidate], named: Option<&str>) -> Result<usize, CliE
 }
 
 /// Formats a comparison: in detail with selected metrics or `all`, and otherwise as a summary.
-fn summary(plan: &Plan, result: &Comparison, all: bool) -> String {
+fn summary(plan: &Plan, result: &Comparison, runs: &RunTable, all: bool) -> String {
+    let caveats = terminal::caveats::lines(campaign::caveats(&plan.candidates, runs).sentences());
     let mut text = String::new();
     // Writing to a string does not fail.
     let _ =
@@ -306,14 +329,14 @@ fn summary(plan: &Plan, result: &Comparison, all: bool) -> String {
         let (words, count) = (phase_table::format_table(&table), result.metrics.len());
         let _ = write!(
             text,
-            "\n{words}\n{sentence}\n\n{count} metrics in detail: add --metric NAME, or --json\n"
+            "\n{words}\n{sentence}\n{caveats}\n{count} metrics in detail: add --metric NAME, or --json\n"
         );
         return text;
     }
     text.push_str(&if plan.metrics.is_empty() && !all {
-        overview::overview(plan, result)
+        overview::overview(plan, result, &caveats)
     } else {
-        details(result)
+        details(result, runs, &caveats)
     });
     if let Some(command) = result.metastable_command() {
         let _ = writeln!(text, "With more load or longer faults: {command}");
@@ -322,8 +345,10 @@ fn summary(plan: &Plan, result: &Comparison, all: bool) -> String {
 }
 
 /// Formats a table for each metric, and the conclusions.
-fn details(result: &Comparison) -> String {
+fn details(result: &Comparison, runs: &RunTable, caveats: &str) -> String {
     let mut text = String::new();
+    let error_rates: Vec<f64> =
+        (0..result.labels.len()).map(|c| error_rate(result, runs, c).unwrap_or(0.0)).collect();
     for (name, metric) in &result.metrics {
         let better = match direction_name(metric.better) {
             "unknown" => String::new(),
@@ -331,7 +356,10 @@ fn details(result: &Comparison) -> String {
         };
         let _ = writeln!(text, "\n{name}{better}");
         let mut table = Table::new(2, &[Left(0), Right(11), Right(10), Right(10), Right(0)]);
-        table.row(["candidate", "mean", "p50", "p99", "difference from baseline", "less / more"]);
+        // A latency leaves out the operations that failed.
+        let shows_failures = is_latency(name) && error_rates.iter().any(|rate| *rate > 0.0);
+        let head = ["candidate", "mean", "p50", "p99", "difference from baseline", "less / more"];
+        table.row(head.into_iter().chain(shows_failures.then_some("failed")));
         for (c, label) in result.labels.iter().enumerate() {
             let stats = &metric.candidates[c];
             let [mean, p50, p99] = [stats.mean, stats.p50, stats.p99].map(number);
@@ -345,11 +373,12 @@ fn details(result: &Comparison) -> String {
                     format!("{} / {}", d.smaller, d.greater),
                 )
             };
-            table.row([label, &mean, &p50, &p99, &difference, &worlds]);
+            let failed = shows_failures.then(|| percent_trimmed(error_rates[c], 3));
+            table.row([label, &mean, &p50, &p99, &difference, &worlds].into_iter().chain(&failed));
         }
         text.push_str(&table.render());
     }
-    let _ = writeln!(text);
+    let _ = write!(text, "\n{caveats}");
     for sentence in &result.conclusions {
         let _ = writeln!(text, "{sentence}");
     }

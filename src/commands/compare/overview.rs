@@ -22,7 +22,7 @@ const WARNINGS_MAX: usize = 4;
 type Named<'a> = (&'a str, &'a MetricComparison);
 
 /// Formats the means of the most important metrics that differ, the warnings, and the options that show more.
-pub(super) fn overview(plan: &Plan, result: &Comparison) -> String {
+pub(super) fn overview(plan: &Plan, result: &Comparison, caveats: &str) -> String {
     let main = MainMetrics::of(&plan.candidates[result.baseline].loaded);
     let has_columns = result.labels.len() <= CANDIDATE_COLUMNS_MAX;
     let all = result.metrics.iter().map(|(name, metric)| (name.as_str(), metric));
@@ -35,6 +35,7 @@ pub(super) fn overview(plan: &Plan, result: &Comparison) -> String {
         let table = if has_columns { by_metric(result, &shown) } else { by_candidate(result, &shown) };
         let _ = writeln!(text, "{table}  means of all seeds; * differs significantly from the baseline\n");
     }
+    text.push_str(caveats);
     let warnings = result.warnings();
     warnings.iter().take(WARNINGS_MAX).for_each(|warning| _ = writeln!(text, "{warning}"));
     if warnings.len() > WARNINGS_MAX {

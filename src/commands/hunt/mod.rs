@@ -11,7 +11,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use clap::builder::PossibleValue;
 use clap::{Args, ValueEnum, ValueHint};
 use scenarios::__private::exhaustive::Search;
-use scenarios::__private::hunt::Cause;
 use scenarios::__private::{
     Bug, Expect, Failing, HUNTS, Hunt, HuntOptions, Log, MANIFEST, Manifest, RUN_MANIFEST, Regressions,
     Review, RunManifest, SeedShard, Strategy, ValidScenario, exhaustive, hunt_with, seeds_of,
@@ -21,7 +20,7 @@ use sim_core::{Fingerprint, SimDuration};
 
 use crate::cli::arguments::ScenarioArgs;
 use crate::cli::error::{CliError, cli_error, file_error};
-use crate::cli::signals::on_ctrl_c;
+use crate::cli::signals::{self, on_ctrl_c};
 use crate::cli::{campaign, determinism_guard};
 use crate::findings::recheck_warning;
 use crate::out_dir::{deferred_errors, tables};
@@ -123,7 +122,7 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
         return shard(args, seed, part, dir, &loaded);
     }
     say!("squall: {} from seed {}", loaded.name, seed);
-    let stop = on_ctrl_c()?;
+    let (stop, waiting) = (on_ctrl_c()?, signals::waiting());
     let mut budget = Budget::start(args, args.exhaustive.is_none().then_some(args.runs));
     let mut regressions = Regressions::of_scenario(&loaded)?;
     let Review { failing, undecided, .. } = regressions
@@ -148,6 +147,7 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
     }
     .map_err(cli_error)?;
     findings.update(&found.bugs);
+    drop(waiting);
     if let Some(code) = findings.nondeterminism {
         return Ok(code);
     }
@@ -180,7 +180,7 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
         );
     }
     let is_clear = !is_interrupted && failing.is_empty() && undecided.is_empty();
-    Ok(if is_clear { exit_code(&found) } else { ExitCode::FAILURE })
+    Ok(if is_clear && (found.runs > 0 || args.runs == 0) { exit_code(&found) } else { ExitCode::FAILURE })
 }
 
 /// The failures of a hunt in progress. Each is rerun to confirm it, then written to disk, then printed.
@@ -285,6 +285,7 @@ fn shard(
         }
         say!("squall: reusing the hunt of {} already in {}", counted(stored.runs, "run"), dir.display());
     } else {
+        let _waiting = signals::waiting();
         let mut budget = Budget::start(args, Some(seeds.end - seeds.start));
         let found =
             hunt_with(loaded, options, stop, &mut |found| budget.allows_more(found)).map_err(cli_error)?;
@@ -327,11 +328,9 @@ pub fn print_merged(
     if json { terminal::print_json(&report.document(&[])) } else { terminal::print(&report.summary(None)) }
 }
 
-/// Returns exit code 1 if a run failed or if no run completed, otherwise 0.
+/// Returns exit code 1 if a run failed or if no run has a verdict, otherwise 0.
 pub fn exit_code(found: &Hunt) -> ExitCode {
-    let runs = |cause| found.unjudged.get(&cause).map_or(0, |unjudged| unjudged.runs);
-    let none_ended = found.runs > 0 && runs(Cause::Invalid) + runs(Cause::Limit) == found.runs;
-    ExitCode::from(u8::from(!found.bugs.is_empty() || none_ended))
+    ExitCode::from(u8::from(!found.bugs.is_empty() || found.has_judged_nothing()))
 }
 
 /// Saves new, unexpected failures as regression runs. Returns the saved name of each failure, or `None` if it was

@@ -3,12 +3,14 @@
 use std::fmt::Write as _;
 
 use scenarios::__private::hunt::Cause;
-use scenarios::__private::{Bug, Changed, Failing, Hunt, Unjudged, ValidScenario, file_argument, judges};
+use scenarios::__private::{
+    Bug, Changed, Failing, Hunt, Scenario, Unjudged, ValidScenario, file_argument, is_hunted, judges,
+};
 use scenarios::program;
 use serde_json::{Value, json};
 use sim_core::__private::{counted, number};
 
-use crate::terminal::phrases;
+use crate::terminal::{caveats, phrases};
 
 /// Length at which the list of changed settings wraps.
 const WIDTH: usize = 116;
@@ -82,6 +84,15 @@ impl Report<'_> {
                 "{name}: undecided, because the hunt stopped before it had checked this kept run"
             );
         }
+        if found.has_judged_nothing() {
+            let advice = found.advice.as_ref().map_or(String::new(), |advice| format!(": {advice}"));
+            let _ = writeln!(text, "no run has a verdict, so this hunt has tested nothing{advice}");
+        } else {
+            for check in found.undecided_checks() {
+                let _ = writeln!(text, "{check} has no verdict in any run, so this hunt has not tested it");
+            }
+        }
+        text.push_str(&caveats::lines(found.caveats.sentences()));
         if found.runs == 0 { text } else { text + &self.scope() + &self.coverage() }
     }
 
@@ -159,8 +170,10 @@ impl Report<'_> {
     }
 
     fn skipped_checks(&self) -> Vec<String> {
-        let names = self.loaded.scenario.all_checks().map(|check| check.name());
-        names.filter(|name| !judges(self.loaded, name)).collect()
+        let Scenario { checks, shows, .. } = &self.loaded.scenario;
+        let is_sample = matches!(self.extent, SearchScope::Sample);
+        let skipped = checks.iter().filter(|check| !(is_sample && is_hunted(check))).chain(shows);
+        skipped.map(|check| check.name()).filter(|name| !judges(self.loaded, name)).collect()
     }
 
     fn coverage(&self) -> String {
@@ -212,6 +225,9 @@ impl Report<'_> {
             "changed": found.changed,
             "skipped_checks": self.skipped_checks(),
             "unjudged": found.unjudged,
+            "undecided_checks": found.undecided_checks().collect::<Vec<_>>(),
+            "advice": found.advice.as_ref().filter(|_| found.has_judged_nothing()),
+            "caveats": found.caveats.to_json(),
         });
         if let SearchScope::Near { changes, orders, is_complete } = extent {
             document["exhaustive"] = json!({ "changes": changes, "orders": orders, "complete": is_complete });

@@ -3,7 +3,7 @@
 use import::validation::{EntryLoad, Load as Recorded, Prediction, matching_routes};
 use import::{Kind, NewSpan, Spans};
 use models::__private::SpanKind;
-use scenarios::__private::{Traces, ValidScenario, extrapolation};
+use scenarios::__private::{Caveat, CaveatTally, Traces, ValidScenario};
 use scenarios::RunOptions;
 use sim_core::__private::{Arrivals, ClientConfig, OperationKind, Record};
 use sim_core::{Load, Rate, SimDuration};
@@ -28,6 +28,7 @@ pub(super) struct Simulated {
     pub(super) runs: u64,
     pub(super) seconds: f64,
     pub(super) notes: Vec<String>,
+    pub caveats: CaveatTally,
 }
 
 /// Runs the scenario, with the recorded load in place of its own if there is one.
@@ -56,24 +57,26 @@ pub(super) fn simulate(
     let run = &mut loaded.scenario.run;
     run.drain = run.drain.max(SimDuration::secs(10));
     let seconds = (run.duration + run.settle + run.calm).as_secs_f64();
-    let (mut prediction, mut marks, mut runs, mut traces) = (Prediction::default(), Vec::new(), 0, 0);
+    let (mut prediction, mut caveats, mut runs, mut traces) =
+        (Prediction::default(), CaveatTally::default(), 0, 0);
     let mut has_retries = false;
     while seeds.map_or(runs < SEEDS_MAX && traces < TRACES_WANTED, |seeds| runs < seeds) {
         runs += 1;
-        let outcome = scenarios::__private::run(&loaded, runs, &RunOptions { unchecked: true });
+        let mut outcome = scenarios::__private::run(&loaded, runs, &RunOptions { unchecked: true });
         if let Some(check) = outcome.checks.last() {
             return Err(cli_error(format!("the run with seed {runs} ended early: {}", check.detail)));
         }
         traces += outcome.record.history.entries.len() / every as usize;
         has_retries |= outcome.record.history.entries.iter().any(|entry| entry.attempts > 1);
-        marks.extend(outcome.record.marks.keys().map(|mark| mark.to_string()));
+        // The observation is the check.
+        outcome.caveats.retain(|caveat| *caveat != Caveat::NoCheck);
+        caveats.add(runs, None, &outcome.caveats);
         prediction.add(spans_of(&loaded, &outcome.record), 1.0 / every, seconds);
     }
     if has_retries && recorded.is_some() {
         notes.push(RETRIES_COUNT_TWICE.into());
     }
-    notes.extend(extrapolation::warning(marks.iter().map(String::as_str)));
-    Ok(Simulated { prediction, runs, seconds, notes })
+    Ok(Simulated { prediction, runs, seconds, notes, caveats })
 }
 
 /// Replaces the clients by a group for each recorded entry point that the scenario has.

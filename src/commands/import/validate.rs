@@ -118,7 +118,7 @@ pub fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
             all.join(", ")
         )));
     }
-    let notes = [observation.notes, simulated.notes, missing].concat();
+    let notes = [observation.notes, simulated.notes, simulated.caveats.sentences(), missing].concat();
     let result = Validation {
         scenario: loaded.name.clone(),
         runs: simulated.runs,
@@ -126,6 +126,7 @@ pub fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
         tolerance,
         rows,
         notes,
+        caveats: simulated.caveats,
     };
     let document = result.document();
     let write = |folder: &Folder| {

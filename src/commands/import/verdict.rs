@@ -5,6 +5,7 @@ use std::path::Path;
 
 use import::validation::{Curve, Figure, Row, Tolerance};
 use reports::__private::{PAGE, RouteCurves, ValidationReport};
+use scenarios::__private::CaveatTally;
 use serde_json::{Value, json};
 use sim_core::__private::{counted, duration, percent_trimmed, short, trimmed, whole};
 
@@ -23,7 +24,9 @@ pub(super) struct Validation {
     pub(super) seconds: f64,
     pub(super) tolerance: Tolerance,
     pub(super) rows: Vec<Row>,
+    /// Remarks on the result, with the sentences of `caveats`.
     pub(super) notes: Vec<String>,
+    pub(super) caveats: CaveatTally,
 }
 
 impl Validation {
@@ -40,6 +43,7 @@ impl Validation {
             "tolerance": self.tolerance,
             "routes": self.rows,
             "notes": self.notes,
+            "caveats": self.caveats.to_json(),
         })
     }
 

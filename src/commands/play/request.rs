@@ -76,9 +76,10 @@ fn play(world: &World, from: Option<Time>) -> Result<String, String> {
     let outcome = run(loaded, seed, &RunOptions::default());
     let (recording, annotations) = recording::record_annotated(loaded, &outcome, from)
         .ok_or("the player shows runs of at most 1,000 nodes with at least one event")?;
+    let caveats: Vec<String> = outcome.caveats.iter().map(ToString::to_string).collect();
     let notes = [loaded.notes.clone(), outcome.unapplied(loaded)].concat();
     let teaching = for_player(loaded, Some(world), &outcome.record, &outcome.checks);
-    let Outcome { record, checks, metrics, as_expected } = outcome;
+    let Outcome { record, checks, metrics, as_expected, .. } = outcome;
     let findings: Vec<Finding> = checks
         .into_iter()
         .map(|check| Finding { check: check.name, verdict: check.verdict, detail: check.detail })
@@ -92,6 +93,7 @@ fn play(world: &World, from: Option<Time>) -> Result<String, String> {
         replay: &command("replay"),
         about: &loaded.about(),
         as_expected: Some(as_expected),
+        caveats: &caveats,
         ..reports::__private::Run::of(&record)
     };
     let about = json!({

@@ -109,8 +109,6 @@ pub fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
         say!("squall: {}", partial_run_note(part, out));
     }
     warn_unapplied(&loaded, &outcome);
-    let marks = outcome.record.marks.keys().map(|mark| &**mark);
-    scenarios::__private::warning(marks).inspect(|warning| say!("squall: {warning}"));
     let grade = attempt.map(|attempt| attempt.grade(&loaded, &outcome));
     let is_success = grade.as_ref().and_then(Grade::is_success).unwrap_or(outcome.as_expected);
     let code = if is_success { ExitCode::SUCCESS } else { ExitCode::from(1) };

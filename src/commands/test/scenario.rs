@@ -8,7 +8,7 @@ use scenarios::programs::{
     SetFull, UniqueIds,
 };
 use sim_core::__private::clients::RetryConfig;
-use sim_core::__private::{ClientConfig, OperationKind};
+use sim_core::__private::{ClientConfig, Fault, OperationKind};
 use sim_core::{Distribution, Load, Routing, SimDuration, WorkloadConfig};
 
 use super::nemesis;
@@ -53,7 +53,14 @@ pub fn build(options: &TestOptions, bin: &str) -> Result<Scenario, String> {
     }
     // The last requests get their time, and so does `init` in a very short test.
     let setup = SimDuration((SETUP_TIMEOUT + MOMENT).0.saturating_sub(scenario.run.schedule().stop_at.0));
-    scenario.run.drain = (timeout(options) + MOMENT).max(setup);
+    // A node that was killed gets the time in which it must be ready again.
+    let kills = scenario.faults.iter().any(|planned| matches!(planned.fault, Fault::Crash(_)));
+    let restart = if kills {
+        SimDuration((SETUP_TIMEOUT + MOMENT).0.saturating_sub(scenario.run.settle.0))
+    } else {
+        SimDuration::ZERO
+    };
+    scenario.run.drain = (timeout(options) + MOMENT).max(setup).max(restart);
     Ok(scenario)
 }
 

@@ -155,15 +155,16 @@ fn run_seeds(
     let meter = ProgressMeter::new("runs");
     let mut campaign = campaign::open((None, None), RUNS, (jobs, &meter, on_ctrl_c()?), |_| true)?;
     let seeds = Seeds::of(SeedShard::WHOLE, from, from..until);
-    let result = meter.follow(|| scenarios::__private::explore(loaded, &seeds, &mut campaign));
-    let found = findings(loaded, &result);
+    let explored = meter.follow(|| scenarios::__private::explore_with_caveats(loaded, &seeds, &mut campaign));
+    let result = &explored.found;
+    let found = findings(loaded, result);
     if let Err(nondeterminism) = found.iter().try_for_each(|finding| determinism::confirm(&finding.capsule)) {
         return Ok(Err(nondeterminism));
     }
     let mut text = if result.as_expected {
-        explore::summary(loaded, &result, None)
+        explore::summary(loaded, &explored, None)
     } else {
-        explore::verdicts(loaded, &result)
+        explore::verdicts(loaded, &explored)
     };
     if let Some(first) = found.first().filter(|_| tells_story && determinism::is_repeatable(&loaded.scenario))
     {
@@ -177,7 +178,7 @@ fn run_seeds(
         text += &diagnosis.map_or_else(|| story(loaded, &outcome), |diagnosis| format!("\n{diagnosis}"));
     }
     let is_passed = result.as_expected && !result.stopped;
-    Ok(Ok(Report { text, document: result.to_json(), code: explore::exit_code(&result), is_passed }))
+    Ok(Ok(Report { text, document: explored.to_json(), code: explore::exit_code(result), is_passed }))
 }
 
 /// Formats the diagnosis of a broken program, if one has ended the run.

@@ -3,21 +3,22 @@
 use std::path::Path;
 
 use anyhow::Context;
-use reports::__private::{ComparedMetric, ComparedPolicy, TriggerThreshold, write_reports};
+use reports::__private::{ComparedMetric, ComparedPolicy, Doubts, TriggerThreshold, write_reports};
 use reports::{Distributions, Failure, MetricOverSeeds};
 use scenarios::__private::sweep::Plan;
 use scenarios::__private::{
-    Comparison, MetricComparison, Region, Setup, StabilityMap, Sweep, Threshold, ValidScenario, Values,
-    file_argument, quoted,
+    CaveatTally, Comparison, Explored, MetricComparison, Region, Setup, StabilityMap, Sweep, Threshold,
+    ValidScenario, Values, file_argument, quoted,
 };
-use scenarios::{Exploration, program};
+use scenarios::program;
 
 use crate::cli::error::CliError;
 use crate::commands::compare::phase_table;
 use crate::commands::metastable::region_name;
 
 /// Writes an exploration's charts and report to `dir`.
-pub fn write_exploration(loaded: &ValidScenario, found: &Exploration, dir: &Path) -> Result<(), CliError> {
+pub fn write_exploration(loaded: &ValidScenario, explored: &Explored, dir: &Path) -> Result<(), CliError> {
+    let found = &explored.found;
     let finished: Vec<_> =
         found.runs.iter().filter_map(|run| Some((run, run.result.as_ref().ok()?))).collect();
     let metric = |name: &String| {
@@ -47,13 +48,25 @@ pub fn write_exploration(loaded: &ValidScenario, found: &Exploration, dir: &Path
         curves: finished.iter().filter_map(|(_, summary)| summary.curve.clone()).collect(),
         replay: format!("{} explore {}{sets} --seeds {seeds}", program(), file_argument(&loaded.name)),
     };
-    reports::write_exploration_with(&distributions, loaded.scenario.model.caveat(), dir)
+    let limit = loaded.scenario.model.caveat().map(String::from);
+    let doubts = Doubts {
+        has_checks: loaded.scenario.all_checks().next().is_some(),
+        undecided: (found.runs.len() - finished.iter().filter(|(_, run)| run.verdict != "unknown").count())
+            as u64,
+        sentences: paragraphs(&explored.caveats).chain(limit).collect(),
+    };
+    write_reports::write_exploration_with(&distributions, &doubts, dir)
         .context("cannot write the pictures")?;
     Ok(())
 }
 
 /// Writes a comparison's charts and report to `dir`, and also slides if `slides` is set.
-pub fn write_comparison(found: &Comparison, dir: &Path, slides: bool) -> Result<(), CliError> {
+pub fn write_comparison(
+    found: &Comparison,
+    caveats: &CaveatTally,
+    dir: &Path,
+    slides: bool,
+) -> Result<(), CliError> {
     let phases = phase_table::table(found);
     let metric = |(name, metric): (&String, &MetricComparison)| {
         let policy = |index_of: usize| {
@@ -86,8 +99,8 @@ pub fn write_comparison(found: &Comparison, dir: &Path, slides: bool) -> Result<
         worlds: found.seeds.len() as u64,
         metrics,
         conclusions: match &phases {
-            Some(table) => vec![phase_table::trade_off(table)],
-            None => answer_first(&found.conclusions),
+            Some(table) => beside_answer(&[phase_table::trade_off(table)], caveats),
+            None => beside_answer(&answer_first(&found.conclusions), caveats),
         },
         origin: origin(found),
         replay: found.command.clone(),
@@ -112,6 +125,16 @@ fn answer_first(conclusions: &[String]) -> Vec<String> {
     answer.iter().chain(others).cloned().collect()
 }
 
+fn paragraphs(caveats: &CaveatTally) -> impl Iterator<Item = String> {
+    caveats.sentences().into_iter().map(|sentence| format!("Caveat: {sentence}"))
+}
+
+/// Puts the caveats after the first conclusion, which is the answer.
+fn beside_answer(conclusions: &[String], caveats: &CaveatTally) -> Vec<String> {
+    let (answer, others) = conclusions.split_at(conclusions.len().min(1));
+    answer.iter().cloned().chain(paragraphs(caveats)).chain(others.iter().cloned()).collect()
+}
+
 /// Formats a comparison's provenance: the seed range and squall's version.
 fn origin(found: &Comparison) -> String {
     let seeds = found.seeds.first().zip(found.seeds.last());
@@ -120,8 +143,12 @@ fn origin(found: &Comparison) -> String {
 }
 
 /// Writes a sweep's charts and report to `dir`.
-pub fn write_sweep(plan: &Plan, found: &Sweep, dir: &Path) -> Result<(), CliError> {
-    let metrics = plan.metrics();
+pub fn write_sweep(
+    plan: &Plan,
+    found: &Sweep,
+    (metrics, caveats): (&[String], &CaveatTally),
+    dir: &Path,
+) -> Result<(), CliError> {
     let point = |item: &scenarios::__private::PointResult| reports::__private::Point {
         label: item.label.clone(),
         values: item.values.clone(),
@@ -161,15 +188,20 @@ pub fn write_sweep(plan: &Plan, found: &Sweep, dir: &Path) -> Result<(), CliErro
                 parameters: item.coefficients.iter().copied().zip(item.first_order.iter().copied()).collect(),
             })
             .collect(),
-        conclusions: found.conclusions.clone(),
-        metrics,
+        conclusions: beside_answer(&found.conclusions, caveats),
+        metrics: metrics.to_vec(),
     };
     write_reports::write_sweep(&input, dir).context("cannot write the pictures")?;
     Ok(())
 }
 
 /// Writes a metastability search's stability map and report to `dir`.
-pub fn write_metastable(setup: &Setup, found: &StabilityMap, dir: &Path) -> Result<(), CliError> {
+pub fn write_metastable(
+    setup: &Setup,
+    found: &StabilityMap,
+    caveats: &CaveatTally,
+    dir: &Path,
+) -> Result<(), CliError> {
     let name = |value: &Option<(f64, String)>| {
         value.as_ref().map_or("unchanged".to_string(), |(_, text)| text.clone())
     };
@@ -208,7 +240,7 @@ pub fn write_metastable(setup: &Setup, found: &StabilityMap, dir: &Path) -> Resu
         longest_ns: setup.duration.high,
         sizes: sizes.unwrap_or_default(),
         loads: found.regions.iter().map(load).collect(),
-        conclusions: found.conclusions.clone(),
+        conclusions: beside_answer(&found.conclusions, caveats),
     };
     write_reports::write_stability(&input, dir).context("cannot write the pictures")?;
     Ok(())

@@ -100,10 +100,20 @@ fn metric_table(outcome: &Outcome, is_told: impl Fn(&str) -> bool) -> String {
             .map(|(_, metric)| metric)
             .collect();
     }
-    let lines: Vec<(String, String)> =
-        shown.iter().map(|(name, value)| ((*name).clone(), number(**value))).collect();
+    let lines: Vec<(String, String)> = shown
+        .iter()
+        .map(|(name, value)| ((*name).clone(), with_bound(**value, outcome.upper_bounds.get(*name))))
+        .collect();
     let left = phrases::omitted_note(overall.len() - shown.len(), zero.len(), clients.len());
     format!("\nmetrics\n{}{left}", table::pairs(2, &lines))
+}
+
+fn with_bound(value: f64, upper_bound: Option<&f64>) -> String {
+    match upper_bound {
+        None => number(value),
+        Some(upper) if upper.is_finite() => format!("{} to {}", number(value), number(*upper)),
+        Some(_) => format!("{} or more", number(value)),
+    }
 }
 
 /// Formats the steady-state mean latency, or a notice that latency was still drifting at the end of the run.

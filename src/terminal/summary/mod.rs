@@ -16,7 +16,7 @@ use sim_core::__private::{moment, number};
 use crate::terminal::colour::{self, verdict_word};
 use crate::terminal::table::Column::{Left, Right};
 use crate::terminal::table::Table;
-use crate::terminal::{error_budgets, phrases, services};
+use crate::terminal::{caveats, error_budgets, phrases, services};
 use faults::faults;
 use metrics::metrics;
 
@@ -58,6 +58,7 @@ pub fn summary(loaded: &ValidScenario, outcome: &Outcome, options: &SummaryOptio
         checks.row([&check.name, &verdict_word(check.verdict.word(), colour), &check.detail]);
     }
     text.push_str(&checks.render());
+    text.push_str(&caveats::lines(&outcome.caveats));
     for check in &outcome.checks {
         match &check.verdict {
             Verdict::Fail(witness) => text.push_str(&violation(witness)),

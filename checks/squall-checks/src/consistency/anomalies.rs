@@ -1,5 +1,17 @@
 //! Descriptions of the anomalies that checks report.
 
+/// The anomalies that more time may end.
+pub(crate) const LATE_WRITE: &str = "late write";
+pub(crate) const LATE_EFFECT: &str = "late effect";
+pub(crate) const SLOW_RECOVERY: &str = "slow recovery";
+pub const NO_RECOVERY: &str = "no recovery";
+
+/// Returns whether an anomaly says that the system is late, but has lost nothing.
+#[must_use]
+pub fn is_lateness(anomaly: &str) -> bool {
+    [LATE_WRITE, LATE_EFFECT, SLOW_RECOVERY, NO_RECOVERY].contains(&anomaly)
+}
+
 /// Each anomaly name with its description. A cycle anomaly can also be reported with the suffix `-process` or
 /// `-realtime`.
 const ANOMALIES: &[(&str, &str)] = &[
@@ -25,7 +37,7 @@ const ANOMALIES: &[(&str, &str)] = &[
     ("divergence", "replicas, or reads of them, still differ after writes have settled"),
     ("diverging reads", "reads still differ after the last write of a key has settled"),
     ("lost write", "an acknowledged write is gone, though nothing later replaced it"),
-    ("late write", "reads still miss an acknowledged write after it has settled, though a replica holds it"),
+    (LATE_WRITE, "reads still miss an acknowledged write after it has settled, though a replica holds it"),
     ("resurrected write", "a value came back after a newer one had been read"),
     ("lost element", "an element that was added is gone"),
     ("stale element", "an element was missing from a read long after it had been added"),
@@ -47,7 +59,7 @@ const ANOMALIES: &[(&str, &str)] = &[
     ("negative balance", "an account fell below zero, which was not allowed"),
     ("partial effect", "an operation took effect on only some of its targets"),
     ("lost effect", "an acknowledged operation took effect nowhere"),
-    ("late effect", "an acknowledged record missed its deadline and still waits for a consumer"),
+    (LATE_EFFECT, "an acknowledged record missed its deadline and still waits for a consumer"),
     ("repeated effect", "an operation took effect more than once"),
     ("deadlock", "requests wait for pools, locks or workers that only they themselves can free"),
     ("reordered effects", "operations took effect in a different order than requested"),
@@ -65,8 +77,8 @@ const ANOMALIES: &[(&str, &str)] = &[
     ("missing balance", "a read of all accounts omitted an account"),
     ("unavailable", "fewer operations succeeded over the whole run than the check requires"),
     ("not live", "after the faults had ended, fewer operations succeeded than the check requires"),
-    ("no recovery", "operations did not succeed again after the faults had ended"),
-    ("slow recovery", "operations succeeded again later than the check allows"),
+    (NO_RECOVERY, "operations did not succeed again after the faults had ended"),
+    (SLOW_RECOVERY, "operations succeeded again later than the check allows"),
     ("slow", "operations took longer than the check allows"),
     ("unsteady", "answers became slower as the run went on, as under overload"),
     ("objective missed", "fewer operations were answered in time than the objective demands"),

@@ -1,15 +1,20 @@
-//! Latency metrics of successful operations: overall, by kind of operation, by client and by fault phase.
+//! Latency metrics of successful and unfinished operations: overall, by kind of operation, by client and by fault phase.
 
 use sim_core::__private::Record;
+use sim_core::SimDuration;
 
 use super::MetricDescriptor;
 use crate::metric::Metrics;
 use crate::metric::phases::fault_phases;
-use crate::metric::scan::SuccessfulOp;
+use crate::metric::scan::{HistoryScan, TimedOp};
+use crate::metric::unfinished::{UNBOUNDED, as_ms};
 use crate::stats::summary::select_percentiles;
 
 pub(super) const METRICS: &[MetricDescriptor] = &[
-    MetricDescriptor::less("latency_ms_mean", "mean latency of successful operations, in ms"),
+    MetricDescriptor::less(
+        "latency_ms_mean",
+        "mean latency of successful operations, in ms; unfinished ones count with their age",
+    ),
     MetricDescriptor::less("latency_ms_p50", "median latency of successful operations"),
     MetricDescriptor::less("latency_ms_p90", "90th percentile of latency"),
     MetricDescriptor::less("latency_ms_p99", "99th percentile of latency"),
@@ -59,15 +64,11 @@ pub(super) const METRICS: &[MetricDescriptor] = &[
     ),
 ];
 
-pub(super) fn measure(
-    record: &Record,
-    kinds: Vec<&'static str>,
-    done: &[SuccessfulOp],
-    metrics: &mut Metrics,
-) {
-    if done.is_empty() {
+pub(super) fn measure(record: &Record, scan: &HistoryScan, metrics: &mut Metrics) {
+    if scan.successes().is_empty() {
         return;
     }
+    let (done, kinds) = (&scan.timed, scan.kinds.clone());
     let mut all = latencies(done.iter());
     metrics.insert("latency_ms_mean".into(), mean_ms(&all));
     put(
@@ -99,19 +100,22 @@ pub(super) fn measure(
     }
 }
 
-fn latencies<'a>(done: impl Iterator<Item = &'a SuccessfulOp>) -> Vec<u64> {
-    done.map(|op| op.latency().0).collect()
+fn latencies<'a>(done: impl Iterator<Item = &'a TimedOp>) -> Vec<u64> {
+    done.map(|op| op.latency.0).collect()
 }
 
 /// Returns the latencies of each of `count` groups.
-fn grouped(done: &[SuccessfulOp], count: usize, group_of: impl Fn(&SuccessfulOp) -> u32) -> Vec<Vec<u64>> {
+fn grouped(done: &[TimedOp], count: usize, group_of: impl Fn(&TimedOp) -> u32) -> Vec<Vec<u64>> {
     let mut groups: Vec<Vec<u64>> = (0..count).map(|_| Vec::with_capacity(done.len() / count)).collect();
-    done.iter().for_each(|op| groups[group_of(op) as usize].push(op.latency().0));
+    done.iter().for_each(|op| groups[group_of(op) as usize].push(op.latency.0));
     groups
 }
 
 fn mean_ms(latencies: &[u64]) -> f64 {
-    latencies.iter().map(|ns| u128::from(*ns)).sum::<u128>() as f64 / latencies.len() as f64 / 1e6
+    match latencies.iter().map(|ns| u128::from(*ns)).sum::<u128>() {
+        sum if sum >= u128::from(UNBOUNDED.0) && latencies.contains(&UNBOUNDED.0) => f64::INFINITY,
+        sum => sum as f64 / latencies.len() as f64 / 1e6,
+    }
 }
 
 /// Per-client metrics are reported only for runs with at most this many clients.
@@ -119,7 +123,7 @@ pub(super) const CLIENTS_MAX: usize = 16;
 
 /// Records latency before, during and after the faults. Per-kind latency is recorded only before the faults, as the
 /// baseline.
-fn by_phase(record: &Record, done: &[SuccessfulOp], kinds: &[&str], metrics: &mut Metrics) {
+fn by_phase(record: &Record, done: &[TimedOp], kinds: &[&str], metrics: &mut Metrics) {
     for (part, from, to) in fault_phases(record) {
         let mut took = latencies(done.iter().filter(|op| (from..to).contains(&op.invoked)));
         put(
@@ -133,7 +137,7 @@ fn by_phase(record: &Record, done: &[SuccessfulOp], kinds: &[&str], metrics: &mu
         }
         metrics.insert("latency_ms_mean_before".into(), mean_ms(&took));
         for (index, kind) in kinds.iter().enumerate().filter(|_| kinds.len() > 1) {
-            let of_kind = |op: &&SuccessfulOp| op.kind as usize == index && op.invoked < to;
+            let of_kind = |op: &&TimedOp| op.kind as usize == index && op.invoked < to;
             let mut took = latencies(done.iter().filter(of_kind));
             put(metrics, &format!("latency_{kind}_ms"), &mut took, &[("p99_before", 0.99)]);
         }
@@ -144,6 +148,6 @@ fn by_phase(record: &Record, done: &[SuccessfulOp], kinds: &[&str], metrics: &mu
 pub(super) fn put(metrics: &mut Metrics, name: &str, latencies: &mut [u64], shares: &[(&str, f64)]) {
     let values = select_percentiles(latencies, shares.iter().map(|(_, share)| *share));
     for ((suffix, _), ns) in shares.iter().zip(values) {
-        metrics.insert(format!("{name}_{suffix}"), ns as f64 / 1e6);
+        metrics.insert(format!("{name}_{suffix}"), as_ms(SimDuration(ns)));
     }
 }

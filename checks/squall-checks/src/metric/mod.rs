@@ -18,6 +18,7 @@ pub(crate) mod services;
 #[cfg(test)]
 mod tests;
 mod traffic;
+pub(crate) mod unfinished;
 
 use std::ops::Range;
 
@@ -31,6 +32,7 @@ pub use custom::{add, all, is_extended};
 pub use descriptor::{MetricDescriptor, Metrics};
 
 use scan::HistoryScan;
+use unfinished::{Measured, Outlook};
 
 /// The times that divide a run into phases.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,31 +54,53 @@ pub fn compute(record: &Record, phases: &Phases) -> Metrics {
 /// Computes all metrics of a run whose clients generate load during `load`.
 #[must_use]
 pub fn compute_for_load(record: &Record, phases: &Phases, load: Range<Time>) -> Metrics {
-    let mut metrics = Metrics::new();
-    let walk = HistoryScan::over(record, phases);
-    let ok = availability::measure(record, phases, &walk, load, &mut metrics);
-    latency::measure(record, walk.kinds.clone(), &walk.successes, &mut metrics);
-    availability::recovery::measure(record, phases, walk.in_flight, &mut metrics);
-    traffic::measure(record, ok, &mut metrics);
-    availability::leadership::measure(record, &mut metrics);
-    services::edges::measure(record, &mut metrics);
-    services::entry_points::measure(record, walk.in_flight, &mut metrics);
-    critical_path::measure(record, &mut metrics);
-    replicas::staleness::measure(record, &mut metrics);
-    replicas::anomalies::measure(record, &mut metrics);
-    replicas::convergence::measure(record, &mut metrics);
-    replicas::visibility::measure(record, &mut metrics);
-    messaging::tasks::measure(record, &mut metrics);
-    gossip::measure(record, &mut metrics);
-    gossip::detection::measure(record, &mut metrics);
-    messaging::consumer_lag::measure(record, &mut metrics);
-    messaging::subscriptions::measure(record, &mut metrics);
-    services::cost::measure(record, &mut metrics);
-    messaging::jobs::measure(record, walk.in_flight, &mut metrics);
-    messaging::backlog::measure(record, &mut metrics);
-    maelstrom::measure(record, &mut metrics);
-    custom::measure(record, phases, &mut metrics);
-    metrics
+    measure(record, phases, load).metrics
+}
+
+/// Like [`compute_for_load`], with the unfinished work and the bounds that follow from it.
+#[must_use]
+pub fn measure(record: &Record, phases: &Phases, load: Range<Time>) -> Measured {
+    let mut measured = Measured::default();
+    let mut walk = HistoryScan::over(record, phases);
+    let (metrics, in_flight) = (&mut measured.metrics, walk.in_flight);
+    let ok = availability::measure(record, phases, &walk, load, metrics);
+    latency::measure(record, &walk, metrics);
+    availability::recovery::measure(record, phases, in_flight, metrics);
+    traffic::measure(record, ok, metrics);
+    availability::leadership::measure(record, metrics);
+    services::edges::measure(record, metrics);
+    services::entry_points::measure(record, in_flight, Outlook::AsSeen, metrics);
+    critical_path::measure(record, metrics);
+    replicas::staleness::measure(record, metrics);
+    replicas::anomalies::measure(record, metrics);
+    replicas::convergence::measure(record, metrics);
+    replicas::visibility::measure(record, metrics);
+    if let Some(unfinished) = walk.unfinished(record) {
+        measured.unfinished.push(unfinished);
+        walk.assume_done_late();
+        availability::upper_bounds(record, phases, in_flight, &mut measured.upper_bounds);
+        latency::measure(record, &walk, &mut measured.upper_bounds);
+        services::entry_points::measure(record, in_flight, Outlook::DoneLate, &mut measured.upper_bounds);
+    }
+    drop(walk);
+    if !in_flight.is_overload() {
+        let doubt = availability::in_flight::drained(record, phases.stop_at);
+        let is_silent = measured.unfinished.is_empty();
+        measured.unfinished.extend(doubt.or_else(|| in_flight.majority(record).filter(|_| is_silent)));
+    }
+    messaging::tasks::measure(record, phases.stop_at, &mut measured);
+    gossip::measure(record, &mut measured.metrics);
+    gossip::detection::measure(record, &mut measured.metrics);
+    messaging::consumer_lag::measure(record, phases.stop_at, &mut measured);
+    messaging::subscriptions::measure(record, phases.stop_at, &mut measured);
+    services::cost::measure(record, &mut measured.metrics);
+    messaging::jobs::measure(record, in_flight, &mut measured);
+    let Measured { metrics, upper_bounds, .. } = &mut measured;
+    messaging::backlog::measure(record, metrics);
+    maelstrom::measure(record, metrics);
+    custom::measure(record, phases, metrics);
+    upper_bounds.retain(|name, upper| metrics.get(name).is_some_and(|value| value < upper));
+    measured
 }
 
 /// Returns the share of operations that succeeded, or `None` if there are no operations.
@@ -137,6 +161,19 @@ pub fn descriptor(name: &str) -> Option<&'static MetricDescriptor> {
 #[must_use]
 pub fn is_known(name: &str) -> bool {
     descriptor(name).is_some()
+}
+
+/// Returns true for the time that messages take, which leaves out dead letters.
+#[must_use]
+pub fn is_delivery_time(name: &str) -> bool {
+    ["done_ms_", "task_ms_"].iter().any(|family| name.starts_with(family))
+}
+
+/// Returns true for a latency metric, which leaves out the operations that failed.
+#[must_use]
+pub fn is_latency(name: &str) -> bool {
+    descriptor(name)
+        .is_some_and(|metric| ["latency_", "job_ms_"].iter().any(|family| metric.name.starts_with(family)))
 }
 
 /// Measures that are excluded from the generic `measure_<name>_*` metrics. They feed dedicated metrics, and most of

@@ -2,10 +2,11 @@
 //! does not fit in the CPU caches.
 
 use sim_core::__private::Record;
-use sim_core::{Call, Outcome, SimDuration, Time};
+use sim_core::{Call, Entry, Outcome, SimDuration, Time};
 
 use crate::metric::Phases;
-use crate::metric::availability::in_flight::InFlight;
+use crate::metric::availability::in_flight::{InFlight, is_open};
+use crate::metric::unfinished::{Backlog, UNBOUNDED, Unfinished};
 
 /// Totals and successful operations from one pass over the history.
 #[derive(Debug)]
@@ -18,16 +19,17 @@ pub(super) struct HistoryScan {
     pub(super) quiet_outcomes: [u64; 2],
     /// Total attempts of all operations.
     pub(super) attempts: u64,
-    /// The successful operations, in invocation order.
-    pub(super) successes: Vec<SuccessfulOp>,
-    /// The distinct kinds of successful operations, indexed by `SuccessfulOp::kind`.
+    /// The successful operations, then the unfinished ones, each in invocation order.
+    pub(super) timed: Vec<TimedOp>,
+    /// The distinct kinds of the timed operations, indexed by `TimedOp::kind`.
     pub(super) kinds: Vec<&'static str>,
 }
 
+/// An operation that counts in the latency metrics.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct SuccessfulOp {
+pub(super) struct TimedOp {
     pub(super) invoked: Time,
-    pub(super) completed: Time,
+    pub(super) latency: SimDuration,
     /// Index into `HistoryScan::kinds`.
     pub(super) kind: u32,
     pub(super) process: u32,
@@ -43,24 +45,25 @@ fn kind(call: &Call) -> &'static str {
     }
 }
 
-impl SuccessfulOp {
-    pub(super) fn latency(&self) -> SimDuration {
-        self.completed.since(self.invoked)
+impl TimedOp {
+    #[inline]
+    fn of(entry: &Entry, latency: SimDuration, kinds: &mut Vec<&'static str>) -> TimedOp {
+        let name = kind(&entry.operation.call);
+        let known = kinds.iter().position(|other| std::ptr::eq(*other, name) || *other == name);
+        let kind = known.unwrap_or_else(|| {
+            kinds.push(name);
+            kinds.len() - 1
+        });
+        TimedOp { invoked: entry.invoked, latency, kind: kind as u32, process: entry.process }
     }
 }
 
 impl HistoryScan {
     pub(super) fn over(record: &Record, phases: &Phases) -> HistoryScan {
         let entries = &record.history.entries;
-        let (done, in_flight) = (Vec::with_capacity(entries.len()), InFlight::with_slowest(record, None));
-        let mut scan = HistoryScan {
-            in_flight,
-            outcomes: [0; 3],
-            quiet_outcomes: [0; 2],
-            attempts: 0,
-            successes: done,
-            kinds: Vec::new(),
-        };
+        let (mut outcomes, mut quiet_outcomes, mut attempts) = ([0; 3], [0; 2], 0);
+        let (mut timed, mut kinds) = (Vec::with_capacity(entries.len()), Vec::new());
+        let (mut open, mut slowest_failure) = (Vec::new(), None);
         let calm = phases.calm_from..phases.stop_at;
         for entry in entries {
             let end = match entry.outcome {
@@ -68,32 +71,48 @@ impl HistoryScan {
                 Outcome::Failed(_) => 1,
                 Outcome::Unknown(_) => 2,
             };
-            scan.outcomes[end] += 1;
-            scan.quiet_outcomes[usize::from(end > 0)] += u64::from(calm.contains(&entry.invoked));
-            scan.attempts += u64::from(entry.attempts);
+            outcomes[end] += 1;
+            quiet_outcomes[usize::from(end > 0)] += u64::from(calm.contains(&entry.invoked));
+            attempts += u64::from(entry.attempts);
             if end == 0 {
-                let kind = scan.kind(kind(&entry.operation.call));
-                let (invoked, completed, process) = (entry.invoked, entry.completed, entry.process);
-                scan.successes.push(SuccessfulOp { invoked, completed, kind, process });
+                timed.push(TimedOp::of(entry, entry.completed.since(entry.invoked), &mut kinds));
+            } else if is_open(entry) {
+                open.push(entry);
+            } else {
+                slowest_failure = Some(entry.completed.since(entry.invoked)).max(slowest_failure);
             }
         }
-        scan.in_flight =
-            InFlight::with_slowest(record, scan.successes.iter().map(SuccessfulOp::latency).max());
-        for entry in scan.in_flight.entries(record) {
-            scan.outcomes[if entry.is_failed() { 1 } else { 2 }] -= 1;
-            scan.quiet_outcomes[1] -= u64::from(calm.contains(&entry.invoked));
+        let in_flight =
+            InFlight::with_slowest(record, timed.iter().map(|op| op.latency).max(), slowest_failure);
+        for entry in open {
+            if in_flight.contains(entry) {
+                outcomes[if entry.is_failed() { 1 } else { 2 }] -= 1;
+                quiet_outcomes[1] -= u64::from(calm.contains(&entry.invoked));
+            }
+            timed.extend(in_flight.unfinished_age(entry).map(|age| TimedOp::of(entry, age, &mut kinds)));
         }
-        scan
+        HistoryScan { in_flight, outcomes, quiet_outcomes, attempts, timed, kinds }
     }
 
-    fn kind(&mut self, name: &'static str) -> u32 {
-        let index =
-            self.kinds.iter().position(|other| std::ptr::eq(*other, name) || *other == name).unwrap_or_else(
-                || {
-                    self.kinds.push(name);
-                    self.kinds.len() - 1
-                },
-            );
-        index as u32
+    pub(super) fn successes(&self) -> &[TimedOp] {
+        &self.timed[..self.outcomes[0] as usize]
+    }
+
+    /// Returns the operations that are unfinished, if there are any.
+    pub(super) fn unfinished(&self, record: &Record) -> Option<Unfinished> {
+        let open = &self.timed[self.successes().len()..];
+        Some(Unfinished {
+            subscription: None,
+            open: open.len() as u64,
+            total: record.history.entries.len() as u64,
+            oldest: open.first()?.latency,
+            backlog: Backlog::at_end(self.in_flight.is_overload()),
+        })
+    }
+
+    /// Changes the latencies to those of [`Outlook::DoneLate`](super::unfinished::Outlook).
+    pub(super) fn assume_done_late(&mut self) {
+        let successes = self.successes().len();
+        self.timed[successes..].iter_mut().for_each(|op| op.latency = UNBOUNDED);
     }
 }

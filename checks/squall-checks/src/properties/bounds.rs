@@ -4,8 +4,9 @@ use sim_core::__private::{Record, counted, trimmed, whole};
 use sim_core::{Entry, SimDuration, Time};
 
 use crate::metric::availability::in_flight::InFlight;
-use crate::metric::{Metrics, Phases, downtime, resolution, share_ok};
-use crate::properties::DetailedVerdict;
+use crate::metric::unfinished::Outlook;
+use crate::metric::{Metrics, Phases, downtime, resolution};
+use crate::properties::{DetailedVerdict, depends_on_unfinished};
 use crate::verdict::{self, Verdict, nothing_to_check, unknown};
 
 fn fail(anomaly: &str, headline: String) -> DetailedVerdict {
@@ -22,11 +23,31 @@ fn within(what: &str, found: f64, (lower, upper): (f64, f64)) -> DetailedVerdict
 #[must_use]
 pub fn share(record: &Record, from: SimDuration, until: SimDuration, bounds: (f64, f64)) -> DetailedVerdict {
     let range = Time::ZERO + from..Time::ZERO + until;
-    let asked = InFlight::of(record).others(record).filter(|entry| range.contains(&entry.invoked));
-    match share_ok(asked) {
-        Some(share) => within("share of successful operations", share, bounds),
+    let in_flight = InFlight::of(record);
+    let asked = record.history.entries.iter().filter(|entry| range.contains(&entry.invoked));
+    let share = |outlook| in_flight.share_ok(asked.clone(), outlook);
+    match share(Outlook::AsSeen).zip(share(Outlook::DoneLate)) {
+        Some(values) => {
+            throughout(within("share of successful operations", values.0, bounds), values, bounds)
+        }
         None => unknown(nothing_to_check("no operations in the checked period")),
     }
+}
+
+/// Keeps the verdict on a number only if unfinished work cannot change it. `min` is the number that was judged, and
+/// `max` its upper bound.
+#[must_use]
+pub fn throughout(
+    judged: DetailedVerdict,
+    (min, max): (f64, f64),
+    (lower, upper): (f64, f64),
+) -> DetailedVerdict {
+    let may_change = match judged.0 {
+        Verdict::Pass => max > upper,
+        Verdict::Fail(_) => min < lower && max >= lower,
+        Verdict::Unknown(_) => false,
+    };
+    if may_change { depends_on_unfinished(&judged.1) } else { judged }
 }
 
 /// Checks that a metric is within `bounds`.

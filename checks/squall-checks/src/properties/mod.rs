@@ -9,9 +9,11 @@ pub(crate) mod error_budget;
 use sim_core::__private::{Record, percent_trimmed};
 use sim_core::{Entry, SimDuration, Time};
 
+use crate::consistency::anomalies::{NO_RECOVERY, SLOW_RECOVERY};
 use crate::metric::availability::in_flight::InFlight;
+use crate::metric::unfinished::Outlook;
 use crate::metric::{Metrics, Phases, elections_won, share_ok, sustained_recovery};
-use crate::stats::summary::percentile;
+use crate::stats::summary::select_percentile;
 use crate::verdict::{Verdict, fail, nothing_to_check, unknown};
 
 pub use crate::verdict::DetailedVerdict;
@@ -19,6 +21,11 @@ pub use crate::verdict::DetailedVerdict;
 /// Formats a share as a percentage with up to four decimals.
 fn percent(share: f64) -> String {
     percent_trimmed(share, 4)
+}
+
+/// Returns the verdict of a check whose result depends on how unfinished work ends.
+fn depends_on_unfinished(line: &str) -> DetailedVerdict {
+    unknown(format!("{line}, but unfinished work could change that. Raise `run.drain` to let it finish"))
 }
 
 /// Returns the history indexes of up to 10 unsuccessful operations, starting at the one-second interval with the most
@@ -137,28 +144,35 @@ pub fn recovers(record: &Record, phases: &Phases, within: SimDuration) -> Detail
         }
         Some(took) => {
             let headline = format!("recovered only {took} after the last fault (limit: {within})");
-            fail("slow recovery", headline, densest_not_ok(record, |entry| entry.invoked >= phases.heal_at))
+            fail(SLOW_RECOVERY, headline, densest_not_ok(record, |entry| entry.invoked >= phases.heal_at))
         }
         None if record.history.entries.iter().all(|entry| entry.invoked < phases.heal_at) => {
             unknown(nothing_to_check("no operations after the last fault"))
         }
         None => {
             let headline = "no lasting recovery after the last fault".to_string();
-            fail("no recovery", headline, densest_not_ok(record, |entry| entry.invoked >= phases.heal_at))
+            fail(NO_RECOVERY, headline, densest_not_ok(record, |entry| entry.invoked >= phases.heal_at))
         }
     }
 }
 
-/// Checks that the fraction `share` of successful operations took at most `bound`.
+/// Checks that the fraction `share` of the successful and the unfinished operations took at most `bound`.
 #[must_use]
 pub fn latency(record: &Record, share: f64, bound: SimDuration) -> DetailedVerdict {
-    let ok = record.history.entries.iter().filter(|entry| entry.is_ok());
-    let mut took: Vec<SimDuration> = ok.map(|entry| entry.completed.since(entry.invoked)).collect();
-    took.sort_unstable();
-    match percentile(&took, share) {
+    let (entries, in_flight) = (&record.history.entries, InFlight::of(record));
+    let percentile = |outlook| {
+        let mut took: Vec<_> = entries.iter().filter_map(|entry| in_flight.latency(entry, outlook)).collect();
+        select_percentile(&mut took, share)
+    };
+    match percentile(Outlook::AsSeen).filter(|_| entries.iter().any(Entry::is_ok)) {
         None => unknown(nothing_to_check("no operation succeeded")),
         Some(at) if at <= bound => {
-            (Verdict::Pass, format!("{} of operations took up to {at} (limit: {bound})", percent(share)))
+            let line = format!("{} of operations took up to {at} (limit: {bound})", percent(share));
+            if percentile(Outlook::DoneLate) <= Some(bound) {
+                (Verdict::Pass, line)
+            } else {
+                depends_on_unfinished(&line)
+            }
         }
         Some(at) => {
             let headline = format!("{} of operations took up to {at} (limit: {bound})", percent(share));
@@ -167,7 +181,7 @@ pub fn latency(record: &Record, share: f64, bound: SimDuration) -> DetailedVerdi
                 .entries
                 .iter()
                 .enumerate()
-                .filter(|(_, entry)| entry.is_ok() && entry.completed.since(entry.invoked) > bound);
+                .filter(|(_, entry)| in_flight.latency(entry, Outlook::AsSeen) > Some(bound));
             fail("slow", headline, slow.map(|(i, _)| i).take(10).collect::<Vec<_>>())
         }
     }

@@ -1,7 +1,7 @@
 //! Samples of the nodes' state, during a run and at its end.
 
-use sim_core::__private::Fact;
-use sim_core::{Peer, States, Time};
+use sim_core::__private::{Fact, Unready};
+use sim_core::{Peer, SimDuration, States, Time};
 
 use crate::interface::capabilities::Probes;
 use crate::interface::deadlock::Deadlocks;
@@ -44,6 +44,10 @@ pub struct FinalState {
     pub facts: Vec<Fact>,
     /// The result of the `TotalsProbe`.
     pub marks: Vec<(&'static str, u64)>,
+    /// The result of the `ReadinessProbe`.
+    pub unready: Option<Unready>,
+    /// The result of the `QueueProbe`.
+    pub open_messages: Vec<(String, Vec<SimDuration>)>,
 }
 
 impl ClusterSample {
@@ -85,7 +89,7 @@ impl FinalState {
         at: Time,
         is_audited: bool,
     ) -> FinalState {
-        let Probes { audit, totals, .. } = model.probes();
+        let Probes { audit, totals, readiness, queues, .. } = model.probes();
         FinalState {
             cost: M::cost(states.live(), at),
             survivors: M::survivors(states.live(), at),
@@ -93,6 +97,9 @@ impl FinalState {
                 .filter(|_| is_audited)
                 .map_or_else(Vec::new, |audit| audit.final_facts(&mut states.live(), at)),
             marks: totals.map_or_else(Vec::new, |totals| totals.final_marks(&mut states.live())),
+            unready: readiness.and_then(|probe| probe.unready(&mut states.live(), at)),
+            open_messages: queues
+                .map_or_else(Vec::new, |queues| queues.open_messages(&mut states.live(), at)),
         }
     }
 }

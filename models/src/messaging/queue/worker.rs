@@ -143,6 +143,12 @@ impl Worker {
         buffered.chain(self.jobs.values().map(|job| &job.value)).collect()
     }
 
+    /// Returns the number of unfinished tasks that only this worker has, because the queue deleted them on delivery.
+    pub(super) fn held(&self) -> usize {
+        let is_only_copy = self.shared.settings.acknowledge == Acknowledge::Automatic;
+        if is_only_copy { self.buffer.len() + self.jobs.len() } else { 0 }
+    }
+
     /// Switches to the next broker, round-robin.
     fn switch_broker(&mut self, ctx: &Ctx<'_>) {
         self.broker = Peer::node((self.broker.index() as u32 + 1) % self.shared.brokers);

@@ -97,10 +97,18 @@ pub(in crate::services) struct HostedCluster {
 #[derive(Default)]
 struct Records {
     messages: Vec<Published>,
-    /// For each subscription, whether it has handled each message. Messages beyond the end are unhandled.
-    handled: Vec<Vec<bool>>,
+    /// For each subscription, its progress with each message. Messages beyond the end are open.
+    fates: Vec<Vec<Fate>>,
     /// For each subscription, the (end, done) offsets by partition.
     positions: Vec<BTreeMap<u32, (u64, u64)>>,
+}
+
+/// The progress of a subscription with one message. It only increases.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Fate {
+    Open,
+    DeadLetter,
+    Handled,
 }
 
 /// A message that an instance has given to its publisher.
@@ -108,6 +116,7 @@ struct Records {
 pub(super) struct Published {
     pub(super) baggage: Baggage,
     pub(super) at: Time,
+    pub(super) is_confirmed: bool,
 }
 
 impl fmt::Debug for HostedCluster {
@@ -140,7 +149,7 @@ impl HostedCluster {
         };
         let records = Records {
             messages: Vec::new(),
-            handled: vec![Vec::new(); consumers.len()],
+            fates: vec![Vec::new(); consumers.len()],
             positions: vec![BTreeMap::new(); consumers.len()],
         };
         Some(HostedCluster {
@@ -175,15 +184,33 @@ impl HostedCluster {
         records.messages.len() as u32 - 1
     }
 
+    pub(super) fn confirm(&self, number: u32) {
+        self.records().messages[number as usize].is_confirmed = true;
+    }
+
     pub(super) fn message(&self, number: i64) -> Option<Published> {
         self.records().messages.get(usize::try_from(number).ok()?).copied()
     }
 
-    /// Notes that a subscription has handled a message. Returns whether it had not done so before.
-    pub(super) fn set_handled(&self, subscription: u16, number: usize) -> bool {
-        let handled = &mut self.records().handled[usize::from(subscription)];
-        handled.resize(handled.len().max(number + 1), false);
-        !std::mem::replace(&mut handled[number], true)
+    /// Notes the progress of a subscription with a message. Returns whether that is news.
+    pub(super) fn advance(&self, subscription: u16, number: usize, fate: Fate) -> bool {
+        let fates = &mut self.records().fates[usize::from(subscription)];
+        fates.resize(fates.len().max(number + 1), Fate::Open);
+        let before = fates[number];
+        fates[number] = fate.max(before);
+        before < fate
+    }
+
+    /// Returns the times of publication of the `count` newest messages that are open for a subscription. A lag does not
+    /// say which messages wait, and older ones may be lost. A message whose publisher got no confirmation is left out.
+    pub(in crate::services) fn newest_open(&self, subscription: u16, count: u64) -> Vec<Time> {
+        let records = self.records();
+        let fates = &records.fates[usize::from(subscription)];
+        let numbered = records.messages.iter().enumerate().rev();
+        let open = numbered.filter(|(number, message)| {
+            message.is_confirmed && fates.get(*number).is_none_or(|fate| *fate == Fate::Open)
+        });
+        open.take(count as usize).map(|(_, message)| message.at).collect()
     }
 
     /// Stores a broker's report. Returns the subscription that it concerns, with its new lag.

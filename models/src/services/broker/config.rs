@@ -5,6 +5,7 @@ use sim_core::__private::{count, join};
 use sim_core::{Describe, Terminology};
 
 use super::cluster::BrokerModel;
+use crate::interface::capabilities::role_words_of;
 use crate::interface::{Model, Vocabulary};
 use crate::messaging::hosted::{Layout, Subscriber};
 use crate::services::config::validate::{Refusal, refuse};
@@ -41,6 +42,11 @@ macro_rules! brokers {
         impl Broker {
             pub(super) fn model(&self) -> &dyn BrokerModel {
                 match self { $(Broker::$name(model) => model),+ }
+            }
+
+            /// See [`RoleWords`](crate::interface::capabilities::RoleWords).
+            pub(in crate::services) fn role_words(&self) -> Vec<(&'static str, &'static str)> {
+                match self { $(Broker::$name(model) => role_words_of(model)),+ }
             }
 
             /// Returns the model's name.
@@ -95,11 +101,6 @@ impl TopicSpec {
 }
 
 impl Service {
-    /// Returns whether a broker model carries any topic.
-    pub(in crate::services) fn has_brokers(&self) -> bool {
-        self.topics.values().any(|topic| topic.broker.is_some())
-    }
-
     /// Checks the settings that concern the broker of a topic, whose subscriptions are otherwise valid.
     pub(in crate::services) fn check_broker(&self, name: &str, topic: &TopicSpec) -> Result<(), Refusal> {
         let path = format!("topics[\"{name}\"]");

@@ -85,6 +85,7 @@ pub(super) trait Guest: Send {
     /// Emits the messages that the end of the guest's process causes, each with the ID of its receiver.
     fn resets(&self, send: &mut dyn FnMut(u32, Protocol));
     fn positions(&self) -> Vec<Position>;
+    fn held(&self) -> usize;
     fn progress(&self) -> u64;
     fn glance(&self, snapshot: &mut StateSnapshot);
 }
@@ -224,6 +225,10 @@ impl<H: Hosted> Guest for Running<H> {
         let mut positions = Vec::new();
         H::positions(&self.node, &mut |position| positions.push(position));
         positions
+    }
+
+    fn held(&self) -> usize {
+        H::held(&self.node)
     }
 
     fn progress(&self) -> u64 {

@@ -48,6 +48,15 @@ pub(in crate::services) struct Host {
     reported: Vec<Position>,
 }
 
+/// The messages that a consumer has yet to finish, although its broker has deleted them.
+#[derive(Clone, Copy)]
+pub(in crate::services) struct HeldMessages {
+    /// The topic's index in `Plan::parts`.
+    pub(in crate::services) part: u16,
+    pub(in crate::services) subscription: u16,
+    pub(in crate::services) count: u64,
+}
+
 /// A seat at this node.
 pub(super) struct Slot {
     pub(super) topic: Arc<TopicState>,
@@ -248,6 +257,15 @@ impl Host {
         }
     }
 
+    /// Iterates over the consumers at this node that hold messages.
+    pub(in crate::services) fn held_messages(&self) -> impl Iterator<Item = HeldMessages> {
+        self.slots.iter().filter_map(|slot| {
+            let Seat::Consumer { subscription, .. } = slot.seat else { return None };
+            let count = slot.guest.as_ref()?.held() as u64;
+            (count > 0).then(|| HeldMessages { part: slot.cluster().part, subscription, count })
+        })
+    }
+
     /// Reports only the positions that have changed, so that a deposed leader does not overwrite those of its successor.
     fn report_lag(&mut self) {
         let slot = &self.slots[0];
@@ -330,7 +348,11 @@ impl Host {
         env: &mut Env<'_, '_>,
     ) {
         let baggage = env.caller.begin_local(env.part, edge, attempt, baggage, None, env.ctx);
-        let number = self.slots[slot].cluster().add_message(Published { baggage, at: env.ctx.now() });
+        let number = self.slots[slot].cluster().add_message(Published {
+            baggage,
+            at: env.ctx.now(),
+            is_confirmed: false,
+        });
         self.publications.insert((slot, number), (edge, attempt));
         // A log partitions by the key's hash: without `keys`, the key is the request's ID, whose low bits need not be
         // spread evenly.
@@ -354,6 +376,7 @@ impl Host {
         };
         let cluster = self.slots[slot].cluster();
         if let Some(message) = cluster.message(number.into()).filter(|_| outcome == Outcome::Ok) {
+            cluster.confirm(number);
             let topic = &env.plan.parts[usize::from(cluster.part)];
             topic.audit.published(message.baggage.request, env.ctx);
             topic.bill.iter().for_each(|bill| bill.request(env.ctx.now()));

@@ -5,6 +5,7 @@
 
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use sim_core::__private::Series;
 use sim_core::{SimDuration, Time};
@@ -26,6 +27,12 @@ pub(crate) struct TopicState {
 #[derive(Debug)]
 struct Gauge {
     lag: AtomicU64,
+    /// The messages that consumers have reported as held in the current metrics window.
+    held: AtomicU64,
+    /// The latest time at which a topic without a broker has counted its messages, in nanoseconds.
+    counted_at: AtomicU64,
+    /// The messages that such a topic has lost in crashes, as in [`TopicState::last_counted`].
+    lost: Mutex<Vec<Time>>,
     dead_letters: AtomicU64,
     lag_series: &'static str,
     done_series: &'static str,
@@ -35,6 +42,9 @@ impl TopicState {
     pub(super) fn new(name: &str, spec: &TopicSpec, cluster: Option<HostedCluster>) -> TopicState {
         let gauges = spec.subscriptions.iter().map(|subscription| Gauge {
             lag: AtomicU64::new(0),
+            held: AtomicU64::new(0),
+            counted_at: AtomicU64::new(0),
+            lost: Mutex::default(),
             dead_letters: AtomicU64::new(0),
             lag_series: intern(&Series::Lag.of(&format!("{name}/{}", subscription.name()))),
             done_series: intern(&Series::Done.of(&format!("{name}/{}", subscription.name()))),
@@ -61,6 +71,31 @@ impl TopicState {
         self.gauges[usize::from(subscription)].lag.store(lag, Relaxed);
     }
 
+    /// Like `set_lag`, for a topic without a broker.
+    pub(in crate::services) fn set_lag_at(&self, subscription: u16, lag: u64, now: Time) {
+        self.set_lag(subscription, lag);
+        self.gauges[usize::from(subscription)].counted_at.store(now.0, Relaxed);
+    }
+
+    /// Returns for each message of the last count a time at which it was already published.
+    pub(in crate::services) fn last_counted(&self, subscription: u16) -> Vec<Time> {
+        vec![
+            Time(self.gauges[usize::from(subscription)].counted_at.load(Relaxed));
+            self.lag(subscription) as usize
+        ]
+    }
+
+    /// Returns the messages that a topic without a broker has lost so far.
+    pub(in crate::services) fn lost(&self, subscription: u16) -> MutexGuard<'_, Vec<Time>> {
+        self.gauges[usize::from(subscription)].lost.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Adds a consumer's [`HeldMessages`](super::host::HeldMessages) to the next sample of the lag. An autoscaler does not
+    /// see them, because it asks the broker.
+    pub(in crate::services) fn add_held(&self, subscription: u16, count: u64) {
+        self.gauges[usize::from(subscription)].held.fetch_add(count, Relaxed);
+    }
+
     /// Returns the number of messages that a subscription has given up so far.
     pub(in crate::services) fn dead_letters(&self, subscription: u16) -> u64 {
         self.gauges[usize::from(subscription)].dead_letters.load(Relaxed)
@@ -82,7 +117,9 @@ impl TopicState {
         if self.window.fetch_max(number, Relaxed) >= number {
             return;
         }
-        ctx.measure("lag", self.total_lag() as i64);
-        self.gauges.iter().for_each(|gauge| ctx.measure(gauge.lag_series, gauge.lag.load(Relaxed) as i64));
+        let lag = |gauge: &Gauge| (gauge.lag.load(Relaxed) + gauge.held.swap(0, Relaxed)) as i64;
+        let lags: Vec<i64> = self.gauges.iter().map(lag).collect();
+        ctx.measure("lag", lags.iter().sum());
+        self.gauges.iter().zip(lags).for_each(|(gauge, lag)| ctx.measure(gauge.lag_series, lag));
     }
 }

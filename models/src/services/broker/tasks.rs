@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use sim_core::Time;
 
-use super::cluster::{ConsumerSite, Published};
+use super::cluster::{ConsumerSite, Fate, Published};
 use super::guest::Input;
 use super::host::{Env, Host};
 use crate::messaging::hosted::{Seat, Task};
@@ -128,7 +128,7 @@ impl Host {
         }
         env.ctx.mark("delivered");
         self.topic(slot, env).audit.delivered(subscription, message.baggage.request, env.ctx);
-        if self.slots[slot].cluster().set_handled(subscription, task.value as usize) {
+        if self.slots[slot].cluster().advance(subscription, task.value as usize, Fate::Handled) {
             self.slots[slot].topic.record_done(subscription, message.at, env.ctx);
         }
         self.finish_task(tag, true, env);
@@ -157,11 +157,13 @@ impl Host {
 
     /// Makes a task's message a dead letter.
     fn give_up(&mut self, tag: u64, env: &mut Env<'_, '_>) {
-        let Some(OpenTask { slot, subscription, message, .. }) = self.tasks.open.get(&tag).copied() else {
+        let Some(OpenTask { slot, subscription, task, message, .. }) = self.tasks.open.get(&tag).copied()
+        else {
             return;
         };
         env.ctx.mark(AfterFailure::DeadLetter.mark());
         self.slots[slot].topic.count_dead_letter(subscription);
+        self.slots[slot].cluster().advance(subscription, task.value as usize, Fate::DeadLetter);
         self.topic(slot, env).audit.dead_lettered(subscription, message.baggage.request, env.ctx);
         let Some(edge) = self.site(slot, subscription).dead_letters else {
             return self.finish_task(tag, true, env);

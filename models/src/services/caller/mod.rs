@@ -90,6 +90,11 @@ pub(super) struct OutgoingAttempt {
 }
 
 impl Caller {
+    /// Counts each attempt twice, for the frames of its policies.
+    pub(super) fn heap_bytes(&self) -> usize {
+        self.edges.iter().map(|edge| 2 * size_of_val(edge.flights.as_slice())).sum()
+    }
+
     pub(super) fn new(plan: &Plan, part: &Part, me: Peer, life: u32) -> Caller {
         let instance = me.index() - part.first as usize;
         discovery::forget(part.edges.iter().map(|edge| &plan.parts[usize::from(edge.to)]), me);

@@ -138,7 +138,7 @@ pub enum Step {
         write: Vec<Step>,
     },
     /// Feature flag: a share of the users runs the `on` steps, and the others run the `off` steps. The share changes
-    /// over time. The call's key selects the branch, so the choice is sticky per user.
+    /// over time. The call's key selects the branch, so the choice is sticky per user. The seed selects the users.
     Flag {
         /// Rollout schedule, as pairs of (start time, share of users).
         shares: Vec<(SimDuration, Ratio)>,

@@ -14,6 +14,7 @@ use sim_core::{
 };
 
 use super::extensions::Extensions;
+use crate::interface::capabilities::role_words_of;
 use crate::interface::surviving_writes::{Acknowledged, SurvivingWrites};
 use crate::interface::{Cluster, Contents, Model, NodeState, StateView, Vocabulary};
 use crate::kit::embedding::Embedding;
@@ -74,6 +75,11 @@ macro_rules! stores {
             /// Returns the number of nodes that the model needs beside its databases, such as sentinels.
             fn other_nodes(&self) -> u32 {
                 match self { $(Store::$name(model) => model.capabilities().other_nodes()),+ }
+            }
+
+            /// See [`RoleWords`](crate::interface::capabilities::RoleWords).
+            pub(crate) fn role_words(&self) -> Vec<(&'static str, &'static str)> {
+                match self { $(Store::$name(model) => role_words_of(model)),+ }
             }
 
             pub(crate) fn has_connections(&self) -> bool {

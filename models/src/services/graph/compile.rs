@@ -1,11 +1,13 @@
 //! Compiles a service graph's settings for a run: numbers the nodes and indexes the edges.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
+use indexmap::IndexSet;
 use sim_core::{Peer, SimDuration};
 
 pub use super::program::{Op, Program};
+use crate::kit::hash::unit;
 use crate::services::audit::{self, Audit};
 use crate::services::broker::state::TopicState;
 use crate::services::broker::{self};
@@ -117,6 +119,8 @@ pub struct Ledger {
     effects: Arc<Mutex<BTreeSet<u64>>>,
     /// Number of unflushed write-back keys per node.
     unwritten: Arc<Mutex<BTreeMap<usize, u32>>>,
+    /// Decides, together with a call's key, which users get the feature of a `Flag`. All services have the same.
+    flag_seed: Arc<OnceLock<u64>>,
 }
 
 impl Clone for Ledger {
@@ -129,7 +133,16 @@ impl Clone for Ledger {
 impl Ledger {
     /// Returns a ledger that shares this one's entries.
     pub(crate) fn share(&self) -> Ledger {
-        Ledger { effects: Arc::clone(&self.effects), unwritten: Arc::clone(&self.unwritten) }
+        Ledger {
+            effects: Arc::clone(&self.effects),
+            unwritten: Arc::clone(&self.unwritten),
+            flag_seed: Arc::clone(&self.flag_seed),
+        }
+    }
+
+    /// Returns a number in `0..1` for the user with this key. It is the same throughout a run, and differs between runs.
+    pub(in crate::services) fn flag_draw(&self, key: u64) -> f64 {
+        unit(key.wrapping_add(self.flag_seed.get().copied().unwrap_or(0)))
     }
 
     /// Records a side effect. Returns whether it is the first for this request.
@@ -298,6 +311,34 @@ fn mark_degradable(parts: &mut [Part]) {
         }
         if !changed {
             return;
+        }
+    }
+}
+
+impl Plan {
+    /// Returns the parts that the users' calls or a periodic job can reach. The others must not change a run.
+    pub(in crate::services) fn parts_in_use(&self) -> Vec<&Part> {
+        let starts_work = |part: &Part| match &part.kind {
+            PartKind::Service(spec, _) => !spec.jobs.is_empty(),
+            kind => matches!(kind, PartKind::Users),
+        };
+        let mut reached: IndexSet<usize> =
+            (0..self.parts.len()).filter(|index| starts_work(&self.parts[*index])).collect();
+        let mut parts = Vec::new();
+        while let Some(index) = reached.get_index(parts.len()) {
+            let part = &self.parts[*index];
+            reached.extend(part.edges.iter().map(|edge| usize::from(edge.to)));
+            parts.push(part);
+        }
+        parts
+    }
+
+    /// Seeds the steps `Flag` of all services, unless an earlier boot has done so.
+    pub(in crate::services) fn seed_flags(&self, seed: u64) {
+        for part in &self.parts {
+            if let PartKind::Service(_, program) = &part.kind {
+                program.ledger.flag_seed.get_or_init(|| seed);
+            }
         }
     }
 }

@@ -33,17 +33,19 @@ impl ServiceNode {
         Some((self.part, Peer::node(me.index() as u32 - first), database))
     }
 
-    /// Returns the number of messages that a topic has not delivered, or of keys that an instance has not written back.
-    /// Returns `None` if this node is neither a topic nor an instance with write-back steps.
+    /// Returns the number of messages that a topic has not delivered or that only this consumer has, and of keys that
+    /// an instance has not written back. Returns `None` if this node can have neither.
     pub(crate) fn backlog(&self) -> Option<u64> {
-        match (&self.role, &self.plan.as_ref()?.parts[usize::from(self.part)].kind) {
+        let own = match (&self.role, &self.plan.as_ref()?.parts[usize::from(self.part)].kind) {
             (Role::Topic(topic), _) => Some(topic.lag()),
             (Role::Broker, _) => self.broker_backlog(),
             (Role::Server(server), PartKind::Service(_, program)) if !program.write_backs.is_empty() => {
                 Some(server.dirty_key_count())
             }
             _ => None,
-        }
+        };
+        let held = self.guests.iter().flat_map(|guests| guests.host.held_messages());
+        held.map(|held| held.count).chain(own).reduce(|sum, count| sum + count)
     }
 
     /// Adds the node's role-specific state and its circuit breakers to a state snapshot.

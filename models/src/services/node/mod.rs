@@ -6,6 +6,7 @@ pub(super) mod final_facts;
 mod guests;
 mod inspect;
 mod messages;
+pub(super) mod open_messages;
 mod platform;
 mod wakes;
 
@@ -62,6 +63,15 @@ impl Node for ServiceNode {
     type Timer = DbTimer;
     const MESSAGE_KINDS: &'static [&'static str] = WORDS.messages;
 
+    fn heap_bytes(&self) -> usize {
+        let own = match &self.role {
+            Role::Server(server) => server.jobs.heap_bytes(),
+            Role::Topic(topic) => topic.heap_bytes(),
+            _ => 0,
+        };
+        own + self.caller.heap_bytes() + size_of_val(self.pause_buffer.as_slice())
+    }
+
     fn boot(config: &NodePlan, ctx: &mut Ctx<'_>) -> ServiceNode {
         let plan = Arc::clone(&config.plan);
         let part = &plan.parts[usize::from(config.part)];
@@ -90,6 +100,9 @@ impl Node for ServiceNode {
         let (plan, part) = (Some(Arc::clone(&config.plan)), config.part);
         let mut node = ServiceNode { plan, part, caller, timers, role, pause_buffer: Vec::new(), guests };
         node.handle_event(ctx, |node, plan, part, ctx| {
+            if matches!(part.kind, PartKind::Users) {
+                plan.seed_flags(ctx.rng().peek(0));
+            }
             node.with_server(part, ctx, |server, _| server.red.silent = plan.window.is_none());
             if let Role::Users(users) = &mut node.role {
                 users.red.silent = plan.window.is_none();
@@ -179,11 +192,15 @@ impl Node for ServiceNode {
     const TRANSPORT: Connections = Connections::PER_CALL;
 
     fn connections(config: &NodePlan) -> Connections {
-        let is_lasting = config.plan.parts.iter().any(|part| match &part.kind {
+        let is_lasting = config.plan.parts_in_use().into_iter().any(|part| match &part.kind {
             PartKind::Store(db) => db.has_connections,
             _ => part.cluster().is_some_and(|cluster| cluster.has_connections),
         });
-        if is_lasting { Connections::LASTING } else { Connections::PER_CALL }
+        if is_lasting {
+            Connections::LASTING
+        } else {
+            Connections { stays_down: true, ..Connections::PER_CALL }
+        }
     }
 
     fn watches_machines(config: &NodePlan) -> bool {
@@ -212,9 +229,9 @@ impl Node for ServiceNode {
         });
     }
 
-    /// Only a graph with a proxy, a broker or a preset has planned stops. Other graphs keep the released meaning of `Restart`.
+    /// Only a graph that uses a proxy, a broker or a preset has planned stops. In other graphs, `Restart` kills the process.
     fn on_stop(&mut self, ctx: &mut Ctx<'_>) -> Option<SimDuration> {
-        if !self.plan.as_ref()?.parts.iter().any(Part::has_planned_stops) {
+        if !self.plan.as_ref()?.parts_in_use().into_iter().any(Part::has_planned_stops) {
             return None;
         }
         if matches!(self.role, Role::Broker) {
@@ -440,6 +457,10 @@ impl ServiceNode {
     fn emit_metrics(&mut self, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) {
         let Some(window) = plan.window else { return };
         let now = ctx.now();
+        for held in self.guests.iter().flat_map(|guests| guests.host.held_messages()) {
+            let topic = plan.parts[usize::from(held.part)].topic.as_ref();
+            topic.inspect(|topic| topic.add_held(held.subscription, held.count));
+        }
         match (&mut self.role, &part.kind) {
             (Role::Users(users), _) => users.red.emit(|name, value| ctx.measure(name, value)),
             // An instance that the autoscaler has not started emits no metrics.

@@ -7,7 +7,6 @@ use sim_core::{Distribution, SimDuration};
 
 use super::job::{BackgroundWork, JobSource};
 use super::{Env, Server};
-use crate::kit::hash::unit;
 use crate::services::audit::CacheEvent;
 use crate::services::config::{ServiceSpec, Threads};
 use crate::services::graph::compile::Op;
@@ -138,7 +137,11 @@ impl Server {
             Op::Flag(shares, off) => {
                 let now = env.ctx.now();
                 let share = shares.iter().take_while(|(from, _)| *from <= now).last();
-                if share.is_some_and(|(_, share)| unit(baggage.key) < *share) { next } else { *off }
+                if share.is_some_and(|(_, share)| env.ledger.flag_draw(baggage.key) < *share) {
+                    next
+                } else {
+                    *off
+                }
             }
             Op::Jump(to) => *to,
             _ => next,

@@ -179,6 +179,10 @@ pub(crate) struct Jobs {
 }
 
 impl Jobs {
+    pub(in crate::services) fn heap_bytes(&self) -> usize {
+        self.live_count as usize * size_of::<Job>()
+    }
+
     /// Adds a job and returns its slot.
     #[inline]
     pub(crate) fn insert(&mut self, origin: &NewJob) -> u32 {

@@ -10,7 +10,7 @@ use sim_core::Peer;
 use super::message::{Message, Update};
 use super::server::{Ctx, Server};
 use crate::kit::KvStore;
-use crate::kit::replicated_log::Position;
+use crate::kit::replicated_log::{Log, Position};
 
 /// Maximum number of updates per message.
 const MAX_BATCH: u64 = 256;
@@ -116,6 +116,9 @@ impl Server {
         ctx.mark("log rewound");
         self.log.truncate(to);
         self.journal.waiting().for_each(|end| *end = to.min(*end));
+        self.journal.append(ctx, |out| Log::write_truncation(to, out));
+        self.journal.wait(to, ctx);
+        self.writes_until_rewound = self.journal.waiting().count();
         self.pending_requests.split_off(&(to + 1));
         self.processed = self.processed.min(to);
         if self.applied > to {
@@ -128,9 +131,9 @@ impl Server {
     /// updates that it has copied.
     pub(super) fn send_ack(&self, ctx: &mut Ctx<'_>) {
         let is_newcomer = self.order.newcomer == Some(self.me);
-        if is_newcomer && !self.is_connected {
+        if is_newcomer && (!self.is_connected || self.writes_until_rewound > 0) {
             // Acknowledge nothing yet: until it is compared with the predecessor's log, this log may end with updates
-            // that no other server has.
+            // that no other server has. Until their removal is durable, a restart brings them back.
             return;
         }
         if let Some(predecessor) = self.order.predecessor(self.me) {

@@ -50,6 +50,8 @@ pub struct Server {
     pub(super) lease_expiry: Time,
     /// Whether this log is known to be a prefix of the predecessor's log.
     pub(super) is_connected: bool,
+    /// Number of writes in `journal` that must become durable before discarded updates are gone from the disk.
+    pub(super) writes_until_rewound: usize,
     /// Batches of updates that arrived out of order, keyed by the log index that precedes them.
     pub(super) out_of_order: BTreeMap<u64, Vec<Update>>,
     pub(super) successor: Option<SuccessorProgress>,
@@ -96,6 +98,7 @@ impl Node for Server {
             order: Arc::default(),
             lease_expiry: Time::ZERO,
             is_connected: false,
+            writes_until_rewound: 0,
             out_of_order: BTreeMap::new(),
             successor: None,
             handover_index: None,
@@ -168,6 +171,7 @@ impl Node for Server {
             return;
         }
         while let Some(end) = self.journal.released() {
+            self.writes_until_rewound = self.writes_until_rewound.saturating_sub(1);
             self.apply(end);
         }
         self.reply_to_applied(ctx);

@@ -26,7 +26,7 @@ use sim_core::{
 };
 
 use super::copies::{compare_copies, show_copies};
-use crate::interface::capabilities::{Capabilities, Sizing};
+use crate::interface::capabilities::{Capabilities, RoleWords, Sizing, own_names};
 use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{
     Cluster, Delays, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary, compile_here,
@@ -272,7 +272,13 @@ impl Model for Sentinel {
     compile_here!();
 
     fn capabilities(&self) -> Capabilities<'_> {
-        Capabilities { sizing: Some(self), ..Capabilities::default() }
+        Capabilities { sizing: Some(self), roles: Some(self), ..Capabilities::default() }
+    }
+}
+
+impl RoleWords for Sentinel {
+    fn role_words(&self, _: Option<&str>) -> Vec<(&'static str, &'static str)> {
+        [own_names(Sentinel::WORDS), vec![("master", "primary"), ("slave", "replica")]].concat()
     }
 }
 

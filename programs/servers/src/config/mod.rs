@@ -128,7 +128,7 @@ pub struct ServerLimits {
     pub cpu: SimDuration,
     /// Resident memory of a command's processes. Default: 2GB.
     pub memory: Bytes,
-    /// Time in which a node must become ready in its first start. Default: 10s.
+    /// Time in which a node must become ready: in its first start, and again after the last fault. Default: 10s.
     pub ready: SimDuration,
     /// Time between SIGTERM and SIGKILL in the fault `Restart`. Default: 10s.
     pub stop: SimDuration,

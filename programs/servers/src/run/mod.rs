@@ -15,6 +15,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
+use sim_core::__private::Unready;
 use sim_core::{Context, Node, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time, Violation};
 use supervisor::{Clocks, Machine, SyncOutcome, Ticket};
 use transport::Packet;
@@ -150,6 +151,11 @@ impl Host {
     pub(crate) fn total_failure(&self) -> Option<String> {
         let shared = self.state.as_ref().ok()?.site.session.shared();
         shared.last_failure.clone().filter(|_| !shared.has_succeeded)
+    }
+
+    pub(crate) fn unready(&self, at: Time) -> Option<Unready> {
+        let Running { site, services, .. } = self.state.as_deref().ok()?;
+        services.unready(self.me, site, at)
     }
 
     pub(crate) fn last_line(&self) -> Option<&str> {

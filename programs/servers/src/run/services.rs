@@ -1,7 +1,8 @@
 //! The commands that run on a node, in their order: the server, its probe, its sidecars, and those that form the cluster.
 
 use programs::{intern, shortened};
-use sim_core::SimDuration;
+use sim_core::__private::Unready;
+use sim_core::{Peer, SimDuration, Time};
 use supervisor::End;
 
 use super::diagnosis::Diagnosis;
@@ -14,6 +15,9 @@ use crate::plan::Job;
 const RESTART_DELAY: SimDuration = SimDuration::secs(1);
 pub(super) const RETRY_DELAY: SimDuration = SimDuration::ms(250);
 
+/// Number of exits within `limits.ready` that make a crash loop.
+const CRASH_LOOP_EXITS: usize = 3;
+
 pub(super) struct Services {
     running: Vec<(Role, Supervised)>,
     /// The commands that start later, each with its time.
@@ -22,6 +26,10 @@ pub(super) struct Services {
     /// Whether a call has failed because of the disk in this life of the node.
     has_disk_error: bool,
     role: &'static str,
+    /// The times at which a server has ended in this life of the node.
+    exits: Vec<u64>,
+    /// The last lines of the latest server that has ended.
+    last_words: Vec<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -34,7 +42,7 @@ enum Role {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Phase {
-    /// After a restart there is no deadline, because faults may keep a sound server from getting ready.
+    /// After a restart, only the end of the run counts, because faults may keep a sound server from getting ready.
     Starting {
         deadline: Option<u64>,
     },
@@ -47,7 +55,15 @@ impl Services {
         let deadline = (ctx.life() == 1).then(|| site.after(site.session.settings.limits.ready));
         let planned = site.node().probe.iter().map(|_| (Role::Probe, site.after(RETRY_DELAY))).collect();
         let phase = Phase::Starting { deadline };
-        let mut services = Services { running: Vec::new(), planned, phase, has_disk_error: false, role: "" };
+        let mut services = Services {
+            running: Vec::new(),
+            planned,
+            phase,
+            has_disk_error: false,
+            role: "",
+            exits: Vec::new(),
+            last_words: Vec::new(),
+        };
         services.launch(Role::Server, site, ctx).map(|()| services)
     }
 
@@ -61,6 +77,24 @@ impl Services {
             Phase::Ready if site.session.is_initialized() => None,
             Phase::Ready => Some("a node has never been ready, or `init` has not succeeded".into()),
         }
+    }
+
+    /// Describes the node if its server has not become ready, or crashes in a loop.
+    pub(super) fn unready(&self, node: Peer, site: &Site, at: Time) -> Option<Unready> {
+        let limit = site.session.settings.limits.ready;
+        let exits = self.exits.iter().filter(|exit| exit.saturating_add(limit.0) > at.0).count();
+        let (reason, log) = match (self.phase, self.server()) {
+            _ if exits >= CRASH_LOOP_EXITS => (
+                format!("the server crashes in a loop, {exits} times in the last {limit}"),
+                self.last_words.clone(),
+            ),
+            (Phase::Starting { .. }, Some(server)) => {
+                (missing(&site.group().ready), server.last_lines.iter().cloned().collect())
+            }
+            (Phase::Starting { .. }, None) => (missing(&site.group().ready), self.last_words.clone()),
+            _ => return None,
+        };
+        Some(Unready { node, limit, reason, log })
     }
 
     /// Returns whether this is the first node, and all nodes and all commands of `init` have done their part.
@@ -210,6 +244,8 @@ impl Services {
             _ if site.group().restarts || self.has_disk_error || is_wiped => {
                 ctx.log(format!("squall: {} has ended, and starts again in {RESTART_DELAY}", process.name));
                 ctx.mark("server exited");
+                self.exits.push(site.now.monotonic);
+                self.last_words = process.last_lines.iter().cloned().collect();
                 self.planned.push((role, site.after(RESTART_DELAY)));
             }
             _ if has_been_ready => return Err(diagnosis),

@@ -59,7 +59,7 @@ impl<'a> Run<'a> {
     /// Returns the living run. `record` is this run's record, converted.
     pub(crate) fn with(&self, record: &'a LivingRecord) -> living::Run<'a> {
         let Run { findings, metrics, replay, about, as_expected, is_slide, .. } = *self;
-        living::Run { record, findings, metrics, replay, about, as_expected, is_slide }
+        living::Run { record, findings, metrics, replay, about, as_expected, caveats: &[], is_slide }
     }
 }
 

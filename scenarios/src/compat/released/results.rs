@@ -24,13 +24,13 @@ frozen_struct! {
         pub metrics: Metrics,
         /// True if the verdicts match what the scenario expects of a single run.
         pub as_expected: bool,
-    }
+    } added { upper_bounds, caveats }
 }
 
 #[doc(hidden)]
 impl From<crate::runner::Outcome> for Outcome {
     fn from(outcome: crate::runner::Outcome) -> Outcome {
-        let crate::runner::Outcome { record, checks, metrics, as_expected } = outcome;
+        let crate::runner::Outcome { record, checks, metrics, as_expected, .. } = outcome;
         Outcome { record: record.into(), checks, metrics, as_expected }
     }
 }

@@ -187,7 +187,9 @@ impl From<shard::Merged> for Merged {
     fn from(shard::Merged { found, log, lines, recipe }: shard::Merged) -> Merged {
         use shard::MergedResult as Living;
         let found = match found {
-            Living::Exploration(loaded, found) => MergedResult::Exploration(Frozen::freeze(&loaded), found),
+            Living::Exploration(loaded, found) => {
+                MergedResult::Exploration(Frozen::freeze(&loaded), Box::new(found.found))
+            }
             Living::Comparison(plan, found, runs) => {
                 MergedResult::Comparison(Frozen::freeze(&plan), found, runs)
             }

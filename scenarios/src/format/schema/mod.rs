@@ -8,6 +8,7 @@ mod check;
 mod check_class;
 mod check_text;
 mod constructors;
+mod fault_plan;
 pub(crate) mod load;
 mod model;
 mod model_text;
@@ -17,9 +18,7 @@ pub(crate) mod teaching;
 
 use models::Cluster;
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{
-    Change, ClientConfig, FaultSpec, LinkRngScope, PlannedFault, WorldConfig, identities,
-};
+use sim_core::__private::{Change, ClientConfig, LinkRngScope, PlannedFault, WorldConfig, identities};
 use sim_core::{
     Bytes, ClockConfig, Describe, DiskConfig, Distribution, LinkConfig, NetworkConfig, NodeGroup,
     ProcessorConfig, Ratio, Schedule, SimDuration, Topology,
@@ -442,12 +441,6 @@ impl Scenario {
     #[must_use]
     pub fn fault_ids(&self) -> Vec<u32> {
         identities(&self.faults)
-    }
-
-    /// The fault plan in the engine's form.
-    #[must_use]
-    pub fn fault_specs(&self) -> Vec<FaultSpec> {
-        self.faults.iter().cloned().map(FaultSpec::from).collect()
     }
 
     /// Builds the engine's configuration for this scenario with the given node groups.

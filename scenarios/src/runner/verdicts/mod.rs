@@ -55,7 +55,11 @@ pub(crate) fn load_interval(scenario: &Scenario) -> Range<Time> {
 }
 
 /// Evaluates all of a scenario's checks on a finished run.
-pub(crate) fn run_checks(scenario: &Scenario, record: &Record, metrics: &Metrics) -> Vec<CheckResult> {
+pub(crate) fn run_checks(
+    scenario: &Scenario,
+    record: &Record,
+    (metrics, upper_bounds): (&Metrics, &Metrics),
+) -> Vec<CheckResult> {
     let phases = phases(scenario);
     let contract = scenario
         .all_checks()
@@ -70,7 +74,12 @@ pub(crate) fn run_checks(scenario: &Scenario, record: &Record, metrics: &Metrics
             } else if check.class() == CheckClass::Values && !scenario.model.get().constants().values {
                 unknown(format!("nothing to check: {} returns no values to clients", scenario.model.name()))
             } else {
-                run_check(scenario, check, record, &phases, metrics)
+                with_upper_bound(
+                    check,
+                    run_check(scenario, check, record, &phases, metrics),
+                    metrics,
+                    upper_bounds,
+                )
             };
         CheckResult { name: check.name(), verdict, detail }
     };
@@ -160,6 +169,25 @@ fn run_check(
     }
 }
 
+/// Withdraws the verdict of a check on a metric if unfinished work could change it.
+fn with_upper_bound(
+    check: &CheckSpec,
+    judged: DetailedVerdict,
+    metrics: &Metrics,
+    upper_bounds: &Metrics,
+) -> DetailedVerdict {
+    let (name, required) = match check {
+        CheckSpec::Metric(name, min, max) => (name.as_str(), (*min, *max)),
+        CheckSpec::Available(min) => ("availability", (min.get(), 1.0)),
+        CheckSpec::Live(min) => ("availability_calm", (min.get(), 1.0)),
+        _ => return judged,
+    };
+    match metrics.get(name).zip(upper_bounds.get(name)) {
+        Some((min, max)) => bounds::throughout(judged, (*min, *max), required),
+        None => judged,
+    }
+}
+
 /// Evaluates a check on the audit trail. Returns `None` for a check that does not read it.
 fn audit(scenario: &Scenario, check: &CheckSpec, trail: &Trail<'_>) -> Option<DetailedVerdict> {
     Some(match *check {
@@ -245,9 +273,7 @@ fn search_options(record: &Record) -> linearizability::Options {
 /// key.
 pub(crate) fn violated_keys(clients: &[ClientConfig], record: &Record) -> Option<String> {
     let (object, options) = (object_model(clients).ok()?, search_options(record));
-    keys::violated(&record.history, &options.names, |part| {
-        linearizability::decide(part, object, &options).word() == "fail"
-    })
+    keys::not_linearizable(&record.history, object, &options)
 }
 
 fn linearizable(clients: &[ClientConfig], record: &Record) -> DetailedVerdict {
@@ -302,6 +328,13 @@ pub(crate) fn as_expected<'s>(
         return false;
     }
     if checks.iter().any(|check| check.name == deadlock::CHECK && check.verdict.is_fail()) {
+        return false;
+    }
+    let has_failed = |name: &str| checks.iter().any(|check| check.name == name && check.verdict.is_fail());
+    // A process that stays down may be the very failure that the scenario shows with another check.
+    if has_failed(models::__private::CHECK)
+        && !matches!(expect, Expect::Violates { check, .. } if has_failed(check))
+    {
         return false;
     }
     let is_cured = matches!(expect, Expect::Violates { check, share } if share.0.get() == 0.0

@@ -1,10 +1,13 @@
-//! Turns the diagnosis of a broken program into a verdict.
+//! Turns the diagnosis of a broken program, or one that does not recover, into a verdict.
 
+use checks::__private::NO_RECOVERY;
 use checks::verdict::{Verdict, Witness};
 use models::__private::CHECK;
-use sim_core::__private::Record;
+use sim_core::__private::{FaultKind, Injection, Record, Unready};
+use sim_core::Time;
 
 use crate::format::schema::Scenario;
+use crate::runner::caveats::Caveat;
 use crate::runner::verdicts::CheckResult;
 
 /// Returns the result of the check [`CHECK`], if a program has ended the run. The run must not have reached one of the
@@ -20,4 +23,37 @@ pub(crate) fn broken(scenario: &Scenario, record: &Record) -> Option<CheckResult
         Verdict::Unknown(violation.detail.clone())
     };
     Some(CheckResult { name: CHECK.into(), verdict, detail: headline })
+}
+
+/// Fails the check [`CHECK`] if a process is still not ready long enough after the last fault. If the run ended sooner,
+/// adds a caveat.
+pub(crate) fn judge_readiness(
+    scenario: &Scenario,
+    record: &Record,
+    checks: &mut Vec<CheckResult>,
+    caveats: &mut Vec<Caveat>,
+) {
+    let Some(Unready { node, limit, reason, log }) = record.unready.clone() else { return };
+    // To stay down is a sound response to damaged data.
+    let damages = |fault: &Injection| {
+        matches!(fault.fault, FaultKind::SyncFails | FaultKind::SyncLies)
+            || scenario.faults.get(fault.line).is_some_and(|planned| planned.fault.destroys_data())
+    };
+    if record.effective_faults().any(damages) {
+        return;
+    }
+    let ends = record.faults.iter().map(|fault| fault.until.unwrap_or(record.ended));
+    let (node, quiet) = (record.name_of(node), record.ended.since(ends.max().unwrap_or(Time::ZERO)));
+    if quiet < limit {
+        return caveats.push(Caveat::NotReady { node, limit_ns: limit.0 });
+    }
+    let headline =
+        format!("{node} is still not ready {quiet} after the last fault (limit: {limit}): {reason}");
+    let witness =
+        Witness { anomaly: NO_RECOVERY.into(), headline: headline.clone(), story: log, ..Witness::default() };
+    checks.push(CheckResult {
+        name: CHECK.into(),
+        verdict: Verdict::Fail(Box::new(witness)),
+        detail: headline,
+    });
 }

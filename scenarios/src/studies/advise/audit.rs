@@ -77,13 +77,15 @@ pub(super) fn loss(entries: &[Entry], final_reads: &[Entry], failures: &[Time], 
     let registers = Registers::of(entries);
     let version = |read: &Entry| Some((read.operation.key, registers.version(read)?));
     let held: BTreeMap<Option<Key>, Version> = final_reads.iter().filter_map(version).collect();
-    let (mut loss, mut unread) = (Loss::default(), BTreeSet::new());
+    let (mut loss, mut unread, mut by_failure) = (Loss::default(), BTreeSet::new(), BTreeMap::new());
     for write in entries.iter().filter(|entry| entry.is_ok() && !is_read(entry)) {
         match held.get(&write.operation.key) {
             None => drop(unread.insert(write.operation.key)),
             Some(version) if version.precedes(Version::of(write)) => {
                 let failure = failures.iter().find(|at| **at >= write.invoked).unwrap_or(&end);
-                loss.writes += 1;
+                let count = by_failure.entry(*failure).or_default();
+                *count += 1;
+                loss.writes = loss.writes.max(*count);
                 loss.age = loss.age.max(failure.since(write.invoked));
             }
             Some(_) => {}
@@ -259,7 +261,9 @@ mod tests {
             found(&[read(1, 1, 9_001, 9_002)]),
             Loss { writes: 1, age: SimDuration::ms(1_500), unread_keys: 0 }
         );
-        assert_eq!(found(&[read(1, 0, 9_001, 9_002)]).writes, 2);
+        let first = [read(1, 0, 9_001, 9_002)];
+        assert_eq!(found(&first).writes, 1, "each of two failures loses one");
+        assert_eq!(loss(&history, &first, &[at(2_000)], at(9_000)).writes, 2);
         assert_eq!(found(&[read(1, 3, 9_001, 9_002)]), Loss::default());
         assert_eq!(found(&[]).unread_keys, 1);
     }

@@ -118,9 +118,9 @@ impl Study {
         let (mut larger, mut tested): (Vec<usize>, Vec<usize>) = (0..self.designs.len()).partition(is_larger);
         let mut runner = Runner { study: &self, requirements: &requirements, campaign };
         let mut worlds = RunTable::default();
-        worlds.extend(runner.test(&tested));
+        worlds.add(runner.test(&tested));
         larger.retain(|index| !runner.campaign.is_stopped() && self.needs_more_nodes(*index - 1, &worlds));
-        worlds.extend(runner.test(&larger));
+        worlds.add(runner.test(&larger));
         tested.extend(larger);
         tested.sort_unstable();
 
@@ -155,10 +155,10 @@ impl Study {
         let mut kept_runs = RunTable::default();
         for seed in plan.seeds.start..plan.seeds.end.min(worlds.end()) {
             let worlds = kept.iter().enumerate().filter_map(|(candidate, before)| {
-                let world = worlds.get(RunKey { seed, candidate: *before })?;
+                let world = worlds.logged(RunKey { seed, candidate: *before })?;
                 Some((RunKey { seed, candidate }, world.clone()))
             });
-            kept_runs.extend(worlds.collect());
+            kept_runs.add(worlds.collect());
         }
         let designs = kept.iter().map(|index| self.designs[*index].clone()).collect();
         (Study { needs: self.needs.clone(), designs, plan }, kept_runs)

@@ -13,6 +13,10 @@ use crate::campaigns::{LoggedSummary, RunKey, RunSummary, RunTable};
 use crate::studies::compare::Comparison;
 use crate::studies::compare::dominance::{MARGIN, is_within_margin};
 
+/// The share and the milliseconds by which mean latencies may differ in a tie. Products that implement one architecture
+/// differ by more than that.
+const LATENCY_TIE: (f64, f64) = (0.1, 5.0);
+
 /// A candidate's measurements over all runs.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Evidence {
@@ -20,7 +24,7 @@ pub struct Evidence {
     pub latency_ms: [Option<f64>; 2],
     /// The longest time that a client could not read, or could not write, in ms.
     pub outage_ms: Option<f64>,
-    /// The maximum number of acknowledged writes lost in one run.
+    /// The maximum number of acknowledged writes lost in one failure.
     pub lost: Option<f64>,
     /// The longest time span of acknowledged writes lost in one failure, in ms.
     pub stretch_ms: Option<f64>,
@@ -80,6 +84,12 @@ impl Advice {
 }
 
 impl Study {
+    /// Returns the other candidates that are as cheap and about as fast as the recommended one.
+    #[must_use]
+    pub fn ties(&self, advice: &Advice, worlds: &RunTable) -> Vec<usize> {
+        Evaluator { study: self, worlds }.best(&advice.comparison).into_iter().skip(1).collect()
+    }
+
     /// Returns the runs as the advice judges them: a run fails if it misses a requirement, and its failed checks are
     /// those requirements. The cost is per hour, as `cost_per_hour`.
     #[must_use]
@@ -97,7 +107,7 @@ impl Study {
             if let Some(cost) = summary.metrics.remove(cost::NAME) {
                 summary.metrics.insert("cost_per_hour".into(), cost / judge.hours(key.candidate));
             }
-            (key, LoggedSummary { summary, failed_checks })
+            (key, LoggedSummary { failed_checks, ..summary.into() })
         };
         let mut runs = RunTable::default();
         runs.add(worlds.iter().map(judged).collect());
@@ -150,22 +160,26 @@ impl Evaluator<'_> {
         plan.judge(&judged)
     }
 
-    /// Chooses the cheapest candidate that meets the requirements in every run. Among candidates of nearly equal cost,
-    /// prefers the fastest, then the first listed, which is the simplest.
+    /// Chooses the first of the best candidates, which is the simplest.
     fn choose(&self, found: &Comparison) -> Option<usize> {
+        self.best(found).first().copied()
+    }
+
+    /// Returns the cheapest candidates that meet the requirements in every run, without those that are clearly slower.
+    fn best(&self, found: &Comparison) -> Vec<usize> {
         let is_fit = |c: &usize| found.unexpected[*c] == 0 && !found.seeds.is_empty();
         let fit: Vec<usize> = (0..found.labels.len()).filter(is_fit).collect();
-        let near = |among: &[usize], metric: &str| {
+        let near = |among: &[usize], metric: &str, (margin, slack): (f64, f64)| {
             let mean = |c: usize| self.mean(c, &found.seeds, metric).unwrap_or(f64::INFINITY);
             let min = among.iter().map(|c| mean(*c)).fold(f64::INFINITY, f64::min);
             among
                 .iter()
                 .copied()
-                .filter(|c| is_within_margin(Better::Less, mean(*c), min, MARGIN))
+                .filter(|c| is_within_margin(Better::Less, mean(*c), min + slack, margin))
                 .collect::<Vec<_>>()
         };
-        let cheapest = near(&fit, cost::NAME);
-        near(&cheapest, MetricNames::of(&self.study.needs).mean).first().copied()
+        let cheapest = near(&fit, cost::NAME, (MARGIN, 0.0));
+        near(&cheapest, MetricNames::of(&self.study.needs).mean, LATENCY_TIE)
     }
 
     fn values(&self, candidate: usize, seeds: &[u64], metric: &str) -> Vec<f64> {

@@ -6,23 +6,24 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use checks::__private::cost;
+use checks::__private::{cost, lost_writes};
 use checks::Metrics;
-use sim_core::__private::{FaultKind, OperationKind, Scripted};
+use sim_core::__private::{FaultKind, OperationKind, Record, Scripted};
 use sim_core::{Entry, Load, SimDuration, Time, WorkloadConfig};
 
 use super::candidates::{Design, START, loaded};
-use super::requirements::{MetricNames, OUTAGE, SERVED, audited};
+use super::requirements::{LOST, MetricNames, OUTAGE, SERVED, audited};
 use super::requirements_file::Requirements;
 use super::traffic::{LoadTest, Traffic};
 use super::{Study, audit};
 use crate::campaigns::seeds::Seeds;
-use crate::campaigns::{Campaign, RunKey, RunSummary, RunTable};
+use crate::campaigns::{Campaign, LoggedSummary, RunKey, RunSummary, RunTable};
 use crate::format::error::ScenarioError;
 use crate::format::limits::{self, ProgressHandle};
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::format::validated::ValidScenario;
-use crate::runner::{Outcome, RunOptions, driver, with_scenario_id};
+use crate::runner::caveats::Caveat;
+use crate::runner::{Outcome, RunOptions, driver, run_with_pulse, with_scenario_id};
 
 /// Delay between the clients' last operation and the first final read, long enough for all retries to end.
 const QUIET: SimDuration = SimDuration::secs(10);
@@ -43,7 +44,7 @@ pub(super) fn load_test(design: &Design) -> Result<ValidScenario, ScenarioError>
 impl Runner<'_, '_> {
     /// Runs the load test and the failure test of the given candidates. A candidate without a valid load test gets no
     /// results.
-    pub(super) fn test(&mut self, candidates: &[usize]) -> Vec<(RunKey, RunSummary)> {
+    pub(super) fn test(&mut self, candidates: &[usize]) -> Vec<(RunKey, LoggedSummary)> {
         let (seeds, test) = (self.study.plan.seeds.clone(), LoadTest::of(self.requirements));
         let load_seeds = test.seeds_max().min(seeds.end - seeds.start);
         let load_test = |index: &usize| Some((*index, load_test(&self.design(*index)).ok()?));
@@ -51,20 +52,23 @@ impl Runner<'_, '_> {
         let scenarios: Vec<(usize, &ValidScenario)> =
             load_tests.iter().map(|(index, own)| (*index, own)).collect();
         let mut loads = RunTable::default();
-        loads.extend(self.campaign.run_by(
+        loads.add(self.campaign.run_by(
             &scenarios,
             &Seeds::all(seeds.start..seeds.start + load_seeds),
             &|loaded, seed, pulse| run_load_test(loaded, seed, pulse, test),
         ));
         let failure_test = |index: &usize| (*index, &self.study.plan.candidates[*index].loaded);
         let scenarios: Vec<(usize, &ValidScenario)> = candidates.iter().map(failure_test).collect();
-        let failures: Vec<(RunKey, RunSummary)> =
-            self.campaign.run_all(&scenarios, &Seeds::all(seeds.clone()));
-        let combine = |(key, failure): (RunKey, RunSummary)| {
+        let failures: Vec<(RunKey, LoggedSummary)> =
+            self.campaign.run_by(&scenarios, &Seeds::all(seeds.clone()), &run_failure_test);
+        let combine = |(key, mut run): (RunKey, LoggedSummary)| {
             let seed = seeds.start + (key.seed - seeds.start) % load_seeds;
             let (_, load_test) = load_tests.iter().find(|(index, _)| *index == key.candidate)?;
-            let load = loads.get(RunKey { seed, ..key })?;
-            Some((key, self.combine(key.candidate, failure, (&load_test.scenario, load))))
+            let load = loads.logged(RunKey { seed, ..key })?;
+            run.summary = self.combine(key.candidate, run.summary, (&load_test.scenario, &load.summary));
+            let is_new = |caveat: &&Caveat| !run.caveats.iter().any(|known| known.is_like(caveat));
+            run.caveats.extend(load.caveats.iter().filter(is_new).cloned().collect::<Vec<_>>());
+            Some((key, run))
         };
         failures.into_iter().filter_map(combine).collect()
     }
@@ -83,14 +87,15 @@ impl Runner<'_, '_> {
                 run_with_final_reads(loaded, seed, pulse, spacing)
             });
         for (key, mut reading) in readings {
-            let Some(mut summary) = worlds.get(key).cloned() else { continue };
+            let Some(mut run) = worlds.logged(key).cloned() else { continue };
+            let summary = &mut run.summary;
             self.extend_outage(candidate, &mut reading, audited::OUTAGE);
             summary
                 .metrics
                 .extend(reading.metrics.into_iter().filter(|(name, _)| name.starts_with(audited::PREFIX)));
             (summary.panic, summary.limit) =
-                (summary.panic.or(reading.panic), summary.limit.or(reading.limit));
-            worlds.extend(vec![(key, summary)]);
+                (summary.panic.take().or(reading.panic), summary.limit.take().or(reading.limit));
+            worlds.add(vec![(key, run)]);
         }
     }
 
@@ -172,6 +177,26 @@ fn run_load_test(loaded: &ValidScenario, seed: u64, pulse: &Arc<ProgressHandle>,
     outcome
 }
 
+/// Runs a failure test. Its lost writes are those of its worst failure.
+fn run_failure_test(loaded: &ValidScenario, seed: u64, pulse: &Arc<ProgressHandle>) -> Outcome {
+    let mut outcome = run_with_pulse(loaded, seed, &RunOptions::default(), pulse);
+    if let Some((count, invoked)) =
+        outcome.metrics.get_mut(LOST).zip(lost_writes::invocations(&outcome.record))
+    {
+        let failures = failure_times(&outcome.record);
+        let mut counts = vec![0.0; failures.len() + 1];
+        invoked.into_iter().for_each(|at| counts[failures.partition_point(|failure| *failure < at)] += 1.0);
+        *count = counts.into_iter().fold(0.0, f64::max);
+    }
+    outcome
+}
+
+/// Returns the time of each failure. It begins with a partition, which may end with a crash.
+fn failure_times(record: &Record) -> Vec<Time> {
+    let partitions = record.faults.iter().filter(|fault| fault.fault == FaultKind::Partition);
+    partitions.filter_map(|fault| fault.until).collect()
+}
+
 /// Runs a failure test twice: once to learn which keys are written, then with an extra client that reads them all at
 /// the end. The outcome contains the audit's metrics instead of the usual ones.
 fn run_with_final_reads(
@@ -188,10 +213,7 @@ fn run_with_final_reads(
     }
     let (all, end): (&[Entry], _) = (&record.history.entries, Time::ZERO + loaded.scenario.run.duration);
     let (entries, final_reads) = all.split_at(all.partition_point(|entry| entry.invoked < end + QUIET));
-    // Each failure begins with a partition, which may end with a crash.
-    let partitions = record.faults.iter().filter(|fault| fault.fault == FaultKind::Partition);
-    let failures: Vec<Time> = partitions.filter_map(|fault| fault.until).collect();
-    let loss = audit::loss(entries, final_reads, &failures, end);
+    let loss = audit::loss(entries, final_reads, &failure_times(&record), end);
     let injected: BTreeSet<usize> = record.faults.iter().map(|fault| fault.line).collect();
     let readings = [
         (audited::OPERATIONS, all.len() as f64),
@@ -203,7 +225,7 @@ fn run_with_final_reads(
         (audited::UNREAD_KEYS, loss.unread_keys as f64),
     ];
     let metrics: Metrics = readings.into_iter().map(|(name, value)| (name.into(), value)).collect();
-    Outcome { record, checks: Vec::new(), metrics, as_expected: true }
+    Outcome { metrics, as_expected: true, ..Outcome::cut_short(record, Vec::new()) }
 }
 
 /// Returns the scenario with an extra client that reads each key, one every `spacing`, after the other clients stop.

@@ -68,7 +68,10 @@ fn reason(
                 let stretch = evidence.stretch_ms.filter(|ms| *ms > 0.0);
                 let stretch =
                     stretch.map_or(String::new(), |ms| format!(" of the last {}", format_ms(Some(ms))));
-                format!("loses up to {lost:.0} acknowledged writes{stretch} (limit: {})", needs.data_loss)
+                format!(
+                    "loses up to {lost:.0} acknowledged writes{stretch} in one failure (limit: {})",
+                    needs.data_loss
+                )
             }
         },
     }

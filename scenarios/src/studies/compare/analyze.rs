@@ -6,6 +6,8 @@ use indexmap::IndexMap;
 
 pub use super::comparison::{Bound, Comparison, MetricComparison};
 use super::comparison::{failure_counts, is_sound, pairs};
+use super::summary::Standing;
+use super::undone::{Undone, may_win};
 use super::{Plan, RunKey, RunSummary, RunTable, dominance, outage, summary};
 use crate::studies::options::goal::Requirement;
 use crate::studies::options::metric::Metric;
@@ -39,9 +41,15 @@ pub(super) fn judge(plan: &Plan, runs: &RunTable, until: u64, stopped: bool) -> 
     runs.panics().for_each(|(key, _)| panicked[key.candidate] = true);
     let outages: Vec<Vec<u64>> = (0..count).map(|c| outage::seeds(runs, &seeds, c)).collect();
     let kept = failure_counts(seeds.len() as u64, &unexpected, &failed, &outages);
-    let sound: Vec<bool> = (0..count).map(|c| !panicked[c] && is_sound(&kept, kept[c])).collect();
+    let names: Vec<String> = plan.all_metrics().into_iter().map(|metric| metric.name).collect();
+    let undone: Vec<Undone> =
+        (0..count).map(|c| Undone::of(runs, seeds.iter().copied(), c, &names)).collect();
+    let may_win = may_win(&undone, &names);
+    // A candidate that cannot win sets no standard for the others.
+    let rivals: Vec<(u64, u64)> = (0..count).filter(|c| may_win[*c]).map(|c| kept[c]).collect();
+    let sound: Vec<bool> =
+        (0..count).map(|c| may_win[c] && !panicked[c] && is_sound(&rivals, kept[c])).collect();
     adjust_and_rank(&mut metrics, plan.baseline, &sound);
-    let labels: Vec<String> = plan.candidates.iter().map(|candidate| candidate.label.clone()).collect();
     let costs = (0..count).map(|c| dominance::cost(runs, &seeds, c)).collect();
     let mut found = Comparison {
         title: String::new(),
@@ -51,7 +59,7 @@ pub(super) fn judge(plan: &Plan, runs: &RunTable, until: u64, stopped: bool) -> 
             .iter()
             .map(|c| (c.loaded.name.clone(), c.loaded.overrides.clone(), c.loaded.hash.clone()))
             .collect(),
-        labels,
+        labels: plan.candidates.iter().map(|candidate| candidate.label.clone()).collect(),
         baseline: plan.baseline,
         larger: dominance::larger(&plan.candidates.iter().map(|item| &item.loaded).collect::<Vec<_>>()),
         seeds,
@@ -62,16 +70,26 @@ pub(super) fn judge(plan: &Plan, runs: &RunTable, until: u64, stopped: bool) -> 
         costs,
         margin: plan.margin,
         panicked,
-        bounds: plan.bounds.iter().map(|bound| self::bound(bound, &metrics, count)).collect(),
+        bounds: plan
+            .bounds
+            .iter()
+            .map(|bound| proven(self::bound(bound, &metrics, count), &may_win))
+            .collect(),
         metrics,
         passages: Vec::new(),
         conclusions: Vec::new(),
         stopped,
     };
-    let labels: Vec<&str> = found.labels.iter().map(String::as_str).collect();
-    found.conclusions =
-        runs.extrapolation_warning(&labels).into_iter().chain(summary::conclusions(plan, &found)).collect();
+    found.conclusions = summary::conclusions(plan, &found, &Standing { sound, may_win, undone });
     found
+}
+
+/// Makes a bound undecided for the candidates that keep it, but leave work undone.
+fn proven(mut bound: Bound, may_win: &[bool]) -> Bound {
+    let unproven =
+        bound.kept.iter_mut().zip(may_win).filter(|(kept, may_win)| **kept == Some(true) && !**may_win);
+    unproven.for_each(|(kept, _)| *kept = None);
+    bound
 }
 
 fn bound(

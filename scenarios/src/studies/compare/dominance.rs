@@ -151,7 +151,11 @@ impl Comparison {
 
     /// Returns a sentence that names the smallest candidate that passes its scenario's checks in every run. Returns
     /// `None` unless candidates differ in size or cost and all have threshold checks.
-    pub(super) fn smallest_passing(&self, candidates: &[&ValidScenario]) -> Option<String> {
+    pub(super) fn smallest_passing(
+        &self,
+        candidates: &[&ValidScenario],
+        is_sound: &[bool],
+    ) -> Option<String> {
         let bounds = |loaded: &&ValidScenario| {
             loaded.scenario.all_checks().any(|check| {
                 matches!(
@@ -170,7 +174,7 @@ impl Comparison {
             return None;
         }
         let sound: Vec<usize> =
-            (0..self.labels.len()).filter(|c| self.unexpected[*c] == 0 && self.is_sound(*c)).collect();
+            (0..self.labels.len()).filter(|c| self.unexpected[*c] == 0 && is_sound[*c]).collect();
         let smallest: Vec<&str> =
             self.smallest(&sound).into_iter().map(|c| self.labels[c].as_str()).collect();
         Some(match smallest.as_slice() {

@@ -95,6 +95,23 @@ impl Gate {
         others.map(|candidate| self.evaluate(found, runs, candidate)).collect()
     }
 
+    /// Returns whether a candidate's run may pass only because of unfinished work. It may leave as much as the baseline's,
+    /// unless that leaves the metric without an upper bound.
+    fn rests_on_undone_work(&self, found: &Comparison, runs: &RunTable, candidate: usize, seed: u64) -> bool {
+        let [own, base] =
+            [candidate, found.baseline].map(|candidate| runs.logged(RunKey { seed, candidate }));
+        let of_baseline = |seed: &u64| runs.logged(RunKey { seed: *seed, candidate: found.baseline });
+        // A few stragglers decide nothing if the baseline has some too.
+        let shares_stragglers =
+            || found.seeds.iter().filter_map(of_baseline).any(|run| run.unbounded.contains(&self.metric));
+        own.zip(base).is_some_and(|(own, base)| {
+            own.is_behind(std::slice::from_ref(&self.metric))
+                && (own.is_behind(&[]) || !shares_stragglers())
+                && own.summary.fingerprint != base.summary.fingerprint
+                && (own.unfinished_share() > base.unfinished_share() || own.unbounded.contains(&self.metric))
+        })
+    }
+
     fn evaluate(&self, found: &Comparison, runs: &RunTable, candidate: usize) -> GateResult {
         let value = |seed: u64, candidate| {
             // Ignore runs that hit a limit: their metrics are incomplete.
@@ -122,6 +139,13 @@ impl Gate {
         let baseline = base.iter().sum::<f64>() / (base.len() as f64).max(1.0);
         // Tolerate floating-point rounding error.
         let epsilon = 1e-9 * baseline.abs();
+        if excess.mean <= epsilon {
+            lacks += found
+                .seeds
+                .iter()
+                .filter(|seed| self.rests_on_undone_work(found, runs, candidate, **seed))
+                .count() as u64;
+        }
         GateResult {
             gate: self.text.clone(),
             candidate: found.labels[candidate].clone(),

@@ -14,7 +14,8 @@ pub struct GateResult {
     pub passes: bool,
     /// True if the result is conclusive: the 95% confidence interval of the difference excludes the bound.
     pub is_sure: bool,
-    /// Number of seeds for which the baseline has the metric but the candidate does not.
+    /// Number of seeds for which the baseline has the metric but the candidate does not, or has it only for the
+    /// work that it finished.
     pub lacks: u64,
     /// Number of seeds for which only the candidate has the metric. These do not count as regressions.
     pub gains: u64,
@@ -32,7 +33,7 @@ impl GateResult {
         let GateResult { gate, candidate, lacks, gains, difference, baseline, .. } = self;
         if *lacks > 0 {
             return format!(
-                "gate {gate}: {candidate} {verdict}: {lacks} runs lack the metric or were cut short, and the baseline's did not"
+                "gate {gate}: {candidate} {verdict}: {lacks} runs lack the metric, were cut short or left work unfinished"
             );
         }
         if difference.worlds == 0 {

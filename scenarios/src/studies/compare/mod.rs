@@ -5,7 +5,7 @@
 //!
 //! [`mod@file`] reads comparison files, `grid` builds the candidates and `validate_metrics` validates metric names. A
 //! campaign executes the runs. `analyze` analyzes them, `summary` summarizes the results and `gate` checks regression
-//! limits.
+//! limits. `undone` keeps unfinished work from winning.
 
 mod analyze;
 #[cfg(test)]
@@ -18,6 +18,7 @@ pub(crate) mod gate_result;
 pub(crate) mod grid;
 mod outage;
 mod summary;
+pub(crate) mod undone;
 pub(crate) mod validate_metrics;
 
 use std::ops::Range;

@@ -5,6 +5,49 @@ use sim_core::__private::{mean_with_interval, ungrouped};
 
 use super::Plan;
 use super::comparison::{Bound, Comparison, MetricComparison, pairs};
+use super::undone::{ALL_BEHIND, Undone, failures_beside};
+
+/// The facts beside the metrics that decide which candidates may be recommended.
+pub(super) struct Standing {
+    /// Whether a candidate may win, never panicked, and does as well on its checks as any other that may.
+    pub(super) sound: Vec<bool>,
+    /// See [`may_win`](super::undone::may_win).
+    pub(super) may_win: Vec<bool>,
+    pub(super) undone: Vec<Undone>,
+}
+
+impl Standing {
+    /// Names the candidates that unfinished work rules out.
+    fn notes(&self, found: &Comparison) -> Vec<String> {
+        let note = |c: usize| {
+            let Undone { runs, runs_behind, .. } = self.undone[c];
+            format!(
+                "{}: leaves work unfinished in {runs_behind} of {runs} runs; not recommended",
+                found.labels[c]
+            )
+        };
+        (0..found.labels.len()).filter(|c| !self.may_win[*c]).map(note).collect()
+    }
+
+    /// Lists the failures beside a latency: those of all candidates if they are few, or else of the baseline and `chosen`.
+    fn failures(&self, found: &Comparison, metric: &str, chosen: Option<usize>) -> String {
+        let is_shown = |c: &usize| found.labels.len() <= 4 || *c == found.baseline || Some(*c) == chosen;
+        let shown = (0..found.labels.len()).filter(is_shown);
+        failures_beside(
+            metric,
+            &shown.map(|c| (found.labels[c].as_str(), self.undone[c])).collect::<Vec<_>>(),
+        )
+    }
+
+    /// Explains why the candidates with better means are not chosen.
+    fn objection(&self) -> &'static str {
+        if self.may_win.contains(&false) {
+            "better candidates fail their checks or leave work unfinished"
+        } else {
+            "better candidates fail their checks"
+        }
+    }
+}
 
 /// Returns the minimum number of seeds for a significant result. With fewer, even winning on every seed could be
 /// chance, given the number of pairs tested.
@@ -26,21 +69,25 @@ fn seeds_for_pairs(pairs: usize) -> u64 {
 }
 
 /// Returns the summary sentences. The last one is the recommendation.
-pub(super) fn conclusions(plan: &Plan, found: &Comparison) -> Vec<String> {
+pub(super) fn conclusions(plan: &Plan, found: &Comparison, standing: &Standing) -> Vec<String> {
     let has_selection = !plan.metrics.is_empty();
     let missing = plan.metrics.iter().filter(|metric| !found.metrics.contains_key(&metric.name));
     let mut sentences = candidate_notes(found);
+    sentences.extend(standing.notes(found));
     sentences.extend(
         missing.map(|metric| format!("{}: no seed has this metric for every candidate", metric.name)),
     );
-    if found.is_outage() {
+    if found.is_outage() || !standing.may_win.contains(&true) {
         let metrics = found.metrics.iter().filter(|_| has_selection);
         sentences.extend(metrics.filter_map(|(name, metric)| differences(found, name, metric)));
-        sentences.push(ALL_OUT.into());
+        sentences.extend(
+            found.bounds.iter().filter(|_| !found.is_outage()).map(|bound| bound_summary(found, bound)),
+        );
+        sentences.push(if found.is_outage() { ALL_OUT } else { ALL_BEHIND }.into());
         return sentences;
     }
     if !has_selection {
-        sentences.extend(all_metrics_summary(found));
+        sentences.extend(all_metrics_summary(found, standing));
         return sentences;
     }
     for (name, metric) in &found.metrics {
@@ -48,13 +95,17 @@ pub(super) fn conclusions(plan: &Plan, found: &Comparison) -> Vec<String> {
         sentences.extend(precision_note(plan, name, metric));
     }
     // Before the recommendations, name the smallest candidate that passes its checks.
-    sentences
-        .extend(found.smallest_passing(
-            &plan.candidates.iter().map(|candidate| &candidate.loaded).collect::<Vec<_>>(),
-        ));
-    sentences.extend(found.metrics.iter().map(|(name, metric)| conclude(found, name, metric)));
+    sentences.extend(found.smallest_passing(
+        &plan.candidates.iter().map(|candidate| &candidate.loaded).collect::<Vec<_>>(),
+        &standing.sound,
+    ));
+    sentences.extend(found.metrics.iter().map(|(name, metric)| conclude(found, standing, name, metric)));
     sentences.extend(found.bounds.iter().map(|bound| bound_summary(found, bound)));
-    sentences.extend(if found.bounds.is_empty() { overall(found) } else { best_within_bounds(plan, found) });
+    sentences.extend(if found.bounds.is_empty() {
+        overall(found, standing)
+    } else {
+        best_within_bounds(plan, found, standing)
+    });
     // Even the best candidate may be bad. Put the warning in the last sentence, which may be all the user reads.
     let is_seldom_right = |unexpected: &u64| unexpected * 2 > found.seeds.len() as u64;
     if let Some(last) = sentences.last_mut().filter(|_| found.unexpected.iter().all(is_seldom_right)) {
@@ -127,7 +178,7 @@ fn failed_check_note(found: &Comparison, candidate: usize) -> Option<String> {
 
 /// Summarizes a comparison with no selected metrics: one sentence per metric with a significant difference, and one for
 /// the rest.
-fn all_metrics_summary(found: &Comparison) -> Vec<String> {
+fn all_metrics_summary(found: &Comparison, standing: &Standing) -> Vec<String> {
     if let Some(note) = found.few_seeds_note() {
         return vec![format!("{note}. Add seeds, or select metrics with --metric")];
     }
@@ -135,7 +186,7 @@ fn all_metrics_summary(found: &Comparison) -> Vec<String> {
     let (clear, other): (Vec<_>, Vec<_>) =
         found.metrics.iter().partition(|(_, metric)| is_significant(metric));
     let mut sentences: Vec<String> =
-        clear.into_iter().map(|(name, metric)| conclude(found, name, metric)).collect();
+        clear.into_iter().map(|(name, metric)| conclude(found, standing, name, metric)).collect();
     if !other.is_empty() {
         sentences.push(format!("no significant difference in the other {} metrics", other.len()));
     }
@@ -205,7 +256,11 @@ fn difference(found: &Comparison, metric: &MetricComparison, candidate: usize) -
 }
 
 /// Returns the recommendation for one metric, or says that the data is inconclusive.
-fn conclude(found: &Comparison, name: &str, metric: &MetricComparison) -> String {
+fn conclude(found: &Comparison, standing: &Standing, name: &str, metric: &MetricComparison) -> String {
+    recommend(found, standing, name, metric) + &standing.failures(found, name, metric.best)
+}
+
+fn recommend(found: &Comparison, standing: &Standing, name: &str, metric: &MetricComparison) -> String {
     let (labels, base) = (&found.labels, &found.labels[found.baseline]);
     let seed_count = metric.candidates[found.baseline].runs;
     let required = min_seeds(found);
@@ -221,7 +276,7 @@ fn conclude(found: &Comparison, name: &str, metric: &MetricComparison) -> String
     let Some(best) = metric.best else {
         return differences(found, name, metric).unwrap_or_default();
     };
-    let frugal = found.cheapest_near_best(metric, best, |c| found.is_sound(c));
+    let frugal = found.cheapest_near_best(metric, best, |c| standing.sound[c]);
     if frugal != best {
         let gain = (metric.candidates[best].mean - metric.candidates[frugal].mean).abs();
         let more = if found.costs.is_some() { "costs more" } else { "is larger" };
@@ -243,7 +298,7 @@ fn conclude(found: &Comparison, name: &str, metric: &MetricComparison) -> String
         let gain = |c: &usize| metric.gain(*c);
         let worse = different.iter().copied().filter(|c| metric.gain(*c) < 0.0);
         let Some(next) = worse.max_by(|a, b| gain(a).total_cmp(&gain(b))) else {
-            return format!("{name}: stay with {base}; better candidates fail their checks{but}");
+            return format!("{name}: stay with {base}; {}{but}", standing.objection());
         };
         return format!(
             "{name}: stay with {base}; {} is worse by {}{but}",
@@ -252,10 +307,8 @@ fn conclude(found: &Comparison, name: &str, metric: &MetricComparison) -> String
         );
     }
     let words = difference(found, metric, best);
-    let though = match () {
-        () if found.is_sound(found.baseline) || metric.gain(best) >= 0.0 => "",
-        () => "; better candidates fail their checks",
-    };
+    let is_plain = standing.sound[found.baseline] || metric.gain(best) >= 0.0;
+    let though = if is_plain { String::new() } else { format!("; {}", standing.objection()) };
     format!("{name}: choose {} ({words} against {base}, {seed_count} seeds){but}{though}", labels[best])
 }
 
@@ -345,7 +398,7 @@ fn too_few_seeds(found: &Comparison, metric: &MetricComparison) -> Option<String
 
 /// Recommends a candidate that is best, or not significantly worse, on every metric with a known direction. Returns
 /// `None` with fewer than two such metrics.
-fn overall(found: &Comparison) -> Option<String> {
+fn overall(found: &Comparison, standing: &Standing) -> Option<String> {
     let known: Vec<(&String, &MetricComparison)> =
         found.metrics.iter().filter(|(_, metric)| metric.better != Better::Unknown).collect();
     if known.len() < 2 {
@@ -358,12 +411,12 @@ fn overall(found: &Comparison) -> Option<String> {
         return Some("Overall: no significant difference between the candidates".into());
     }
     let good = |c: usize, metric: &MetricComparison| match metric.best {
-        _ if !found.is_sound(c) => false,
+        _ if !standing.sound[c] => false,
         None => true,
         Some(best) => {
             best == c
                 || metric.alike.contains(&c)
-                || found.cheapest_near_best(metric, best, |c| found.is_sound(c)) == c
+                || found.cheapest_near_best(metric, best, |c| standing.sound[c]) == c
         }
     };
     let in_all: Vec<usize> =
@@ -406,9 +459,9 @@ fn bound_summary(found: &Comparison, bound: &Bound) -> String {
 
 /// Recommends the best candidate by the first metric among those that meet all bounds. If the first metric has a bound
 /// too, recommends the smallest of those candidates instead.
-fn best_within_bounds(plan: &Plan, found: &Comparison) -> Option<String> {
+fn best_within_bounds(plan: &Plan, found: &Comparison, standing: &Standing) -> Option<String> {
     let keeps =
-        |c: &usize| found.is_sound(*c) && found.bounds.iter().all(|bound| bound.kept[*c] == Some(true));
+        |c: &usize| standing.sound[*c] && found.bounds.iter().all(|bound| bound.kept[*c] == Some(true));
     let among: Vec<usize> = (0..found.labels.len()).filter(keeps).collect();
     let name = &plan.metrics.first()?.name;
     let metric = found.metrics.get(name).filter(|metric| metric.better != Better::Unknown)?;
@@ -447,8 +500,9 @@ fn best_within_bounds(plan: &Plan, found: &Comparison) -> Option<String> {
         format!(", {} against {}", difference(found, metric, best), found.labels[found.baseline])
     };
     Some(format!(
-        "Overall: choose {}, which meets the bounds: {name} {}{against}{but}",
+        "Overall: choose {}, which meets the bounds: {name} {}{against}{but}{}",
         found.labels[best],
-        mean_with_interval(summary.mean, summary.ci95, summary.runs, ungrouped)
+        mean_with_interval(summary.mean, summary.ci95, summary.runs, ungrouped),
+        standing.failures(found, name, Some(best))
     ))
 }

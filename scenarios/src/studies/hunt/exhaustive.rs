@@ -11,8 +11,8 @@ use sim_core::__private::{Change, Fault, PlannedFault, Recording, content_hash};
 use sim_core::{Crash, SimDuration, Target, Time, Trigger};
 
 use super::trial::{Trial, without_bulk};
-use super::{Hunt, HuntOptions, with_safety_checks};
-use crate::format::schema::Scenario;
+use super::{Hunt, HuntOptions, with_checks};
+use crate::format::schema::{CheckSpec, Scenario};
 use crate::format::validated::ValidScenario;
 use crate::runner::Outcome;
 use crate::runner::parallel::par_map;
@@ -64,7 +64,7 @@ pub fn search_with(
     stop: &AtomicBool,
     keep_going: &mut dyn FnMut(&Hunt) -> bool,
 ) -> Result<Search, String> {
-    let (base, seed) = (with_safety_checks(loaded)?, options.seed);
+    let (base, seed) = (with_checks(loaded, CheckSpec::holds_under_any_faults)?, options.seed);
     let mut search = Search { found: Hunt::new(options), ..Search::default() };
     let mut seen = BTreeSet::new();
     let trial = |lines: &[Perturbation]| Trial::new(perturbed(&base, lines), seed);
@@ -108,6 +108,7 @@ pub fn search_with(
         level = next;
     }
     (search.orders, search.is_complete) = (seen.len(), true);
+    search.found.advise(loaded);
     Ok(search)
 }
 

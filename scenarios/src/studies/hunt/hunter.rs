@@ -12,9 +12,9 @@ use super::settings::{Fixed, turned};
 use super::states::Watcher;
 use super::trial::Trial;
 use super::variation::{turn_knobs, vary_clients, vary_environment};
-use super::{Hunt, HuntOptions, ROUND, Strategy, pct, processes, with_safety_checks};
+use super::{Hunt, HuntOptions, ROUND, Strategy, patience, pct, processes, with_checks};
 use crate::format::limits;
-use crate::format::schema::Scenario;
+use crate::format::schema::{CheckSpec, Scenario};
 use crate::format::validated::ValidScenario;
 use crate::runner::knobs::Knobs;
 use crate::runner::{Outcome, panics, run_observed};
@@ -24,6 +24,24 @@ const ADDED_MAX: usize = 12;
 
 /// Number of runs in a round if the nodes are processes. A hunt can stop only between rounds.
 const EXTERNAL_ROUND: u64 = 4;
+
+/// A finished run of a hunt.
+pub(super) struct Finished {
+    trial: Trial,
+    result: Result<(Outcome, Watcher), String>,
+    /// The same run with a longer quiet period, if its verdict needed that.
+    longer: Option<(Trial, Outcome)>,
+}
+
+impl Finished {
+    /// Returns whether the run fails a check that no run of `found` has failed.
+    pub(super) fn has_new_failure(&self, found: &Hunt) -> bool {
+        let first = self.result.as_ref().ok().map(|(outcome, _)| outcome);
+        let outcome = self.longer.as_ref().map(|(_, outcome)| outcome).or(first);
+        let mut checks = outcome.into_iter().flat_map(|outcome| &outcome.checks);
+        checks.any(|check| check.verdict.is_fail() && found.bugs.iter().all(|bug| bug.check != check.name))
+    }
+}
 
 pub(super) struct Hunter<'a> {
     pub(super) found: Hunt,
@@ -41,9 +59,13 @@ pub(super) struct Hunter<'a> {
 }
 
 impl<'a> Hunter<'a> {
-    pub(super) fn new(loaded: &'a ValidScenario, options: HuntOptions) -> Result<Hunter<'a>, String> {
+    pub(super) fn new(
+        loaded: &'a ValidScenario,
+        options: HuntOptions,
+        is_judged: fn(&CheckSpec) -> bool,
+    ) -> Result<Hunter<'a>, String> {
         let HuntOptions { by, seed, keeps_settings, .. } = options;
-        let mut base = with_safety_checks(loaded)?;
+        let mut base = with_checks(loaded, is_judged)?;
         let knobs = if keeps_settings { Knobs::default() } else { Knobs::of(&base, &loaded.overrides)? };
         let mut watcher = Watcher::new(SimDuration::ZERO);
         let first = run_observed(&ValidScenario::bare(base.clone()), seed, &mut watcher);
@@ -161,16 +183,27 @@ impl<'a> Hunter<'a> {
         trial
     }
 
+    pub(super) fn run(&self, trial: Trial) -> Finished {
+        let result = trial.run_watched();
+        let longer =
+            result.as_ref().ok().and_then(|(outcome, _)| patience::extend(&self.base, &trial, outcome));
+        Finished { trial, result, longer }
+    }
+
     /// Records the result of a run.
-    pub(super) fn add(&mut self, trial: Trial, result: Result<(Outcome, Watcher), String>) {
-        self.found.record_run(self.loaded, &trial, result.as_ref().map(|(outcome, _)| outcome));
+    pub(super) fn add(&mut self, Finished { trial, result, longer }: Finished) {
+        match &longer {
+            Some((trial, outcome)) => self.found.record_run(self.loaded, trial, Ok(outcome)),
+            None => self.found.record_run(self.loaded, &trial, result.as_ref().map(|(outcome, _)| outcome)),
+        }
         trial.origin.inspect(|feature| self.corpus.count_derived(*feature));
         let Ok((outcome, watcher)) = result else { return };
         self.aims.observe(&watcher);
         self.found.seen.add(watcher.features.keys().copied());
         // The continuation of a run that failed, or stopped at a limit, would mostly end in the same way.
+        let judged = longer.as_ref().map_or(&outcome, |(_, outcome)| outcome);
         let has_ended =
-            outcome.checks.iter().any(|check| check.verdict.is_fail() || check.name == limits::CHECK);
+            judged.checks.iter().any(|check| check.verdict.is_fail() || check.name == limits::CHECK);
         let entries = |scenario: &Scenario| scenario.faults.len() + scenario.changes.len();
         if !has_ended && entries(&trial.scenario) < entries(&self.base) + ADDED_MAX {
             self.corpus.add(trial, &outcome.record, &watcher.features);
@@ -183,6 +216,7 @@ mod tests {
     use sim_core::{Rng, SimDuration};
 
     use super::{HuntOptions, Hunter, Trial};
+    use crate::studies::hunt::is_hunted;
 
     /// Moving the end of the run, adding faults and reseeding must all leave the run as it was up to the moment.
     #[test]
@@ -190,11 +224,9 @@ mod tests {
         let loaded =
             crate::resolve::load("raft/healthy", &["clients[0].load.rate=5/s".into()]).expect("a scenario");
         let options = HuntOptions { by: None, seed: 1, keeps_settings: false, lists_runs: false };
-        let mut hunter = Hunter::new(&loaded, options).expect("a hunt");
+        let mut hunter = Hunter::new(&loaded, options, is_hunted).expect("a hunt");
         for number in 0..6 {
-            let trial = hunter.trial(number);
-            let result = trial.run_watched();
-            hunter.add(trial, result);
+            hunter.add(hunter.run(hunter.trial(number)));
         }
         for seed in 0..24 {
             hunter.begin_round();
@@ -204,8 +236,7 @@ mod tests {
             let whole = Trial { repeats: SimDuration::ZERO, ..trial.clone() };
             let (_, watcher) = whole.run_watched().expect("a valid scenario");
             assert!(watcher.features.get(&feature).is_some_and(|moment| moment.at <= entry.at), "{trial:?}");
-            let result = trial.run_watched();
-            hunter.add(trial, result);
+            hunter.add(hunter.run(trial));
         }
     }
 }

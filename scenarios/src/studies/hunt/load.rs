@@ -179,11 +179,12 @@ pub(super) fn is_timed(group: &ClientConfig) -> bool {
     matches!(group.load, Load::Replay(_) | Load::ReplayCsv(_) | Load::Script(_))
 }
 
-/// Returns whether a check may allow the system some time, and then expect a result.
+/// Returns whether a check may allow the system some time, and then expect a result in the data.
 pub(super) fn has_deadline(check: &CheckSpec) -> bool {
     !matches!(
         check,
         CheckSpec::Invariants
+            | CheckSpec::Recovers(_)
             | CheckSpec::Linearizable
             | CheckSpec::Fresh
             | CheckSpec::ReadYourWrites

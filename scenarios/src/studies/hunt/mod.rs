@@ -14,6 +14,8 @@ pub(crate) mod exhaustive;
 mod hunter;
 mod listed_run;
 mod load;
+mod missing_checks;
+mod patience;
 mod pct;
 mod processes;
 mod settings;
@@ -23,21 +25,24 @@ pub(crate) mod strategy;
 mod trial;
 mod variation;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use checks::verdict::Verdict;
 use serde::{Deserialize, Serialize};
+use sim_core::SimDuration;
 
+use crate::campaigns::caveat_tally::CaveatTally;
 use crate::format::capsule::Capsule;
 use crate::format::limits;
 use crate::format::schema::{CheckSpec, Expect, Scenario};
 use crate::format::validated::ValidScenario;
+use crate::runner::caveats::Caveat;
 use crate::runner::parallel::par_map;
 use crate::runner::{CheckResult, Outcome, panics};
 use coverage::Coverage;
 pub use coverage::mark_coverage;
-use hunter::Hunter;
+use hunter::{Finished, Hunter};
 pub use listed_run::ListedRun;
 pub use settings::Changed;
 pub use strategy::Strategy;
@@ -89,6 +94,15 @@ pub struct Hunt {
     #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub listed: Option<Vec<ListedRun>>,
+    /// The caveats of the runs, without those of the faults that the hunt added.
+    #[serde(default)]
+    pub caveats: CaveatTally,
+    /// For each check, the number of runs in which it had no verdict.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) undecided: BTreeMap<String, u64>,
+    /// What to add to the scenario, if no check could decide in any run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub advice: Option<String>,
     pub(crate) seen: Coverage,
     /// The hunt's [`HuntOptions::by`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -155,8 +169,8 @@ impl HuntOptions {
 /// Hunts for failures, calling `keep_going` between rounds of runs until it returns false. Uses `by`, or a mix of
 /// all strategies if `None`.
 ///
-/// The scenario's faults stay in every run. Only checks that must hold under any faults are evaluated. Runs have less
-/// load and other settings than the scenario, except for the settings that its overrides address.
+/// The scenario's faults stay in every run. Only `Recovers` and the checks that must hold under any faults are
+/// evaluated. Runs have less load and other settings than the scenario, except for the settings that its overrides address.
 pub fn hunt(
     loaded: &ValidScenario,
     by: Option<Strategy>,
@@ -175,16 +189,22 @@ pub fn hunt_with(
     stop: &AtomicBool,
     keep_going: &mut dyn FnMut(&Hunt) -> bool,
 ) -> Result<Hunt, String> {
-    let mut hunter = Hunter::new(loaded, options)?;
+    let mut hunter = Hunter::new(loaded, options, is_hunted)?;
     while keep_going(&hunter.found) && !stop.load(Ordering::Relaxed) {
         let runs = par_map(&hunter.begin_round(), |number| {
-            let trial = hunter.trial(*number);
-            (trial.run_watched(), trial)
+            let goes_on = || !stop.load(Ordering::Relaxed);
+            goes_on().then(|| hunter.run(hunter.trial(*number))).filter(|_| goes_on())
         });
-        runs.into_iter().for_each(|(result, trial)| hunter.add(trial, result));
+        let is_whole = runs.iter().all(Option::is_some);
+        let runs: Vec<Finished> = runs.into_iter().map_while(|run| run).collect();
+        // Only whole rounds can be repeated, so a part of one counts only if it has news.
+        if is_whole || hunter.found.runs == 0 || runs.iter().any(|run| run.has_new_failure(&hunter.found)) {
+            runs.into_iter().for_each(|run| hunter.add(run));
+        }
         let found = &mut hunter.found;
         (found.behaviours, found.chance_of_new) = (found.seen.count(), found.seen.chance_of_new());
     }
+    hunter.found.advise(loaded);
     Ok(hunter.found)
 }
 
@@ -199,15 +219,17 @@ pub fn find(
     runs: u64,
     accept: &mut dyn FnMut(&Bug) -> bool,
 ) -> Result<Option<Bug>, String> {
-    let mut hunter =
-        Hunter::new(loaded, HuntOptions { by: None, seed, keeps_settings: false, lists_runs: false })?;
+    let mut hunter = Hunter::new(
+        loaded,
+        HuntOptions { by: None, seed, keeps_settings: false, lists_runs: false },
+        CheckSpec::holds_under_any_faults,
+    )?;
     while hunter.found.runs < runs {
         let left = runs - hunter.found.runs;
         let numbers = hunter.begin_round().into_iter().take(left.min(ROUND) as usize);
         for trial in numbers.map(|number| hunter.trial(number)).collect::<Vec<_>>() {
             hunter.found.bugs.clear();
-            let result = trial.run_watched();
-            hunter.add(trial, result);
+            hunter.add(hunter.run(trial));
             if let Some(bug) = hunter.found.bugs.iter().find(|bug| accept(bug)) {
                 return Ok(Some(bug.clone()));
             }
@@ -216,22 +238,26 @@ pub fn find(
     Ok(None)
 }
 
-/// Returns the scenario with only its safety checks, which must hold under any faults. Fails if there are none.
-fn with_safety_checks(loaded: &ValidScenario) -> Result<Scenario, String> {
+/// Returns the scenario with only the checks that `is_judged` selects. Fails if there are none.
+fn with_checks(loaded: &ValidScenario, is_judged: fn(&CheckSpec) -> bool) -> Result<Scenario, String> {
     let mut base = loaded.scenario.clone();
-    base.checks.retain(CheckSpec::holds_under_any_faults);
+    base.checks.retain(is_judged);
     base.shows.clear();
     base.expect = Expect::Holds;
     if base.checks.is_empty() {
-        return Err("this scenario has no check that must hold under any faults: add Linearizable, Invariants or another \
-                    consistency check"
-            .into());
+        let advice = missing_checks::advice(&base, loaded.seed());
+        return Err(format!("this scenario has no check that must hold under any faults: {advice}"));
     }
     Ok(base)
 }
 
-/// Returns whether a hunt evaluates the named check. It evaluates only panics and checks that must hold under any
-/// faults.
+/// Returns whether a hunt with random faults evaluates a check.
+#[must_use]
+pub fn is_hunted(check: &CheckSpec) -> bool {
+    check.holds_under_any_faults() || matches!(check, CheckSpec::Recovers(_))
+}
+
+/// Returns whether the named check must hold under any faults. That includes the absence of panics.
 #[must_use]
 pub fn judges(loaded: &ValidScenario, check: &str) -> bool {
     let is_safety = |spec: &CheckSpec| spec.name() == check && spec.holds_under_any_faults();
@@ -271,6 +297,25 @@ impl Hunt {
         }
     }
 
+    /// Returns whether there are runs, but none has a verdict.
+    #[must_use]
+    pub fn has_judged_nothing(&self) -> bool {
+        self.runs > 0 && self.unjudged.values().map(|unjudged| unjudged.runs).sum::<u64>() == self.runs
+    }
+
+    /// Returns the checks that had no verdict in any run.
+    pub fn undecided_checks(&self) -> impl Iterator<Item = &str> {
+        let invalid = self.unjudged.get(&Cause::Invalid).map_or(0, |invalid| invalid.runs);
+        let is_always = move |runs: u64| runs + invalid == self.runs;
+        self.undecided.iter().filter(move |(_, runs)| is_always(**runs)).map(|(name, _)| name.as_str())
+    }
+
+    fn advise(&mut self, loaded: &ValidScenario) {
+        if self.has_judged_nothing() && self.unjudged.contains_key(&Cause::Undecided) {
+            self.advice = Some(missing_checks::advice(&loaded.scenario, self.seed));
+        }
+    }
+
     /// Records a run: its changed settings, and either its failures or the reason that it has no verdict.
     fn record_run(&mut self, loaded: &ValidScenario, trial: &Trial, result: Result<&Outcome, &String>) {
         self.runs += 1;
@@ -286,9 +331,28 @@ impl Hunt {
             Ok(outcome) => outcome,
             Err(reason) => return self.count_unjudged(Cause::Invalid, reason),
         };
+        let own = outcome
+            .caveats
+            .iter()
+            .filter(|caveat| **caveat != Caveat::NoVerdict)
+            .cloned()
+            .filter_map(|caveat| caveat.of_first_faults(loaded.scenario.faults.len()));
+        self.caveats.add(trial.seed, None, &own.collect::<Vec<_>>());
         let is_unknown = |check: &CheckResult| matches!(check.verdict, Verdict::Unknown(_));
+        let unknown = outcome.checks.iter().filter(|check| is_unknown(check) && check.name != limits::CHECK);
+        for name in BTreeSet::from_iter(unknown.map(|check| &check.name)) {
+            *self.undecided.entry(name.clone()).or_default() += 1;
+        }
+        // A recovery is no verdict on safety.
+        let recovers = CheckSpec::Recovers(SimDuration::ZERO).name();
+        let is_silent =
+            |check: &CheckResult| is_unknown(check) || check.name == recovers && !check.verdict.is_fail();
+        let has_safety = outcome.checks.iter().any(|check| check.name != recovers);
+        let decides_nothing =
+            outcome.checks.iter().all(|check| if has_safety { is_silent(check) } else { is_unknown(check) });
         // If the run hit a limit, the result that reports the limit is last, after the scenario's checks.
-        if let Some(last) = outcome.checks.last().filter(|_| outcome.checks.iter().all(is_unknown)) {
+        let is_reason = |check: &&CheckResult| is_unknown(check) && decides_nothing;
+        if let Some(last) = outcome.checks.iter().rfind(is_reason) {
             match last.name.as_str() {
                 limits::CHECK => self.count_unjudged(Cause::Limit, &last.detail),
                 _ => self.count_unjudged(Cause::Undecided, &format!("{}: {}", last.name, last.detail)),

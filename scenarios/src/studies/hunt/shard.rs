@@ -33,6 +33,9 @@ impl Hunt {
             for (setting, runs) in part.changed {
                 *merged.changed.entry(setting).or_default() += runs;
             }
+            for (check, runs) in part.undecided {
+                *merged.undecided.entry(check).or_default() += runs;
+            }
             for (cause, added) in part.unjudged {
                 let added = Unjudged { first: added.first + offset, ..added };
                 let known = merged.unjudged.remove(&cause);
@@ -46,6 +49,8 @@ impl Hunt {
                 merged.listed.get_or_insert_default().extend(listed.into_iter().map(renumbered));
             }
             merged.runs += part.runs;
+            merged.caveats.merge(part.caveats);
+            merged.advice = merged.advice.or(part.advice);
             merged.seen.merge(part.seen);
         }
         merged.bugs.sort_by_key(|bug| bug.first);

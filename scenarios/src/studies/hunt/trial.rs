@@ -11,7 +11,7 @@ use crate::format::schema::{Expect, Scenario};
 use crate::format::validated::ValidScenario;
 use crate::runner::deadlines::count_from_last_fault;
 use crate::runner::failure_predicate::{failure_title, validation_error};
-use crate::runner::{CheckResult, Outcome, attempt, panics, run_observed};
+use crate::runner::{CheckResult, Outcome, interrupt, panics};
 
 /// A scenario and seed to run.
 #[derive(Clone, Debug)]
@@ -54,17 +54,26 @@ impl Trial {
 
     /// Runs the trial. Returns an error if its scenario is invalid.
     pub(super) fn run(&self) -> Result<Outcome, String> {
-        Ok(attempt(&self.loaded()?, self.seed))
+        Ok(interrupt::attempt(&self.loaded()?, self.seed, None))
     }
 
-    /// Like `run`, but also collects the run's features and events.
+    /// Like `run`, with deadlines that allow for the added faults.
+    pub(super) fn run_judged(&self) -> Result<Outcome, String> {
+        self.run().map(|outcome| self.allow_for_faults(outcome))
+    }
+
+    /// Like `run_judged`, but also collects the run's features and events.
     pub(super) fn run_watched(&self) -> Result<(Outcome, Watcher), String> {
         let mut watcher = Watcher::new(self.repeats);
-        let mut outcome = run_observed(&self.loaded()?, self.seed, &mut watcher);
+        let outcome = interrupt::attempt(&self.loaded()?, self.seed, Some(&mut watcher));
+        Ok((without_bulk(self.allow_for_faults(outcome)), watcher))
+    }
+
+    fn allow_for_faults(&self, mut outcome: Outcome) -> Outcome {
         if self.has_added_faults {
             count_from_last_fault(&self.scenario, &mut outcome);
         }
-        Ok((without_bulk(outcome), watcher))
+        outcome
     }
 
     fn loaded(&self) -> Result<ValidScenario, String> {

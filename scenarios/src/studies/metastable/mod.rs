@@ -20,7 +20,7 @@ use std::collections::BTreeMap;
 use indexmap::IndexMap;
 
 use crate::campaigns::seeds::Seeds;
-use crate::campaigns::{Campaign, LoggedSummary, RunKey, RunSummary, RunTable};
+use crate::campaigns::{Campaign, LoggedSummary, RunKey, RunTable};
 use crate::format::error::ScenarioError;
 use crate::format::validated::{ValidScenario, erased};
 use crate::resolve::load;
@@ -263,7 +263,7 @@ impl<'a, 'b> Search<'a, 'b> {
         for ((i, _), loaded) in wanted.iter().zip(&scenarios) {
             let (hash, seeds) = (&loaded.hash, self.setup.seeds.clone());
             let cached = self.cache.range((hash.clone(), seeds.start)..(hash.clone(), seeds.end));
-            let worlds: Vec<&RunSummary> = cached.map(|(_, run)| &run.summary).collect();
+            let worlds: Vec<&LoggedSummary> = cached.map(|(_, run)| run).collect();
             if (worlds.len() as u64) < seeds.end - seeds.start {
                 break;
             }

@@ -6,7 +6,7 @@ use std::ops::Range as Seeds;
 use sim_core::{Distribution, Load, SimDuration, Trigger};
 
 use super::Value;
-use crate::campaigns::RunSummary;
+use crate::campaigns::LoggedSummary;
 use crate::format::error::ScenarioError;
 use crate::format::schema::Scenario;
 use crate::format::syntax::nearest;
@@ -138,21 +138,22 @@ impl Setup {
         })
     }
 
-    /// Returns the fraction of runs that did not recover.
+    /// Returns the fraction of runs that did not recover. A run whose queue still grows has not.
     pub(super) fn unrecovered_share(
         &self,
         scenario: &ValidScenario,
-        runs: &[&RunSummary],
+        runs: &[&LoggedSummary],
     ) -> Result<f64, ScenarioError> {
         let metric = self.recovered.metric.as_str();
         let mut stuck = 0;
-        for world in runs {
+        for run in runs {
+            let world = &run.summary;
             // Without faults, `availability_after` (availability after the last fault) is undefined, so use the
             // availability of the whole run.
             let whole = metric == "availability_after" && scenario.scenario.faults.is_empty();
             let metric = if whole { "availability" } else { metric };
             match world.value(metric) {
-                Some(value) => stuck += u32::from(!self.recovered.holds(value)),
+                Some(value) => stuck += u32::from(run.is_overloaded() || !self.recovered.holds(value)),
                 // A run that panicked, or had no requests after the faults, has not shown that it recovered.
                 None if world.metrics.is_empty() || metric.starts_with("availability") => stuck += 1,
                 None => {

@@ -20,7 +20,7 @@ use crate::resolve::load;
 use crate::studies::compare::dominance::MARGIN;
 use crate::studies::compare::file::sources;
 use crate::studies::compare::{Comparison, Plan, Vary, candidates};
-use crate::studies::explore::{Exploration, LoggedRun};
+use crate::studies::explore::{Explored, LoggedRun};
 use crate::studies::hunt::Hunt;
 use crate::studies::hunt::shard::{HUNTS, seeds_of};
 use crate::studies::sweep;
@@ -38,7 +38,7 @@ pub struct Merged {
 
 /// The merged result, by kind of job.
 pub enum MergedResult {
-    Exploration(Box<ValidScenario>, Box<Exploration>),
+    Exploration(Box<ValidScenario>, Box<Explored>),
     Comparison(Box<Plan>, Box<Comparison>, RunTable),
     Sweep(Box<sweep::Plan>, Box<sweep::Sweep>, RunTable),
     Hunt(Box<ValidScenario>, Box<Hunt>),
@@ -257,8 +257,7 @@ fn merge_exploration(
     let seeds = |part| Seeds::of(part, job.seeds.start, job.seeds.clone());
     let mut runs = collector.runs::<LoggedRun>(&job.hashes, seeds)?;
     runs.sort_by_key(|(key, _)| *key);
-    let runs: Vec<_> = runs.into_iter().map(|(key, ended)| ended.into_seed_run(key.seed)).collect();
-    let exploration = Exploration::of(&loaded, runs, !collector.require_all);
+    let exploration = Explored::of(&loaded, runs, !collector.require_all);
     Ok(MergedResult::Exploration(Box::new(loaded), Box::new(exploration)))
 }
 

@@ -13,6 +13,7 @@ use super::Plan;
 use super::design::numbers;
 use crate::format::build_id::VERSION;
 use crate::studies::compare::comparison::{is_sound, summary_json};
+use crate::studies::compare::undone::{ALL_BEHIND, Undone, failures_beside, may_win};
 use crate::studies::compare::{RunKey, RunSummary, RunTable, dominance};
 use crate::studies::options::goal::{Objective, Requirement};
 use crate::studies::options::parameter::Values;
@@ -97,11 +98,17 @@ fn failure_counts(known: &RunTable, seeds: &Range<u64>, candidate: usize) -> (u6
     (count(|world| !world.as_expected), count(RunSummary::has_failed))
 }
 
+fn undone(plan: &Plan, known: &RunTable, which: &[usize], seeds: &Range<u64>) -> Vec<Undone> {
+    let metrics = plan.decisive_metrics();
+    which.iter().map(|candidate| Undone::of(known, seeds.clone(), *candidate, &metrics)).collect()
+}
+
 /// Sorts candidates best first. Those that meet the bounds come first, ordered by objective value. The others follow,
 /// ordered by how far they miss the bounds.
 pub(super) fn ranked(plan: &Plan, known: &RunTable, which: &[usize], seeds: Range<u64>) -> Vec<usize> {
     let Some(objective) = &plan.spec.objective else { return which.to_vec() };
     let kept: Vec<(u64, u64)> = which.iter().map(|c| failure_counts(known, &seeds, *c)).collect();
+    let may_win = may_win(&undone(plan, known, which, &seeds), &plan.decisive_metrics());
     let off = |candidate: usize| {
         let excess = |r: &Requirement| {
             mean(known, &seeds, candidate, &r.metric).map_or(f64::INFINITY, |mean| r.excess(mean))
@@ -114,7 +121,11 @@ pub(super) fn ranked(plan: &Plan, known: &RunTable, which: &[usize], seeds: Rang
     let cost = |candidate: usize| {
         mean(known, &seeds, candidate, &objective.metric).map_or(f64::INFINITY, |mean| objective.cost(mean))
     };
-    let mut scored: Vec<(f64, f64, usize)> = which.iter().map(|&c| (off(c), cost(c), c)).collect();
+    let mut scored: Vec<(f64, f64, usize)> = which
+        .iter()
+        .zip(may_win)
+        .map(|(&c, may_win)| (if may_win { off(c) } else { f64::INFINITY }, cost(c), c))
+        .collect();
     scored.sort_by(|a, b| a.0.total_cmp(&b.0).then(a.1.total_cmp(&b.1)).then(a.2.cmp(&b.2)));
     scored.into_iter().map(|(_, _, candidate)| candidate).collect()
 }
@@ -130,15 +141,19 @@ fn completed_seeds(plan: &Plan, known: &RunTable, candidate: usize, until: u64) 
 /// Analyzes the runs with seeds below `until`, and the confirmation runs with the `fresh` seeds.
 pub(super) fn judge(plan: &Plan, known: &RunTable, until: u64, fresh: Range<u64>, stopped: bool) -> Sweep {
     let metrics = plan.metrics();
+    let listed = plan.listed_metrics(known);
     let points: Vec<PointResult> = (0..plan.candidates.len())
-        .map(|c| point(plan, known, c, completed_seeds(plan, known, c, until), &metrics))
+        .map(|c| point(plan, known, c, completed_seeds(plan, known, c, until), &listed))
         .collect();
     // Consider only the points with the most runs. Successive halving dropped the others in earlier rounds.
     let max_runs = points.iter().map(|point| point.worlds).max().unwrap_or(0);
     let last: Vec<usize> = (0..points.len()).filter(|c| points[*c].worlds == max_runs).collect();
     let order = ranked(plan, known, &last, plan.seeds.start..plan.seeds.start + max_runs);
     // A point that does worse on its checks than another cannot be the best.
-    let kept: Vec<(u64, u64)> = last.iter().map(|c| (points[*c].unexpected, points[*c].failed)).collect();
+    let undone = undone(plan, known, &plan.all_indexes(), &(plan.seeds.start..until));
+    let may_win = may_win(&undone, &plan.decisive_metrics());
+    let kept: Vec<(u64, u64)> =
+        last.iter().filter(|c| may_win[**c]).map(|c| (points[*c].unexpected, points[*c].failed)).collect();
     let panicked = |c: usize| known.panics().any(|(key, _)| key.candidate == c);
     let keeps = |c: &usize| {
         let current = &points[*c];
@@ -146,6 +161,7 @@ pub(super) fn judge(plan: &Plan, known: &RunTable, until: u64, fresh: Range<u64>
             && current.worlds > 0
             && is_sound(&kept, (current.unexpected, current.failed))
             && !panicked(*c)
+            && may_win[*c]
     };
     let wanted = plan.spec.objective.as_ref().filter(|_| !stopped);
     let best = wanted.and_then(|_| order.iter().copied().find(keeps));
@@ -161,7 +177,7 @@ pub(super) fn judge(plan: &Plan, known: &RunTable, until: u64, fresh: Range<u64>
         .pareto
         .as_ref()
         .filter(|_| !stopped)
-        .map(|(a, b)| pareto_front(&points, a, b))
+        .map(|(a, b)| pareto_front(&points, &may_win, a, b))
         .unwrap_or_default();
     let sensitivity = metrics
         .iter()
@@ -169,9 +185,7 @@ pub(super) fn judge(plan: &Plan, known: &RunTable, until: u64, fresh: Range<u64>
         .collect();
     let mut sweep = Sweep { points, best, confirmed, front, sensitivity, conclusions: Vec::new(), stopped };
     if !stopped {
-        sweep.conclusions = conclude(plan, &sweep);
-        let labels: Vec<&str> = sweep.points.iter().map(|point| point.label.as_str()).collect();
-        sweep.conclusions.extend(known.extrapolation_warning(&labels));
+        sweep.conclusions = conclude(plan, &sweep, &undone, &may_win);
     }
     sweep
 }
@@ -206,13 +220,17 @@ fn point(
 }
 
 /// Returns the Pareto front of objectives `a` and `b` among the points that meet the bounds.
-fn pareto_front(points: &[PointResult], a: &Objective, b: &Objective) -> Vec<usize> {
+fn pareto_front(points: &[PointResult], may_win: &[bool], a: &Objective, b: &Objective) -> Vec<usize> {
     let costs = |point: &PointResult| {
         let (x, y) = (point.metrics.get(&a.metric)?, point.metrics.get(&b.metric)?);
         point.breaks.is_empty().then(|| (a.cost(x.mean), b.cost(y.mean)))
     };
-    let all: Vec<(usize, (f64, f64))> =
-        points.iter().enumerate().filter_map(|(index, point)| Some((index, costs(point)?))).collect();
+    let all: Vec<(usize, (f64, f64))> = points
+        .iter()
+        .enumerate()
+        .filter(|(index, _)| may_win[*index])
+        .filter_map(|(index, point)| Some((index, costs(point)?)))
+        .collect();
     let beats = |(ax, ay): (f64, f64), (bx, by): (f64, f64)| ax <= bx && ay <= by && (ax < bx || ay < by);
     let mut front: Vec<&(usize, (f64, f64))> =
         all.iter().filter(|(_, this)| !all.iter().any(|(_, other)| beats(*other, *this))).collect();
@@ -269,14 +287,23 @@ fn levels(column: &[f64], grid: bool) -> Vec<usize> {
 }
 
 /// Returns the summary sentences: the recommended point or why there is none, with caveats and sensitivities.
-fn conclude(plan: &Plan, sweep: &Sweep) -> Vec<String> {
+fn conclude(plan: &Plan, sweep: &Sweep, undone: &[Undone], may_win: &[bool]) -> Vec<String> {
     let mut sentences = Vec::new();
     if sweep.is_infeasible(plan) {
-        sentences.push("no point keeps all bounds".to_string());
+        let reason = if may_win.contains(&true) { "no point keeps all bounds" } else { ALL_BEHIND };
+        sentences.push(reason.to_string());
     }
     if let Some((objective, best)) = plan.spec.objective.as_ref().zip(sweep.best) {
-        sentences.push(recommendation(plan, sweep, objective, best));
-        sentences.extend(smaller_point_note(plan, sweep, objective, best));
+        let failures = failures_beside(&objective.metric, &[(&sweep.points[best].label, undone[best])]);
+        sentences.push(recommendation(plan, sweep, objective, best) + &failures);
+        sentences.extend(smaller_point_note(plan, sweep, may_win, objective, best));
+    }
+    let behind = sweep.points.iter().zip(may_win).filter(|(_, may_win)| !**may_win);
+    if let labels @ [first, ..] = behind.map(|(point, _)| &point.label).collect::<Vec<_>>().as_slice() {
+        let (count, all) = (labels.len(), sweep.points.len());
+        sentences.push(format!(
+            "{count} of {all} points, such as {first}, leave work unfinished; they are not recommended"
+        ));
     }
     let unsound = sweep.points.iter().filter(|point| point.unexpected > 0).count();
     if unsound > 0 {
@@ -344,13 +371,20 @@ fn missing_metric_note(sweep: &Sweep, metric: &str) -> Option<String> {
 }
 
 /// Points out a smaller, and therefore cheaper, version of the best point that is nearly as good.
-fn smaller_point_note(plan: &Plan, sweep: &Sweep, objective: &Objective, best: usize) -> Option<String> {
+fn smaller_point_note(
+    plan: &Plan,
+    sweep: &Sweep,
+    may_win: &[bool],
+    objective: &Objective,
+    best: usize,
+) -> Option<String> {
     let mean = |index: usize| sweep.points[index].metrics.get(&objective.metric).map(|item| item.mean);
     let goal = mean(best)?;
     let item = &sweep.points[best];
     let near = |index: &usize| {
         let point = &sweep.points[*index];
-        let sound = point.breaks.is_empty()
+        let sound = may_win[*index]
+            && point.breaks.is_empty()
             && point.unexpected <= item.unexpected
             && point.failed <= item.failed
             && point.worlds == item.worlds;

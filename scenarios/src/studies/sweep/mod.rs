@@ -11,8 +11,10 @@ pub(crate) mod design;
 
 use std::ops::Range;
 
+use checks::__private::metric;
 use serde::{Deserialize, Serialize};
 
+use crate::campaigns::run_summary::{AVAILABILITY, ERROR_RATE};
 use crate::campaigns::seeds::{SeedShard, Seeds};
 use crate::campaigns::{Campaign, Candidate, RunTable};
 use crate::format::error::ScenarioError;
@@ -138,6 +140,26 @@ impl Plan {
             if !names.contains(name) {
                 names.push(name.clone());
             }
+        }
+        names
+    }
+
+    /// Returns the metrics that decide which points are recommended.
+    fn decisive_metrics(&self) -> Vec<String> {
+        let front = self.pareto.iter().flat_map(|(a, b)| [a, b]);
+        let goals = self.spec.objective.iter().chain(front).map(|objective| &objective.metric);
+        goals.chain(self.requirements.iter().map(|requirement| &requirement.metric)).cloned().collect()
+    }
+
+    /// Returns the metrics that each point lists. A latency leaves out failures, so it has the error rate beside it.
+    #[must_use]
+    pub fn listed_metrics(&self, runs: &RunTable) -> Vec<String> {
+        let mut names = self.metrics();
+        let has_failures =
+            runs.iter().any(|(_, run, _)| run.value(ERROR_RATE).is_some_and(|rate| rate > 0.0));
+        let shows_failures = names.iter().any(|name| name == ERROR_RATE || name == AVAILABILITY);
+        if has_failures && !shows_failures && names.iter().any(|name| metric::is_latency(name)) {
+            names.push(ERROR_RATE.into());
         }
         names
     }

@@ -12,6 +12,7 @@ use crate::nodes::{Reply, RequestId};
 use crate::policy::failures::FailureKind;
 use crate::records::history::{Answer, Outcome};
 use crate::types::peer::Peer;
+use crate::types::value::Value;
 
 impl Core {
     /// Delivers a reply to its client.
@@ -156,6 +157,9 @@ impl Core {
         }
         self.clients.record_seen(client, (entry, &self.record.history.entries[entry]), &answer);
         self.clients.follow(client, process, serial, from);
+        if !matches!(answer, Answer::Value(Value::Nil | Value::Bool(_) | Value::Int(_))) {
+            self.count_answer(&answer);
+        }
         self.end_operation(client, process, serial, Outcome::Ok(answer), Some(from), observer)
     }
 

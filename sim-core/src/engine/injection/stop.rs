@@ -37,7 +37,7 @@ impl dyn AnyWorld + '_ {
     pub(super) fn restart(&mut self, id: u32, node: Peer, downtime: SimDuration) -> Flow {
         let grace = self.call_on_stop(node);
         let core = self.core();
-        if grace.is_some() || (core.node_traits.connections && downtime > SimDuration::ZERO) {
+        if grace.is_some() || (core.node_traits.stays_down && downtime > SimDuration::ZERO) {
             core.plan.stops.push(PlannedStop { id, node, downtime, has_exited: false });
         }
         if let Some(grace) = grace {

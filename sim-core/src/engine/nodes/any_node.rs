@@ -108,6 +108,9 @@ impl EngineNode for AnyNode {
     fn progress(&self) -> u64 {
         self.0.progress()
     }
+    fn queued_bytes(&self) -> usize {
+        self.0.queued_bytes()
+    }
     fn kind(message: &AnyMessage) -> &'static str {
         message.0.kind()
     }
@@ -144,6 +147,7 @@ trait DynRunningNode {
     ) -> Option<(AnyTimer, SimDuration)>;
     fn reset(&self, send: &mut dyn FnMut(Peer, AnyMessage));
     fn progress(&self) -> u64;
+    fn queued_bytes(&self) -> usize;
     fn node(&self) -> &dyn Any;
 }
 
@@ -233,6 +237,9 @@ impl<N: Node + 'static> DynRunningNode for RunningNode<N> {
     }
     fn progress(&self) -> u64 {
         Node::progress(&self.node)
+    }
+    fn queued_bytes(&self) -> usize {
+        Node::heap_bytes(&self.node)
     }
     fn node(&self) -> &dyn Any {
         &self.node

@@ -72,6 +72,11 @@ pub trait EngineNode: Sized {
         let _ = ctx;
         None
     }
+    /// See [`Node::heap_bytes`].
+    #[doc(hidden)]
+    fn queued_bytes(&self) -> usize {
+        0
+    }
     /// See [`Node::on_silence`].
     #[doc(hidden)]
     fn silence(
@@ -151,6 +156,8 @@ pub struct NodeTraits {
     pub(crate) managed_nodes: u32,
     /// See [`Node::CONNECTIONS`].
     pub(crate) connections: bool,
+    /// Whether a node without a planned stop stays down for the duration of a `Restart`.
+    pub(crate) stays_down: bool,
     /// See [`Node::watches_machines`].
     pub(crate) watches_machines: bool,
     /// See [`Node::ONE_TOKEN`].
@@ -165,7 +172,7 @@ impl<N: Node> EngineNode for N {
     type Timer = <N as Node>::Timer;
 
     fn manner(config: &Self::Config) -> NodeTraits {
-        let Connections { drops_duplicates, reports_resets } = N::connections(config);
+        let Connections { drops_duplicates, reports_resets, stays_down } = N::connections(config);
         NodeTraits {
             message_kinds: N::MESSAGE_KINDS,
             words: N::WORDS,
@@ -174,6 +181,7 @@ impl<N: Node> EngineNode for N {
             first_contact: N::first_contact(config),
             managed_nodes: N::managed_nodes(config),
             connections: reports_resets,
+            stays_down: stays_down || reports_resets,
             watches_machines: N::watches_machines(config),
             one_token: N::ONE_TOKEN,
             sizes: TypeSizes::of::<N>(),
@@ -227,6 +235,9 @@ impl<N: Node> EngineNode for N {
     }
     fn handle_stop(&mut self, ctx: &mut Context<'_, Self::Message, Self::Timer>) -> Option<SimDuration> {
         self.on_stop(ctx)
+    }
+    fn queued_bytes(&self) -> usize {
+        self.heap_bytes()
     }
     fn silence(
         &mut self,

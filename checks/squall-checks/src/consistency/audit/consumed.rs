@@ -7,6 +7,7 @@ use sim_core::__private::{Fact, FactKind, RecordedFact, Subject, SubscriptionTer
 use sim_core::Time;
 
 use super::{Trail, counted, nothing, too_short};
+use crate::consistency::anomalies::LATE_EFFECT;
 use crate::consistency::intern::Table;
 use crate::consistency::workloads::consumed::DeliveryGuarantee;
 use crate::verdict::{DetailedVerdict, pass};
@@ -67,9 +68,8 @@ impl Trail<'_> {
             if let Some(found) = found {
                 return found;
             }
-            late = late.or_else(|| {
-                report("late effect", &format!("has, after {after}, yet to handle"), &is_overdue)
-            });
+            late = late
+                .or_else(|| report(LATE_EFFECT, &format!("has, after {after}, yet to handle"), &is_overdue));
             acknowledged += messages.iter().filter(|message| message.acknowledged.is_some()).count();
             judged += messages
                 .iter()

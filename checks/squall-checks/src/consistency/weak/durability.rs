@@ -10,6 +10,7 @@ use sim_core::__private::Record;
 use sim_core::{Call, Entry, MicroOp, SimDuration, Time, Value};
 
 use super::{elements, lost_writes};
+use crate::consistency::anomalies::LATE_WRITE;
 use crate::consistency::intern::Table;
 use crate::consistency::transactions::{Log, TxnOutcome, register};
 use crate::histories::KeyNames;
@@ -64,7 +65,7 @@ fn is_stored(record: &Record, write: usize) -> bool {
 fn late_write(witness: Witness, settle: SimDuration) -> Verdict {
     let headline =
         format!("reads still miss an acknowledged write after {settle}, though a replica holds it");
-    Verdict::Fail(Box::new(Witness { anomaly: "late write".to_string(), headline, ..witness }))
+    Verdict::Fail(Box::new(Witness { anomaly: LATE_WRITE.to_string(), headline, ..witness }))
 }
 
 /// Reports acknowledged writes that are missing from every node's log. Reads cannot show such a loss if a later write

@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sim_core::__private::Record;
 use sim_core::{Call, Entry, History, Key, Measure, SimDuration, Time, Value};
 
+use crate::consistency::anomalies::LATE_EFFECT;
 use crate::consistency::intern::Table;
 use crate::consistency::weak::agreement::healed;
 use crate::metric::messaging::backlog;
@@ -204,7 +205,7 @@ fn overdue_backlog(record: &Record, waiting: &[(i64, usize)], after: SimDuration
     let many = format!("acknowledged records were not handled within {after} and still wait in the log");
     let one = format!("was not handled within {after} and still waits in the log");
     Some(Anomaly {
-        anomaly: "late effect",
+        anomaly: LATE_EFFECT,
         headline: count_headline(waiting.len() as u64, &one, &many, &value.to_string()),
         story: vec![format!("{value} was acknowledged at {acknowledged}. The group has not reached it yet.")],
         entries: vec![*append],

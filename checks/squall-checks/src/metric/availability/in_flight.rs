@@ -1,49 +1,174 @@
 //! Operations that were still in flight when a run ended. They have neither succeeded nor failed.
 
 use sim_core::__private::Record;
-use sim_core::{Entry, Outcome, Reason, SimDuration, Time};
+use sim_core::{Call, Entry, Outcome, Reason, SimDuration, Time};
+
+use crate::metric::share_of;
+use crate::metric::unfinished::{Backlog, Outlook, Unfinished, growing_queue, is_many, last_arrival};
 
 /// The operations that the end of a run cut off while a reply was still likely.
 ///
 /// A pending operation is in flight until it has waited twice as long as the slowest successful one. After that it
-/// counts as unanswered, so that a long timeout cannot hide an outage at the end of a run.
+/// counts as unanswered, so that a long timeout cannot hide an outage at the end of a run. So does an operation in a
+/// growing queue.
 #[derive(Clone, Copy, Debug)]
 pub struct InFlight {
     /// Pending operations invoked at or after this time count as in flight.
     since: Time,
+    /// The [`class`] of each operation that may wait in a growing queue, as bits.
+    overloaded: u64,
+    /// Pending operations of those classes wait in that queue if they were invoked before this time.
+    queued_before: Time,
+    /// Pending operations invoked before this time are unfinished. Later ones may just be about to time out.
+    unfinished_before: Time,
+    end: Time,
 }
 
 impl InFlight {
     /// Determines which operations of a run were in flight at its end.
     #[must_use]
     pub fn of(record: &Record) -> InFlight {
-        let succeeded = record.history.entries.iter().filter(|entry| entry.is_ok());
-        InFlight::with_slowest(record, succeeded.map(|entry| entry.completed.since(entry.invoked)).max())
+        let (mut success, mut failure) = (None, None);
+        for entry in record.history.entries.iter().filter(|entry| !is_open(entry)) {
+            let slowest = if entry.is_ok() { &mut success } else { &mut failure };
+            *slowest = Some(entry.completed.since(entry.invoked)).max(*slowest);
+        }
+        InFlight::with_slowest(record, success, failure)
     }
 
-    /// Like `of`, but takes the precomputed latency of the slowest successful operation.
-    pub(crate) fn with_slowest(record: &Record, slowest: Option<SimDuration>) -> InFlight {
-        let since = |slowest: SimDuration| Time(record.ended.0.saturating_sub(slowest.0.saturating_mul(2)));
-        InFlight { since: slowest.map_or(Time::NEVER, since) }
+    /// Like `of`, but takes the latencies of the slowest success and the slowest failure.
+    pub(crate) fn with_slowest(
+        record: &Record,
+        success: Option<SimDuration>,
+        failure: Option<SimDuration>,
+    ) -> InFlight {
+        let (end, entries) = (record.ended, &record.history.entries);
+        let ago = |age: SimDuration| Time(end.0.saturating_sub(age.0));
+        let twice =
+            |slowest: Option<SimDuration>| slowest.map_or(Time::NEVER, |took| ago(took.saturating_add(took)));
+        let since = twice(success);
+        let unfinished_before = twice(success.max(failure));
+        let plain = InFlight { since, overloaded: 0, queued_before: Time::ZERO, unfinished_before, end };
+        let waiting: Vec<&Entry> = plain.entries(record).collect();
+        match growing_queues(entries.iter().filter(|entry| !is_open(entry)), &waiting, end) {
+            Some((overloaded, usual)) => InFlight { overloaded, queued_before: ago(usual), ..plain },
+            None => plain,
+        }
+    }
+
+    /// Returns whether operations wait in a growing queue.
+    pub(crate) fn is_overload(self) -> bool {
+        self.overloaded != 0
+    }
+
+    fn is_queued(self, entry: &Entry) -> bool {
+        entry.invoked < self.queued_before && self.overloaded & class(entry) != 0 && is_open(entry)
+    }
+
+    /// Returns the age of an operation that is unfinished.
+    pub(crate) fn unfinished_age(self, entry: &Entry) -> Option<SimDuration> {
+        let is_unfinished = entry.invoked < self.unfinished_before && is_open(entry) || self.is_queued(entry);
+        is_unfinished.then(|| self.end.since(entry.invoked))
+    }
+
+    /// Returns the operations in flight, if they are most of the run's: then it is too short for its metrics.
+    pub(crate) fn majority(self, record: &Record) -> Option<Unfinished> {
+        let (open, total) = (self.entries(record).count(), record.history.entries.len());
+        let oldest = self.end.since(self.entries(record).next()?.invoked);
+        (2 * open > total && is_many(open, total)).then_some(Unfinished {
+            subscription: None,
+            open: open as u64,
+            total: total as u64,
+            oldest,
+            backlog: Backlog::Stuck,
+        })
+    }
+
+    /// Returns the latency of an operation that has succeeded or is unfinished.
+    pub(crate) fn latency(self, entry: &Entry, outlook: Outlook) -> Option<SimDuration> {
+        if entry.is_ok() {
+            return Some(entry.completed.since(entry.invoked));
+        }
+        self.unfinished_age(entry).map(|age| outlook.duration(age))
+    }
+
+    /// Returns the share of `entries` that succeed, of those that are not in flight.
+    pub(crate) fn share_ok<'a>(
+        self,
+        entries: impl Iterator<Item = &'a Entry>,
+        outlook: Outlook,
+    ) -> Option<f64> {
+        let may_succeed = |entry: &Entry| entry.invoked >= self.since && is_open(entry);
+        let (mut all, mut ok) = (0, 0);
+        for entry in entries.filter(|entry| !self.contains(entry)) {
+            all += 1;
+            ok += u64::from(entry.is_ok() || outlook == Outlook::DoneLate && may_succeed(entry));
+        }
+        share_of(ok, all)
     }
 
     /// Returns whether the operation was in flight at the end of the run.
     #[must_use]
     pub fn contains(self, entry: &Entry) -> bool {
-        entry.invoked >= self.since && is_open(entry)
+        entry.invoked >= self.since && is_open(entry) && !self.is_queued(entry)
     }
 
     /// Iterates over the operations in flight, oldest first.
     pub fn entries(self, record: &Record) -> impl Iterator<Item = &Entry> {
         let entries = &record.history.entries;
         let first = entries.partition_point(|entry| entry.invoked < self.since);
-        entries[first..].iter().filter(|entry| is_open(entry))
+        entries[first..].iter().filter(move |entry| self.contains(entry))
     }
 
     /// Iterates over the operations that were not in flight, in invocation order.
     pub fn others(self, record: &Record) -> impl Iterator<Item = &Entry> + Clone {
         record.history.entries.iter().filter(move |entry| !self.contains(entry))
     }
+}
+
+/// Returns a bit for the operations that may share a queue: those of one entry point, or else the reads or the updates.
+fn class(entry: &Entry) -> u64 {
+    match &entry.operation.call {
+        Call::Invoke { method, .. } => 1 << (*method % 64),
+        call => 1 << u32::from(call.is_read_only()),
+    }
+}
+
+/// Looks for a growing queue among all operations, and else in each class, which other traffic may hide. Returns the
+/// classes that have one, and the longest of their usual waits.
+fn growing_queues<'a>(
+    ended: impl Iterator<Item = &'a Entry> + Clone,
+    waiting: &[&Entry],
+    at: Time,
+) -> Option<(u64, SimDuration)> {
+    let among = |classes: u64| {
+        let ages =
+            waiting.iter().filter(|entry| class(entry) & classes != 0).map(|entry| at.since(entry.invoked));
+        let ages = Some(ages.collect::<Vec<_>>()).filter(|ages| is_many(ages.len(), ages.len()))?;
+        let ended = ended.clone().filter(|entry| class(entry) & classes != 0);
+        let total = ended.clone().count() + ages.len();
+        let ended = ended.map(|entry| (entry.completed, entry.completed.since(entry.invoked)));
+        growing_queue(ended, ages, total, at).map(|usual| (classes, usual))
+    };
+    among(u64::MAX).or_else(|| {
+        let classes = waiting.iter().fold(0, |classes, entry| classes | class(entry));
+        let each = (0..64).map(|bit| 1 << bit).filter(|class| classes & class != 0).filter_map(among);
+        each.reduce(|left, right| (left.0 | right.0, left.1.max(right.1)))
+    })
+}
+
+/// Returns the operations that waited in a growing queue when the load stopped, which was due at `stop`.
+pub(crate) fn drained(record: &Record, stop: Time) -> Option<Unfinished> {
+    let entries = &record.history.entries;
+    let at = last_arrival(entries.last()?.invoked, stop, record.ended)?;
+    // An operation that has timed out has no time of completion.
+    let waits = |entry: &Entry| is_open(entry) || entry.completed > at && entry.completed != Time::NEVER;
+    let waiting: Vec<&Entry> = entries.iter().filter(|entry| waits(entry)).collect();
+    let (classes, _) = growing_queues(entries.iter().filter(|entry| !waits(entry)), &waiting, at)?;
+    let mut queued = waiting.iter().filter(|entry| class(entry) & classes != 0);
+    let oldest = at.since(queued.next()?.invoked);
+    let (open, total) = (queued.count() as u64 + 1, entries.len() as u64);
+    Some(Unfinished { subscription: None, open, total, oldest, backlog: Backlog::Drained })
 }
 
 /// Returns the numbers of successful, failed and unknown operations, excluding those in flight.

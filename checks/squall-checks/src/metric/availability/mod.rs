@@ -15,7 +15,9 @@ use sim_core::{Entry, Time};
 
 use super::MetricDescriptor;
 use crate::metric::scan::HistoryScan;
-use crate::metric::{Metrics, Phases, share_of, share_ok};
+use crate::metric::unfinished::Outlook;
+use crate::metric::{Metrics, Phases, share_of};
+use in_flight::InFlight;
 
 pub(super) const METRICS: &[MetricDescriptor] = &[
     MetricDescriptor::neutral("operations", "operations that clients invoked"),
@@ -75,29 +77,14 @@ pub(super) fn measure(
     {
         metrics.insert(format!("operations{name}"), count as f64);
     }
-    let mut put = |name: &str, share: Option<f64>| {
-        if let Some(share) = share {
-            metrics.insert(name.to_string(), share);
-        }
-    };
-    put("availability", share_of(ok, ended));
-    let faulty = faulty_spans(record, phases);
-    if let (Some((first, _)), Some(last)) = (faulty.first(), faulty.iter().map(|span| span.1).max()) {
-        let during = |entry: &&Entry| {
-            // The intervals are sorted and disjoint, so only the last one that starts by the invocation can contain it.
-            let next = faulty.partition_point(|(from, _)| *from <= entry.invoked);
-            next > 0 && entry.invoked < faulty[next - 1].1
-        };
-        let ended = || walk.in_flight.others(record);
-        put("availability_before", share_ok(ended().filter(|entry| entry.invoked < *first)));
-        put("availability_during", share_ok(ended().filter(during)));
-        put("availability_after", share_ok(ended().filter(|entry| entry.invoked >= last)));
-    }
+    put(metrics, "availability", share_of(ok, ended));
+    by_fault_phase(record, phases, (walk.in_flight, Outlook::AsSeen), metrics);
     let [ok_in_calm, not_ok] = walk.quiet_outcomes;
-    put("availability_calm", share_of(ok_in_calm, ok_in_calm + not_ok));
+    put(metrics, "availability_calm", share_of(ok_in_calm, ok_in_calm + not_ok));
     // Extend the load period to the last success, up to `stop_at`, because a burst of requests may complete long after
     // it was sent.
-    let last_success = walk.successes.iter().map(|done| done.completed).max().unwrap_or(Time::ZERO);
+    let last_success =
+        walk.successes().iter().map(|done| done.invoked + done.latency).max().unwrap_or(Time::ZERO);
     let load_seconds =
         load.end.max(last_success.min(phases.stop_at)).min(record.ended).since(load.start).as_secs_f64();
     if load_seconds > 0.0 {
@@ -105,6 +92,42 @@ pub(super) fn measure(
     }
     metrics.insert("attempts_per_operation".into(), walk.attempts as f64 / count);
     ok
+}
+
+/// Records the availabilities of an overloaded run if its queued operations succeed.
+pub(super) fn upper_bounds(record: &Record, phases: &Phases, in_flight: InFlight, bounds: &mut Metrics) {
+    let (entries, outlook) = (record.history.entries.iter(), Outlook::DoneLate);
+    put(bounds, "availability", in_flight.share_ok(entries.clone(), outlook));
+    by_fault_phase(record, phases, (in_flight, outlook), bounds);
+    let calm = entries.filter(|entry| (phases.calm_from..phases.stop_at).contains(&entry.invoked));
+    put(bounds, "availability_calm", in_flight.share_ok(calm, outlook));
+}
+
+fn put(metrics: &mut Metrics, name: &str, share: Option<f64>) {
+    metrics.extend(share.map(|share| (name.to_string(), share)));
+}
+
+fn by_fault_phase(
+    record: &Record,
+    phases: &Phases,
+    (in_flight, outlook): (InFlight, Outlook),
+    metrics: &mut Metrics,
+) {
+    let faulty = faulty_spans(record, phases);
+    let (Some((first, _)), Some(last)) = (faulty.first(), faulty.iter().map(|span| span.1).max()) else {
+        return;
+    };
+    let during = |entry: &&Entry| {
+        // The intervals are sorted and disjoint, so only the last one that starts by the invocation can contain it.
+        let next = faulty.partition_point(|(from, _)| *from <= entry.invoked);
+        next > 0 && entry.invoked < faulty[next - 1].1
+    };
+    let entries = || record.history.entries.iter();
+    let before = entries().filter(|entry| entry.invoked < *first);
+    put(metrics, "availability_before", in_flight.share_ok(before, outlook));
+    put(metrics, "availability_during", in_flight.share_ok(entries().filter(during), outlook));
+    let after = entries().filter(|entry| entry.invoked >= last);
+    put(metrics, "availability_after", in_flight.share_ok(after, outlook));
 }
 
 /// Returns the sorted, merged intervals during which at least one fault was active.

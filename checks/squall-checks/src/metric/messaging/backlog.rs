@@ -4,8 +4,9 @@
 use std::collections::BTreeSet;
 
 use sim_core::__private::Record;
-use sim_core::{Measure, Peer};
+use sim_core::{Entry, Measure, Peer, SimDuration, Value};
 
+use crate::consistency::workloads::effects::call_value;
 use crate::metric::{MetricDescriptor, Metrics};
 
 pub(crate) const METRICS: &[MetricDescriptor] =
@@ -29,6 +30,16 @@ pub(crate) fn of(record: &Record) -> Option<&[Measure]> {
 /// Returns the values of the jobs in the backlog, or `None` if the model does not report a backlog.
 pub(crate) fn values(record: &Record) -> Option<BTreeSet<i64>> {
     Some(of(record)?.iter().map(|job| job.value).collect())
+}
+
+/// Returns the ages of the acknowledged jobs among `undone` that still wait. Without a backlog, all of them may.
+pub(crate) fn ages<'a>(record: &Record, undone: impl Iterator<Item = &'a Entry>) -> Vec<SimDuration> {
+    let backlog = values(record);
+    let waits = |entry: &&Entry| {
+        let job = call_value(&entry.operation.call).and_then(Value::as_int);
+        entry.is_ok() && backlog.as_ref().is_none_or(|backlog| job.is_some_and(|job| backlog.contains(&job)))
+    };
+    undone.filter(waits).map(|entry| record.ended.since(entry.invoked)).collect()
 }
 
 pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {

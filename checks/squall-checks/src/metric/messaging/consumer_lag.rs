@@ -5,8 +5,9 @@ use sim_core::__private::Record;
 use sim_core::{Entry, Time};
 
 use crate::consistency::workloads::consumed::{self, EffectsByAppend};
-use crate::metric::{MetricDescriptor, Metrics};
-use crate::stats::summary::percentile;
+use crate::metric::MetricDescriptor;
+use crate::metric::messaging::progress::of_consumer_group;
+use crate::metric::unfinished::Measured;
 
 pub(crate) const METRICS: &[MetricDescriptor] = &[
     MetricDescriptor::less(
@@ -43,7 +44,7 @@ pub(crate) const METRICS: &[MetricDescriptor] = &[
     ),
 ];
 
-pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
+pub(crate) fn measure(record: &Record, stop: Time, measured: &mut Measured) {
     if !record.measures.contains_key("handled") {
         return;
     }
@@ -51,20 +52,11 @@ pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
     let (groups, _) = consumed::groups(record, &appends);
     let acknowledged = || appends.values().copied().filter(|append| record.history.entries[*append].is_ok());
     for (group, fates) in groups {
+        let progress = of_consumer_group(record, group, appends.values().copied(), &fates);
+        progress.waits().put_subscription(group, stop, measured);
         let mut put = |name: &str, end: &str, value: f64| {
-            metrics.insert(format!("{name}_{group}{end}"), value);
+            measured.metrics.insert(format!("{name}_{group}{end}"), value);
         };
-        let published = |append: &usize| record.history.entries[*append].invoked;
-        let since = |append: &usize| {
-            consumed::first_effect_time(&fates, *append).map(|done| done.since(published(append)).0)
-        };
-        let mut times: Vec<i64> = fates.keys().filter_map(since).map(|ns| ns as i64).collect();
-        times.sort_unstable();
-        for (end, share) in [("_p50", 0.5), ("_p99", 0.99), ("_max", 1.0)] {
-            if let Some(ns) = percentile(&times, share) {
-                put("done_ms", end, ns as f64 / 1e6);
-            }
-        }
         let waits: Vec<(Time, Time)> =
             acknowledged().filter_map(|append| wait(record, &fates, append)).collect();
         let (mean, max) = lag(&waits, record.ended);

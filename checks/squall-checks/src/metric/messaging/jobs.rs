@@ -6,10 +6,10 @@ use sim_core::{Call, Entry, Time, Value};
 
 use crate::consistency::intern::Table;
 use crate::consistency::workloads::effects::call_value;
+use crate::metric::MetricDescriptor;
 use crate::metric::availability::in_flight::InFlight;
 use crate::metric::messaging::backlog;
-use crate::metric::{MetricDescriptor, Metrics};
-use crate::stats::summary::select_percentiles;
+use crate::metric::unfinished::{Measured, Waits};
 
 pub(crate) const METRICS: &[MetricDescriptor] = &[
     MetricDescriptor::less("job_ms_p50", "median time from the request for a job until it is done"),
@@ -31,7 +31,7 @@ pub(crate) const METRICS: &[MetricDescriptor] = &[
 /// Names of the measures that nodes record, with the job's value, when they finish a job.
 const DONE: [&str; 2] = ["handled", "task_done"];
 
-pub(crate) fn measure(record: &Record, in_flight: InFlight, metrics: &mut Metrics) {
+pub(crate) fn measure(record: &Record, in_flight: InFlight, measured: &mut Measured) {
     let mut ends: Table<i64, Time> = Table::default();
     for measure in DONE.iter().filter_map(|name| record.measures.get(*name)).flatten() {
         ends.entry(measure.value).or_insert(measure.at);
@@ -52,7 +52,7 @@ pub(crate) fn measure(record: &Record, in_flight: InFlight, metrics: &mut Metric
     let (mut took, mut unfinished) = (Vec::new(), Vec::new());
     for entry in in_flight.others(record) {
         match end(entry) {
-            Some(Some(end)) => took.push(end.since(entry.invoked).0),
+            Some(Some(end)) => took.push((end, end.since(entry.invoked))),
             Some(None) => unfinished.push(entry),
             None => {}
         }
@@ -61,11 +61,12 @@ pub(crate) fn measure(record: &Record, in_flight: InFlight, metrics: &mut Metric
     if count == 0 {
         return;
     }
-    let mut put = |name: &str, value: f64| _ = metrics.insert(name.to_string(), value);
-    let percentiles = select_percentiles(&mut took, [0.5, 0.99, 1.0]);
-    for (name, ns) in ["job_ms_p50", "job_ms_p99", "job_ms_max"].into_iter().zip(percentiles) {
-        put(name, ns as f64 / 1e6);
-    }
+    let is_call = |entry: &&Entry| matches!(entry.operation.call, Call::Invoke { .. });
+    let (calls, queued): (Vec<&Entry>, Vec<&Entry>) = unfinished.iter().partition(|entry| is_call(entry));
+    let mut open = backlog::ages(record, queued.into_iter());
+    open.extend(calls.into_iter().filter_map(|entry| in_flight.unfinished_age(entry)));
+    Waits::of(&took, &open, record.ended).put("job_ms", measured);
+    let mut put = |name: &str, value: f64| _ = measured.metrics.insert(name.to_string(), value);
     let mut undone = unfinished.iter().filter(|entry| entry.is_ok()).peekable();
     match &backlog {
         Some(backlog) => {
@@ -94,6 +95,7 @@ mod tests {
     use crate::metric::Metrics;
     use crate::metric::availability::in_flight::InFlight;
     use crate::metric::messaging::backlog;
+    use crate::metric::unfinished::Measured;
 
     fn at(ms: u64) -> Time {
         Time::ZERO + SimDuration::ms(ms)
@@ -124,9 +126,9 @@ mod tests {
             record.measures.insert("handled".into(), done.iter().map(measure).collect());
             backlog::store(&mut record, vec![(Peer::node(0), 5)]);
         }
-        let mut metrics = Metrics::new();
-        measure(&record, InFlight::of(&record), &mut metrics);
-        metrics
+        let mut measured = Measured::default();
+        measure(&record, InFlight::of(&record), &mut measured);
+        measured.metrics
     }
 
     #[test]

@@ -7,7 +7,9 @@ use sim_core::{Call, Measure, SimDuration, Time, Value};
 
 use crate::consistency::intern::Table;
 use crate::consistency::workloads::consumed;
+use crate::metric::messaging::backlog;
 use crate::metric::services::measures_named;
+use crate::metric::unfinished::{Outlook, Waits};
 use crate::stats::summary::select_percentile;
 
 /// Number of instants at which the lag of a log's consumer group is computed.
@@ -23,6 +25,9 @@ pub struct Progress {
     pub lag: Vec<(Time, u64)>,
     /// For each finished message, when it was done and how long after its publication, in time order.
     pub done: Vec<(Time, SimDuration)>,
+    /// The age of each message that still waits when the run ends.
+    open: Vec<SimDuration>,
+    end: Time,
 }
 
 impl Progress {
@@ -32,10 +37,14 @@ impl Progress {
         self.lag.iter().map(|(_, lag)| *lag).max().unwrap_or(0)
     }
 
-    /// A percentile of the time from publish to done, by nearest rank. `None` if no message is done.
+    /// A percentile of the time from publish to done, by nearest rank. Unfinished messages count with their age.
     #[must_use]
     pub fn done_within(&self, percent: usize) -> Option<SimDuration> {
-        percentile(&self.done, percent)
+        select_percentile(&mut self.waits().durations(Outlook::AsSeen), percent as f64 / 100.0)
+    }
+
+    pub(crate) fn waits(&self) -> Waits<'_> {
+        Waits::of(&self.done, &self.open, self.end)
     }
 }
 
@@ -60,12 +69,42 @@ pub fn subscriptions(record: &Record) -> Vec<Progress> {
 #[must_use]
 pub fn of_topics(record: &Record) -> Vec<Progress> {
     let of_measure = |(name, lag): (&String, &Vec<Measure>)| {
-        let name = Series::Lag.subject_in(name)?;
-        let done = measures_named(record, &Series::Done.of(name)).iter();
-        let done = done.map(|sample| (sample.at, SimDuration(sample.value.unsigned_abs()))).collect();
-        Some(Progress { name: name.into(), lag: highest_per_instant(lag), done })
+        Some(Progress { lag: highest_per_instant(lag), ..of_topic(record, Series::Lag.subject_in(name)?) })
     };
     record.measures.iter().filter_map(of_measure).collect()
+}
+
+/// Returns the progress of a subscription in a service graph, without its lag.
+pub(crate) fn of_topic(record: &Record, name: &str) -> Progress {
+    let samples = |series: Series| {
+        let samples = measures_named(record, &series.of(name)).iter();
+        samples.map(|sample| (sample.at, SimDuration(sample.value.unsigned_abs())))
+    };
+    let (done, open) = (samples(Series::Done).collect(), samples(Series::Open).map(|(_, age)| age).collect());
+    Progress { name: name.into(), lag: Vec::new(), done, open, end: record.ended }
+}
+
+/// Returns the progress of a log's consumer group, without its lag. `appends` are indexes into the history.
+pub(crate) fn of_consumer_group(
+    record: &Record,
+    name: &str,
+    appends: impl Iterator<Item = usize>,
+    effects: &consumed::EffectsByAppend<'_>,
+) -> Progress {
+    let entries = &record.history.entries;
+    let took = |append: &usize| {
+        consumed::first_effect_time(effects, *append).map(|at| (at, at.since(entries[*append].invoked)))
+    };
+    let mut done: Vec<(Time, SimDuration)> = effects.keys().filter_map(took).collect();
+    done.sort_unstable();
+    let undone = appends.filter(|append| !effects.contains_key(append)).map(|append| &entries[append]);
+    Progress {
+        name: name.into(),
+        lag: Vec::new(),
+        done,
+        open: backlog::ages(record, undone),
+        end: record.ended,
+    }
 }
 
 /// A record counts as lag from its acknowledgement to its first effect, as in the metric `lag_<group>_max`.
@@ -76,30 +115,32 @@ fn of_consumer_groups(record: &Record) -> Vec<Progress> {
     let (entries, appends) = (&record.history.entries, consumed::appends(&record.history));
     let of_group = |(name, effects): (&str, consumed::EffectsByAppend<'_>)| {
         let done_at = |append: usize| consumed::first_effect_time(&effects, append);
-        let took = |append: &usize| done_at(*append).map(|at| (at, at.since(entries[*append].invoked)));
-        let mut done: Vec<(Time, SimDuration)> = effects.keys().filter_map(took).collect();
-        done.sort_unstable();
         let acknowledged = appends.values().filter(|append| entries[**append].is_ok());
         let waits =
             acknowledged.map(|append| (entries[*append].completed, done_at(*append).unwrap_or(Time::NEVER)));
-        Progress { name: name.into(), lag: peaks(waits, record.ended), done }
+        let progress = of_consumer_group(record, name, appends.values().copied(), &effects);
+        Progress { lag: peaks(waits, record.ended), ..progress }
     };
     consumed::groups(record, &appends).0.into_iter().map(of_group).collect()
 }
 
-fn of_task_queue(record: &Record) -> Option<Progress> {
+pub(crate) fn of_task_queue(record: &Record) -> Option<Progress> {
     let lag = highest_per_instant(record.measures.get("queue_depth")?);
     let mut ends: Table<i64, Time> = Table::default();
     measures_named(record, "task_done")
         .iter()
         .for_each(|result| _ = ends.entry(result.value).or_insert(result.at));
-    let done = record.history.entries.iter().filter_map(|entry| match entry.operation.call {
-        Call::Enqueue(Value::Int(task)) => ends.get(&task).map(|at| (*at, at.since(entry.invoked))),
-        _ => None,
-    });
-    let mut done: Vec<(Time, SimDuration)> = done.collect();
+    let (mut done, mut undone) = (Vec::new(), Vec::new());
+    for entry in &record.history.entries {
+        let Call::Enqueue(Value::Int(task)) = entry.operation.call else { continue };
+        match ends.get(&task) {
+            Some(at) => done.push((*at, at.since(entry.invoked))),
+            None => undone.push(entry),
+        }
+    }
     done.sort_unstable();
-    Some(Progress { name: "workers".into(), lag, done })
+    let open = backlog::ages(record, undone.into_iter());
+    Some(Progress { name: "workers".into(), lag, done, open, end: record.ended })
 }
 
 fn highest_per_instant(samples: &[Measure]) -> Vec<(Time, u64)> {

@@ -3,11 +3,11 @@
 //! Nodes record the value of each task when its result is written, and the time that they worked on it.
 
 use sim_core::__private::Record;
-use sim_core::{Call, Measure, Time, Value};
+use sim_core::Time;
 
-use crate::consistency::intern::Table;
-use crate::metric::{MetricDescriptor, Metrics};
-use crate::stats::summary::percentile;
+use crate::metric::MetricDescriptor;
+use crate::metric::messaging::progress::of_task_queue;
+use crate::metric::unfinished::Measured;
 
 pub(crate) const METRICS: &[MetricDescriptor] = &[
     MetricDescriptor::more("tasks_done", "tasks with a result"),
@@ -41,9 +41,9 @@ pub(crate) const METRICS: &[MetricDescriptor] = &[
     MetricDescriptor::less("queue_age_ms_max", "maximum age of the oldest task in the queue"),
 ];
 
-pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
+pub(crate) fn measure(record: &Record, stop: Time, measured: &mut Measured) {
     let measures_of = |name: &str| record.measures.get(name).map_or(&[][..], Vec::as_slice);
-    let mut put = |name: &str, value: f64| _ = metrics.insert(name.to_string(), value);
+    let mut put = |name: &str, value: f64| _ = measured.metrics.insert(name.to_string(), value);
     let depths: Vec<f64> = measures_of("queue_depth").iter().map(|measure| measure.value as f64).collect();
     let marks = |name: &str| record.marks.get(name).copied().unwrap_or(0) as f64;
     // Publish-subscribe topics record no queue depth, but they do have redeliveries and dead letters.
@@ -62,15 +62,13 @@ pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
     if worked > 0.0 {
         put("worker_tasks_per_s", work.len() as f64 / worked);
     }
-    let done = measures_of("task_done");
-    let took = task_latencies(record, done);
-    put("tasks_done", took.len() as f64);
-    put("tasks_repeated", (done.len() - took.len()) as f64);
-    for (name, share) in [("p50", 0.5), ("p99", 0.99), ("max", 1.0)] {
-        if let Some(ns) = percentile(&took, share) {
-            put(&format!("task_ms_{name}"), ns as f64 / 1e6);
-        }
-    }
+    let Some(progress) = of_task_queue(record) else { return };
+    put("tasks_done", progress.done.len() as f64);
+    put("tasks_repeated", (measures_of("task_done").len() - progress.done.len()) as f64);
+    let waits = progress.waits();
+    waits.put("task_ms", measured);
+    waits.put_subscription(&progress.name, stop, measured);
+    let metrics = &mut measured.metrics;
     for (own, common) in COMMON_NAMES {
         if let Some(value) = metrics.get(own).copied() {
             metrics.insert(common.to_string(), value);
@@ -79,28 +77,12 @@ pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
 }
 
 /// The queue's metrics under the names that logs and topics use, with the workers as the consumer group.
-const COMMON_NAMES: [(&str, &str); 7] = [
-    ("task_ms_p50", "done_ms_workers_p50"),
-    ("task_ms_p99", "done_ms_workers_p99"),
-    ("task_ms_max", "done_ms_workers_max"),
+const COMMON_NAMES: [(&str, &str); 4] = [
     ("queue_depth_mean", "lag_workers_mean"),
     ("queue_depth_max", "lag_workers_max"),
     ("queue_age_ms_max", "queue_age_ms_workers_max"),
     ("tasks_repeated", "repeats_workers"),
 ];
-
-/// Returns the time from enqueue to first result for each task, in ascending order.
-fn task_latencies(record: &Record, done: &[Measure]) -> Vec<u64> {
-    let mut ends: Table<i64, Time> = Table::default();
-    done.iter().for_each(|measure| _ = ends.entry(measure.value).or_insert(measure.at));
-    let took = record.history.entries.iter().filter_map(|entry| match entry.operation.call {
-        Call::Enqueue(Value::Int(task)) => Some(ends.get(&task)?.since(entry.invoked).0),
-        _ => None,
-    });
-    let mut took: Vec<u64> = took.collect();
-    took.sort_unstable();
-    took
-}
 
 #[cfg(test)]
 mod tests {
@@ -108,7 +90,7 @@ mod tests {
     use sim_core::{Answer, Call, Entry, Measure, Operation, Outcome, Peer, SimDuration, Time, Value};
 
     use super::measure;
-    use crate::metric::Metrics;
+    use crate::metric::unfinished::Measured;
 
     fn at(ms: u64) -> Time {
         Time::ZERO + SimDuration::ms(ms)
@@ -139,8 +121,9 @@ mod tests {
         keep("queue_depth", &[(40, 3), (80, 1)]);
         keep("queue_age_ns", &[(40, 30_000_000), (80, 50_000_000)]);
         record.marks.insert("returned".into(), 1);
-        let mut metrics = Metrics::new();
-        measure(&record, &mut metrics);
+        let mut measured = Measured::default();
+        measure(&record, record.ended, &mut measured);
+        let metrics = measured.metrics;
         for (name, value) in [
             ("tasks_done", 2.0),
             ("tasks_repeated", 1.0),

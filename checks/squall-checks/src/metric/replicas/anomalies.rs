@@ -63,6 +63,14 @@ pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
     lost.iter().for_each(|lost| lost.count(record, metrics));
 }
 
+/// Returns the invocation time of each write that the metric `lost_writes` counts, if the run shows them.
+#[must_use]
+pub fn invocations(record: &Record) -> Option<Vec<Time>> {
+    let sampled = || Lost::from_samples(record, &writers(&record.history.entries)?);
+    let lost = stored(record).map(Lost::from_log).or_else(sampled)?;
+    Some(lost.all.into_iter().map(|(invoked, _)| invoked).collect())
+}
+
 /// The acknowledged writes that a run lost.
 struct Lost {
     /// Invocation and completion time of each lost write.

@@ -6,7 +6,8 @@ use sim_core::__private::Record;
 use sim_core::{Call, Entry, Value};
 
 use crate::metric::availability::in_flight::InFlight;
-use crate::metric::{MetricDescriptor, Metrics, latency, share_ok};
+use crate::metric::unfinished::Outlook;
+use crate::metric::{MetricDescriptor, Metrics, latency};
 
 pub(crate) const METRICS: &[MetricDescriptor] = &[
     MetricDescriptor::more(
@@ -20,7 +21,7 @@ pub(crate) const METRICS: &[MetricDescriptor] = &[
     ),
 ];
 
-pub(crate) fn measure(record: &Record, in_flight: InFlight, metrics: &mut Metrics) {
+pub(crate) fn measure(record: &Record, in_flight: InFlight, outlook: Outlook, metrics: &mut Metrics) {
     let names = &record.methods;
     let second = Call::Invoke { method: 1, payload: Value::Nil };
     if names.name_of(&second).is_none() {
@@ -33,11 +34,10 @@ pub(crate) fn measure(record: &Record, in_flight: InFlight, metrics: &mut Metric
         }
     }
     for (name, entries) in by_name {
-        metrics.extend(
-            share_ok(entries.iter().copied()).map(|share| (format!("availability_of_{name}"), share)),
-        );
-        let done = entries.iter().filter(|entry| entry.is_ok());
-        let mut latencies: Vec<u64> = done.map(|entry| entry.completed.since(entry.invoked).0).collect();
+        let share = in_flight.share_ok(entries.iter().copied(), outlook);
+        metrics.extend(share.map(|share| (format!("availability_of_{name}"), share)));
+        let timed = entries.iter().filter_map(|entry| in_flight.latency(entry, outlook));
+        let mut latencies: Vec<u64> = timed.map(|latency| latency.0).collect();
         if !latencies.is_empty() {
             latency::put(
                 metrics,

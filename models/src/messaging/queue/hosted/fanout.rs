@@ -180,6 +180,10 @@ impl<N: QueueNode> Fanout<N> {
         }
     }
 
+    pub(crate) fn held(&self) -> usize {
+        self.queues.iter().map(|(_, node)| node.held()).sum()
+    }
+
     /// Adds the state of the first queue to a snapshot.
     pub(crate) fn glance(&self, snapshot: &mut StateSnapshot) {
         if let Some((_, node)) = self.queues.first() {

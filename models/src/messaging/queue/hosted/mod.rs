@@ -26,6 +26,9 @@ pub(crate) trait QueueNode: Node {
     /// Returns the number of tasks in the queue, if this node is its leader.
     fn depth(&self) -> Option<usize>;
 
+    /// See [`Hosted::held`](crate::messaging::hosted::Hosted::held).
+    fn held(&self) -> usize;
+
     fn glance(&self, snapshot: &mut StateSnapshot);
 }
 

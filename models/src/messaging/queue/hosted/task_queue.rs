@@ -200,6 +200,10 @@ impl QueueNode for Member {
         }
     }
 
+    fn held(&self) -> usize {
+        if let Member::Worker(worker) = self { worker.0.held() } else { 0 }
+    }
+
     fn depth(&self) -> Option<usize> {
         let Member::Broker(Broker(broker)) = self else { return None };
         broker.dispatch.is_some().then_some(broker.tasks.all.len())
@@ -264,6 +268,10 @@ impl Hosted for TaskQueue {
 
     fn finish(node: &mut Self::Node, task: Task, succeeded: bool, ctx: &mut GuestContext<'_, Self::Node>) {
         node.finish(task, succeeded, ctx);
+    }
+
+    fn held(node: &Self::Node) -> usize {
+        node.held()
     }
 
     fn positions(node: &Self::Node, report: &mut dyn FnMut(Position)) {

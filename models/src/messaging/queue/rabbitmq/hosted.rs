@@ -24,6 +24,10 @@ impl QueueNode for Member {
         }
     }
 
+    fn held(&self) -> usize {
+        if let Member::Consumer(consumer) = self { consumer.worker.held() } else { 0 }
+    }
+
     fn depth(&self) -> Option<usize> {
         let Member::Broker(broker) = self else { return None };
         broker.replica.is_leader.then_some(broker.replica.tasks.all.len())
@@ -80,6 +84,10 @@ impl Hosted for RabbitMq {
 
     fn finish(node: &mut Self::Node, task: Task, succeeded: bool, ctx: &mut GuestContext<'_, Self::Node>) {
         node.finish(task, succeeded, ctx);
+    }
+
+    fn held(node: &Self::Node) -> usize {
+        node.held()
     }
 
     fn positions(node: &Self::Node, report: &mut dyn FnMut(Position)) {

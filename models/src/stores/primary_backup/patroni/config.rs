@@ -53,6 +53,10 @@ pub struct Patroni {
     /// `failsafe_mode`: whether a primary that cannot reach the DCS stays primary while all other members answer it.
     /// Default: false.
     pub failsafe_mode: bool,
+    /// Whether a primary that finds no leader key first checks that no other member has been promoted meanwhile, as Patroni
+    /// does from version 3.1.0 on (`is_healthiest_node`). Patroni has no such setting. Default: false.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub stale_primary_check: bool,
     /// `wal_sender_timeout`: time after which PostgreSQL closes the connection of a silent standby, in milliseconds. 0:
     /// never. Default: 60000.
     pub wal_sender_timeout: u32,
@@ -78,6 +82,7 @@ impl Default for Patroni {
             synchronous_mode_strict: false,
             synchronous_node_count: 1,
             failsafe_mode: false,
+            stale_primary_check: false,
             wal_sender_timeout: 60_000,
             wal_retrieve_retry_interval: 5000,
             wal_per_write: Bytes(200),

@@ -33,13 +33,20 @@ impl Agent {
         }
         if self.action.is_some() {
             self.touch(ctx);
-        } else if leader.is_some() || is_empty {
+        } else if leader.is_some() || is_empty || self.is_stale_primary() {
             self.follow_leader(ctx);
         } else if self.postgres.is_primary() {
             self.claim(ctx);
         } else {
             self.race(ctx);
         }
+    }
+
+    /// Returns whether this member knows that it is the primary of a timeline that another member has left behind.
+    fn is_stale_primary(&self) -> bool {
+        self.settings.stale_primary_check
+            && self.postgres.is_primary()
+            && self.postgres.database.epoch < self.keys.epoch
     }
 
     /// Returns the holder of the leader key, or else a primary that has recently called `POST /failsafe`.

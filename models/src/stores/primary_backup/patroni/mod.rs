@@ -27,7 +27,7 @@ use sim_core::{Call, Context, EpochName, NodeGroup, Peer, RoleClass, SimDuration
 use super::config::{Commit, Fencing, Replication};
 use super::database::{Database, NodeConfig};
 use super::view;
-use crate::interface::capabilities::{Capabilities, Sizing};
+use crate::interface::capabilities::{Capabilities, RoleWords, Sizing, own_names};
 use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{
     Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary, compile_here,
@@ -181,7 +181,17 @@ impl Model for Patroni {
     compile_here!();
 
     fn capabilities(&self) -> Capabilities<'_> {
-        Capabilities { sizing: Some(self), ..Capabilities::default() }
+        Capabilities { sizing: Some(self), roles: Some(self), ..Capabilities::default() }
+    }
+}
+
+impl RoleWords for Patroni {
+    fn role_words(&self, _: Option<&str>) -> Vec<(&'static str, &'static str)> {
+        [
+            own_names(Patroni::WORDS),
+            vec![("leader", "primary"), ("master", "primary"), ("standby", "replica")],
+        ]
+        .concat()
     }
 }
 

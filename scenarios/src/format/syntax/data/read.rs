@@ -199,8 +199,12 @@ fn name(key: &Node) -> Name {
 }
 
 /// Reads the fields of a struct, or of the variant `tag`.
-fn fields(tag: Option<Name>, entries: Vec<(Node, Node)>, shape: Shape) -> Read<Kind> {
+fn fields(tag: Option<Name>, mut entries: Vec<(Node, Node)>, shape: Shape) -> Read<Kind> {
     let members = shape.members();
+    // A block whose lines are all comments is absent. As an empty struct, it might have other defaults.
+    let is_block =
+        |key: &Node| Member::find(&members, &name(key).text).is_some_and(|member| has_fields(member.shape));
+    entries.retain(|(key, own)| !(is_null(own) && is_block(key)));
     let field = |(key, own): (Node, Node)| {
         check_space(&key, shape)?;
         let name = name(&key);

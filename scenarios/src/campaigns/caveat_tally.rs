@@ -1,0 +1,115 @@
+//! The caveats of many runs, each with the runs and the candidates that have it.
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::runner::caveats::Caveat;
+
+/// Maximum number of candidates that a sentence names.
+const LABELS_MAX: usize = 3;
+
+/// The distinct caveats of a campaign, in order of first occurrence.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CaveatTally {
+    entries: Vec<Entry>,
+    runs: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Entry {
+    /// The caveat of the first run that has it. It names at most one fault or service.
+    caveat: Caveat,
+    /// The seed of that run.
+    seed: u64,
+    runs: u64,
+    /// The labels of the candidates that have it. Empty if there is only one scenario.
+    candidates: Vec<String>,
+}
+
+impl CaveatTally {
+    /// Counts one run.
+    pub fn add(&mut self, seed: u64, candidate: Option<&str>, caveats: &[Caveat]) {
+        self.runs += 1;
+        for caveat in caveats.iter().flat_map(Caveat::split) {
+            let candidates = candidate.into_iter().map(String::from).collect();
+            self.add_entry(Entry { caveat, seed, runs: 1, candidates });
+        }
+    }
+
+    /// Drops the caveats about faults, for a study whose user has not written them.
+    #[must_use]
+    pub fn without_faults(mut self) -> CaveatTally {
+        self.entries.retain(|entry| entry.caveat.clone().of_first_faults(0).is_some());
+        self
+    }
+
+    /// Counts the runs of another tally, which come later.
+    pub(crate) fn merge(&mut self, other: CaveatTally) {
+        self.runs += other.runs;
+        other.entries.into_iter().for_each(|entry| self.add_entry(entry));
+    }
+
+    fn add_entry(&mut self, new: Entry) {
+        let Some(known) = self.entries.iter_mut().find(|known| known.caveat.is_like(&new.caveat)) else {
+            return self.entries.push(new);
+        };
+        known.runs += new.runs;
+        for candidate in new.candidates {
+            if !known.candidates.contains(&candidate) {
+                known.candidates.push(candidate);
+            }
+        }
+    }
+
+    /// Joins the entries of one kind that hold for all runs, and those that hold for some. Each result has the most
+    /// runs of its parts, and whether a part has fewer.
+    fn joined(&self) -> Vec<(Entry, bool)> {
+        let mut joined: Vec<(Entry, bool)> = Vec::new();
+        for entry in &self.entries {
+            let absorbs = |known: &mut Entry| {
+                (known.runs == self.runs) == (entry.runs == self.runs)
+                    && known.candidates == entry.candidates
+                    && known.caveat.absorb(&entry.caveat)
+            };
+            match joined.iter_mut().find_map(|pair| absorbs(&mut pair.0).then_some(pair)) {
+                Some((known, varies)) => {
+                    *varies |= known.runs != entry.runs;
+                    known.runs = known.runs.max(entry.runs);
+                }
+                None => joined.push((entry.clone(), false)),
+            }
+        }
+        joined
+    }
+
+    /// Returns one sentence for each caveat.
+    #[must_use]
+    pub fn sentences(&self) -> Vec<String> {
+        let sentence = |(Entry { caveat, seed, runs, candidates }, varies): &(Entry, bool)| {
+            let each = if *varies { "each in up to" } else { "in" };
+            let whose = match candidates.len() {
+                _ if *runs == self.runs => String::new(),
+                0 => String::new(),
+                1..=LABELS_MAX => format!("{}: ", candidates.join("; ")),
+                count => format!("{} and {} more candidates: ", candidates[0], count - 1),
+            };
+            match caveat {
+                Caveat::NoCheck => format!("{whose}{caveat}"),
+                _ => format!("{whose}{caveat} ({each} {runs} of {} runs, first with seed {seed})", self.runs),
+            }
+        };
+        self.joined().iter().map(sentence).collect()
+    }
+
+    /// Returns the value of the key `caveats` in a campaign's JSON document.
+    #[must_use]
+    pub fn to_json(&self) -> Value {
+        let entry = |Entry { caveat, seed, runs, candidates }: &Entry| {
+            let mut value = caveat.to_json();
+            (value["seed"], value["runs"], value["candidates"]) =
+                (json!(seed), json!(runs), json!(candidates));
+            value
+        };
+        self.joined().iter().map(|(joined, _)| entry(joined)).collect()
+    }
+}

@@ -1,0 +1,54 @@
+//! Advice for a hunt that cannot judge its runs: the checks that would decide.
+
+use checks::verdict::Verdict;
+use sim_core::SimDuration;
+
+use crate::format::schema::{CheckSpec, Expect, Scenario};
+use crate::format::validated::ValidScenario;
+use crate::runner::attempt;
+use crate::runner::failure_predicate::validation_error;
+
+/// Runs the scenario with every usual safety check, and says which of them to add.
+pub(super) fn advice(scenario: &Scenario, seed: u64) -> String {
+    let after = SimDuration::secs(1);
+    let usual = [
+        ("Invariants", CheckSpec::Invariants),
+        ("Linearizable", CheckSpec::Linearizable),
+        ("ReadYourWrites", CheckSpec::ReadYourWrites),
+        ("Durable(\"1s\")", CheckSpec::Durable(after)),
+        ("Converges(\"1s\")", CheckSpec::Converges(after)),
+        (
+            "Delivery(after: \"1s\")",
+            CheckSpec::Delivery {
+                after,
+                pipelined: false,
+                retention: None,
+                retention_records: None,
+                compacted: false,
+            },
+        ),
+        (
+            "Consumed(after: \"1s\", may_repeat: true)",
+            CheckSpec::Consumed { after, may_repeat: true, may_lose: false },
+        ),
+        ("Effects(after: \"1s\", may_repeat: true)", CheckSpec::Effects { after, repeats: true }),
+    ];
+    let with = |checks: Vec<CheckSpec>| Scenario {
+        checks,
+        shows: Vec::new(),
+        expect: Expect::Holds,
+        ..scenario.clone()
+    };
+    let is_new = |check: &CheckSpec| scenario.checks.iter().all(|known| known.name() != check.name());
+    let is_valid = |check: &CheckSpec| validation_error(&with(vec![check.clone()])).is_none();
+    let (texts, checks): (Vec<&str>, Vec<CheckSpec>) =
+        usual.into_iter().filter(|(_, check)| is_new(check) && is_valid(check)).unzip();
+    let results = attempt(&ValidScenario::bare(with(checks)), seed).checks;
+    let passing = texts.into_iter().zip(results).filter(|(_, result)| result.verdict == Verdict::Pass);
+    match passing.map(|(text, _)| text).collect::<Vec<_>>().as_slice() {
+        [] => "add clients that write, a client group that reads after the last fault, and a check such as Durable or \
+               Delivery"
+            .into(),
+        texts => format!("add to `checks` what the system promises; its plain run passes {}", texts.join(", ")),
+    }
+}

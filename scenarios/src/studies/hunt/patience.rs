@@ -1,0 +1,134 @@
+//! Gives a run more time before a hunt judges it. Random faults may delay a sound system for longer than the scenario
+//! planned, and may last until its final reads.
+
+use checks::__private::is_lateness;
+use checks::verdict::Verdict;
+use sim_core::__private::ClientConfig;
+use sim_core::{SimDuration, Value};
+
+use super::trial::{Trial, without_bulk};
+use crate::format::schema::{CheckSpec, Scenario};
+use crate::runner::caveats::Caveat;
+use crate::runner::{CheckResult, Outcome};
+
+/// The time that a system without load gets to finish its late work. It outlasts the default timeouts of the products.
+const IDLE_WAIT: SimDuration = SimDuration::secs(600);
+/// The time that a system under load gets to recover, and that processes get, whose runs cost far more.
+const BUSY_WAIT: SimDuration = SimDuration::secs(60);
+
+/// Repeats a run with a longer quiet period if it has no verdict yet, or is only late. Returns the longest run made.
+pub(super) fn extend(base: &Scenario, trial: &Trial, outcome: &Outcome) -> Option<(Trial, Outcome)> {
+    let scenario = &trial.scenario;
+    let not_ready = outcome.caveats.iter().find_map(|caveat| match caveat {
+        Caveat::NotReady { limit_ns, .. } => Some(SimDuration(*limit_ns)),
+        _ => None,
+    });
+    let results = scenario.all_checks().zip(&outcome.checks);
+    let undecided = results.filter(|(_, result)| matches!(result.verdict, Verdict::Unknown(_)));
+    let needed = undecided.filter_map(|(check, _)| deadline(check)).chain(not_ready).max();
+    let has_ended = outcome.record.violation.is_some();
+    let mut longer = needed.filter(|_| !has_ended).and_then(|needed| with_more_time(trial, needed, true));
+    // With only the scenario's own faults, its deadlines hold as they are.
+    let late = late_checks(longer.as_ref().map_or(outcome, |(_, outcome)| outcome));
+    if trial.has_added_faults && !late.is_empty() {
+        let keeps_load = late.contains(&CheckSpec::Recovers(SimDuration::ZERO).name());
+        let wait = if keeps_load || scenario.model.external().is_some() { BUSY_WAIT } else { IDLE_WAIT };
+        let deadlines = scenario.all_checks().filter_map(deadline).max().unwrap_or_default();
+        // Most late runs need only a little longer.
+        for extra in [deadlines.times(2.0), wait.saturating_add(deadlines.times(2.0))] {
+            longer = with_more_time(trial, extra, keeps_load).or(longer);
+            if longer.as_ref().is_some_and(|(_, outcome)| late_checks(outcome).is_empty()) {
+                break;
+            }
+        }
+        longer.iter_mut().for_each(|run| confirm_recovery(base, run));
+    }
+    longer
+}
+
+/// Judges a failure of `Recovers` again with the settings of `base`. Recovery rests on assumptions, such as a latency
+/// well below the election timeout, that the settings of a hunt may break.
+fn confirm_recovery(base: &Scenario, (trial, outcome): &mut (Trial, Outcome)) {
+    let name = CheckSpec::Recovers(SimDuration::ZERO).name();
+    let fails = |check: &CheckResult| check.name == name && check.verdict.is_fail();
+    if !outcome.checks.iter().any(fails) {
+        return;
+    }
+    let mut own = Trial { turned: Vec::new(), ..trial.clone() };
+    let Scenario { model, cluster, network, clients, .. } = &mut own.scenario;
+    (*model, *cluster, *network) = (base.model.clone(), base.cluster.clone(), base.network.clone());
+    for (group, original) in clients.iter_mut().zip(&base.clients) {
+        (group.mix, group.routing) = (original.mix.clone(), original.routing);
+    }
+    if own.scenario == trial.scenario {
+        return;
+    }
+    let is_only_failure = outcome.checks.iter().all(|check| fails(check) || !check.verdict.is_fail());
+    match is_only_failure.then(|| own.run_judged()) {
+        Some(Ok(again)) if again.checks.iter().any(fails) => (*trial, *outcome) = (own, without_bulk(again)),
+        _ => outcome.checks.iter_mut().filter(|check| fails(check)).for_each(|check| {
+            check.detail = "no recovery, but only with the settings that the hunt changed".into();
+            check.verdict = Verdict::Unknown(check.detail.clone());
+        }),
+    }
+}
+
+/// Returns the names of the checks that fail only because the system is late.
+fn late_checks(outcome: &Outcome) -> Vec<String> {
+    let is_late =
+        |verdict: &Verdict| matches!(verdict, Verdict::Fail(witness) if is_lateness(&witness.anomaly));
+    outcome.checks.iter().filter(|check| is_late(&check.verdict)).map(|check| check.name.clone()).collect()
+}
+
+/// Returns the time after the last fault that a check needs for a verdict.
+fn deadline(check: &CheckSpec) -> Option<SimDuration> {
+    match check {
+        CheckSpec::Converges(after)
+        | CheckSpec::Agrees(after)
+        | CheckSpec::Durable(after)
+        | CheckSpec::Updates(after)
+        | CheckSpec::Recovers(after)
+        | CheckSpec::Delivery { after, .. }
+        | CheckSpec::Consumed { after, .. }
+        | CheckSpec::Effects { after, .. } => Some(*after),
+        _ => None,
+    }
+}
+
+fn with_more_time(trial: &Trial, extra: SimDuration, keeps_load: bool) -> Option<(Trial, Outcome)> {
+    let mut longer = trial.clone();
+    lengthen(&mut longer.scenario, extra, keeps_load, trial.has_added_faults);
+    let outcome = without_bulk(longer.run_judged().ok()?);
+    Some((longer, outcome))
+}
+
+/// Inserts `extra` after the fault phase. Final reads move behind it, and `Recovers` allows it if `relaxes`.
+fn lengthen(scenario: &mut Scenario, extra: SimDuration, keeps_load: bool, relaxes: bool) {
+    let before = scenario.run.schedule();
+    let writes = |group: &ClientConfig| {
+        group.mix.operations.iter().any(|(kind, _)| !kind.call(Value::Nil, 0).is_read_only())
+    };
+    let writers = scenario.clients.iter().filter(|group| writes(group));
+    let last_write = writers.map(|group| group.stop.unwrap_or(before.stop_at)).max().unwrap_or_default();
+    let is_final = |group: &ClientConfig| !writes(group) && group.start >= last_write.min(before.heal_at);
+    let first_read = scenario.clients.iter().filter(|group| is_final(group)).map(|group| group.start).min();
+    let early = first_read.map_or(0, |start| before.heal_at.0.saturating_sub(start.0));
+    let shift = extra.saturating_add(SimDuration(early));
+    for group in &mut scenario.clients {
+        if is_final(group) {
+            group.start = group.start.saturating_add(shift);
+            group.stop = group.stop.map(|stop| stop.saturating_add(shift));
+        } else if !keeps_load && writes(group) {
+            group.stop.get_or_insert(before.stop_at);
+        }
+    }
+    for check in scenario.checks.iter_mut().filter(|_| relaxes) {
+        if let CheckSpec::Recovers(within) = check {
+            *within = within.saturating_add(shift);
+        }
+    }
+    let run = &mut scenario.run;
+    run.settle = run.settle.saturating_add(shift);
+    let factor = run.schedule().end_at.0.div_ceil(before.end_at.0.max(1));
+    run.limits.events = run.limits.events.map(|events| events.saturating_mul(factor));
+}
