@@ -13,4 +13,5 @@ mod skips;
 mod structure;
 mod sweeps;
 mod tidy;
+mod verdicts;
 mod wasm;

@@ -1,0 +1,121 @@
+//! Crosses each caveat with each command that gives a verdict or a recommendation.
+
+use std::fs;
+
+use rayon::iter::{IntoParallelIterator, ParallelIterator};
+use serde_json::Value;
+
+use super::{document, said, squall};
+use crate::common::{code, folder};
+
+/// Each caveat's kind, words of its sentence, and the arguments that cause it. `tests/commands/servers.rs` has
+/// `not_ready`, and `biting.rs` has `no_verdict`.
+const CAVEATS: [(&str, &str, &str); 7] = [
+    ("unfinished_work", "operations unfinished", "--set model.Service.services.api.steps=[Work(500ms)]"),
+    (
+        "fault_never_injected",
+        "never injected",
+        r#"--set faults+=(when:On(event:Mark("rejected")),target:One,fault:Pause)"#,
+    ),
+    (
+        "fault_without_effect",
+        "had no effect",
+        "--set faults+=(when:At(1s),target:One,fault:SlowDisk(factor:10))",
+    ),
+    ("past_recorded_load", "past the recorded load", "--set model.Service.services.api.capacity=Unknown()"),
+    ("limit", "a limit cut the run short", "--max-events 300"),
+    ("no_check", "has no checks", "--set checks=[]"),
+    (
+        "duration_ignored",
+        "boots at once",
+        "--set faults=[(when:At(1s),target:One,fault:Restart,duration:Fixed(1s))]",
+    ),
+];
+
+/// Each command, and whether its `--out` has a page. `PARAMETER` and `LOAD` depend on the scenario.
+const COMMANDS: [(&str, bool); 7] = [
+    ("run", true),
+    ("explore --seeds 2", true),
+    ("hunt --runs 1 --by seeds", false),
+    ("compare --seeds 3 --vary PARAMETER", true),
+    ("compare --seeds 3 --vary PARAMETER --gate availability>=-1%", true),
+    ("sweep --seeds 2 --vary PARAMETER --minimize latency_ms_p99", true),
+    ("metastable --seeds 1 --load LOAD=20/s..21/s:2", true),
+];
+
+/// The pairs for which the command refuses to give a result, with words of its message.
+const REFUSED: [(&str, &str, &str); 2] =
+    [("no_check", "hunt", "has no check"), ("limit", "metastable", "limit of 300 events")];
+
+fn complaint(number: usize) -> Option<String> {
+    let ((kind, words, cause), (command, has_page)) =
+        (CAVEATS[number / COMMANDS.len()], COMMANDS[number % COMMANDS.len()]);
+    let (scenario, parameter, load) = if kind == "duration_ignored" {
+        (
+            "raft/healthy --set run.duration=3s --set run.quiet_period=1s",
+            "cluster.nodes=3,5",
+            "clients[0].load.rate",
+        )
+    } else {
+        ("healthy-service.yaml", "model.Service.services.api.workers=2,3", "load.api")
+    };
+    let line =
+        format!("{} {scenario} {cause}", command.replace("PARAMETER", parameter).replace("LOAD", load));
+    let dir = folder(&format!("caveats/{number}"));
+    let output = super::command(&line).arg("--out").arg(&dir).output().expect("squall runs");
+    let text = said(&output);
+    if let Some((.., message)) = REFUSED.iter().find(|(of, by, _)| *of == kind && command.starts_with(by)) {
+        return (code(&output) != 2 || !text.contains(message))
+            .then(|| format!("{line} is not refused: {text}"));
+    }
+    if !text.split("caveat: ").skip(1).any(|rest| rest.contains(words)) {
+        return Some(format!("{line}: no {kind} in the text: {text}"));
+    }
+    if !kinds(&document(&line)).contains(&kind) {
+        return Some(format!("{line}: no {kind} in the JSON"));
+    }
+    let shows = || fs::read_to_string(dir.join("report.html")).is_ok_and(|page| page.contains(words));
+    (has_page && !shows()).then(|| format!("{line}: no {kind} in the page"))
+}
+
+fn kinds(document: &Value) -> Vec<&str> {
+    let caveats = document["caveats"].as_array().expect("a list of caveats");
+    caveats.iter().filter_map(|caveat| caveat["kind"].as_str()).collect()
+}
+
+#[test]
+fn every_command_shows_every_caveat_in_its_text_its_json_and_its_page() {
+    let complaints: Vec<String> =
+        (0..CAVEATS.len() * COMMANDS.len()).into_par_iter().filter_map(complaint).collect();
+    assert!(complaints.is_empty(), "\n{}\n", complaints.join("\n\n"));
+}
+
+#[test]
+fn a_run_without_a_reason_for_doubt_has_no_caveat() {
+    for command in [
+        "run healthy-service.yaml",
+        "explore healthy-service.yaml --seeds 5",
+        "run quorum/strict",
+        "run product/etcd",
+    ] {
+        assert_eq!(kinds(&document(command)), [""; 0], "{command}");
+    }
+}
+
+#[test]
+fn a_fault_that_never_fires_is_told_apart_from_one_that_sometimes_does() {
+    let explore =
+        format!("explore healthy-service.yaml --seeds 20 --set faults[0].probability=50% {}", CAVEATS[1].2);
+    let found = document(&explore);
+    let runs = |fault: u64| {
+        let caveats = found["caveats"].as_array().into_iter().flatten();
+        caveats
+            .filter(|caveat| caveat["faults"] == serde_json::json!([fault]))
+            .find_map(|caveat| caveat["runs"].as_u64())
+    };
+    assert!(
+        runs(0).is_some_and(|runs| (4..17).contains(&runs)) && runs(1) == Some(20),
+        "{}",
+        said(&squall(&explore))
+    );
+}
