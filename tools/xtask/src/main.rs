@@ -22,6 +22,7 @@ mod scripts;
 mod semver;
 mod servers;
 mod site;
+mod soak;
 mod testbed;
 mod wheel;
 
@@ -141,6 +142,15 @@ enum Task {
     /// Requires cargo-mutants and cargo-nextest. Fails if a survivor is not in tests/mutants.tsv. Each mutant takes a
     /// minute or more.
     Mutants(mutants::Options),
+    /// Hunt every sound scenario with new seeds, and fail on any find
+    ///
+    /// First checks that each line of tests/known-limits.tsv still shows its failure. Capsules go to target/soak.
+    Soak {
+        #[command(flatten)]
+        binary: Binary,
+        #[command(flatten)]
+        options: soak::Options,
+    },
     /// Compare the CPU time that Squall and stateright need to find planted bugs in Raft
     ///
     /// SQUALL names the binary; the default is the release build.
@@ -187,6 +197,7 @@ fn main() -> Result<()> {
         Task::OldPaths { commit } => old_paths::run(sh, &commit),
         Task::Semver { baseline } => semver::run(sh, &baseline),
         Task::Mutants(options) => mutants::run(sh, &options),
+        Task::Soak { binary, options } => soak::run(sh, &binary.path(sh)?, &options),
         Task::Bugs { limit } => bugs::run(sh, limit),
     }
 }

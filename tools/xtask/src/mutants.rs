@@ -54,11 +54,15 @@ pub fn run(sh: &Shell, options: &Options) -> Result<()> {
     println!("{}", counts.join(", "));
 
     let table = sh.read_file("tests/mutants.tsv")?;
-    let known: Vec<&str> = table.lines().filter_map(|line| line.split('\t').next()).collect();
+    let known: Vec<&str> = excused(&table).collect();
     let mut survivors = outcomes.remove("missed").unwrap_or_default();
     survivors.retain(|name| !known.contains(&without_position(name).as_str()));
     ensure!(survivors.is_empty(), "these survivors are not in tests/mutants.tsv:\n{}", survivors.join("\n"));
     Ok(())
+}
+
+fn excused(table: &str) -> impl Iterator<Item = &str> {
+    table.lines().filter_map(|line| Some(line.split_once('\t')?.0))
 }
 
 /// The names of the mutants to try.
@@ -69,6 +73,10 @@ fn sample(sh: &Shell, options: &Options) -> Result<Vec<String>> {
     let names: Option<Vec<String>> =
         listed.iter().map(|mutant| mutant["name"].as_str().map(String::from)).collect();
     let names = names.context("cargo-mutants listed a mutant without a name")?;
+    let table = sh.read_file("tests/mutants.tsv")?;
+    let exists = |known: &&str| names.iter().any(|name| without_position(name) == *known);
+    let unused: Vec<&str> = excused(&table).filter(|known| !exists(known)).collect();
+    ensure!(unused.is_empty(), "tests/mutants.tsv excuses mutants that do not exist:\n{}", unused.join("\n"));
     println!("{} of {} mutants, by seed {}", options.count, names.len(), options.seed);
     // cargo-mutants tries these few whatever the filter says.
     let (mut sample, mut others): (Vec<_>, Vec<_>) =
