@@ -11,6 +11,12 @@ fn the_default_chain_is_linearizable() {
     assert_eq!(document("run chain-rejoin.yaml")["verdict"], "pass");
 }
 
+/// A write that times out reaches only a node that is about to hand its key over.
+#[test]
+fn a_copy_on_a_former_replica_is_no_divergence() {
+    assert_eq!(document("run former-replica.yaml")["verdict"], "pass");
+}
+
 #[test]
 fn a_flag_selects_other_requests_with_each_seed() {
     let found = document("explore flag.yaml --seeds 200");

@@ -4,8 +4,9 @@
 //! `tests/known-limits.tsv` has the settings that lift the limit, and the hunt runs with those. So no find is excused.
 
 use std::collections::BTreeMap;
+use std::fs::File;
 use std::path::Path;
-use std::process::Command;
+use std::process::{Command, Output};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
@@ -99,7 +100,7 @@ fn parse(table: &str) -> Result<Vec<Limit<'_>>> {
 }
 
 fn confirm(squall: &Path, &Limit { scenario, check, anomaly, seed, runs, .. }: &Limit) -> Result<()> {
-    let found = hunt(squall, &[scenario, "--seed", seed, "--runs", runs])?;
+    let found = hunt(squall, scenario, &["--seed", seed, "--runs", runs])?;
     let shows = failures(&found).any(|failure| failure["check"] == check && failure["anomaly"] == anomaly);
     ensure!(
         shows,
@@ -120,8 +121,7 @@ fn sound_scenarios(sh: &Shell, squall: &Path) -> Result<Vec<String>> {
     let mut sound = Vec::new();
     for name in names {
         let shown: Value = serde_json::from_str(&cmd!(sh, "{squall} show {name} --json").quiet().read()?)?;
-        let is_hunted = || cmd!(sh, "{squall} hunt {name} --runs 0").quiet().ignore_status().output();
-        if shown["expect"]["Violates"].is_null() && is_hunted()?.status.success() {
+        if shown["expect"]["Violates"].is_null() && start(squall, &name, &["--runs", "0"])?.status.success() {
             sound.push(name);
         }
     }
@@ -150,11 +150,11 @@ fn hunt_all(
             let name = &names[number % names.len()];
             let seed = seed.wrapping_add(number as u64 * SEEDS_PER_HUNT).to_string();
             let (out, runs) = (format!("target/soak/{seed}"), SEEDS_PER_HUNT.to_string());
-            let mut words = vec![name, "--seed", &seed, "--runs", &runs, "--max-time", &turn];
+            let mut words = vec!["--seed", &seed, "--runs", &runs, "--max-time", &turn];
             words.extend(["--jobs", "1", "--out", &out]);
             let lifts = limits.iter().filter(|limit| limit.scenario == name);
             words.extend(lifts.flat_map(|limit| limit.lifted_by.split(' ')).flat_map(|set| ["--set", set]));
-            let found = hunt(squall, &words)?;
+            let found = hunt(squall, name, &words)?;
             totals.lock().expect("no hunt panics").entry(name.clone()).or_default().add(name, &found);
             if failures(&found).next().is_none() {
                 std::fs::remove_dir_all(root().join(out))?;
@@ -183,13 +183,25 @@ impl Totals {
     }
 }
 
-fn hunt(squall: &Path, words: &[&str]) -> Result<Value> {
-    let output = Command::new(squall).args(["hunt", "--json"]).args(words).current_dir(root()).output()?;
+/// Runs `squall hunt`. A file goes in by standard input, so that the hunt keeps no runs beside it.
+fn start(squall: &Path, scenario: &str, options: &[&str]) -> Result<Output> {
+    let mut command = Command::new(squall);
+    command.current_dir(root()).args(["hunt", "--json"]).args(options);
+    if scenario.starts_with(ORDINARY) {
+        command.arg("-").stdin(File::open(root().join(scenario))?);
+    } else {
+        command.arg(scenario);
+    }
+    Ok(command.output()?)
+}
+
+fn hunt(squall: &Path, scenario: &str, options: &[&str]) -> Result<Value> {
+    let output = start(squall, scenario, options)?;
     let said = String::from_utf8_lossy(&output.stderr);
     ensure!(
         matches!(output.status.code(), Some(0 | 1)),
-        "hunt {}: {}\n{said}",
-        words.join(" "),
+        "hunt {scenario} {}: {}\n{said}",
+        options.join(" "),
         output.status
     );
     Ok(serde_json::from_slice(&output.stdout)?)

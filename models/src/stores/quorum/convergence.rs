@@ -82,7 +82,12 @@ fn values(cell: &Cell) -> Vec<Value> {
 /// Returns the cells of all replicas and hints, sorted by key and then by node.
 fn stored_cells<'n>(nodes: &[(Peer, &'n QuorumNode)]) -> Vec<StoredCell<'n>> {
     let Some((_, first)) = nodes.first() else { return Vec::new() };
-    let (ring, other) = first.shared().rings(latest_epoch(nodes));
+    let (shared, epoch) = (first.shared(), latest_epoch(nodes));
+    let (ring, other) = shared.rings(epoch);
+    // A former replica keeps its copy, which nobody reads or repairs.
+    let is_current = |node: &Peer, object: Object| {
+        epoch == Epoch::default() || other.is_some() || shared.replicas_on(ring, object).contains(node)
+    };
     let is_member =
         |node| ring.members().contains(node) || other.is_some_and(|ring| ring.members().contains(node));
     let count = nodes.iter().map(|(_, node)| node.all_held().len() + node.hints()).sum();
@@ -90,7 +95,7 @@ fn stored_cells<'n>(nodes: &[(Peer, &'n QuorumNode)]) -> Vec<StoredCell<'n>> {
     for (peer, node) in nodes {
         // Ignore the data of nodes that have left the ring.
         if is_member(peer) {
-            for (object, held) in node.all_held() {
+            for (object, held) in node.all_held().iter().filter(|(object, _)| is_current(peer, **object)) {
                 cells.push(StoredCell { object: *object, replica: Some(*peer), cell: &held.cell });
             }
         }

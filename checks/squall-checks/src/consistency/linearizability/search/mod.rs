@@ -73,6 +73,7 @@ struct Search<'s, S: Spec> {
     end: u32,
     furthest: u32,
     steps: u64,
+    memory_words_max: u64,
     /// Number of operations tried as the next step since `Work` was last charged.
     tried: u64,
 }
@@ -119,7 +120,12 @@ pub(crate) fn final_states<S: Spec>(
     if plan.required.is_empty() {
         return plan.optional.is_empty().then(|| vec![state]);
     }
+    let has_pending = !plan.optional.is_empty();
     let mut search = Search::new(spec, plan, true);
+    // A pending append that repeats makes ever longer states.
+    if has_pending {
+        search.memory_words_max = MEMORY_WORDS_MAX >> 7;
+    }
     search.finals = Some(Vec::new());
     matches!(search.run(state, budget, work), SearchResult::No(_)).then_some(search.finals?)
 }
@@ -148,6 +154,7 @@ impl<'s, S: Spec> Search<'s, S> {
             end: 0,
             furthest: 0,
             steps: 0,
+            memory_words_max: MEMORY_WORDS_MAX,
             tried: 0,
         }
     }
@@ -162,7 +169,7 @@ impl<'s, S: Spec> Search<'s, S> {
                 if self.steps > budget
                     || work.is_spent()
                     || self.steps.is_multiple_of(1024)
-                        && self.spec.memory_words() + self.memory.size_in_words() > MEMORY_WORDS_MAX
+                        && self.spec.memory_words() + self.memory.size_in_words() > self.memory_words_max
                 {
                     return SearchResult::Exhausted;
                 }
