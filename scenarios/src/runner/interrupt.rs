@@ -10,7 +10,7 @@ use crate::format::validated::ValidScenario;
 
 static SHARED_PULSE: LazyLock<Arc<ProgressHandle>> = LazyLock::new(Arc::default);
 
-/// Ends the present and future runs of [`attempt`] at their next check of the limits.
+/// Ends the present and future runs of `attempt` at their next check of the limits.
 pub fn interrupt_runs() {
     SHARED_PULSE.stop();
 }

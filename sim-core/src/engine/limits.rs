@@ -271,10 +271,13 @@ impl TypeSizes {
     }
 }
 
+/// Takes the items of a list to be as large as its first.
 fn heap_bytes(value: &Value) -> u64 {
     match value {
         Value::Text(text) => text.len() as u64,
-        Value::List(items) => items.iter().map(|item| size_of::<Value>() as u64 + heap_bytes(item)).sum(),
+        Value::List(items) => {
+            items.len() as u64 * (size_of::<Value>() as u64 + items.first().map_or(0, heap_bytes))
+        }
         Value::Nil | Value::Bool(_) | Value::Int(_) => 0,
     }
 }

@@ -46,7 +46,7 @@ fn kind(call: &Call) -> &'static str {
 }
 
 impl TimedOp {
-    #[inline]
+    #[inline(always)]
     fn of(entry: &Entry, latency: SimDuration, kinds: &mut Vec<&'static str>) -> TimedOp {
         let name = kind(&entry.operation.call);
         let known = kinds.iter().position(|other| std::ptr::eq(*other, name) || *other == name);

@@ -3,6 +3,8 @@
 //! An open request or message is unfinished if it has waited twice as long as the slowest one that ended, or if it waits
 //! in a growing queue. It will take at least its age. A metric counts it at that age, and also has an upper bound.
 
+use std::cell::LazyCell;
+
 use sim_core::{SimDuration, Time};
 
 use super::Metrics;
@@ -131,8 +133,8 @@ impl<'a> Waits<'a> {
     pub(crate) fn of(done: &'a [(Time, SimDuration)], open: &'a [SimDuration], end: Time) -> Waits<'a> {
         let usual = growing_queue(done.iter().copied(), open.to_vec(), done.len() + open.len(), end);
         let slowest = || done.iter().map(|(_, took)| *took).max().unwrap_or_default();
-        let longest = usual.unwrap_or_else(|| slowest().times(2.0));
-        let unfinished = open.iter().copied().filter(|age| *age > longest).collect();
+        let longest = LazyCell::new(|| usual.unwrap_or_else(|| slowest().times(2.0)));
+        let unfinished = open.iter().copied().filter(|age| *age > *longest).collect();
         Waits { done, open, end, unfinished, is_growing: usual.is_some() }
     }
 

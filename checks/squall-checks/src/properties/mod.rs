@@ -6,6 +6,8 @@ pub(crate) mod bounds;
 pub(crate) mod custom;
 pub(crate) mod error_budget;
 
+use std::cell::LazyCell;
+
 use sim_core::__private::{Record, percent_trimmed};
 use sim_core::{Entry, SimDuration, Time};
 
@@ -32,9 +34,10 @@ fn depends_on_unfinished(line: &str) -> DetailedVerdict {
 /// failures.
 fn densest_not_ok(record: &Record, among: impl Fn(&Entry) -> bool) -> Vec<usize> {
     const STRETCH: SimDuration = SimDuration::secs(1);
-    let (entries, in_flight) = (record.history.entries.iter().enumerate(), InFlight::of(record));
+    let (entries, in_flight) =
+        (record.history.entries.iter().enumerate(), LazyCell::new(|| InFlight::of(record)));
     let failed: Vec<(usize, Time)> = entries
-        .filter(|(_, entry)| !entry.is_ok() && !in_flight.contains(entry) && among(entry))
+        .filter(|(_, entry)| !entry.is_ok() && among(entry) && !in_flight.contains(entry))
         .map(|(index, entry)| (index, entry.invoked))
         .collect();
     let within = |from: &usize| failed[*from..].partition_point(|(_, at)| *at < failed[*from].1 + STRETCH);

@@ -146,7 +146,8 @@ fn growing_queues<'a>(
             waiting.iter().filter(|entry| class(entry) & classes != 0).map(|entry| at.since(entry.invoked));
         let ages = Some(ages.collect::<Vec<_>>()).filter(|ages| is_many(ages.len(), ages.len()))?;
         let ended = ended.clone().filter(|entry| class(entry) & classes != 0);
-        let total = ended.clone().count() + ages.len();
+        // A larger total rules a growing queue out, whatever its value.
+        let total = ended.clone().take(ages.len().saturating_mul(ages.len())).count() + ages.len();
         let ended = ended.map(|entry| (entry.completed, entry.completed.since(entry.invoked)));
         growing_queue(ended, ages, total, at).map(|usual| (classes, usual))
     };
