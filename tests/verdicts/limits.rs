@@ -93,7 +93,8 @@ fn a_hard_key_hides_no_easy_violation() {
     assert!(code(&output) == 1 && said(&output).contains("read 1 from key \"b\""), "{}", said(&output));
 }
 
-/// A run of this length would take hours, so each command must abandon it.
+/// A run of this length would take hours, so each command must abandon it. SIGTERM has the handler of Ctrl-C, and a
+/// background job does not start with it ignored.
 #[cfg(unix)]
 #[test]
 fn ctrl_c_ends_a_command_in_the_middle_of_a_run() {
@@ -116,7 +117,7 @@ fn ctrl_c_ends_a_command_in_the_middle_of_a_run() {
             .expect("squall starts");
         thread::sleep(Duration::from_millis(500));
         assert!(child.try_wait().is_ok_and(|status| status.is_none()), "{name} ended by itself");
-        let sent = Command::new("sh").arg("-c").arg(format!("kill -s INT {}", child.id())).status();
+        let sent = Command::new("sh").arg("-c").arg(format!("kill -s TERM {}", child.id())).status();
         assert!(sent.is_ok_and(|status| status.success()));
         let has_ended = (0..400).any(|_| {
             thread::sleep(Duration::from_millis(50));

@@ -11,7 +11,7 @@ cluster: {nodes: 5}
 network: {link: {latency: 4.6ms}}
 clients:
   - count: 1
-    load: {Script: [{at: 3s, operation: Write, key: 3, value: 145}]}
+    load: {Script: [{at: 1s, operation: Write, key: 0, value: 1}, {at: 3s, operation: Write, key: 3, value: 145}]}
     workload: {operations: {Write: 1}, keys: 4}
     routing: {Node: 1}
     retry: {timeout: 500ms, attempts: 1}
