@@ -213,7 +213,7 @@ def test_hunt_refuses_a_misspelled_keyword() -> None:
         squall.hunt("raft/healthy", fro_="1s")
 
 
-def test_an_overloaded_run_has_caveats_and_bounds():
+def test_an_overloaded_run_has_caveats_and_bounds() -> None:
     result = squall.run("service/m-m-1", set={"load.front": "300/s", "run.duration": "20s"})
     assert result.caveats[0]["kind"] == "unfinished_work"
     assert result["bounds"]["availability"]["min"] < 0.5
