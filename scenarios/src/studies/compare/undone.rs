@@ -54,7 +54,7 @@ impl Undone {
 /// Returns for each candidate whether it may win by `metrics`. One that is behind may win only if all are: by metrics of
 /// the work done, such as throughput, or if it has only a few stragglers.
 pub(crate) fn may_win(all: &[Undone], metrics: &[String]) -> Vec<bool> {
-    let counts_work_done = metrics.iter().all(|name| better(name) == Better::More);
+    let counts_work_done = !metrics.is_empty() && metrics.iter().all(|name| better(name) == Better::More);
     let are_all_behind = all.iter().all(Undone::is_behind);
     let is_close = |undone: &Undone| undone.runs_far_behind * RUNS_PER_EXCEPTION <= undone.runs;
     all.iter()
