@@ -5,7 +5,7 @@ use sim_core::__private::Record;
 use sim_core::{Call, Entry, Outcome, SimDuration, Time};
 
 use crate::metric::Phases;
-use crate::metric::availability::in_flight::{InFlight, is_open};
+use crate::metric::availability::in_flight::{Failures, InFlight, is_open};
 use crate::metric::unfinished::{Backlog, UNBOUNDED, Unfinished};
 
 /// Totals and successful operations from one pass over the history.
@@ -63,7 +63,7 @@ impl HistoryScan {
         let entries = &record.history.entries;
         let (mut outcomes, mut quiet_outcomes, mut attempts) = ([0; 3], [0; 2], 0);
         let (mut timed, mut kinds) = (Vec::with_capacity(entries.len()), Vec::new());
-        let (mut open, mut slowest_failure) = (Vec::new(), None);
+        let (mut open, mut failures) = (Vec::new(), Failures::default());
         let calm = phases.calm_from..phases.stop_at;
         for entry in entries {
             let end = match entry.outcome {
@@ -79,11 +79,10 @@ impl HistoryScan {
             } else if is_open(entry) {
                 open.push(entry);
             } else {
-                slowest_failure = Some(entry.completed.since(entry.invoked)).max(slowest_failure);
+                failures.add(entry);
             }
         }
-        let in_flight =
-            InFlight::with_slowest(record, timed.iter().map(|op| op.latency).max(), slowest_failure);
+        let in_flight = InFlight::with_slowest(record, timed.iter().map(|op| op.latency).max(), failures);
         for entry in open {
             if in_flight.contains(entry) {
                 outcomes[if entry.is_failed() { 1 } else { 2 }] -= 1;

@@ -19,36 +19,65 @@ pub struct InFlight {
     overloaded: u64,
     /// Pending operations of those classes wait in that queue if they were invoked before this time.
     queued_before: Time,
-    /// Pending operations invoked before this time are unfinished. Later ones may just be about to time out.
+    /// Pending operations invoked before this time are unfinished. Later ones may just be about to fail.
     unfinished_before: Time,
+    /// The classes in which operations have timed out, and the value of `unfinished_before` for them.
+    timing_out: (u64, Time),
     end: Time,
+}
+
+/// How long the operations that ended without success have taken.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Failures {
+    slowest: Option<SimDuration>,
+    /// The [`class`] of each operation that has timed out, as bits. A history does not say when it did.
+    timed_out: u64,
+    /// The invocation of the last of those.
+    last_timed_out: Time,
+}
+
+impl Failures {
+    /// Takes the operations in the order of their invocation.
+    pub(crate) fn add(&mut self, entry: &Entry) {
+        if entry.completed == Time::NEVER {
+            self.timed_out |= class(entry);
+            self.last_timed_out = entry.invoked;
+        } else {
+            self.slowest = Some(entry.completed.since(entry.invoked)).max(self.slowest);
+        }
+    }
 }
 
 impl InFlight {
     /// Determines which operations of a run were in flight at its end.
     #[must_use]
     pub fn of(record: &Record) -> InFlight {
-        let (mut success, mut failure) = (None, None);
-        for entry in record.history.entries.iter().filter(|entry| !is_open(entry)) {
-            let slowest = if entry.is_ok() { &mut success } else { &mut failure };
-            *slowest = Some(entry.completed.since(entry.invoked)).max(*slowest);
+        let (mut success, mut failures) = (None, Failures::default());
+        for entry in &record.history.entries {
+            if entry.is_ok() {
+                success = Some(entry.completed.since(entry.invoked)).max(success);
+            } else if !is_open(entry) {
+                failures.add(entry);
+            }
         }
-        InFlight::with_slowest(record, success, failure)
+        InFlight::with_slowest(record, success, failures)
     }
 
-    /// Like `of`, but takes the latencies of the slowest success and the slowest failure.
+    /// Like `of`, but takes the latency of the slowest success, and the failures.
     pub(crate) fn with_slowest(
         record: &Record,
         success: Option<SimDuration>,
-        failure: Option<SimDuration>,
+        failures: Failures,
     ) -> InFlight {
         let (end, entries) = (record.ended, &record.history.entries);
         let ago = |age: SimDuration| Time(end.0.saturating_sub(age.0));
         let twice =
             |slowest: Option<SimDuration>| slowest.map_or(Time::NEVER, |took| ago(took.saturating_add(took)));
         let since = twice(success);
-        let unfinished_before = twice(success.max(failure));
-        let plain = InFlight { since, overloaded: 0, queued_before: Time::ZERO, unfinished_before, end };
+        let slowest = success.max(failures.slowest);
+        let timing_out = (failures.timed_out, twice(slowest.max(Some(end.since(failures.last_timed_out)))));
+        let (unfinished_before, queued_before) = (twice(slowest), Time::ZERO);
+        let plain = InFlight { since, overloaded: 0, queued_before, unfinished_before, timing_out, end };
         let waiting: Vec<&Entry> = plain.entries(record).collect();
         match growing_queues(entries.iter().filter(|entry| !is_open(entry)), &waiting, end) {
             Some((overloaded, usual)) => InFlight { overloaded, queued_before: ago(usual), ..plain },
@@ -67,7 +96,9 @@ impl InFlight {
 
     /// Returns the age of an operation that is unfinished.
     pub(crate) fn unfinished_age(self, entry: &Entry) -> Option<SimDuration> {
-        let is_unfinished = entry.invoked < self.unfinished_before && is_open(entry) || self.is_queued(entry);
+        let before =
+            if self.timing_out.0 & class(entry) == 0 { self.unfinished_before } else { self.timing_out.1 };
+        let is_unfinished = entry.invoked < before && is_open(entry) || self.is_queued(entry);
         is_unfinished.then(|| self.end.since(entry.invoked))
     }
 
