@@ -57,6 +57,21 @@ fn an_overloaded_candidate_fails_a_gate() {
     }
 }
 
+#[test]
+fn among_overloaded_candidates_none_is_chosen() {
+    for metrics in ["--all", "--metric latency_ms_p99"] {
+        let compare = format!("compare overloaded-service.yaml --vary {WORKERS}=3,4 --seeds 14 {metrics}");
+        assert_says(&compare, 0, "Every candidate leaves work unfinished: none is recommended");
+    }
+}
+
+#[test]
+fn the_timeouts_of_one_route_excuse_no_stuck_request_of_another() {
+    let run = document("run stuck-route.yaml");
+    assert!(metric(&run, "operations_unknown") > 50.0 && metric(&run, "latency_ms_max") > 10_000.0);
+    assert_eq!(run["caveats"][0]["kind"], "unfinished_work");
+}
+
 /// An instance serves 20 of 100 requests a second.
 #[test]
 fn a_sweep_chooses_the_least_capacity_that_keeps_up() {
@@ -90,6 +105,19 @@ fn a_load_above_the_capacity_is_not_stable() {
             "overloaded: unhealthy without any trigger — 110/s to 130/s",
         );
     }
+}
+
+#[test]
+fn a_trigger_may_state_its_duration_in_the_short_form() {
+    let fault = "faults=[(when:At(1s),target:One,fault:Pause,duration:100ms)]";
+    assert_says(
+        &format!("metastable healthy-service.yaml --seeds 1 --set {fault} --set faults[0].duration=1s"),
+        0,
+        "stable",
+    );
+    let fingerprint =
+        |set: &str| document(&format!("run solo/restart --set {fault} --set {set}"))["fingerprint"].take();
+    assert_eq!(fingerprint("faults[0].duration.Fixed=1s"), fingerprint("faults[0].duration=1s"));
 }
 
 /// `api` gets twice its capacity, beside a busy route and a slow one.

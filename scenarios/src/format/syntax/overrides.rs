@@ -188,6 +188,9 @@ fn put_field(
             *node = Node { span, kind: Kind::Tuple(Some(tag), Vec::new()) };
             put_in_variant(node, segments, depth, value, source, line)
         }
+        Kind::Text(_) | Kind::Quantity(_) if name == "Fixed" => {
+            put(node, segments, depth + 1, value, source, line)
+        }
         Kind::Tuple(tag, items) if items.is_empty() => {
             let mut field = Node { span, kind: Kind::Tuple(None, Vec::new()) };
             put(&mut field, segments, depth + 1, value, source, line)?;
