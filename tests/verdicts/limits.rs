@@ -24,6 +24,13 @@ fn the_memory_limit_counts_the_messages_in_a_topic() {
     assert!(lasts(10) < lasts(1) / 2);
 }
 
+/// Producers send 200,000 records a second from 0.1 s on. Each takes at least 40 bytes.
+#[test]
+fn the_memory_limit_counts_the_records_in_a_log() {
+    let run = document("run log/consumers-too-slow --max-memory 10MB");
+    assert!(run["simulated_ns"].as_u64() < Some(2_000_000_000), "{}", run["simulated_ns"]);
+}
+
 #[test]
 fn a_cluster_that_is_too_large_for_names_says_so() {
     assert_says("run many-nodes.yaml", 2, "more than 100,000 nodes has no names");

@@ -129,6 +129,10 @@ macro_rules! node_kinds {
                 match self { $(Self::$kind(node) => node.resets(send)),+ }
             }
 
+            fn heap_bytes(&self) -> usize {
+                match self { $(Self::$kind(node) => $crate::Node::heap_bytes(node)),+ }
+            }
+
             fn progress(&self) -> u64 {
                 match self { $(Self::$kind(node) => $crate::Node::progress(node)),+ }
             }

@@ -9,7 +9,7 @@ use sim_core::__private::Connections;
 use sim_core::{Context, Node, PayloadItem, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
 use super::NodeConfig;
-use super::batch::Batch;
+use super::batch::{Batch, Record};
 use super::groups::message::GroupMessage;
 use super::leader::LeaderState;
 use super::message::{Message, Timer, WANTS_SHUTDOWN};
@@ -160,6 +160,13 @@ impl Node for Broker {
 
     fn on_stop(&mut self, ctx: &mut Ctx<'_>) -> Option<SimDuration> {
         Some(self.begin_shutdown(ctx))
+    }
+
+    /// The replicas of a partition share their batches.
+    fn heap_bytes(&self) -> usize {
+        let records: u64 =
+            self.replicas.values().map(|replica| replica.log.end() - replica.log.start()).sum();
+        records as usize * size_of::<Record>() / self.shared.settings.replication_factor as usize
     }
 
     fn progress(&self) -> u64 {

@@ -71,6 +71,10 @@ impl Node for KafkaNode {
         self.0.on_stop(ctx)
     }
 
+    fn heap_bytes(&self) -> usize {
+        self.0.heap_bytes()
+    }
+
     fn progress(&self) -> u64 {
         self.0.progress()
     }
