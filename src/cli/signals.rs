@@ -3,6 +3,7 @@
 
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use crate::cli::error::{CliError, cli_error};
@@ -11,22 +12,29 @@ pub use scenarios::__private::quietly;
 
 static STOP: AtomicBool = AtomicBool::new(false);
 static IS_INSTALLED: AtomicBool = AtomicBool::new(false);
-static IS_WAITING: AtomicBool = AtomicBool::new(false);
+/// What to say if a signal ends the process, while it may.
+static WAITING: Mutex<Option<String>> = Mutex::new(None);
 
 /// The time that runs get to end. A checker or the start of a process does not notice a signal.
 const GRACE: Duration = Duration::from_millis(1_500);
 
-/// While this exists, the command only waits for runs, and has stored what it can.
+/// While this exists, ending the process loses nothing that cannot be computed again.
 pub struct Waiting(());
 
+/// Declares that the command only waits for runs, and has stored what it can.
 pub fn waiting() -> Waiting {
-    IS_WAITING.store(true, Ordering::Relaxed);
+    waiting_with("the current runs do not end, so stopping now; --out keeps what has finished".into())
+}
+
+/// Like `waiting`, but prints `last_words` if a signal ends the process.
+pub fn waiting_with(last_words: String) -> Waiting {
+    *WAITING.lock().unwrap_or_else(PoisonError::into_inner) = Some(last_words);
     Waiting(())
 }
 
 impl Drop for Waiting {
     fn drop(&mut self) {
-        IS_WAITING.store(false, Ordering::Relaxed);
+        *WAITING.lock().unwrap_or_else(PoisonError::into_inner) = None;
     }
 }
 
@@ -36,9 +44,12 @@ pub fn is_stopped() -> bool {
 
 fn exit_after_grace() {
     std::thread::sleep(GRACE);
-    if IS_WAITING.load(Ordering::Relaxed) {
-        say!("squall: the current runs do not end, so stopping now; --out keeps what has finished");
-        std::process::exit(130);
+    loop {
+        if let Some(last_words) = &*WAITING.lock().unwrap_or_else(PoisonError::into_inner) {
+            say!("squall: {last_words}");
+            std::process::exit(130);
+        }
+        std::thread::sleep(GRACE / 30);
     }
 }
 

@@ -101,6 +101,14 @@ pub fn write_partial_run(part: PartialRun, dir: &Path) -> Result<Vec<PathBuf>, C
     write_recorded(&part.loaded, part.outcome, None, EngineLocation::Embedded, dir)
 }
 
+/// Writes the capsule, from which all other files of the run can be computed again. Returns its path.
+pub fn write_capsule(loaded: &ValidScenario, record: &Record, dir: &Path) -> Result<PathBuf, CliError> {
+    atomic_write::make_dir(dir)?;
+    let (seed, fingerprint, path) = (record.seed, Some(record.fingerprint), dir.join(CAPSULE));
+    let capsule = Capsule { loaded: loaded.clone(), seed, fingerprint, check: None, build: None };
+    atomic_write::write_atomic(&path, capsule.to_text().as_bytes()).map(|()| path)
+}
+
 fn write_recorded(
     loaded: &ValidScenario,
     outcome: Outcome,
@@ -108,7 +116,7 @@ fn write_recorded(
     engine: EngineLocation<'_>,
     dir: &Path,
 ) -> Result<Vec<PathBuf>, CliError> {
-    atomic_write::make_dir(dir)?;
+    write_capsule(loaded, &outcome.record, dir)?;
     let cut = outcome.checks.iter().find(|check| check.name == CHECK).map(|check| check.detail.clone());
     let replay = command("replay", &loaded.name, &loaded.overrides, outcome.record.seed);
     // `as_expected` stays unknown if the scenario's expectation is about most runs, because a single run cannot decide
@@ -125,9 +133,6 @@ fn write_recorded(
         caveats: outcome.caveats,
         record: outcome.record,
     };
-    let (seed, fingerprint) = (stored.record.seed, Some(stored.record.fingerprint));
-    let capsule = Capsule { loaded: loaded.clone(), seed, fingerprint, check: None, build: None };
-    atomic_write::write_atomic(&dir.join(CAPSULE), capsule.to_text().as_bytes())?;
     atomic_write::write_atomic_with(&dir.join(RECORD), |out| Ok(serde_json::to_writer(out, &stored)?))?;
     let mut tables = service_csv::write(loaded, &stored.record, dir)?;
     tables.extend(tables::write_timeseries(dir, &stored.record));

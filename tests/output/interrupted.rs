@@ -53,18 +53,46 @@ fn the_clock_keeps_what_the_run_has() {
     is_kept(&dir, "--max-time");
 }
 
+/// Sends Ctrl-C to a long run.
+#[cfg(unix)]
+fn interrupt(dir: &Path) -> std::process::Output {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_squall"));
+    command.args(LONG).args(["--out", text(dir)]).stdout(Stdio::null()).stderr(Stdio::piped());
+    let child = command.spawn().expect("squall runs");
+    std::thread::sleep(Duration::from_millis(700));
+    let killed = Command::new("kill").args(["-INT", &child.id().to_string()]).status();
+    assert!(killed.expect("kill runs").success());
+    child.wait_with_output().expect("it ends")
+}
+
+/// Runs the command with which an interrupted `run` said to write its remaining files.
+#[cfg(unix)]
+fn completes(stopped: &std::process::Output, dir: &Path) {
+    let capsule = dir.join("run.capsule");
+    assert!(code(stopped) == 130 && err(stopped).contains(text(&capsule)), "{}", err(stopped));
+    assert_eq!(code(&squall(&["run", text(&capsule), "--out", text(dir)])), 1);
+    is_kept(dir, "--max-events");
+}
+
 #[cfg(unix)]
 #[test]
 fn ctrl_c_keeps_what_the_run_has() {
     let dir = folder("cut-by-hand");
-    let mut command = Command::new(env!("CARGO_BIN_EXE_squall"));
-    command.args(LONG).args(["--out", text(&dir)]).stdout(Stdio::null()).stderr(Stdio::null());
-    let mut child = command.spawn().expect("squall runs");
-    std::thread::sleep(Duration::from_millis(700));
-    let killed = Command::new("kill").args(["-INT", &child.id().to_string()]).status();
-    assert!(killed.expect("kill runs").success());
-    assert_eq!(child.wait().expect("it ends").code(), Some(1));
-    is_kept(&dir, "Ctrl-C");
+    let stopped = interrupt(&dir);
+    // A slow machine may not write all files in time.
+    if code(&stopped) == 1 { is_kept(&dir, "Ctrl-C") } else { completes(&stopped, &dir) }
+}
+
+/// Nobody reads the pipe that stands in for the record, so writing it never ends.
+#[cfg(unix)]
+#[test]
+fn ctrl_c_does_not_wait_for_files_that_the_capsule_can_restore() {
+    let dir = folder("cut-while-writing");
+    let pipe = dir.join(".record.json.part");
+    assert!(Command::new("mkfifo").arg(&pipe).status().expect("mkfifo runs").success());
+    let stopped = interrupt(&dir);
+    std::fs::remove_file(pipe).expect("the pipe");
+    completes(&stopped, &dir);
 }
 
 #[test]

@@ -12,15 +12,15 @@ use clap::{Args, ValueHint};
 use reports::__private::PAGE;
 use scenarios::__private::objectives::Objective;
 use scenarios::__private::{
-    Folder, Outcome, PartialRun, ReplayOptions, TraceFormat, ValidScenario, determinism, objectives,
-    run_interruptible, write_trace,
+    Folder, Outcome, PartialRun, ReplayOptions, TraceFormat, ValidScenario, determinism, file_argument,
+    objectives, run_interruptible, write_trace,
 };
 use scenarios::RunOptions;
 use sim_core::SimDuration;
 
 use crate::cli::arguments::ScenarioArgs;
 use crate::cli::error::CliError;
-use crate::cli::signals::on_ctrl_c_with;
+use crate::cli::signals::{self, Waiting, on_ctrl_c_with};
 use crate::cli::{campaign, determinism_guard};
 use crate::out_dir::{self, atomic_write, deferred_errors};
 use crate::terminal;
@@ -121,6 +121,9 @@ pub fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     // The process ends next, which frees a large record faster than dropping it.
     let outcome = ManuallyDrop::new(outcome);
     let write = |dir: &Path| {
+        let _waiting = part.as_ref().map(|part| keep_capsule(part, dir)).transpose()?.unwrap_or_else(|| {
+            signals::waiting_with("stopping now; the same command writes the remaining files".into())
+        });
         let mut written = match part {
             Some(part) => out_dir::write_partial_run(part, dir)?,
             None => out_dir::write_run(&loaded, ManuallyDrop::into_inner(outcome), None, dir)?,
@@ -136,6 +139,14 @@ pub fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
         None => terminal::print(&(text + &written.unwrap_or_default()))?,
     }
     Ok(code)
+}
+
+/// Stores the capsule of an interrupted run, so that Ctrl-C need not wait for the large files.
+fn keep_capsule(part: &PartialRun, dir: &Path) -> Result<Waiting, CliError> {
+    let capsule = out_dir::write_capsule(&part.loaded, &part.outcome.record, dir)?;
+    let [capsule, dir] = [&capsule, dir].map(|path| file_argument(&path.to_string_lossy()));
+    let command = format!("{} run {capsule} --out {dir}", scenarios::program());
+    Ok(signals::waiting_with(format!("stopping now; this writes the remaining files: {command}")))
 }
 
 /// Runs the scenario and writes its trace. Returns `None` if a failed write ended the run.
