@@ -83,3 +83,9 @@ fn a_stale_patroni_primary_loses_writes_unless_it_checks_its_timeline() {
     assert_says(run, 0, "lost write");
     assert_eq!(document(&format!("{run} --set model.Patroni.stale_primary_check=true"))["verdict"], "pass");
 }
+
+/// With this seed, a key's last write comes just after the partition begins.
+#[test]
+fn the_deadline_of_a_sound_scenario_outlasts_its_partition() {
+    assert_eq!(document("run crdt/registers --seed 1798604112001680")["verdict"], "pass");
+}
