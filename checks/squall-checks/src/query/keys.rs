@@ -21,8 +21,7 @@ pub fn violated(
 pub fn not_linearizable(history: &History, model: Model, options: &Options) -> Option<String> {
     note(history, &options.names, &|part| {
         let configurations_max = options.configurations_max.min(short_budget(part.entries.len()));
-        let word = decide(part, model, &Options { configurations_max, ..options.clone() }).word();
-        (word != "unknown").then_some(word == "fail")
+        decide(part, model, &Options { configurations_max, ..options.clone() }).is_violated()
     })
 }
 

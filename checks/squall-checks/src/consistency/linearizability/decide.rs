@@ -75,6 +75,15 @@ impl Decision<'_> {
         }
     }
 
+    /// Returns `None` if the search could not decide.
+    pub(crate) fn is_violated(&self) -> Option<bool> {
+        match self.finding {
+            Finding::Holds => Some(false),
+            Finding::Violated(..) => Some(true),
+            Finding::Undecided(_) => None,
+        }
+    }
+
     /// Returns the verdict. For a violation, minimizes the history and builds a witness.
     #[must_use]
     pub fn explain(&self, options: &Options) -> Verdict {

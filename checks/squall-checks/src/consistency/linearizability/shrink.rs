@@ -16,13 +16,11 @@ use indexmap::IndexSet;
 use sim_core::{Answer, Call, MicroOp, Value};
 
 use super::hash::BuildQuickHasher;
+use super::search::short_budget;
 use super::solve::{final_value, solve};
 use super::spec::{Op, SearchResult};
 use super::work::Work;
 use super::{Model, Options};
-
-/// Base number of configurations that one shrinking attempt may search. The limit grows by four for each operation.
-const ATTEMPT_MAX: u64 = 20_000;
 
 /// If a witness has more operations than this, shrinking also tries to drop everything before a quiescent point: a
 /// moment when only pending operations are in progress.
@@ -77,8 +75,7 @@ pub(super) fn shrink_within<'a>(
     options: &Options,
     [first_stage, second_stage]: &[Work; 2],
 ) -> Shrunk<'a> {
-    let configurations_max = ATTEMPT_MAX + 4 * deeds.len() as u64;
-    let options = Options { configurations_max, ..options.clone() };
+    let options = Options { configurations_max: short_budget(deeds.len()), ..options.clone() };
     let tester = Tester { model, options: &options, work: first_stage };
     let cut = up_to(deeds, position);
     let mut whole = if tester.fails(&cut) { cut } else { deeds.to_vec() };
