@@ -8,7 +8,7 @@ use std::sync::{Mutex, OnceLock, PoisonError};
 use checks::verdict::Verdict;
 use clap::Args;
 use scenarios::__private::{
-    CERTAIN_FAILURE_RATE, Capsule, FUTURES, FUTURES_PER_ENTITY, FaultRole, Narrative, Step, command,
+    CERTAIN_FAILURE_RATE, Capsule, Caveat, FUTURES, FUTURES_PER_ENTITY, FaultRole, Narrative, Step, command,
     diagnose_with_causes, numbered,
 };
 use scenarios::{CheckResult, Diagnosis};
@@ -54,10 +54,10 @@ pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, CliError> {
         return Ok(code);
     }
     let (stop, _waiting) = (on_ctrl_c()?, signals::waiting());
-    let (error, causes) = (Mutex::new(None), OnceLock::new());
+    let (error, told) = (Mutex::new(None), OnceLock::new());
     let again = command("replay", &args.scenario.scenario, &args.scenario.set, seed);
-    let on_story = |failed: &CheckResult, story: &Narrative| {
-        causes.get_or_init(|| story.causes.clone());
+    let on_story = |failed: &CheckResult, story: &Narrative, caveats: &[Caveat]| {
+        told.get_or_init(|| (story.causes.clone(), caveats.to_vec()));
         if !args.json {
             let mut story = story.clone();
             scenarios::__private::label_messages(&loaded, seed, &mut story.lines);
@@ -82,10 +82,13 @@ pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, CliError> {
         say!("squall: stopped early: what was found so far proves nothing");
         return Ok(ExitCode::FAILURE);
     }
+    let (causes, caveats) = told.into_inner().unwrap_or_default();
     if args.json {
-        terminal::print_json(&document(&diagnosis, &causes.into_inner().unwrap_or_default()))?;
+        let mut document = document(&diagnosis, &causes);
+        document["caveats"] = caveats.iter().map(Caveat::to_json).collect();
+        terminal::print_json(&document)?;
     } else {
-        terminal::print(&summary(&diagnosis))?;
+        terminal::print(&(summary(&diagnosis) + &terminal::caveats::lines(caveats)))?;
     }
     Ok(ExitCode::SUCCESS)
 }

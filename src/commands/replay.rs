@@ -126,12 +126,13 @@ pub fn replay(args: &ReplayArgs) -> Result<ExitCode, CliError> {
     }
 }
 
-/// Prints the failed checks. Also prints a notice if the check that the capsule recorded as failing passes in this run.
+/// Prints the failed checks and the caveats. Also prints a notice if the check that the capsule recorded as failing passes in this run.
 fn print_checks(capsule: &Capsule, outcome: &Outcome) {
     let ended = |check: &&CheckResult| check.verdict.is_fail() || check.name == CHECK;
     for check in outcome.checks.iter().filter(ended) {
         say!("squall: {}: {}", check.name, check.detail);
     }
+    outcome.caveats.iter().for_each(|caveat| say!("squall: caveat: {caveat}"));
     // The user may have edited the capsule to see whether it still fails.
     let stored =
         capsule.check.as_ref().and_then(|name| outcome.checks.iter().find(|check| check.name == *name));

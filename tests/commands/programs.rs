@@ -66,6 +66,19 @@ fn check<'a>(document: &'a Value, name: &str) -> &'a Value {
 }
 
 #[test]
+fn a_test_shows_its_caveats_with_one_seed_and_with_several() {
+    let project = Project::new("caveats", COUNTER);
+    let idle = r#"--set faults+=(when:At(1s),probability:0%,target:One,fault:Pause)"#;
+    for options in [idle.into(), format!("{idle} --seeds 2")] {
+        assert!(out(&project.test(&options)).contains("caveat: faults[0] was never injected"), "{options}");
+        assert_eq!(
+            json(&project.test(&format!("{options} --json")))["caveats"][0]["kind"],
+            "fault_never_injected"
+        );
+    }
+}
+
+#[test]
 fn the_command_has_help_and_needs_a_program() {
     assert!(out(&squall(&["test", "--help"])).contains("--node-count"));
     for (arguments, expected) in

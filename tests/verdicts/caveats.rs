@@ -32,24 +32,44 @@ const CAVEATS: [(&str, &str, &str); 7] = [
     ),
 ];
 
-/// Each command, and whether its `--out` has a page. `PARAMETER` and `LOAD` depend on the scenario.
-const COMMANDS: [(&str, bool); 7] = [
-    ("run", true),
-    ("explore --seeds 2", true),
-    ("hunt --runs 1 --by seeds", false),
-    ("compare --seeds 3 --vary PARAMETER", true),
-    ("compare --seeds 3 --vary PARAMETER --gate availability>=-1%", true),
-    ("sweep --seeds 2 --vary PARAMETER --minimize latency_ms_p99", true),
-    ("metastable --seeds 1 --load LOAD=20/s..21/s:2", true),
+/// The forms in which a command gives its result. Each includes those before it.
+#[derive(Clone, Copy, PartialEq, PartialOrd)]
+enum Forms {
+    Text,
+    Json,
+    Page,
+}
+
+/// `PARAMETER` and `LOAD` depend on the scenario. `advise` and `test` write their own scenarios, and
+/// `tests/commands/programs.rs` has the caveats of `test`.
+const COMMANDS: [(&str, Forms); 10] = [
+    ("run", Forms::Page),
+    ("explore --seeds 2", Forms::Page),
+    ("hunt --runs 1 --by seeds", Forms::Json),
+    ("compare --seeds 3 --vary PARAMETER", Forms::Page),
+    ("compare --seeds 3 --vary PARAMETER --gate availability>=-1%", Forms::Page),
+    ("sweep --seeds 2 --vary PARAMETER --minimize latency_ms_p99", Forms::Page),
+    ("metastable --seeds 1 --load LOAD=20/s..21/s:2", Forms::Page),
+    ("validate --against healthy-service.prom --seeds 1", Forms::Page),
+    ("diagnose", Forms::Text),
+    ("replay", Forms::Text),
 ];
 
 /// The pairs for which the command refuses to give a result, with words of its message.
-const REFUSED: [(&str, &str, &str); 2] =
-    [("no_check", "hunt", "has no check"), ("limit", "metastable", "limit of 300 events")];
+const REFUSED: [(&str, &str, &str); 4] = [
+    ("no_check", "hunt", "has no check"),
+    ("limit", "metastable", "limit of 300 events"),
+    ("limit", "validate", "limit of 300 events"),
+    ("duration_ignored", "validate", "requires a graph of services"),
+];
 
 fn complaint(number: usize) -> Option<String> {
-    let ((kind, words, cause), (command, has_page)) =
+    let ((kind, words, cause), (command, forms)) =
         (CAVEATS[number / COMMANDS.len()], COMMANDS[number % COMMANDS.len()]);
+    if kind == "no_check" && command.starts_with("validate") {
+        // The recording is the check.
+        return None;
+    }
     let (scenario, parameter, load) = if kind == "duration_ignored" {
         (
             "raft/healthy --set run.duration=3s --set run.quiet_period=1s",
@@ -62,7 +82,8 @@ fn complaint(number: usize) -> Option<String> {
     let line =
         format!("{} {scenario} {cause}", command.replace("PARAMETER", parameter).replace("LOAD", load));
     let dir = folder(&format!("caveats/{number}"));
-    let output = super::command(&line).arg("--out").arg(&dir).output().expect("squall runs");
+    let out = ["--out".as_ref(), dir.as_os_str()].into_iter().filter(|_| forms > Forms::Text);
+    let output = super::command(&line).args(out).output().expect("squall runs");
     let text = said(&output);
     if let Some((.., message)) = REFUSED.iter().find(|(of, by, _)| *of == kind && command.starts_with(by)) {
         return (code(&output) != 2 || !text.contains(message))
@@ -71,11 +92,11 @@ fn complaint(number: usize) -> Option<String> {
     if !text.split("caveat: ").skip(1).any(|rest| rest.contains(words)) {
         return Some(format!("{line}: no {kind} in the text: {text}"));
     }
-    if !kinds(&document(&line)).contains(&kind) {
+    if forms > Forms::Text && !kinds(&document(&line)).contains(&kind) {
         return Some(format!("{line}: no {kind} in the JSON"));
     }
     let shows = || fs::read_to_string(dir.join("report.html")).is_ok_and(|page| page.contains(words));
-    (has_page && !shows()).then(|| format!("{line}: no {kind} in the page"))
+    (forms == Forms::Page && !shows()).then(|| format!("{line}: no {kind} in the page"))
 }
 
 fn kinds(document: &Value) -> Vec<&str> {
@@ -88,6 +109,11 @@ fn every_command_shows_every_caveat_in_its_text_its_json_and_its_page() {
     let complaints: Vec<String> =
         (0..CAVEATS.len() * COMMANDS.len()).into_par_iter().filter_map(complaint).collect();
     assert!(complaints.is_empty(), "\n{}\n", complaints.join("\n\n"));
+}
+
+#[test]
+fn the_diagnosis_of_a_failure_has_its_caveats() {
+    assert_eq!(kinds(&document(&format!("diagnose healthy-service.yaml {}", CAVEATS[0].2))), [CAVEATS[0].0]);
 }
 
 #[test]

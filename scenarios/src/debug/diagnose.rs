@@ -16,6 +16,7 @@ use crate::debug::explanation::{Explanation, Narrative, narrate};
 use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;
 use crate::runner::attempt;
+use crate::runner::caveats::Caveat;
 use crate::runner::driver::{drive_until_panic, named_trace};
 use crate::runner::failure_predicate::FailureOracle;
 use crate::runner::parallel::par_filter;
@@ -115,11 +116,12 @@ pub fn diagnose(
     on_story: &dyn Fn(&CheckResult, &Explanation),
     stop: &AtomicBool,
 ) -> Result<Diagnosis, String> {
-    let on_narrative = |failed: &CheckResult, story: &Narrative| on_story(failed, &story.clone().into());
+    let on_narrative =
+        |failed: &CheckResult, story: &Narrative, _: &[Caveat]| on_story(failed, &story.clone().into());
     diagnose_with_causes(loaded, seed, check, &on_narrative, stop)
 }
 
-/// Like [`diagnose`], but passes the story with its causes set apart.
+/// Like [`diagnose`], but passes the story with its causes set apart, and the run's caveats.
 ///
 /// # Errors
 /// No check fails, or the named check does not fail.
@@ -128,7 +130,7 @@ pub fn diagnose_with_causes(
     loaded: &ValidScenario,
     seed: u64,
     check: Option<&str>,
-    on_story: &dyn Fn(&CheckResult, &Narrative),
+    on_story: &dyn Fn(&CheckResult, &Narrative, &[Caveat]),
     stop: &AtomicBool,
 ) -> Result<Diagnosis, String> {
     let (judge, outcome) = FailureOracle::of(loaded, seed, check, stop)?;
@@ -136,7 +138,7 @@ pub fn diagnose_with_causes(
     let failed = outcome.checks.iter().find(|result| result.name == judge.target.check);
     let failed = failed.ok_or("no check fails")?;
     let (detail, story) = (failed.detail.clone(), narrate(loaded, seed, &outcome, failed));
-    on_story(failed, &story);
+    on_story(failed, &story, &outcome.caveats);
     let story = Explanation::from(story);
     let future = |entity: &Entity, from: Time, other: u64| {
         with_change(

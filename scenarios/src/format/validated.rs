@@ -200,6 +200,9 @@ fn drop_shows(scenario: &mut Scenario) -> Option<String> {
     })
 }
 
+pub(crate) const BOOTS_AT_ONCE: &str =
+    "this model boots at once after a Restart; Crash(KeepAll) keeps a node down";
+
 /// Returns warnings for valid settings that are probably mistakes, because they have no effect or defeat the model's
 /// purpose.
 fn warnings(scenario: &Scenario) -> Vec<String> {
@@ -232,10 +235,7 @@ fn warnings(scenario: &Scenario) -> Vec<String> {
         let reason = model.doubtful_fault(&cluster, &line.fault);
         found.extend(reason.map(|reason| format!("faults[{i}].fault: {reason}")));
         if scenario.ignores_duration(line) {
-            found.push(format!(
-                "faults[{i}].duration has no effect, because this model boots at once after a Restart; \
-                 Crash(KeepAll) keeps a node down"
-            ));
+            found.push(format!("faults[{i}].duration has no effect, because {BOOTS_AT_ONCE}"));
         }
     }
     found.extend(crate::format::unsupported_calls::unsupported(scenario));

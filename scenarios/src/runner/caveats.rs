@@ -10,6 +10,7 @@ use sim_core::__private::{Record, milliseconds, whole};
 use sim_core::SimDuration;
 
 use crate::format::schema::Scenario;
+use crate::format::validated::BOOTS_AT_ONCE;
 
 /// Maximum number of faults or services that a sentence names.
 const NAMES_MAX: usize = 12;
@@ -210,12 +211,9 @@ impl fmt::Display for Caveat {
                 let first = if faults.len() == 1 { "" } else { ", the first" };
                 write!(f, "{} had no effect{first} because {reason}", paths(faults))
             }
-            Caveat::DurationIgnored { faults } => write!(
-                f,
-                "the duration of {} has no effect, because this model boots at once after a Restart; \
-                 Crash(KeepAll) keeps a node down",
-                paths(faults)
-            ),
+            Caveat::DurationIgnored { faults } => {
+                write!(f, "the duration of {} has no effect, because {BOOTS_AT_ONCE}", paths(faults))
+            }
             Caveat::PastRecordedLoad { services } => write!(
                 f,
                 "{} ran past the recorded load with a capacity that is unknown or guessed, so the real system may be \

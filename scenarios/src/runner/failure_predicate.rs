@@ -146,7 +146,8 @@ impl<'a> FailureOracle<'a> {
                 }
                 _ => format!(
                     "no check fails with seed {seed}; `squall explore` finds seeds that fail, and `squall hunt` faults that make \
-                     it fail"
+                     it fail{}",
+                    outcome.caveats.iter().map(|caveat| format!("\ncaveat: {caveat}")).collect::<String>()
                 ),
             });
         };

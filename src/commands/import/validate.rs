@@ -118,7 +118,8 @@ pub fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
             all.join(", ")
         )));
     }
-    let notes = [observation.notes, simulated.notes, simulated.caveats.sentences(), missing].concat();
+    let caveats = terminal::caveats::lines(simulated.caveats.sentences()).lines().map(String::from).collect();
+    let notes = [observation.notes, simulated.notes, caveats, missing].concat();
     let result = Validation {
         scenario: loaded.name.clone(),
         runs: simulated.runs,
