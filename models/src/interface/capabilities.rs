@@ -68,7 +68,11 @@ pub trait RoleWords {
 
 /// Returns the words of [`RoleWords`] for a model, whether or not it has that capability.
 pub(crate) fn role_words_of<M: Model>(model: &M) -> Vec<(&'static str, &'static str)> {
-    model.capabilities().roles.map_or_else(|| own_names(M::WORDS), |roles| roles.role_words(None))
+    match (model.capabilities().roles, M::WORDS) {
+        (Some(roles), _) => roles.role_words(None),
+        (None, None) => M::terminology().role_names().map(|role| (role, role)).collect(),
+        (None, words) => own_names(words),
+    }
 }
 
 /// Returns each role of a vocabulary as the word for itself.

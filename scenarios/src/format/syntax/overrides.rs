@@ -85,6 +85,10 @@ fn put(
     };
     match &segment.step {
         Step::Index(index) => put_item(node, *index, segments, depth, value, source, line),
+        // A plain value is the short form of a fixed distribution.
+        Step::Name(name) if name == "Fixed" && matches!(node.kind, Kind::Text(_) | Kind::Quantity(_)) => {
+            put(node, segments, depth + 1, value, source, line)
+        }
         Step::Name(name) => put_field(node, name, segments, depth, value, source, line),
     }
 }
@@ -187,9 +191,6 @@ fn put_field(
             let tag = Name { text: name.to_string(), span };
             *node = Node { span, kind: Kind::Tuple(Some(tag), Vec::new()) };
             put_in_variant(node, segments, depth, value, source, line)
-        }
-        Kind::Text(_) | Kind::Quantity(_) if name == "Fixed" => {
-            put(node, segments, depth + 1, value, source, line)
         }
         Kind::Tuple(tag, items) if items.is_empty() => {
             let mut field = Node { span, kind: Kind::Tuple(None, Vec::new()) };

@@ -86,6 +86,11 @@ impl Terminology {
         inner.roles.iter().fold(outer, |outer, (name, class)| outer.role(name, *class))
     }
 
+    #[doc(hidden)]
+    pub fn role_names(&self) -> impl Iterator<Item = &'static str> {
+        self.roles.iter().map(|(name, _)| *name)
+    }
+
     /// Whether a role has a declared class.
     #[must_use]
     pub fn declares_role(&self, role: &str) -> bool {
