@@ -61,6 +61,14 @@ fn advice_calls_a_difference_of_two_milliseconds_a_tie() {
     );
 }
 
+/// Writes take about 6 ms with a synchronous standby, which wins ties, and 4 ms with Raft.
+#[test]
+fn advice_without_a_choice_names_the_least_change_that_gives_one() {
+    let advise = "advise three-failures.yaml --seeds 1 --set nodes=3 --set consistency=Linearizable --set writes=10/s \
+                  --set survives=[Node] --set write_p99=1ms";
+    assert_says(advise, 1, "instead of 1ms: choose Raft");
+}
+
 /// One of two instances is down for a third of the run.
 #[test]
 fn a_restart_lasts_for_its_duration_with_or_without_an_unused_proxy() {

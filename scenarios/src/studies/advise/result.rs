@@ -1,6 +1,8 @@
 //! The result of `squall advise`: each candidate's measurements, the cheapest candidate that meets all requirements,
 //! and the requirement changes that would alter the choice.
 
+use std::collections::BTreeSet;
+
 use checks::__private::{Better, cost};
 use sim_core::SimDuration;
 
@@ -248,11 +250,30 @@ impl Evaluator<'_> {
                 // Relax the requirement only as far as the other candidate needs.
                 let shown =
                     other.filter(|_| relaxes).and_then(|index| self.worst_observed(subject, index, seeds));
+                // Without any choice, name the least change that gives one.
+                let least = shown
+                    .filter(|_| choice.is_none())
+                    .and_then(|most| self.least_bound(subject, most, seeds));
+                let (shown, other) = least.map_or((shown, other), |(span, other)| (Some(span), Some(other)));
                 let needs = shown.map_or(needs.clone(), |span| with_bound(&needs, subject, span));
                 found.push(Change { subject, value: value(&needs, subject), relaxes, choice: other });
             }
         }
         found
+    }
+
+    /// Returns the lowest bound on `subject`, up to `most`, that a candidate meets along with all other requirements.
+    fn least_bound(
+        &self,
+        subject: Subject,
+        most: SimDuration,
+        seeds: &[u64],
+    ) -> Option<(SimDuration, usize)> {
+        let all =
+            (0..self.study.designs.len()).filter_map(|index| self.worst_observed(subject, index, seeds));
+        let spans: BTreeSet<SimDuration> = all.filter(|span| *span <= most).collect();
+        let choice = |span| self.choose(&self.compare(&with_bound(&self.study.needs, subject, span)));
+        spans.into_iter().find_map(|span| Some((span, choice(span)?)))
     }
 
     /// Returns the requirements with `subject` relaxed or tightened, or `None` if there is nothing to try.
