@@ -18,6 +18,29 @@ fn a_role_is_one_of_its_targets_model_or_the_products_own_word() {
 }
 
 #[test]
+fn a_store_without_a_vocabulary_has_the_roles_of_its_terminology() {
+    let pause = |role: &str| {
+        format!(r#"run slow-outbox.yaml --set faults=[(when:At(5s),target:Role("db/{role}"),fault:Pause)]"#)
+    };
+    assert!(metric(&document(&pause("primary")), "availability") < 0.3);
+    assert_says(&pause("leader"), 2, "there are: primary");
+}
+
+#[test]
+fn linearizability_without_a_read_after_a_write_has_a_caveat() {
+    let run = "run solo/restart --set checks=[Linearizable] --set clients[0].workload";
+    for workload in ["operations=[(Read,1)]", "keys=1000000000"] {
+        assert_says(&format!("{run}.{workload}"), 0, "caveat: no operation could see an update of its key");
+    }
+    assert_eq!(document(&format!("{run}.keys=2"))["caveats"], serde_json::json!([]));
+}
+
+#[test]
+fn transactions_whose_reads_all_failed_are_not_judged() {
+    assert_says("check failed-reads.edn", 1, "no transaction that reads ended ok");
+}
+
+#[test]
 fn a_hunt_that_judged_no_run_fails_and_names_a_check_that_decides() {
     let hunt = "hunt no-invariants.yaml --runs 1";
     assert_says(

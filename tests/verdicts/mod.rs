@@ -2,6 +2,7 @@
 
 mod biting;
 mod caveats;
+mod deferred;
 mod laws;
 mod limits;
 mod results;

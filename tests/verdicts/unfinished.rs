@@ -84,7 +84,7 @@ fn a_sweep_chooses_the_least_capacity_that_keeps_up() {
     );
     assert_says(&format!("{sweep}=3,4,8"), 0, "least cost: instances=8");
     assert_says(&format!("{sweep}=3,4,8 --set run.drain=60s"), 0, "least cost: instances=8");
-    assert_says(&format!("{sweep}=2,3"), 1, "leave work unfinished; they are not recommended");
+    assert_says(&format!("{sweep}=2,3"), 1, "leave work undone; they are not recommended");
 }
 
 #[test]
@@ -137,6 +137,37 @@ fn a_run_that_ends_with_most_of_its_work_in_flight_says_so() {
         (&run["caveats"][0]["kind"], &run["caveats"][0]["overload"]),
         (&json!("unfinished_work"), &json!(false))
     );
+}
+
+#[test]
+fn a_slow_route_that_starts_late_is_no_overload() {
+    let late = |workers: u32| {
+        let set = format!("--set {WORKERS}=4 --set model.Service.services.report.workers={workers}");
+        let load =
+            "--set load.report=(rate:10/s,start:45s) --set run.drain=1000s --set checks=[Available(100%)]";
+        document(&format!("run two-routes.yaml {set} {load}"))["caveats"].take()
+    };
+    assert_eq!(late(1_000), json!([]));
+    assert_eq!(late(10)[0]["overload"], true);
+}
+
+#[test]
+fn closed_loop_clients_that_hang_prove_no_availability() {
+    let run = document("run closed-loop.yaml");
+    assert!(metric(&run, "availability") > 0.99);
+    assert_eq!((&run["verdict"], &run["caveats"][0]["kind"]), (&json!("unknown"), &json!("clients_blocked")));
+    assert_eq!(document("run closed-loop.yaml --set faults=[]")["verdict"], "pass");
+    let compare =
+        "compare closed-loop.yaml --seeds 6 --vary faults[0].probability=0%,100% --gate availability>=-1%";
+    assert_says(compare, 1, "probability=100%: leaves work unfinished");
+}
+
+#[test]
+fn a_stuck_request_of_an_open_loop_blocks_no_closed_loop_client() {
+    let run = document(
+        "run stuck-route.yaml --set load.busy=(pattern:Closed(think:10ms),count:2) --set checks=[Available(99%)]",
+    );
+    assert_eq!((&run["verdict"], &run["caveats"][0]["kind"]), (&json!("pass"), &json!("unfinished_work")));
 }
 
 #[test]

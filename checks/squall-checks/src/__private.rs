@@ -19,7 +19,7 @@ pub use crate::histories::{
     write_json_lines_of,
 };
 pub use crate::metric::availability::downtime::Downtime;
-pub use crate::metric::availability::in_flight::{InFlight, outcomes};
+pub use crate::metric::availability::in_flight::{InFlight, is_open, outcomes};
 pub use crate::metric::critical_path::{path, traces};
 pub use crate::metric::descriptor::Better;
 pub use crate::metric::direction::better;
@@ -131,8 +131,8 @@ pub mod lost_writes {
 
 pub mod metric {
     pub use crate::metric::{
-        add, all, compute, compute_for_load, descriptor, is_delivery_time, is_extended, is_known, is_latency,
-        measure,
+        LOST_WORK, add, all, compute, compute_for_load, descriptor, is_delivery_time, is_extended, is_known,
+        is_latency, measure,
     };
 }
 
@@ -182,7 +182,7 @@ pub mod transactions {
 
 pub mod vacuity {
     pub use crate::consistency::vacuity::{
-        freshness_vacuity, linearizability_vacuity, session_vacuity, unless_vacuous,
+        freshness_vacuity, linearizability_vacuity, sees_an_update, session_vacuity, unless_vacuous,
     };
 }
 

@@ -160,10 +160,12 @@ impl Model for Service {
     }
 
     fn backlog<'n>(nodes: impl Iterator<Item = (Peer, &'n ServiceNode)>) -> Option<Vec<(Peer, i64)>> {
+        let mut nodes = nodes.peekable();
+        let rows = nodes.peek().map(|(peer, node)| (*peer, node.outbox_rows()));
         let held: Vec<(Peer, u64)> = nodes.filter_map(|(peer, node)| Some((peer, node.backlog()?))).collect();
         // The backlog lists each item by a client's value. Queued messages and deferred writes have none, so report 0
         // for each.
-        let jobs = held.iter().flat_map(|(peer, count)| (0..*count).map(|_| (*peer, 0)));
+        let jobs = held.iter().chain(&rows).flat_map(|(peer, count)| (0..*count).map(|_| (*peer, 0)));
         (!held.is_empty()).then(|| jobs.collect())
     }
 
@@ -220,7 +222,7 @@ impl Model for Service {
         Probes {
             deadlocks: self.can_deadlock().then_some(self),
             audit: Some(self),
-            queues: (!self.topics.is_empty()).then_some(self),
+            queues: Some(self),
             ..Probes::default()
         }
     }

@@ -80,6 +80,7 @@ impl LoggedSummary {
     /// Returns whether `metrics` may look good only because the run left work unfinished.
     pub(crate) fn is_behind(&self, metrics: &[String]) -> bool {
         self.is_overloaded()
+            || self.caveats.iter().any(|caveat| matches!(caveat, Caveat::ClientsBlocked { .. }))
             || self.unfinished_share() > UNFINISHED_MAX
             || metrics.iter().any(|metric| self.unbounded.contains(metric))
     }

@@ -1,16 +1,18 @@
 //! Caveats: the reasons to doubt a run's verdict or its numbers. Every command shows them beside its result.
 
+use std::cell::LazyCell;
 use std::fmt;
 
-use checks::__private::{Backlog, Unfinished};
+use checks::__private::{Backlog, InFlight, Unfinished, is_open};
 use models::__private::PAST_RECORDED_LOAD;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use sim_core::__private::{Record, milliseconds, whole};
-use sim_core::SimDuration;
+use sim_core::{Entry, Load, SimDuration, Time};
 
 use crate::format::schema::Scenario;
 use crate::format::validated::BOOTS_AT_ONCE;
+use crate::runner::verdicts::load_interval;
 
 /// Maximum number of faults or services that a sentence names.
 const NAMES_MAX: usize = 12;
@@ -19,7 +21,7 @@ const NAMES_MAX: usize = 12;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Caveat {
-    /// The run ended before it had finished some operations, or some messages of a subscription.
+    /// The run ended before it had finished some operations, or some items of a subscription or of deferred work.
     UnfinishedWork {
         subscription: Option<String>,
         open: u64,
@@ -28,6 +30,10 @@ pub enum Caveat {
         overload: bool,
         /// Whether the counts are from the moment when the load stopped, and the run went on.
         drained: bool,
+    },
+    /// Closed-loop clients sent nothing during a part of the run, because they waited for unfinished operations.
+    ClientsBlocked {
+        longest_ns: u64,
     },
     /// A process was not ready again, and the run ended before it had to be.
     NotReady {
@@ -53,6 +59,8 @@ pub enum Caveat {
         reason: String,
     },
     NoCheck,
+    /// Linearizability holds only because no operation could see an update.
+    NoReadAfterWrite,
     /// The scenario has checks, but none could decide.
     NoVerdict,
 }
@@ -62,6 +70,7 @@ pub(crate) fn of_run(scenario: &Scenario, record: &Record, unfinished: Vec<Unfin
     let mut caveats = Vec::new();
     // A violation ends a run early, which explains open work and unused faults.
     if record.violation.is_none() {
+        caveats.extend(blocked_clients(scenario, record, &unfinished));
         caveats.extend(unfinished.into_iter().map(|work| Caveat::UnfinishedWork {
             subscription: work.subscription,
             open: work.open,
@@ -78,6 +87,30 @@ pub(crate) fn of_run(scenario: &Scenario, record: &Record, unfinished: Vec<Unfin
     caveats.extend((!services.is_empty()).then_some(Caveat::PastRecordedLoad { services }));
     caveats.extend(scenario.all_checks().next().is_none().then_some(Caveat::NoCheck));
     caveats
+}
+
+/// Reports a group of closed-loop clients that has spent over a twentieth of its time on operations that never ended.
+fn blocked_clients(scenario: &Scenario, record: &Record, unfinished: &[Unfinished]) -> Option<Caveat> {
+    unfinished.iter().find(|work| work.subscription.is_none())?;
+    let (load, in_flight) = (load_interval(scenario), LazyCell::new(|| InFlight::of(record)));
+    let mut first = 0;
+    scenario.clients.iter().find_map(|group| {
+        let clients = first..first + group.count as usize;
+        first = clients.end;
+        matches!(group.load, Load::Closed { .. }).then_some(())?;
+        let stop = group.stop.map_or(load.end, |stop| load.end.min(Time::ZERO + stop));
+        let is_own =
+            |entry: &Entry| clients.contains(&(entry.process as usize % record.clients.len().max(1)));
+        let stuck = record
+            .history
+            .entries
+            .iter()
+            .filter(|entry| is_open(entry) && is_own(entry) && !in_flight.contains(entry));
+        let waits = stuck.map(|entry| stop.0.saturating_sub(entry.invoked.0));
+        let all_time = stop.0.saturating_sub(group.start.0) as f64 * clients.len() as f64;
+        let is_blocked = waits.clone().map(|wait| wait as f64).sum::<f64>() > all_time / 20.0;
+        is_blocked.then_some(Caveat::ClientsBlocked { longest_ns: waits.max()? })
+    })
 }
 
 fn of_faults(scenario: &Scenario, record: &Record) -> impl Iterator<Item = Caveat> {
@@ -128,7 +161,7 @@ impl Caveat {
 
     /// Returns whether two runs that have these caveats have the same reason for doubt.
     pub(crate) fn is_like(&self, other: &Caveat) -> bool {
-        use Caveat::{FaultWithoutEffect, Limit, NotReady, UnfinishedWork};
+        use Caveat::{ClientsBlocked, FaultWithoutEffect, Limit, NotReady, UnfinishedWork};
         match (self, other) {
             (
                 UnfinishedWork { subscription, overload, .. },
@@ -137,7 +170,9 @@ impl Caveat {
             (FaultWithoutEffect { faults, .. }, FaultWithoutEffect { faults: others, .. }) => {
                 faults == others
             }
-            (NotReady { .. }, NotReady { .. }) | (Limit { .. }, Limit { .. }) => true,
+            (ClientsBlocked { .. }, ClientsBlocked { .. })
+            | (NotReady { .. }, NotReady { .. })
+            | (Limit { .. }, Limit { .. }) => true,
             _ => self == other,
         }
     }
@@ -181,7 +216,7 @@ impl fmt::Display for Caveat {
         match self {
             Caveat::UnfinishedWork { subscription, open, total, oldest_ns, overload, drained } => {
                 let work =
-                    subscription.as_ref().map_or("operations".into(), |name| format!("messages for {name}"));
+                    subscription.as_ref().map_or("operations".into(), |name| format!("items queued for {name}"));
                 let (open, total, oldest) =
                     (whole(*open), whole(*total), milliseconds(*oldest_ns as f64 / 1e6));
                 if *drained {
@@ -194,6 +229,16 @@ impl fmt::Display for Caveat {
                 write!(f, "{cause} left {open} of {total} {work} unfinished, the oldest after {oldest}; ")?;
                 f.write_str("their latencies are lower bounds")
             }
+            Caveat::ClientsBlocked { longest_ns } => write!(
+                f,
+                "closed-loop clients sent nothing for up to {} while they waited, so availability and latency leave \
+                 that time out; give them a timeout",
+                milliseconds(*longest_ns as f64 / 1e6)
+            ),
+            Caveat::NoReadAfterWrite => f.write_str(
+                "no operation could see an update of its key, so `linearizable` has tested little; mix reads and \
+                 writes on fewer keys",
+            ),
             Caveat::NotReady { node, limit_ns } => write!(
                 f,
                 "{node} is not ready at the end; to test its recovery, raise `run.recovery` to at least {}",

@@ -111,6 +111,7 @@ impl Outcome {
         if !options.unchecked {
             checks = verdicts::run_checks(scenario, &record, (&metrics, &upper_bounds));
             verdicts::program::judge_readiness(scenario, &record, &mut checks, &mut caveats);
+            verdicts::doubts::weigh(scenario, (&record, &metrics), &mut checks, &mut caveats);
             let is_unknown = |check: &CheckResult| matches!(check.verdict, Verdict::Unknown(_));
             caveats
                 .extend((!checks.is_empty() && checks.iter().all(is_unknown)).then_some(Caveat::NoVerdict));

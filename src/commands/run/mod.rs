@@ -121,9 +121,9 @@ pub fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     // The process ends next, which frees a large record faster than dropping it.
     let outcome = ManuallyDrop::new(outcome);
     let write = |dir: &Path| {
-        let _waiting = part.as_ref().map(|part| keep_capsule(part, dir)).transpose()?.unwrap_or_else(|| {
-            signals::waiting_with("stopping now; the same command writes the remaining files".into())
-        });
+        let (scenario, run) =
+            part.as_ref().map_or((&loaded, &*outcome), |part| (&part.loaded, &part.outcome));
+        let _waiting = keep_capsule(scenario, run, dir)?;
         let mut written = match part {
             Some(part) => out_dir::write_partial_run(part, dir)?,
             None => out_dir::write_run(&loaded, ManuallyDrop::into_inner(outcome), None, dir)?,
@@ -141,9 +141,9 @@ pub fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     Ok(code)
 }
 
-/// Stores the capsule of an interrupted run, so that Ctrl-C need not wait for the large files.
-fn keep_capsule(part: &PartialRun, dir: &Path) -> Result<Waiting, CliError> {
-    let capsule = out_dir::write_capsule(&part.loaded, &part.outcome.record, dir)?;
+/// Stores the capsule first, so that Ctrl-C need not wait for the large files.
+fn keep_capsule(loaded: &ValidScenario, outcome: &Outcome, dir: &Path) -> Result<Waiting, CliError> {
+    let capsule = out_dir::write_capsule(loaded, &outcome.record, dir)?;
     let [capsule, dir] = [&capsule, dir].map(|path| file_argument(&path.to_string_lossy()));
     let command = format!("{} run {capsule} --out {dir}", scenarios::program());
     Ok(signals::waiting_with(format!("stopping now; this writes the remaining files: {command}")))

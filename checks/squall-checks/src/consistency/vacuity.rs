@@ -48,6 +48,20 @@ pub fn linearizability_vacuity(history: &History) -> Option<&'static str> {
     }
 }
 
+/// Returns whether an operation succeeded that could see an earlier update of its key.
+#[must_use]
+pub fn sees_an_update(history: &History) -> bool {
+    let mut updated: Table<_, ()> = Table::default();
+    history.entries.iter().filter(|entry| !entry.is_failed()).any(|entry| {
+        let (key, call) = (entry.operation.key, &entry.operation.call);
+        let sees = entry.is_ok() && !matches!(call, Call::Write(_)) && updated.contains_key(&key);
+        if !call.is_read_only() {
+            updated.insert(key, ());
+        }
+        sees
+    })
+}
+
 /// Returns, for each key index, whether the key may have been written. Reads of never-written keys always return the
 /// initial state.
 fn written(log: &Log<'_>) -> Vec<bool> {

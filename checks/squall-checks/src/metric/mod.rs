@@ -93,6 +93,7 @@ pub fn measure(record: &Record, phases: &Phases, load: Range<Time>) -> Measured 
     gossip::detection::measure(record, &mut measured.metrics);
     messaging::consumer_lag::measure(record, phases.stop_at, &mut measured);
     messaging::subscriptions::measure(record, phases.stop_at, &mut measured);
+    messaging::projection::measure(record, phases.stop_at, &mut measured);
     services::cost::measure(record, &mut measured.metrics);
     messaging::jobs::measure(record, in_flight, &mut measured);
     let Measured { metrics, upper_bounds, .. } = &mut measured;
@@ -169,6 +170,9 @@ pub fn is_delivery_time(name: &str) -> bool {
     ["done_ms_", "task_ms_"].iter().any(|family| name.starts_with(family))
 }
 
+/// The metrics that count work which a system accepted and then gave up. They may count the same work.
+pub const LOST_WORK: [&str; 4] = ["jobs_lost", "dead_letters", "mark_async failed", "mark_async dropped"];
+
 /// Returns true for a latency metric, which leaves out the operations that failed.
 #[must_use]
 pub fn is_latency(name: &str) -> bool {
@@ -186,6 +190,7 @@ pub const IDENTITIES: &[&str] = &[
     "error_ppb",
     "handled",
     "lost_write_ns",
+    messaging::projection::MEASURE,
     "settled",
     "suspected",
     "task_done",

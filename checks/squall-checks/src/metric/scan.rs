@@ -82,7 +82,7 @@ impl HistoryScan {
                 failures.add(entry);
             }
         }
-        let in_flight = InFlight::with_slowest(record, timed.iter().map(|op| op.latency).max(), failures);
+        let in_flight = InFlight::with_slowest(record, timed.iter().map(|op| op.latency).max(), &failures);
         for entry in open {
             if in_flight.contains(entry) {
                 outcomes[if entry.is_failed() { 1 } else { 2 }] -= 1;

@@ -80,6 +80,15 @@ pub(crate) fn is_many(open: usize, total: usize) -> bool {
     (open as u64).pow(2) > 4 * total as u64
 }
 
+/// Returns whether work that has finished took about as long in the second half of its arrivals as in the first. It was
+/// then only slow. In a queue that grows from the start, one half takes three times as long.
+pub(crate) fn is_level(by_arrival: &[SimDuration]) -> bool {
+    let half = by_arrival.len() / 2;
+    let [early, late] = [&by_arrival[..half], &by_arrival[by_arrival.len() - half..]]
+        .map(|part| part.iter().map(|took| took.as_secs_f64()).sum::<f64>());
+    early.max(late) <= 1.5 * early.min(late)
+}
+
 /// Returns the time of the last arrival, if the run goes on after its load, and that load is no short burst.
 pub(crate) fn last_arrival(last: Time, stop: Time, end: Time) -> Option<Time> {
     (stop < end && last.0 >= stop.0 / 2).then_some(last)
@@ -88,8 +97,8 @@ pub(crate) fn last_arrival(last: Time, stop: Time, end: Time) -> Option<Time> {
 /// Tests whether open work with these `ages` waits in a growing queue. If so, returns the usual wait from before the
 /// queue grew. `ended` has the end and the duration of the other work, roughly in order of time.
 ///
-/// Much of `total` must wait longer than usual, by [`is_many`]. Unless a fifth of all work is open, the waits must also
-/// still rise, which rules out a system that has become slower and keeps up.
+/// Much of `total` must wait longer than usual, by [`is_many`]. Unless a fifth of all work is open, and is no recent
+/// burst, the waits must also still rise. That rules out a system that has become slower and keeps up.
 pub(crate) fn growing_queue(
     ended: impl Iterator<Item = (Time, SimDuration)> + Clone,
     mut ages: Vec<SimDuration>,
@@ -114,7 +123,8 @@ pub(crate) fn growing_queue(
     let is_quick = |took: &Option<SimDuration>| took.is_some_and(|took| took.0 < wait.0 / 4);
     let slow_from = slowest.iter().rposition(is_quick).map_or(0, |window| window + 1);
     let halfway = slowest[slow_from..slow_from.midpoint(WINDOWS)].iter().flatten().max();
-    (is_large || halfway.is_none_or(|halfway| wait > halfway.times(1.1))).then_some(usual)
+    let is_burst = wait.0 < end.0 / WINDOWS as u64;
+    (is_large && !is_burst || halfway.is_none_or(|halfway| wait > halfway.times(1.1))).then_some(usual)
 }
 
 /// The time that each message or job has taken or waited.
@@ -151,8 +161,12 @@ impl<'a> Waits<'a> {
         let at = last_arrival(last, stop, self.end)?;
         let waiting = spans.clone().filter(|span| start(*span) <= at && span.0 > at);
         let ages: Vec<SimDuration> = waiting.map(|span| at.since(start(span))).collect();
-        let ended = spans.filter(|(end, _)| *end <= at);
-        growing_queue(ended.clone(), ages.clone(), ended.count() + ages.len(), at).map(|_| ages)
+        let ended = spans.clone().filter(|(end, _)| *end <= at);
+        growing_queue(ended.clone(), ages.clone(), ended.count() + ages.len(), at)?;
+        let mut by_arrival: Vec<(Time, SimDuration)> = spans.map(|span| (start(span), span.1)).collect();
+        by_arrival.sort_unstable();
+        let took: Vec<SimDuration> = by_arrival.into_iter().map(|(_, took)| took).collect();
+        (!self.unfinished.is_empty() || !is_level(&took)).then_some(ages)
     }
 
     /// Records the metrics `NAME_p50`, `NAME_p99` and `NAME_max` with their upper bounds.

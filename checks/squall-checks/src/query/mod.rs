@@ -15,7 +15,7 @@ mod suggest;
 mod tests;
 mod workload;
 
-use sim_core::{Call, Entry, History, Value};
+use sim_core::{Call, Entry, History, MicroOp, Value};
 
 use crate::consistency::linearizability::{self, Decision};
 use crate::consistency::transactions::{self, version_search};
@@ -276,12 +276,18 @@ fn vacuity_reason(subject: &CheckTarget, history: &History) -> Option<&'static s
     let looks = |entry: &&Entry| matches!(entry.operation.call, Call::Read | Call::Cas { .. });
     let is_register = matches!(subject, CheckTarget::Objects(Model::Register | Model::KeyValue, _));
     let mut looking = history.entries.iter().filter(looks).peekable();
+    let is_read = |step: &MicroOp| matches!(step, MicroOp::Read(..));
+    let reads =
+        |entry: &&Entry| matches!(&entry.operation.call, Call::Txn(steps) if steps.iter().any(is_read));
+    let mut reading = history.entries.iter().filter(reads).peekable();
     if history.entries.is_empty() {
         Some("there are no operations of clients")
     } else if !history.entries.iter().any(Entry::is_ok) {
         Some("no operation ended ok with a result to check")
     } else if is_register && looking.peek().is_some() && !looking.any(Entry::is_ok) {
         Some("no read says what it saw; --strict takes nil for an empty register")
+    } else if reading.peek().is_some() && !reading.any(Entry::is_ok) {
+        Some("no transaction that reads ended ok")
     } else {
         None
     }

@@ -86,6 +86,7 @@ pub(super) trait Guest: Send {
     fn resets(&self, send: &mut dyn FnMut(u32, Protocol));
     fn positions(&self) -> Vec<Position>;
     fn held(&self) -> usize;
+    fn heap_bytes(&self) -> usize;
     fn progress(&self) -> u64;
     fn glance(&self, snapshot: &mut StateSnapshot);
 }
@@ -229,6 +230,10 @@ impl<H: Hosted> Guest for Running<H> {
 
     fn held(&self) -> usize {
         H::held(&self.node)
+    }
+
+    fn heap_bytes(&self) -> usize {
+        self.node.heap_bytes()
     }
 
     fn progress(&self) -> u64 {

@@ -257,6 +257,10 @@ impl Host {
         }
     }
 
+    pub(in crate::services) fn heap_bytes(&self) -> usize {
+        self.slots.iter().filter_map(|slot| Some(slot.guest.as_ref()?.heap_bytes())).sum()
+    }
+
     /// Iterates over the consumers at this node that hold messages.
     pub(in crate::services) fn held_messages(&self) -> impl Iterator<Item = HeldMessages> {
         self.slots.iter().filter_map(|slot| {

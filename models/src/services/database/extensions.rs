@@ -229,13 +229,11 @@ impl Extensions {
                     self.state().positions.insert(session(asked), position);
                 }
                 if matches!(meaning, Some(StoreCall::Data { adds_row: true, .. }))
-                    && self
-                        .external
-                        .lock()
-                        .outboxes
-                        .entry(self.name)
-                        .or_default()
-                        .insert(asked.request, asked.key)
+                    && self.external.lock().outboxes.entry(self.name).or_default().insert(
+                        asked.request,
+                        asked.key,
+                        ctx.now(),
+                    )
                 {
                     self.audit.record_effect(FactKind::Applied, self.row, asked.request, ctx);
                 }

@@ -51,7 +51,7 @@ fn broker_backlog(part: &Part, running: usize) -> Vec<Fact> {
 }
 
 /// Returns the requests whose rows are still in an outbox.
-fn outbox_rows(plan: &Plan) -> Vec<u64> {
+pub(super) fn outbox_rows(plan: &Plan) -> Vec<u64> {
     let external = plan.parts.iter().find_map(|part| match &part.kind {
         PartKind::Service(_, program) => Some(program.transactions.external.lock()),
         _ => None,

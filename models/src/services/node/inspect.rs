@@ -48,6 +48,11 @@ impl ServiceNode {
         held.map(|held| held.count).chain(own).reduce(|sum, count| sum + count)
     }
 
+    /// Returns the number of rows in all outboxes of the graph.
+    pub(crate) fn outbox_rows(&self) -> u64 {
+        self.plan.as_ref().map_or(0, |plan| super::final_facts::outbox_rows(plan).len() as u64)
+    }
+
     /// Adds the node's role-specific state and its circuit breakers to a state snapshot.
     pub(crate) fn glance(&self, snapshot: &mut StateSnapshot) {
         let Some(plan) = &self.plan else { return };

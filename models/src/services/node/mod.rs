@@ -65,11 +65,12 @@ impl Node for ServiceNode {
 
     fn heap_bytes(&self) -> usize {
         let own = match &self.role {
-            Role::Server(server) => server.jobs.heap_bytes(),
+            Role::Server(server) => server.heap_bytes(),
             Role::Topic(topic) => topic.heap_bytes(),
             _ => 0,
         };
-        own + self.caller.heap_bytes() + size_of_val(self.pause_buffer.as_slice())
+        let guests = self.guests.as_ref().map_or(0, |guests| guests.host.heap_bytes());
+        own + guests + self.caller.heap_bytes() + size_of_val(self.pause_buffer.as_slice())
     }
 
     fn boot(config: &NodePlan, ctx: &mut Ctx<'_>) -> ServiceNode {

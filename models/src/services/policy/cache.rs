@@ -118,6 +118,11 @@ impl CacheConfig {
 }
 
 impl Cache {
+    /// Counts each entry twice, for its index and its place in the order of eviction.
+    pub(crate) fn heap_bytes(&self) -> usize {
+        2 * size_of_val(self.items.as_slice())
+    }
+
     /// Creates an empty cache.
     #[must_use]
     pub fn new(config: CacheConfig) -> Cache {

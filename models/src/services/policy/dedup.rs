@@ -40,6 +40,11 @@ pub struct Dedup {
 }
 
 impl Dedup {
+    pub(crate) fn heap_bytes(&self) -> usize {
+        self.keys.len() * size_of::<(u64, Time, Option<Outcome>)>()
+            + self.order.len() * size_of::<(Time, u64)>()
+    }
+
     /// Creates an empty store.
     #[must_use]
     pub fn new(config: DedupConfig) -> Dedup {

@@ -2,7 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use sim_core::Time;
+
+use super::deferred::Deferred;
 use super::{Env, Server};
+use crate::services::graph::compile::Program;
 use crate::services::message::Baggage;
 use crate::services::server::job::{BackgroundWork, JobSource, NewJob};
 use crate::services::timers::Wake;
@@ -17,6 +21,8 @@ struct PendingWrite {
     /// Number of changes since the key became dirty.
     count: u32,
     is_being_written: bool,
+    /// The time since which a change has waited for its write.
+    since: Time,
 }
 
 impl Server {
@@ -47,12 +53,16 @@ impl Server {
         let BackgroundWork::Write(number, count) = errand else { return };
         let Some(change) = self.dirty_keys.0.get_mut(&(number, key)) else { return };
         change.is_being_written = false;
-        if is_ok && change.count == count {
+        let is_latest = change.count == count;
+        if is_ok {
+            let since = std::mem::replace(&mut change.since, env.ctx.now());
+            self.on_deferred_done(Deferred::WriteBack, since, env);
+        } else {
+            env.ctx.mark("write failed");
+        }
+        if is_ok && is_latest {
             self.dirty_keys.0.remove(&(number, key));
             return self.record_dirty_count(env);
-        }
-        if !is_ok {
-            env.ctx.mark("write failed");
         }
         self.schedule_write_back(number, key, env);
     }
@@ -63,7 +73,7 @@ impl Server {
             (change.baggage, change.count) = (baggage, change.count + 1);
             return;
         }
-        let change = PendingWrite { baggage, count: 1, is_being_written: false };
+        let change = PendingWrite { baggage, count: 1, is_being_written: false, since: env.ctx.now() };
         self.dirty_keys.0.insert((number, baggage.key), change);
         self.record_dirty_count(env);
         self.schedule_write_back(number, baggage.key, env);
@@ -89,6 +99,20 @@ impl Server {
     /// Returns the number of dirty keys.
     pub(in crate::services) fn dirty_key_count(&self) -> u64 {
         self.dirty_keys.0.len() as u64
+    }
+
+    /// Returns the time since which each key is dirty, if its write was due before `now`.
+    pub(in crate::services) fn overdue_keys(
+        &self,
+        program: &Program,
+        now: Time,
+    ) -> impl Iterator<Item = Time> {
+        let is_due = move |number: u16, since: Time| since + program.write_backs[usize::from(number)].0 < now;
+        self.dirty_keys
+            .0
+            .iter()
+            .filter(move |((number, _), change)| is_due(*number, change.since))
+            .map(|(_, change)| change.since)
     }
 
     /// Returns the latest request that changed each dirty key.

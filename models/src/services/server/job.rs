@@ -260,10 +260,15 @@ impl Jobs {
         slots
     }
 
+    /// Iterates over the live jobs that have a slot.
+    pub(super) fn unpacked(&self) -> impl Iterator<Item = &Job> {
+        self.list.iter().filter(|job| job.live)
+    }
+
     /// Returns `describe` of every live job, packed or not, in the order of the jobs' numbers.
     pub(crate) fn filter_map<T>(&self, describe: impl Fn(&Job) -> Option<T>) -> impl Iterator<Item = T> {
         let numbered = |job: &Job| Some((job.number, describe(job)?));
-        let mut all: Vec<(u32, T)> = self.list.iter().filter(|job| job.live).filter_map(numbered).collect();
+        let mut all: Vec<(u32, T)> = self.unpacked().filter_map(numbered).collect();
         let mut backlog = self.backlog.clone();
         while let Some((number, origin)) = backlog.pop() {
             all.extend(numbered(&Job::new(&origin, number, 0, Vec::new())));

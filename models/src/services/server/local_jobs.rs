@@ -5,6 +5,7 @@
 
 use sim_core::Time;
 
+use super::deferred::Deferred;
 use super::flow::emit_own_span;
 use super::job::{Job, JobSource, NewJob};
 use super::{Env, Server, emit_spans};
@@ -92,7 +93,9 @@ impl Server {
         self.leave_core(env);
         match starter {
             Starter::Async => {
-                if !outcome.is_ok() {
+                if outcome.is_ok() {
+                    self.on_deferred_done(Deferred::Async, job.arrived, env);
+                } else {
                     env.ctx.mark("async failed");
                 }
                 emit_own_span(job, "async", outcome.is_ok(), env);

@@ -9,6 +9,7 @@ mod autoscale_agent;
 mod background_work;
 mod backlog;
 mod cores;
+pub(super) mod deferred;
 mod deliveries;
 mod flow;
 mod interpreter;
@@ -87,6 +88,8 @@ pub(super) struct Server {
     pub(super) caches: Vec<Cache>,
     pub(super) flights: Vec<Coalesce>,
     dirty_keys: DirtyKeys,
+    /// The name of the series of each kind of deferred work, once it is needed.
+    done_series: [Option<&'static str>; 3],
     flow: Flow,
     duties: transactions::Duties,
     /// Slot of each job that can be cancelled.
@@ -122,6 +125,12 @@ pub(super) struct Server {
 }
 
 impl Server {
+    pub(super) fn heap_bytes(&self) -> usize {
+        let remembered =
+            self.caches.iter().map(Cache::heap_bytes).chain(self.dedup.iter().map(Dedup::heap_bytes));
+        self.jobs.heap_bytes() + remembered.sum::<usize>()
+    }
+
     pub(super) fn new(spec: &ServiceSpec, program: &Program) -> Server {
         Server {
             jobs: Jobs::default(),
@@ -132,6 +141,7 @@ impl Server {
             caches: program.caches.iter().map(|(config, _)| Cache::new(*config)).collect(),
             flights: program.caches.iter().map(|_| Coalesce::default()).collect(),
             dirty_keys: DirtyKeys::default(),
+            done_series: [None; 3],
             flow: Flow::default(),
             duties: Default::default(),
             index: FxIndexMap::default(),

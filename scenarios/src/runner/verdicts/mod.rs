@@ -1,6 +1,7 @@
 //! Evaluates a scenario's checks on a run's record and compares the verdicts with the scenario's expectations.
 
 pub(crate) mod deadlock;
+pub(crate) mod doubts;
 pub(crate) mod program;
 
 use std::ops::Range;

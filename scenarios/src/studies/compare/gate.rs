@@ -11,6 +11,7 @@ use checks::__private::{Better, Difference, better};
 
 use super::comparison::Comparison;
 pub use super::gate_result::GateResult;
+use super::undone::Undone;
 use super::{RunKey, RunTable};
 use crate::studies::options::goal::Requirement;
 
@@ -145,6 +146,11 @@ impl Gate {
                 .iter()
                 .filter(|seed| self.rests_on_undone_work(found, runs, candidate, **seed))
                 .count() as u64;
+            let metrics: Vec<String> = found.metrics.keys().cloned().collect();
+            let undone = |candidate| Undone::of(runs, found.seeds.iter().copied(), candidate, &metrics);
+            if undone(candidate).loses_more_than(&undone(found.baseline)) {
+                lacks = found.seeds.len() as u64;
+            }
         }
         GateResult {
             gate: self.text.clone(),

@@ -33,7 +33,7 @@ impl GateResult {
         let GateResult { gate, candidate, lacks, gains, difference, baseline, .. } = self;
         if *lacks > 0 {
             return format!(
-                "gate {gate}: {candidate} {verdict}: {lacks} runs lack the metric, were cut short or left work unfinished"
+                "gate {gate}: {candidate} {verdict}: {lacks} runs lack the metric, were cut short or left work undone"
             );
         }
         if difference.worlds == 0 {

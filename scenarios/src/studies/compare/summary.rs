@@ -17,14 +17,16 @@ pub(super) struct Standing {
 }
 
 impl Standing {
-    /// Names the candidates that unfinished work rules out.
+    /// Names the candidates that unfinished or lost work rules out.
     fn notes(&self, found: &Comparison) -> Vec<String> {
         let note = |c: usize| {
-            let Undone { runs, runs_behind, .. } = self.undone[c];
-            format!(
-                "{}: leaves work unfinished in {runs_behind} of {runs} runs; not recommended",
-                found.labels[c]
-            )
+            let undone @ Undone { runs, runs_behind, lost, .. } = self.undone[c];
+            let what = if undone.is_behind() {
+                format!("leaves work unfinished in {runs_behind} of {runs} runs")
+            } else {
+                format!("gives up {lost:.1} accepted jobs a run, more than another candidate")
+            };
+            format!("{}: {what}; not recommended", found.labels[c])
         };
         (0..found.labels.len()).filter(|c| !self.may_win[*c]).map(note).collect()
     }
@@ -42,7 +44,7 @@ impl Standing {
     /// Explains why the candidates with better means are not chosen.
     fn objection(&self) -> &'static str {
         if self.may_win.contains(&false) {
-            "better candidates fail their checks or leave work unfinished"
+            "better candidates fail their checks or leave work undone"
         } else {
             "better candidates fail their checks"
         }

@@ -302,7 +302,7 @@ fn conclude(plan: &Plan, sweep: &Sweep, undone: &[Undone], may_win: &[bool]) -> 
     if let labels @ [first, ..] = behind.map(|(point, _)| &point.label).collect::<Vec<_>>().as_slice() {
         let (count, all) = (labels.len(), sweep.points.len());
         sentences.push(format!(
-            "{count} of {all} points, such as {first}, leave work unfinished; they are not recommended"
+            "{count} of {all} points, such as {first}, leave work undone; they are not recommended"
         ));
     }
     let unsound = sweep.points.iter().filter(|point| point.unexpected > 0).count();

@@ -4,7 +4,9 @@ use sim_core::__private::Record;
 use sim_core::{Call, Entry, Outcome, Reason, SimDuration, Time};
 
 use crate::metric::share_of;
-use crate::metric::unfinished::{Backlog, Outlook, Unfinished, growing_queue, is_many, last_arrival};
+use crate::metric::unfinished::{
+    Backlog, Outlook, Unfinished, growing_queue, is_level, is_many, last_arrival,
+};
 
 /// The operations that the end of a run cut off while a reply was still likely.
 ///
@@ -27,13 +29,13 @@ pub struct InFlight {
 }
 
 /// How long the operations that ended without success have taken.
-#[derive(Clone, Copy, Default)]
+#[derive(Default)]
 pub(crate) struct Failures {
     slowest: Option<SimDuration>,
     /// The [`class`] of each operation that has timed out, as bits. A history does not say when it did.
     timed_out: u64,
-    /// The invocation of the last of those.
-    last_timed_out: Time,
+    /// The invocation of the last of those, by the number of its class. Two classes share each place.
+    last_timed_out: [Time; 32],
 }
 
 impl Failures {
@@ -41,10 +43,16 @@ impl Failures {
     pub(crate) fn add(&mut self, entry: &Entry) {
         if entry.completed == Time::NEVER {
             self.timed_out |= class(entry);
-            self.last_timed_out = entry.invoked;
+            self.last_timed_out[class(entry).trailing_zeros() as usize % 32] = entry.invoked;
         } else {
             self.slowest = Some(entry.completed.since(entry.invoked)).max(self.slowest);
         }
+    }
+
+    /// Returns a time within which an operation of each class has timed out, if any has.
+    fn longest_timeout(&self, end: Time) -> Option<SimDuration> {
+        let classes = (0..64).filter(|bit| self.timed_out >> bit & 1 == 1);
+        classes.map(|bit| end.since(self.last_timed_out[bit % 32])).max()
     }
 }
 
@@ -60,14 +68,14 @@ impl InFlight {
                 failures.add(entry);
             }
         }
-        InFlight::with_slowest(record, success, failures)
+        InFlight::with_slowest(record, success, &failures)
     }
 
     /// Like `of`, but takes the latency of the slowest success, and the failures.
     pub(crate) fn with_slowest(
         record: &Record,
         success: Option<SimDuration>,
-        failures: Failures,
+        failures: &Failures,
     ) -> InFlight {
         let (end, entries) = (record.ended, &record.history.entries);
         let ago = |age: SimDuration| Time(end.0.saturating_sub(age.0));
@@ -75,7 +83,7 @@ impl InFlight {
             |slowest: Option<SimDuration>| slowest.map_or(Time::NEVER, |took| ago(took.saturating_add(took)));
         let since = twice(success);
         let slowest = success.max(failures.slowest);
-        let timing_out = (failures.timed_out, twice(slowest.max(Some(end.since(failures.last_timed_out)))));
+        let timing_out = (failures.timed_out, twice(slowest.max(failures.longest_timeout(end))));
         let (unfinished_before, queued_before) = (twice(slowest), Time::ZERO);
         let plain = InFlight { since, overloaded: 0, queued_before, unfinished_before, timing_out, end };
         let waiting: Vec<&Entry> = plain.entries(record).collect();
@@ -195,8 +203,22 @@ pub(crate) fn drained(record: &Record, stop: Time) -> Option<Unfinished> {
     let at = last_arrival(entries.last()?.invoked, stop, record.ended)?;
     // An operation that has timed out has no time of completion.
     let waits = |entry: &Entry| is_open(entry) || entry.completed > at && entry.completed != Time::NEVER;
-    let waiting: Vec<&Entry> = entries.iter().filter(|entry| waits(entry)).collect();
-    let (classes, _) = growing_queues(entries.iter().filter(|entry| !waits(entry)), &waiting, at)?;
+    let mut waiting: Vec<&Entry> = entries.iter().filter(|entry| waits(entry)).collect();
+    let queues =
+        |waiting: &[&Entry]| growing_queues(entries.iter().filter(|entry| !waits(entry)), waiting, at);
+    queues(&waiting)?;
+    for bit in 0..64 {
+        let is_meant = |entry: &&Entry| class(entry) == 1 << bit;
+        let all = || entries.iter().filter(is_meant);
+        let took = |entry: &Entry| entry.completed.since(entry.invoked);
+        if waiting.iter().any(is_meant)
+            && all().all(Entry::is_ok)
+            && is_level(&Vec::from_iter(all().map(took)))
+        {
+            waiting.retain(|entry| !is_meant(entry));
+        }
+    }
+    let (classes, _) = queues(&waiting)?;
     let mut queued = waiting.iter().filter(|entry| class(entry) & classes != 0);
     let oldest = at.since(queued.next()?.invoked);
     let (open, total) = (queued.count() as u64 + 1, entries.len() as u64);
@@ -214,6 +236,7 @@ pub fn outcomes(record: &Record) -> (u64, u64, u64) {
 }
 
 /// Returns whether the client was still waiting for this operation when the run ended.
-pub(crate) fn is_open(entry: &Entry) -> bool {
+#[must_use]
+pub fn is_open(entry: &Entry) -> bool {
     matches!(entry.outcome, Outcome::Failed(Reason::EndOfRun) | Outcome::Unknown(Reason::EndOfRun))
 }

@@ -21,6 +21,9 @@ use crate::messaging::log::message::{Message, Timer};
 /// Maximum number of events that a node takes from its fetcher at once.
 const MAX_POLL_EVENTS: u32 = 500;
 
+/// The measure with the value of each applied event. Its first sample only says that a read model exists.
+const APPLIED: &str = "projected event";
+
 /// A node that builds the read model and serves queries from it.
 #[derive(Debug)]
 pub struct ProjectionNode {
@@ -74,6 +77,7 @@ impl Node for ProjectionNode {
             shared: shared.clone(),
         };
         ctx.status("replaying", view.model.version);
+        ctx.measure(APPLIED, i64::MIN);
         let settings = view.settings();
         if let Some(interval) = settings.snapshots {
             ctx.arm(Timer::Snapshot, interval);
@@ -214,6 +218,7 @@ impl ProjectionNode {
 
     fn on_applied(&mut self, ctx: &mut Ctx<'_>) {
         let Some((partition, offset, record, _)) = self.event.take() else { return };
+        record.value.as_int().inspect(|value| ctx.measure(APPLIED, *value));
         if record.value == Value::Nil {
             self.model.values.remove(&record.key);
         } else {

@@ -11,6 +11,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::services::message::Baggage;
 use crate::services::policy::Outcome;
+use crate::services::server::deferred::Deferred;
 use crate::services::server::lifecycle::ProcessState;
 use crate::services::server::local_jobs::{LocalJob, Starter};
 use crate::services::server::{Env, Server};
@@ -157,7 +158,10 @@ impl Server {
         let (Some(store), Some(run)) = (&spec.outbox, &mut state.run) else { return };
         let mut external = env.program.transactions.external.lock();
         let outbox = external.outboxes.entry(Subject::named(&store.to)).or_default();
-        run.finished.drain(..).for_each(|id| outbox.delete(id));
+        let series = Deferred::Outbox.done_series(&store.to);
+        for inserted in run.finished.drain(..).filter_map(|id| outbox.delete(id)) {
+            Deferred::record_done(series, inserted, env.ctx);
+        }
     }
 
     /// Ends a run. One that failed at an item first deletes the rows before that item.
