@@ -77,6 +77,14 @@ fn a_candidate_that_gives_work_up_passes_no_gate_by_its_speed() {
     assert_says("run failing-tasks.yaml --set model.attempts=1", 0, "it leaves out lost work");
 }
 
+/// `Latest` passes the check only because it skips the old records.
+#[test]
+fn a_candidate_is_not_rejected_in_favour_of_one_that_gives_work_up() {
+    let compare = "compare late-consumers.yaml --seeds 6 --vary model.groups[0].offset_reset=Earliest,Latest --metric done_ms_g_p99";
+    assert_says(compare, 1, "Earliest: 6 of 6 runs had an unexpected result; the first");
+    assert_says(compare, 1, "stay with offset_reset=Earliest");
+}
+
 #[test]
 fn an_equal_share_of_lost_work_rules_no_candidate_out() {
     let sweep = "sweep failing-tasks.yaml --seeds 3 --set model.attempts=1 --set model.failure_rate=50% --set model.work=1ms \

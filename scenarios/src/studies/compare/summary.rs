@@ -74,7 +74,7 @@ fn seeds_for_pairs(pairs: usize) -> u64 {
 pub(super) fn conclusions(plan: &Plan, found: &Comparison, standing: &Standing) -> Vec<String> {
     let has_selection = !plan.metrics.is_empty();
     let missing = plan.metrics.iter().filter(|metric| !found.metrics.contains_key(&metric.name));
-    let mut sentences = candidate_notes(found);
+    let mut sentences = candidate_notes(found, &|c| found.is_sound(c) || standing.sound[c]);
     sentences.extend(standing.notes(found));
     sentences.extend(
         missing.map(|metric| format!("{}: no seed has this metric for every candidate", metric.name)),
@@ -123,7 +123,11 @@ impl Comparison {
     /// Returns the sentences about unexpected results, failed checks and outages, the most important first.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
-        self.is_outage().then(|| ALL_OUT.to_string()).into_iter().chain(candidate_notes(self)).collect()
+        self.is_outage()
+            .then(|| ALL_OUT.to_string())
+            .into_iter()
+            .chain(candidate_notes(self, &|c| self.is_sound(c)))
+            .collect()
     }
 
     /// Returns a sentence if the comparison has too few seeds for any difference to be significant.
@@ -137,19 +141,19 @@ impl Comparison {
 }
 
 /// Reports each candidate's unexpected results, failed checks and outages.
-fn candidate_notes(found: &Comparison) -> Vec<String> {
+fn candidate_notes(found: &Comparison, is_sound: &dyn Fn(usize) -> bool) -> Vec<String> {
     let all = || 0..found.labels.len();
-    let unexpected = all().filter_map(|c| unexpected_note(found, c));
-    let failed = all().filter_map(|c| failed_check_note(found, c));
+    let unexpected = all().filter_map(|c| unexpected_note(found, c, is_sound(c)));
+    let failed = all().filter(|c| !is_sound(*c)).filter_map(|c| failed_check_note(found, c));
     unexpected.chain(failed).chain(all().filter_map(|c| found.outage_summary(c))).collect()
 }
 
 /// Reports a candidate's runs with unexpected verdicts, with a command to replay the first.
-fn unexpected_note(found: &Comparison, candidate: usize) -> Option<String> {
+fn unexpected_note(found: &Comparison, candidate: usize, is_sound: bool) -> Option<String> {
     let (count, seed) = (found.unexpected[candidate], found.unexpected_first[candidate]?);
     let (scenario, overrides, _) = &found.scenarios[candidate];
     let but = match (0..found.labels.len()).min_by_key(|c| found.unexpected[*c]) {
-        Some(soundest) if !found.is_sound(candidate) && found.unexpected[soundest] < count => {
+        Some(soundest) if !is_sound && found.unexpected[soundest] < count => {
             format!(", more than {}; not recommended", found.labels[soundest])
         }
         _ => String::new(),
@@ -165,7 +169,7 @@ fn unexpected_note(found: &Comparison, candidate: usize) -> Option<String> {
 /// Reports a candidate that fails a check while another candidate never does, even though its scenario expects the
 /// failure.
 fn failed_check_note(found: &Comparison, candidate: usize) -> Option<String> {
-    if found.unexpected[candidate] > 0 || found.failed[candidate] == 0 || found.is_sound(candidate) {
+    if found.unexpected[candidate] > 0 || found.failed[candidate] == 0 {
         return None;
     }
     let other = (0..found.labels.len()).find(|c| found.failed[*c] == 0 && found.is_sound(*c))?;
