@@ -97,3 +97,8 @@ fn a_stale_patroni_primary_loses_writes_unless_it_checks_its_timeline() {
 fn the_deadline_of_a_sound_scenario_outlasts_its_partition() {
     assert_eq!(document("run crdt/registers --seed 1798604112001680")["verdict"], "pass");
 }
+
+#[test]
+fn a_raft_candidate_wins_only_when_its_term_is_on_disk() {
+    assert_says("explore term-not-on-disk.yaml --seeds 30", 0, "30 runs, 0 failed");
+}

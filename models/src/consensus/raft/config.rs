@@ -34,7 +34,7 @@ pub struct Raft {
     /// entry, `ReadIndex` reads wait for the first write of the term. Default: true.
     pub no_op: bool,
     /// Whether a candidate requests votes while still writing its own vote to disk, as a leader does with entries
-    /// (dissertation §10.2.1). Its own vote counts once that write is durable. If its log is not yet durable, the
+    /// (dissertation §10.2.1). It can win only once that write is durable. If its log is not yet durable, the
     /// candidate still waits before it requests votes. Default: false.
     pub parallel_vote: bool,
     /// Handling of reads. Default: `Log`.

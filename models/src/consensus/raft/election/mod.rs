@@ -233,8 +233,9 @@ impl RaftNode {
         }
         match self.role {
             Role::PreCandidate => self.campaign(false, ctx),
-            Role::Candidate => self.become_leader(ctx),
-            Role::Follower | Role::Leader => {}
+            // A leader whose term is not on disk could crash, and then win the same term with another log.
+            Role::Candidate if self.votes.contains(&self.me) => self.become_leader(ctx),
+            Role::Candidate | Role::Follower | Role::Leader => {}
         }
     }
 
