@@ -135,12 +135,12 @@ fn cycles(source: &str, module: &str) -> Vec<String> {
     arrows.iter().map(|(name, needs)| format!("{folder}: {name} is in a cycle through {needs:?}")).collect()
 }
 
-/// The folders of `models/src/services` still import each other.
 #[test]
 fn modules_depend_one_way() {
     let crates = ["sim-core/src", "models/src", "scenarios/src", "scenarios/import/src"]
         .map(|source| cycles(source, ""));
-    let families = ["consensus", "coordination", "epidemic", "interface", "kit", "messaging", "stores"];
+    let families =
+        ["consensus", "coordination", "epidemic", "interface", "kit", "messaging", "services", "stores"];
     none([crates.concat(), families.map(|family| cycles("models/src", family)).concat()].concat());
 }
 

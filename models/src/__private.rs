@@ -35,15 +35,15 @@ pub use crate::messaging::log::{Acks, Truncation};
 #[cfg(feature = "messaging")]
 pub use crate::messaging::queue::{Acknowledge, Promote, Queue};
 #[cfg(feature = "services")]
-pub use crate::services::caller::balancer::Balancer;
-#[cfg(feature = "services")]
-pub use crate::services::config::{Edge, ServiceSpec, Step, Subscription, TopicSpec};
-#[cfg(feature = "services")]
 pub use crate::services::node::ServiceNode;
 #[cfg(feature = "services")]
 pub use crate::services::policy::cache::CacheConfig;
 #[cfg(feature = "services")]
 pub use crate::services::policy::shed::ShedConfig;
+#[cfg(feature = "services")]
+pub use crate::services::runtime::caller::balancer::Balancer;
+#[cfg(feature = "services")]
+pub use crate::services::settings::{Edge, ServiceSpec, Step, Subscription, TopicSpec};
 #[cfg(feature = "stores")]
 pub use crate::stores::primary_backup::{Commit, Member};
 
@@ -105,7 +105,7 @@ pub mod services {
     #[cfg(feature = "services")]
     pub use crate::services::Service;
     #[cfg(feature = "services")]
-    pub use crate::services::message::Message;
+    pub use crate::services::messages::Message;
 }
 
 pub mod transaction {

@@ -237,7 +237,7 @@ impl crate::kit::replicated_log::Log {
 }
 
 #[cfg(feature = "services")]
-impl crate::services::cost::usage::InstanceHours {
+impl crate::services::plan::cost::usage::InstanceHours {
     #[doc(hidden)]
     #[deprecated = "renamed to `set_count`"]
     pub fn settle(&mut self, count: u32, now: sim_core::Time) {
@@ -246,7 +246,7 @@ impl crate::services::cost::usage::InstanceHours {
 }
 
 #[cfg(feature = "services")]
-impl crate::services::graph::compile::Ledger {
+impl crate::services::plan::Ledger {
     #[doc(hidden)]
     #[deprecated = "renamed to `record_effect`"]
     pub fn enter(&self, request: u64) -> bool {
@@ -261,7 +261,7 @@ impl crate::services::graph::compile::Ledger {
 }
 
 #[cfg(feature = "services")]
-impl crate::services::platform::pod::endpoints::Endpoints {
+impl crate::services::plan::platform::endpoints::Endpoints {
     #[doc(hidden)]
     #[deprecated = "renamed to `record_boot`"]
     pub fn boots(&self, instance: u32) -> bool {
@@ -270,7 +270,7 @@ impl crate::services::platform::pod::endpoints::Endpoints {
 }
 
 #[cfg(feature = "services")]
-impl crate::services::platform::rollout::int_or_percent::Amount {
+impl crate::services::settings::platform::int_or_percent::Amount {
     #[doc(hidden)]
     #[deprecated = "renamed to `round_up`"]
     pub fn up(self, total: u32) -> u32 {
@@ -285,13 +285,13 @@ impl crate::services::platform::rollout::int_or_percent::Amount {
 }
 
 #[cfg(feature = "services")]
-impl crate::services::platform::autoscaling::fleet::Fleet {
+impl crate::services::plan::platform::fleet::Fleet {
     #[doc(hidden)]
     #[deprecated = "renamed to `set_condition`"]
     pub fn is_now(
         &self,
         instance: u32,
-        condition: crate::services::platform::autoscaling::fleet::Condition,
+        condition: crate::services::plan::platform::fleet::Condition,
         now: sim_core::Time,
     ) -> u32 {
         self.set_condition(instance, condition, now)
@@ -308,8 +308,8 @@ impl crate::services::platform::autoscaling::fleet::Fleet {
     pub fn came(
         &self,
         instance: u32,
-        call: crate::services::platform::autoscaling::fleet::CallId,
-        condition: crate::services::platform::autoscaling::fleet::Condition,
+        call: crate::services::plan::platform::fleet::CallId,
+        condition: crate::services::plan::platform::fleet::Condition,
     ) {
         self.on_call_arrived(instance, call, condition)
     }

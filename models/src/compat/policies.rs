@@ -4,8 +4,9 @@ use sim_core::__private::compat::{Frozen, frozen_enum};
 use sim_core::client::policy::Outcome;
 use sim_core::{SimDuration, Time};
 
-use crate::services::caller::balancer::Balancer;
-use crate::services::policy::dedup::{self, Dedup};
+use crate::services::policy::dedup;
+use crate::services::policy::dedup::Dedup;
+use crate::services::runtime::caller::balancer::Balancer;
 
 frozen_enum! {
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]

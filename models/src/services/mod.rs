@@ -2,32 +2,25 @@
 //! policies and load balancers.
 //!
 //! Every instance is an engine node, so the engine provides links, partitions, crashes, pauses, slow nodes and clocks.
-//! Nodes are ordered as users, then each service's instances, then proxies and topics. [`config`] defines the settings,
-//! `graph::compile` compiles them for a run, and [`node`] executes them.
+//! Nodes are ordered as users, then each service's instances, then proxies and topics.
+//!
+//! Each layer uses only those above it:
+//!
+//! | layer | contents |
+//! |---|---|
+//! | `policy` | queues, caches and shedding, which know nothing of graphs |
+//! | `settings` | what a scenario states, and its validation |
+//! | `messages` | what crosses a link |
+//! | `plan` | the graph compiled for a run, and the state that its nodes share |
+//! | `runtime` | the state and behaviour of each role |
+//! | `node` | the engine's node, which passes each event to a role |
 
-pub(crate) mod audit;
-pub(crate) mod broker;
-pub(crate) mod caller;
-pub(crate) mod config;
-pub(crate) mod cost;
-pub(crate) mod database;
-mod ending;
-pub(crate) mod graph;
-pub(crate) mod message;
-pub(crate) mod metrics;
+pub(crate) mod messages;
 pub(crate) mod node;
-pub(crate) mod platform;
+pub(crate) mod plan;
 pub(crate) mod policy;
-mod proxy;
-mod resources;
-mod server;
-mod spans;
-mod stray_messages;
-mod timers;
-mod topic;
-pub(crate) mod transactions;
-mod users;
-mod vocabulary;
+pub(crate) mod runtime;
+pub(crate) mod settings;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -43,11 +36,13 @@ use crate::interface::deadlock::Deadlocks;
 use crate::interface::spans::{SpanKind, TraceDetails};
 use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{Cluster, Delays, Model, NodeState, StateView, Vocabulary, compile_here};
-pub use config::Service;
-use config::ServiceSpec;
-use database::Database;
-use graph::compile::{NodePlan, Plan};
+use messages::vocabulary;
 use node::ServiceNode;
+use plan::{NodePlan, Part, Plan, audit, spans};
+use runtime::database::Database;
+use runtime::{database, server};
+pub use settings::Service;
+use settings::{Edge, ServiceSpec, broker, store};
 
 impl Model for Service {
     type Node = ServiceNode;
@@ -74,7 +69,7 @@ impl Model for Service {
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<NodePlan>> {
         let graph = self.with_proxies_as_services();
         let plan = Arc::new(Plan::compile(&graph, &cluster.places));
-        let group = |(number, part): (usize, &graph::compile::Part)| {
+        let group = |(number, part): (usize, &Part)| {
             let configured = graph.services.get(part.name).map(|spec| &spec.places);
             let configured = configured.or(self.stores.get(part.name).map(|spec| &spec.places));
             let configured = configured.or(self.topics.get(part.name).map(|spec| &spec.places));
@@ -187,12 +182,12 @@ impl Model for Service {
             .label("health", "health check reply")
             .label("twin", "tied request sent")
             .label("begun", "tied request started");
-        let guests = [database::embedded::terminologies(), broker::config::terminologies()];
+        let guests = [store::terminologies(), broker::terminologies()];
         guests.iter().flatten().fold(base, Terminology::embedding)
     }
 
     fn methods(&self) -> Vec<String> {
-        let name = |call: &config::Edge| match &call.route {
+        let name = |call: &Edge| match &call.route {
             Some(route) => format!("{}/{route}", call.to),
             None => call.to.clone(),
         };
@@ -230,7 +225,7 @@ impl Model for Service {
 
 impl ClientRules for Service {
     fn check_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
-        config::validate_clients::validate(self, cluster.nodes, clients)
+        settings::validation::clients::validate(self, cluster.nodes, clients)
     }
 }
 

@@ -9,14 +9,14 @@ use sim_core::{Distribution, SimDuration, Time};
 
 use super::frozen::{Frozen, frozen_enum, frozen_structs};
 use super::settings::{Edge, Service, ServiceSpec, TopicSpec};
-use crate::services::broker;
-use crate::services::cost::Bill;
-use crate::services::database::embedded::EmbeddedDb;
-use crate::services::graph::compile::{self, Ledger};
-use crate::services::message::Route;
-use crate::services::metrics::EdgeNames;
-use crate::services::platform::autoscaling::fleet::Fleet;
-use crate::services::platform::pod::endpoints::Endpoints;
+use crate::services::messages::Route;
+use crate::services::plan as compile;
+use crate::services::plan::cost::Bill;
+use crate::services::plan::database::EmbeddedDb;
+use crate::services::plan::names::EdgeNames;
+use crate::services::plan::platform::endpoints::Endpoints;
+use crate::services::plan::platform::fleet::Fleet;
+use crate::services::plan::{Ledger, broker};
 use crate::services::policy::cache::CacheConfig;
 
 #[derive(Clone, Debug)]

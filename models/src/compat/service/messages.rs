@@ -9,9 +9,9 @@ use sim_core::{Node, PayloadItem, Peer, SimDuration};
 
 use super::frozen::{Frozen, frozen_enum};
 use crate::interface::Model;
-use crate::services::database::embedded::{DbMessage, DbTimer};
-use crate::services::message::{self, Baggage, DbCall, Route, Tie};
-use crate::services::platform::autoscaling::desired_replicas::Load;
+use crate::services::messages as message;
+use crate::services::messages::store::{DbMessage, DbTimer};
+use crate::services::messages::{Baggage, DbCall, Load, Route, Tie};
 
 /// Converts the outcome of a reply. The released type holds a reset as `NoInstance`, which otherwise arises only at a
 /// caller.

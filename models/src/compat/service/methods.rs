@@ -4,7 +4,8 @@ use indexmap::IndexMap;
 
 use super::frozen::Frozen;
 use super::settings::{Edge, Rollout, Service, ServiceSpec, Step, Subscription, TopicSpec, Users};
-use crate::services::config::{self, Service as Living};
+use crate::services::settings as config;
+use crate::services::settings::Service as Living;
 
 impl Service {
     #[must_use]

@@ -21,11 +21,10 @@ use crate::interface::spans::SpanKind;
 use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{Cluster, Delays, Model, NodeState, StateView, Vocabulary};
 use crate::kit::embedding::embed;
-use crate::services::config::Service as Living;
-use crate::services::database::embedded::DbTimer;
-use crate::services::graph::compile;
-use crate::services::message;
+use crate::services::messages::store::DbTimer;
 use crate::services::node::ServiceNode as LivingNode;
+use crate::services::settings::Service as Living;
+use crate::services::{messages as message, plan as compile};
 
 pub struct ServiceNode(LivingNode);
 

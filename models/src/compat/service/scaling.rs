@@ -3,11 +3,12 @@
 use sim_core::{Distribution, Rate, Ratio, SimDuration, Time};
 
 use super::frozen::{Frozen, frozen_enum, frozen_settings, like_living};
-use crate::services::cost::usage::PriceSchedule;
-use crate::services::platform::autoscaling::config::{self, ScalingBehavior};
-use crate::services::platform::autoscaling::desired_replicas::{InstanceMetric, desired_replicas};
-use crate::services::platform::autoscaling::fleet::Fleet;
-use crate::services::platform::autoscaling::stabilization::History;
+use crate::services::plan::cost::usage::PriceSchedule;
+use crate::services::plan::platform::fleet::Fleet;
+use crate::services::runtime::platform::desired_replicas::{InstanceMetric, desired_replicas};
+use crate::services::runtime::platform::stabilization::History;
+use crate::services::settings::platform::autoscaling as config;
+use crate::services::settings::platform::autoscaling::ScalingBehavior;
 
 frozen_settings! {
     config::Autoscale {

@@ -7,16 +7,17 @@ use sim_core::{Distribution, Ratio, SimDuration};
 
 use super::frozen::{frozen_enum, frozen_settings, like_living};
 use super::scaling::Autoscale;
-use crate::services::config::balancer::BalancerConfig;
-use crate::services::config::{self, Cores, Deploy, OnCancel, Pauses, Probe, Scaling, Slowdown, Threads};
-use crate::services::cost::Price;
-use crate::services::database::embedded;
-use crate::services::platform::pod::config::{ContainerProbe, Lifecycle};
-use crate::services::platform::rollout::config::{self as rollout, DisruptionBudget, Rollback, Strategy};
 use crate::services::policy::cache::CacheConfig;
 use crate::services::policy::dedup::DedupConfig;
 use crate::services::policy::queue::Discipline;
 use crate::services::policy::shed::ShedConfig;
+use crate::services::settings as config;
+use crate::services::settings::balancer::BalancerConfig;
+use crate::services::settings::platform::pod::{ContainerProbe, Lifecycle};
+use crate::services::settings::platform::rollout;
+use crate::services::settings::platform::rollout::{DisruptionBudget, Rollback, Strategy};
+use crate::services::settings::price::Price;
+use crate::services::settings::{Cores, Deploy, OnCancel, Pauses, Probe, Scaling, Slowdown, Threads, store};
 use sim_core::client::policy::Layer;
 
 frozen_settings! {
@@ -109,7 +110,7 @@ frozen_enum! {
 
 frozen_enum! {
     #[derive(Clone, Debug, PartialEq)]
-    Store = embedded::Store {
+    Store = store::Store {
         Raft(model: crate::Raft),
         Quorum(model: crate::Quorum),
         Replication(model: crate::Replication),

@@ -3,13 +3,13 @@
 use super::{Role, ServiceNode};
 use crate::facts::{HeldAttempts, HeldResource, Instance, Occupancy, PeriodicJob, TopicSubscription};
 use crate::interface::StateView;
-use crate::services::broker::config::Broker;
-use crate::services::caller::attempt_id;
-use crate::services::config::{Edge, Step, TopicSpec};
-use crate::services::graph::compile::{Part, PartKind};
-use crate::services::resources::Session;
-use crate::services::server::Server;
-use crate::services::server::job::Job;
+use crate::services::plan::resources::Session;
+use crate::services::plan::{Part, PartKind};
+use crate::services::runtime::caller::attempt_id;
+use crate::services::runtime::server::Server;
+use crate::services::runtime::server::job::Job;
+use crate::services::settings::broker::Broker;
+use crate::services::settings::{Edge, Step, TopicSpec};
 
 /// Maximum number of queued attempts that an instance lists.
 const QUEUED_MAX: usize = 16;

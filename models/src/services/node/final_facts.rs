@@ -6,10 +6,10 @@ use sim_core::__private::{Fact, FactKind, Subject};
 use sim_core::{Peer, Time};
 
 use super::{Role, ServiceNode};
-use crate::services::database::{Database, lost_writes};
-use crate::services::graph::compile::{Part, PartKind, Plan};
-use crate::services::message::Message;
-use crate::services::server::pause_buffer::BufferedEvent;
+use crate::services::messages::Message;
+use crate::services::plan::{Part, PartKind, Plan};
+use crate::services::runtime::database::{Database, lost_writes};
+use crate::services::runtime::server::pause_buffer::BufferedEvent;
 
 /// Returns the facts of the running nodes.
 pub(in crate::services) fn collect(nodes: Vec<(Peer, &ServiceNode)>, at: Time) -> Vec<Fact> {

@@ -3,14 +3,14 @@
 use sim_core::{Peer, SimDuration};
 
 use super::{Role, ServiceNode};
-use crate::services::broker::host::{Env, Host};
-use crate::services::caller::{Ctx, OutgoingAttempt};
-use crate::services::ending::Ending;
-use crate::services::graph::compile::{Part, Plan};
-use crate::services::message::{Baggage, Message};
+use crate::services::messages::ending::Ending;
+use crate::services::messages::{Baggage, Ctx, Message};
+use crate::services::plan::{Part, Plan};
 use crate::services::policy::{Outcome, PolicyAction};
-use crate::services::server::lifecycle::ProcessState;
-use crate::services::server::pause_buffer::BufferedEvent;
+use crate::services::runtime::broker::host::{Env, Host};
+use crate::services::runtime::caller::OutgoingAttempt;
+use crate::services::runtime::server::lifecycle::ProcessState;
+use crate::services::runtime::server::pause_buffer::BufferedEvent;
 
 /// The guests of a node.
 pub(super) struct Guests {

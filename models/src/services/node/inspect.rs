@@ -4,10 +4,10 @@ use sim_core::__private::{StateSnapshot, with_group_name};
 use sim_core::{Peer, Time};
 
 use super::{Role, ServiceNode};
-use crate::services::database::Database;
-use crate::services::graph::compile::PartKind;
-use crate::services::platform::manager::ManagedService;
-use crate::services::server::deadlocks::Instance;
+use crate::services::plan::PartKind;
+use crate::services::runtime::database::Database;
+use crate::services::runtime::platform::manager::ManagedService;
+use crate::services::runtime::server::deadlocks::Instance;
 
 impl ServiceNode {
     /// Returns the whole graph's cost up to `at`, if it has prices.

@@ -5,13 +5,13 @@ use std::hint::cold_path;
 use sim_core::{Peer, Time};
 
 use super::{Role, ServiceNode};
-use crate::services::caller::Ctx;
-use crate::services::ending::Ending;
-use crate::services::graph::compile::{Part, PartKind, Plan, READ};
-use crate::services::message::{Baggage, DbCall, HEADER_BYTES, Message, Route, Tie};
+use crate::services::messages::ending::Ending;
+use crate::services::messages::{Baggage, Ctx, DbCall, HEADER_BYTES, Message, Route, Tie};
+use crate::services::plan::{Part, PartKind, Plan};
 use crate::services::policy::{Outcome, Token};
-use crate::services::server::Server;
-use crate::services::server::job::NewJob;
+use crate::services::runtime::server::Server;
+use crate::services::runtime::server::job::NewJob;
+use crate::services::settings::store::READ;
 
 impl ServiceNode {
     /// Dispatches a message that arrived at time `arrived`.

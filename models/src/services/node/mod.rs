@@ -2,12 +2,13 @@
 //! topic, database, autoscaler or controller) or to the code that manages its outgoing calls.
 
 mod facts;
-pub(super) mod final_facts;
+pub(crate) mod final_facts;
 mod guests;
 mod inspect;
 mod messages;
-pub(super) mod open_messages;
+pub(crate) mod open_messages;
 mod platform;
+mod stray_messages;
 mod wakes;
 
 use std::hint::cold_path;
@@ -16,20 +17,22 @@ use std::sync::Arc;
 use sim_core::__private::Connections;
 use sim_core::{Node, PayloadItem, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
-use super::caller::{Caller, Ctx, OutgoingAttempt};
-use super::database::Database;
-use super::database::embedded::{DbContext, DbTimer};
-use super::graph::compile::{NodePlan, Part, PartKind, Plan, Program};
-use super::message::{Baggage, Message};
-use super::platform::manager::{ManagedService, Manager};
-use super::proxy::{self, Relay};
-use super::server::pause_buffer::{BufferedEvent, buffers_message, buffers_timer};
-use super::server::{Env, Server};
-use super::timers::{Timers, Wake};
-use super::topic::Topic;
-use super::users::Users;
-use super::vocabulary::WORDS;
+use crate::services::messages::store::DbTimer;
+use crate::services::messages::vocabulary::WORDS;
+use crate::services::messages::{Baggage, Ctx, Message};
+use crate::services::plan::{NodePlan, Part, PartKind, Plan, Program};
 use crate::services::policy::{Outcome, PolicyAction};
+use crate::services::runtime::caller::{Caller, OutgoingAttempt};
+use crate::services::runtime::database::Database;
+use crate::services::runtime::database::embedded::DbContext;
+use crate::services::runtime::platform::manager::{ManagedService, Manager};
+use crate::services::runtime::proxy;
+use crate::services::runtime::proxy::Relay;
+use crate::services::runtime::server::pause_buffer::{BufferedEvent, buffers_message, buffers_timer};
+use crate::services::runtime::server::{Env, Server};
+use crate::services::runtime::timers::{Timers, Wake};
+use crate::services::runtime::topic::Topic;
+use crate::services::runtime::users::Users;
 
 /// A node of a service graph, in any role.
 pub struct ServiceNode {
@@ -140,7 +143,7 @@ impl Node for ServiceNode {
                     &mut proxy::Env { plan, part, timers: &mut node.timers, ctx },
                 );
             }
-            if !super::stray_messages::is_plausible(plan, part, from, &message) {
+            if !stray_messages::is_plausible(plan, part, from, &message) {
                 return;
             }
             let now = ctx.now();

@@ -6,9 +6,9 @@ use sim_core::__private::Subject;
 use sim_core::{SimDuration, Time};
 
 use super::{Role, ServiceNode};
-use crate::services::graph::compile::{PartKind, Plan};
-use crate::services::server::deferred::Deferred;
-use crate::services::transactions::outbox::Outbox;
+use crate::services::plan::transactions::outbox::Outbox;
+use crate::services::plan::{PartKind, Plan};
+use crate::services::runtime::server::deferred::Deferred;
 
 /// Returns the name of each subscription with the ages of its open messages. `nodes` are those that are up.
 pub(in crate::services) fn collect(nodes: &[&ServiceNode], at: Time) -> Vec<(String, Vec<SimDuration>)> {

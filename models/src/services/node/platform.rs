@@ -3,11 +3,11 @@
 use sim_core::{Peer, Time};
 
 use super::{Role, ServiceNode};
-use crate::services::caller::Ctx;
-use crate::services::graph::compile::{Part, Plan};
-use crate::services::platform::manager::{ManagedService, Manager};
-use crate::services::platform::rollout::controller::Deployment;
-use crate::services::timers::{Timers, Wake};
+use crate::services::messages::Ctx;
+use crate::services::plan::{Part, Plan};
+use crate::services::runtime::platform::controller::Deployment;
+use crate::services::runtime::platform::manager::{ManagedService, Manager};
+use crate::services::runtime::timers::{Timers, Wake};
 
 impl ServiceNode {
     /// Runs `handler` on the manager if this node is one.

@@ -1,12 +1,12 @@
 //! Passes each expired timer of a node to the code that set it.
 
 use super::{Role, ServiceNode};
-use crate::services::caller::Ctx;
-use crate::services::graph::compile::{Part, PartKind, Plan};
-use crate::services::proxy;
-use crate::services::server::pause_buffer::BufferedEvent;
-use crate::services::server::{Env, Server};
-use crate::services::timers::Wake;
+use crate::services::messages::Ctx;
+use crate::services::plan::{Part, PartKind, Plan};
+use crate::services::runtime::proxy;
+use crate::services::runtime::server::pause_buffer::BufferedEvent;
+use crate::services::runtime::server::{Env, Server};
+use crate::services::runtime::timers::Wake;
 
 impl ServiceNode {
     /// Processes the messages and timers buffered during a pause, in arrival order.

@@ -95,8 +95,7 @@ impl Dedup {
 mod tests {
     use sim_core::{SimDuration, Time};
 
-    use super::{Dedup, DedupConfig, KeyState};
-    use crate::services::policy::Outcome;
+    use super::{Dedup, DedupConfig, KeyState, Outcome};
 
     #[test]
     fn a_key_is_done_once_until_it_is_forgotten() {

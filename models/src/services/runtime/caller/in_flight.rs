@@ -1,0 +1,41 @@
+//! A read-only view of a node's attempts in flight, for the search for deadlocks.
+
+use sim_core::Peer;
+
+use super::Caller;
+use crate::services::plan::{Part, Plan};
+use crate::services::policy::Layer;
+
+/// An attempt whose instance is chosen, and which has not ended.
+pub(in crate::services) struct SentAttempt {
+    pub(in crate::services) to: Peer,
+    pub(in crate::services) edge: u16,
+    pub(in crate::services) attempt: u64,
+    /// The tag with which the call began.
+    pub(in crate::services) tag: u64,
+    pub(in crate::services) request: u64,
+}
+
+impl Caller {
+    /// Returns the attempts on which their calls depend, which are those on edges without hedging.
+    pub(in crate::services) fn sole_attempts(&self, plan: &Plan, part: &Part) -> Vec<SentAttempt> {
+        let mut attempts = Vec::new();
+        for (edge, (out, plan_edge)) in (0..).zip(self.edges.iter().zip(&part.edges)) {
+            if plan_edge.spec.policies.iter().any(|layer| matches!(layer, Layer::Hedge(_))) {
+                continue;
+            }
+            let first = plan.parts[usize::from(plan_edge.to)].first;
+            attempts.extend(out.flights.iter().flatten().filter_map(|flight| {
+                let (to, tag) = (Peer::node(first + flight.instance), out.stack.tag(flight.attempt)?);
+                Some(SentAttempt {
+                    to,
+                    edge,
+                    attempt: flight.attempt.raw(),
+                    tag,
+                    request: flight.baggage.request,
+                })
+            }));
+        }
+        attempts
+    }
+}

@@ -1,0 +1,569 @@
+//! The client side of a service node. For each outgoing edge (a call to another service, topic or database), it runs
+//! the resilience policies, balancer, connections, health checks and discovery.
+//!
+//! Policies queue actions that the node processes one at a time, so nothing here calls back into the node.
+
+pub(crate) mod balancer;
+mod connections;
+pub(crate) mod discovery;
+pub(crate) mod hash_ring;
+mod health_checks;
+mod in_flight;
+mod local;
+mod outlier_ejection;
+mod telemetry;
+
+use std::hint::cold_path;
+
+use sim_core::__private::FxIndexMap;
+use sim_core::{Peer, Time, TraceSpan};
+
+use super::metrics::EdgeCounters;
+use super::timers::{Timers, Wake};
+use crate::services::messages::ending::Ending;
+use crate::services::messages::{Baggage, Ctx, Message, Tie};
+use crate::services::plan::{Part, Plan};
+use crate::services::policy::{
+    Call, CancelReason, Layer, Outcome, PolicyAction, PolicyActions, Stack, TiedRequest, Token,
+};
+use balancer::Balancer;
+use connections::Connection;
+use discovery::Discovery;
+use outlier_ejection::HealthVerdict;
+pub(in crate::services) use telemetry::attempt_id;
+
+/// A node's client-side state for all of its outgoing edges.
+pub(in crate::services) struct Caller {
+    edges: Vec<EdgeState>,
+    acts: PolicyActions,
+    spans: u64,
+    local_spans: Vec<local::LocalSpan>,
+    pub(in crate::services) me: Peer,
+    /// Whether the latest reply was a connection reset. A call that ends as `Refused` ends with that reply.
+    pub(in crate::services) was_reset: bool,
+}
+
+/// Runtime state of one outgoing edge.
+struct EdgeState {
+    stack: Stack,
+    chance: f64,
+    balancer: Balancer,
+    flights: Vec<Option<InFlightAttempt>>,
+    connections: Vec<Connection>,
+    /// Instance of each call's last attempt, recorded if retries must go to a different instance.
+    last_instance: FxIndexMap<u64, u32>,
+    retry_elsewhere: bool,
+    /// Whether the edge sets `failures`.
+    has_rules: bool,
+    /// Whether an attempt may have to wait for a `delay` or a connection.
+    may_defer: bool,
+    counters: EdgeCounters,
+    /// Whether this edge can return degraded responses, and so reports a metric for them.
+    may_degrade: bool,
+    probes: u32,
+    unanswered: Vec<bool>,
+    discovery: Discovery,
+}
+
+struct InFlightAttempt {
+    attempt: Token,
+    instance: u32,
+    began: Time,
+    deadline: Time,
+    baggage: Baggage,
+    /// ID of the parent trace span.
+    parent: u64,
+    twin: TiedRequest,
+}
+
+/// An attempt that is ready to be sent.
+#[derive(Clone, Copy)]
+pub(in crate::services) struct OutgoingAttempt {
+    pub(in crate::services) edge: u16,
+    pub(in crate::services) attempt: Token,
+    pub(in crate::services) tag: u64,
+    pub(in crate::services) deadline: Time,
+    pub(in crate::services) twin: TiedRequest,
+}
+
+impl Caller {
+    /// Counts each attempt twice, for the frames of its policies.
+    pub(in crate::services) fn heap_bytes(&self) -> usize {
+        self.edges.iter().map(|edge| 2 * size_of_val(edge.flights.as_slice())).sum()
+    }
+
+    pub(in crate::services) fn new(plan: &Plan, part: &Part, me: Peer, life: u32) -> Caller {
+        let instance = me.index() - part.first as usize;
+        discovery::forget(part.edges.iter().map(|edge| &plan.parts[usize::from(edge.to)]), me);
+        let edges = part.edges.iter().map(|edge| {
+            let to = &plan.parts[usize::from(edge.to)];
+            let zone = part.zones.get(instance).copied().unwrap_or(0);
+            let repeats = |layer: &Layer| matches!(layer, Layer::Retry(_) | Layer::Hedge(_));
+            EdgeState {
+                stack: Stack::with_rules(&edge.spec.policies, &edge.spec.failures).in_life(life),
+                chance: edge.spec.chance.get(),
+                balancer: Balancer::new(&edge.spec.balancer, zone, &to.zones, instance as u64),
+                flights: Vec::new(),
+                connections: vec![Connection::default(); to.count as usize],
+                last_instance: FxIndexMap::default(),
+                retry_elsewhere: to.count > 1
+                    && edge.spec.balancer.retries_elsewhere()
+                    && edge.spec.policies.iter().any(repeats),
+                has_rules: !edge.spec.failures.is_default(),
+                may_defer: edge.spec.delay.is_some() || edge.spec.connect.is_some(),
+                counters: EdgeCounters::default(),
+                may_degrade: edge.lesser,
+                probes: 0,
+                unanswered: vec![false; to.count as usize],
+                discovery: Discovery::default(),
+            }
+        });
+        Caller {
+            edges: edges.collect(),
+            acts: PolicyActions::default(),
+            spans: 0,
+            local_spans: Vec::new(),
+            me,
+            was_reset: false,
+        }
+    }
+
+    /// Schedules the first health checks and discovery lookups.
+    pub(in crate::services) fn start(&mut self, part: &Part, timers: &mut Timers, ctx: &mut Ctx<'_>) {
+        for (index, edge) in part.edges.iter().enumerate() {
+            let number = index as u16;
+            // A random phase staggers the edges' timers.
+            let phase = ctx.rng().unit();
+            if let Some(check) = edge.spec.balancer.health {
+                timers.at(ctx.now() + check.every.times(phase), Wake::Probe { edge: number });
+            }
+            if let Some(ttl) = edge.spec.ttl {
+                timers.at(ctx.now() + ttl.times(phase), Wake::Lookup { edge: number });
+            }
+        }
+    }
+
+    #[inline]
+    pub(in crate::services) fn has_actions(&self) -> bool {
+        !self.acts.is_empty()
+    }
+
+    /// Pops the next action queued by a policy, with its edge.
+    #[inline]
+    pub(in crate::services) fn next_act(&mut self) -> Option<(u16, PolicyAction)> {
+        self.acts.next_action()
+    }
+
+    /// Starts a call on an edge. Its completion is reported as [`PolicyAction::Done`].
+    #[inline(always)]
+    pub(in crate::services) fn begin(
+        &mut self,
+        edge: u16,
+        tag: u64,
+        key: u64,
+        deadline: Time,
+        ctx: &mut Ctx<'_>,
+    ) -> Token {
+        let out = &mut self.edges[usize::from(edge)];
+        out.counters.calls += 1;
+        let now = ctx.now();
+        self.acts.stack = edge;
+        out.stack.begin(Call { tag, key, deadline }, now, ctx.rng(), &mut self.acts)
+    }
+
+    /// Returns the probability that a request makes a call on this edge.
+    #[inline]
+    pub(in crate::services) fn chance(&self, edge: u16) -> f64 {
+        self.edges[usize::from(edge)].chance
+    }
+
+    /// Returns a new id for the span of a step within this node (see `spans.rs`).
+    pub(in crate::services) fn internal_span(&mut self) -> u64 {
+        self.spans += 1;
+        ((self.me.index() as u64 + 1) << 32) | (self.spans << 2) | 3
+    }
+
+    /// Abandons a call whose result is no longer needed.
+    pub(in crate::services) fn abandon(&mut self, edge: u16, call: Token, ctx: &mut Ctx<'_>) {
+        let now = ctx.now();
+        self.acts.stack = edge;
+        self.edges[usize::from(edge)].stack.abandon(call, now, ctx.rng(), &mut self.acts);
+    }
+
+    /// Delivers a timer to an edge's policies.
+    #[inline]
+    pub(in crate::services) fn wake(&mut self, edge: u16, token: Token, ctx: &mut Ctx<'_>) {
+        let now = ctx.now();
+        self.acts.stack = edge;
+        self.edges[usize::from(edge)].stack.wake(token, now, ctx.rng(), &mut self.acts);
+    }
+
+    /// Tells the edge's policies that the first copy of a tied request started executing before the second copy was
+    /// sent. In a tied request, the first copy to start cancels the other.
+    pub(in crate::services) fn on_tied_started(&mut self, edge: u16, attempt: Token) {
+        if let Some(out) = self.edges.get_mut(usize::from(edge)) {
+            out.stack.begun(attempt);
+        }
+    }
+
+    #[inline]
+    pub(in crate::services) fn is_dead(&self, edge: u16, token: Token) -> bool {
+        !self.edges[usize::from(edge)].stack.is_live(token)
+    }
+
+    /// Counts a finished call's outcome and drops its state.
+    #[inline]
+    pub(in crate::services) fn finish_call(&mut self, edge: u16, tag: u64, outcome: Outcome) {
+        let out = &mut self.edges[usize::from(edge)];
+        out.counters.failures += u64::from(!outcome.is_ok());
+        out.counters.degraded += u64::from(outcome == Outcome::Degraded);
+        if out.retry_elsewhere {
+            cold_path();
+            out.last_instance.swap_remove(&tag);
+        }
+    }
+
+    /// Picks an instance for an attempt and sends the attempt, connecting first if necessary.
+    #[inline(always)]
+    pub(in crate::services) fn send(
+        &mut self,
+        plan: &Plan,
+        part: &Part,
+        sent: OutgoingAttempt,
+        mut baggage: Baggage,
+        timers: &mut Timers,
+        ctx: &mut Ctx<'_>,
+    ) {
+        let OutgoingAttempt { edge, attempt, tag, deadline, twin } = sent;
+        let (now, plan_edge) = (ctx.now(), &part.edges[usize::from(edge)]);
+        let to = &plan.parts[usize::from(plan_edge.to)];
+        let out = &mut self.edges[usize::from(edge)];
+        out.counters.attempts += 1;
+        let picked = if let Some(fleet) = discovery::on_demand_fleet(to) {
+            cold_path();
+            discovery::assigned(fleet, (ctx.me(), edge, attempt.raw()), &mut out.balancer, ctx.rng())
+        } else {
+            if plan_edge.spec.ttl.is_none() {
+                out.discovery.refresh(to, &mut out.balancer, now);
+            }
+            let avoid = if out.retry_elsewhere { out.last_instance.get(&tag).copied() } else { None };
+            out.balancer.pick(baggage.key, avoid, now, ctx.rng())
+        };
+        let Some(instance) = picked else {
+            cold_path();
+            self.acts.stack = edge;
+            out.stack.end_attempt(attempt, Outcome::NoInstance, now, ctx.rng(), &mut self.acts);
+            return;
+        };
+        if out.retry_elsewhere {
+            cold_path();
+            out.last_instance.insert(tag, instance);
+        }
+        if let Some(priority) = plan_edge.spec.priority {
+            baggage.priority = priority;
+        }
+        let parent = baggage.span;
+        if baggage.traced {
+            cold_path();
+            self.spans += 1;
+            baggage.span = ((ctx.me().index() as u64 + 1) << 32) | (self.spans << 2);
+            baggage.span |= crate::services::plan::spans::edge_bits(edge, plan_edge);
+        }
+        let flight = InFlightAttempt { attempt, instance, began: now, deadline, baggage, parent, twin };
+        let slot = attempt.index() as usize;
+        if out.flights.len() <= slot {
+            cold_path();
+            out.flights.resize_with(slot + 1, || None);
+        }
+        out.flights[slot] = Some(flight);
+        if !out.may_defer {
+            return self.dispatch(to, plan_edge, edge, attempt, ctx);
+        }
+        cold_path();
+        match &plan_edge.spec.delay {
+            Some(delay) => timers.at(now + delay.sample(ctx.rng()), Wake::Delayed { edge, attempt }),
+            None => self.connect_and_dispatch(plan, part, edge, attempt, timers, ctx),
+        }
+    }
+
+    /// Sends an attempt whose instance is chosen as soon as its connection is open, unless the attempt has ended.
+    #[inline(never)]
+    pub(in crate::services) fn connect_and_dispatch(
+        &mut self,
+        plan: &Plan,
+        part: &Part,
+        edge: u16,
+        attempt: Token,
+        timers: &mut Timers,
+        ctx: &mut Ctx<'_>,
+    ) {
+        let (out, plan_edge) = (&mut self.edges[usize::from(edge)], &part.edges[usize::from(edge)]);
+        let flight = out.flights.get(attempt.index() as usize).and_then(Option::as_ref);
+        let Some(&InFlightAttempt { instance, .. }) = flight.filter(|flight| flight.attempt == attempt)
+        else {
+            return;
+        };
+        let (to, connection) =
+            (&plan.parts[usize::from(plan_edge.to)], &mut out.connections[instance as usize]);
+        let Some(timeout) =
+            plan_edge.spec.connect.filter(|_| !connection.is_open(ctx.now(), plan_edge.spec.idle))
+        else {
+            return self.dispatch(to, plan_edge, edge, attempt, ctx);
+        };
+        if let Some(round) = connection.wait(attempt) {
+            timers.at(ctx.now() + timeout, Wake::ConnectLate { edge, instance, round });
+            ctx.send(Peer::node(to.first + instance), Message::Connect { edge });
+        }
+    }
+
+    /// Sends the call message of an attempt whose instance is already chosen.
+    #[inline(always)]
+    fn dispatch(
+        &mut self,
+        to: &Part,
+        plan_edge: &crate::services::plan::PlanEdge,
+        edge: u16,
+        attempt: Token,
+        ctx: &mut Ctx<'_>,
+    ) {
+        let out = &mut self.edges[usize::from(edge)];
+        let Some(Some(flight)) = out.flights.get(attempt.index() as usize) else { return };
+        if flight.attempt != attempt {
+            return;
+        }
+        out.connections[flight.instance as usize].call_started();
+        let tie = match flight.twin {
+            TiedRequest::None => Tie::No,
+            TiedRequest::Awaited => Tie::Open,
+            TiedRequest::Of(other) => match out.flights.get(other.index() as usize) {
+                Some(Some(there)) if there.attempt == other => {
+                    let (node, other) = (Peer::node(to.first + there.instance), other.raw());
+                    let first_node = Peer::node(to.first + flight.instance);
+                    let twin = Message::Twin { edge, attempt: other, node: first_node, other: attempt.raw() };
+                    ctx.send(node, twin);
+                    Tie::To(node, other)
+                }
+                _ => Tie::Open,
+            },
+        };
+        let message = Message::Call {
+            tie,
+            attempt: attempt.raw(),
+            edge,
+            baggage: flight.baggage,
+            left: (flight.deadline < Time::NEVER).then(|| flight.deadline.since(ctx.now())),
+            bytes: plan_edge.spec.bytes,
+            reply_bytes: plan_edge.spec.reply_bytes,
+            route: plan_edge.route,
+        };
+        ctx.send(Peer::node(to.first + flight.instance), message);
+    }
+
+    /// Handles the end of a connection attempt. Sends the call attempts that waited for the connection if it opened,
+    /// and fails them otherwise.
+    pub(in crate::services) fn connected(
+        &mut self,
+        plan: &Plan,
+        part: &Part,
+        edge: u16,
+        instance: u32,
+        outcome: Outcome,
+        ctx: &mut Ctx<'_>,
+    ) {
+        let connection = &mut self.edges[usize::from(edge)].connections[instance as usize];
+        let waiting = connection.connected(outcome.is_ok(), ctx.now());
+        let plan_edge = &part.edges[usize::from(edge)];
+        for attempt in waiting {
+            if outcome.is_ok() {
+                self.dispatch(&plan.parts[usize::from(plan_edge.to)], plan_edge, edge, attempt, ctx);
+            } else {
+                self.on_reply(plan, part, edge, attempt, Ending::unconnected(outcome), ctx);
+            }
+        }
+    }
+
+    /// Fails connection attempt number `round`, if it is still pending.
+    pub(in crate::services) fn on_connect_timeout(
+        &mut self,
+        plan: &Plan,
+        part: &Part,
+        (edge, instance): (u16, u32),
+        round: u32,
+        ctx: &mut Ctx<'_>,
+    ) {
+        if self.edges[usize::from(edge)].connections[instance as usize].is_connecting(round) {
+            ctx.mark("connect timeout");
+            self.connected(plan, part, edge, instance, Outcome::Timeout, ctx);
+        }
+    }
+
+    /// Handles an instance closing its connection.
+    pub(in crate::services) fn closed(&mut self, edge: u16, instance: u32) {
+        self.edges[usize::from(edge)].connections[instance as usize].close();
+    }
+
+    /// Passes an attempt's reply to the edge's policies, unless the attempt has already ended.
+    pub(in crate::services) fn on_reply(
+        &mut self,
+        plan: &Plan,
+        part: &Part,
+        edge: u16,
+        attempt: Token,
+        ending: Ending,
+        ctx: &mut Ctx<'_>,
+    ) {
+        self.was_reset = ending.is_reset();
+        if !self.end_attempt(plan, part, edge, attempt, Some(ending), ctx) {
+            ctx.mark("late answer");
+            return;
+        }
+        let now = ctx.now();
+        self.acts.stack = edge;
+        let EdgeState { stack, has_rules, .. } = &mut self.edges[usize::from(edge)];
+        if *has_rules {
+            cold_path();
+            stack.ended_as(attempt, ending.outcome, ending.kind(), now, ctx.rng(), &mut self.acts);
+        } else {
+            stack.end_attempt(attempt, ending.outcome, now, ctx.rng(), &mut self.acts);
+        }
+    }
+
+    /// Fast path of `on_reply`. If the edge has no policy to consult, ends the call directly and returns the tag that
+    /// identifies the call.
+    #[inline]
+    pub(in crate::services) fn on_reply_fast(
+        &mut self,
+        plan: &Plan,
+        part: &Part,
+        edge: u16,
+        attempt: Token,
+        ending: Ending,
+        ctx: &mut Ctx<'_>,
+    ) -> Option<u64> {
+        // A Byzantine node can cause a reply on an edge that this node does not have.
+        if !self.edges.get(usize::from(edge))?.stack.is_plain() {
+            self.on_reply(plan, part, edge, attempt, ending, ctx);
+            return None;
+        }
+        self.was_reset = ending.is_reset();
+        if !self.end_attempt(plan, part, edge, attempt, Some(ending), ctx) {
+            ctx.mark("late answer");
+            return None;
+        }
+        self.edges[usize::from(edge)].stack.close(attempt)
+    }
+
+    /// Handles a cancelled attempt. Sends `Cancel` to the callee for a tied request or if the edge propagates
+    /// cancellation.
+    pub(in crate::services) fn cancelled(
+        &mut self,
+        plan: &Plan,
+        part: &Part,
+        edge: u16,
+        attempt: Token,
+        reason: CancelReason,
+        ctx: &mut Ctx<'_>,
+    ) {
+        let plan_edge = &part.edges[usize::from(edge)];
+        let flight = self.edges[usize::from(edge)].flights.get(attempt.index() as usize);
+        let Some(instance) = flight.and_then(|flight| flight.as_ref()).map(|flight| flight.instance) else {
+            return;
+        };
+        // A timeout counts as a failure of the instance; other cancellations do not.
+        let ending = (reason == CancelReason::Late).then_some(Ending::TIMEOUT);
+        if self.end_attempt(plan, part, edge, attempt, ending, ctx)
+            && (reason == CancelReason::Tied || plan_edge.spec.cancels)
+        {
+            let to = plan.parts[usize::from(plan_edge.to)].first + instance;
+            ctx.send(Peer::node(to), Message::Cancel { attempt: attempt.raw(), edge });
+        }
+    }
+
+    /// Emits a `Cancel` for each in-flight attempt when this process is killed, on edges that propagate cancellation.
+    pub(in crate::services) fn resets(&self, plan: &Plan, part: &Part, send: &mut dyn FnMut(Peer, Message)) {
+        for (edge, (out, plan_edge)) in self.edges.iter().zip(&part.edges).enumerate() {
+            let first = plan.parts[usize::from(plan_edge.to)].first;
+            for flight in out.flights.iter().flatten().filter(|_| plan_edge.spec.cancels) {
+                let cancel = Message::Cancel { attempt: flight.attempt.raw(), edge: edge as u16 };
+                send(Peer::node(first + flight.instance), cancel);
+            }
+        }
+    }
+
+    /// Removes an in-flight attempt and updates the balancer, connection and trace. Returns false if the attempt was
+    /// not in flight.
+    fn end_attempt(
+        &mut self,
+        plan: &Plan,
+        part: &Part,
+        edge: u16,
+        attempt: Token,
+        ending: Option<Ending>,
+        ctx: &mut Ctx<'_>,
+    ) -> bool {
+        let out = &mut self.edges[usize::from(edge)];
+        let Some(slot) = out.flights.get_mut(attempt.index() as usize) else { return false };
+        if slot.as_ref().is_none_or(|flight| flight.attempt != attempt) {
+            return false;
+        }
+        let Some(flight) = slot.take() else { return false };
+        let (now, outcome) = (ctx.now(), ending.map(|ending| ending.outcome));
+        let took = now.since(flight.began);
+        match ending {
+            Some(ending) if out.has_rules => {
+                cold_path();
+                let rules = &part.edges[usize::from(edge)].spec.failures;
+                let verdict = HealthVerdict {
+                    breaks: rules.breaks(ending.kind()),
+                    ejects: rules.ejects(ending.kind()),
+                };
+                out.balancer.ended_as(flight.instance, outcome, verdict, took, now);
+                ending.mark().into_iter().for_each(|mark| ctx.mark(mark));
+            }
+            _ => out.balancer.end_call(flight.instance, outcome, took, now),
+        }
+        if let Some(fleet) =
+            discovery::on_demand_fleet(&plan.parts[usize::from(part.edges[usize::from(edge)].to)])
+        {
+            cold_path();
+            let is_failure = matches!(outcome, Some(Outcome::Timeout | Outcome::Refused));
+            fleet.done(flight.instance, (ctx.me(), edge, attempt.raw()), is_failure);
+        }
+        let connection = &mut out.connections[flight.instance as usize];
+        connection.call_ended(now);
+        if matches!(outcome, Some(Outcome::Timeout | Outcome::Refused)) {
+            connection.close();
+        }
+        if flight.baggage.traced {
+            cold_path();
+            ctx.span(TraceSpan {
+                trace: flight.baggage.request,
+                span: flight.baggage.span,
+                parent: flight.parent,
+                node: ctx.me(),
+                name: part.edges[usize::from(edge)].names.plain.to_string(),
+                begin: flight.began,
+                end: now,
+                ok: outcome.is_some_and(Outcome::is_ok),
+            });
+        }
+        true
+    }
+
+    /// Refreshes an edge's instances from service discovery and schedules the next lookup.
+    pub(in crate::services) fn lookup(
+        &mut self,
+        plan: &Plan,
+        part: &Part,
+        edge: u16,
+        timers: &mut Timers,
+        ctx: &mut Ctx<'_>,
+    ) {
+        let plan_edge = &part.edges[usize::from(edge)];
+        let out = &mut self.edges[usize::from(edge)];
+        out.discovery.refresh(&plan.parts[usize::from(plan_edge.to)], &mut out.balancer, ctx.now());
+        if let Some(ttl) = plan_edge.spec.ttl {
+            timers.at(ctx.now() + ttl, Wake::Lookup { edge });
+        }
+    }
+}

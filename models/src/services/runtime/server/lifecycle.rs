@@ -1,0 +1,236 @@
+//! The lifecycle of an instance: start, pauses, and the stages of a deployment.
+
+use sim_core::__private::Coalesce;
+use sim_core::{Peer, SimDuration, Time};
+
+use super::interpreter::scalability_factor;
+use super::job::JobSource;
+use super::{Env, PACKED, Server};
+use crate::services::messages::{HEADER_BYTES, Message};
+use crate::services::policy::Outcome;
+use crate::services::policy::cache::Cache;
+use crate::services::policy::dedup::Dedup;
+use crate::services::policy::shed::Shed;
+use crate::services::runtime::metrics::WorkerMetrics;
+use crate::services::runtime::timers::Wake;
+
+/// The lifecycle stage of an instance.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Stage {
+    /// The process is starting. With on-demand scaling, calls queue until it is up.
+    Starting,
+    /// The process runs the steps of `init`, and accepts no calls yet.
+    Initializing,
+    /// The instance accepts calls.
+    Up,
+    /// The instance accepts calls but fails health checks, because it is about to stop.
+    Lingering,
+    /// The instance refuses new calls and finishes those in progress.
+    Draining,
+    /// The process is not running.
+    Down,
+}
+
+/// The state of an instance's process, for the clients that run inside it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::services) enum ProcessState {
+    /// No process runs, or it has not finished starting.
+    Down,
+    /// The process with this number runs. Each process since the machine's boot has another number.
+    Running(u32),
+    /// The process with this number has received SIGTERM, and finishes its work.
+    Stopping(u32),
+}
+
+/// The current process of an instance.
+#[derive(Default)]
+pub(super) struct Process {
+    /// Number of processes that have ended since the machine's boot.
+    pub(super) number: u32,
+    /// Whether a client inside the process delays its exit after SIGTERM.
+    is_held: bool,
+    /// End of the warm-up, if the process has one.
+    warm_at: Option<Time>,
+}
+
+impl Server {
+    /// Returns the state of the process, whoever starts and stops it.
+    pub(in crate::services) fn process_state(&self) -> ProcessState {
+        match self.stage {
+            Stage::Starting | Stage::Initializing | Stage::Down => ProcessState::Down,
+            Stage::Up | Stage::Lingering => ProcessState::Running(self.process.number),
+            Stage::Draining => ProcessState::Stopping(self.process.number),
+        }
+    }
+
+    /// Sets whether the process outlasts its last job after SIGTERM, at most for its grace period.
+    pub(in crate::services) fn hold_process(&mut self, is_held: bool, env: &mut Env<'_, '_>) {
+        if std::mem::replace(&mut self.process.is_held, is_held) && !is_held {
+            self.on_jobs_changed(env);
+        }
+    }
+
+    /// Returns whether the process has work to finish before it exits.
+    pub(super) fn has_work(&self) -> bool {
+        self.jobs.live_count() > 0 || self.process.is_held
+    }
+
+    /// Starts accepting connections in a new process. Caches, deduplication and shedding start afresh.
+    pub(super) fn open_process(&mut self, env: &Env<'_, '_>) {
+        self.stage = Stage::Up;
+        self.caches = env.program.caches.iter().map(|(config, _)| Cache::new(*config)).collect();
+        self.flights = env.program.caches.iter().map(|_| Coalesce::default()).collect();
+        (self.dedup, self.shed) = (env.spec.dedup.map(Dedup::new), Shed::new(&env.spec.shed));
+        self.begin_warm_up(env);
+    }
+
+    /// Begins the warm-up of a new process.
+    pub(super) fn begin_warm_up(&mut self, env: &Env<'_, '_>) {
+        self.process.warm_at = env.spec.warm_up.map(|warm_up| env.ctx.now() + warm_up.duration);
+    }
+
+    /// Returns the factor by which work takes longer, because of the number of instances or a warm-up.
+    #[inline]
+    pub(super) fn work_factor(&self, env: &Env<'_, '_>) -> f64 {
+        if self.scaled.is_none() && self.process.warm_at.is_none() {
+            self.scale
+        } else {
+            std::hint::cold_path();
+            self.changing_work_factor(env)
+        }
+    }
+
+    #[inline(never)]
+    fn changing_work_factor(&self, env: &Env<'_, '_>) -> f64 {
+        let scale = match (env.fleet, env.endpoints) {
+            _ if self.scaled.is_none() || env.spec.scaling.is_none() => self.scale,
+            (Some(fleet), _) => scalability_factor(env.spec, fleet.ready()),
+            (_, endpoints) => scalability_factor(env.spec, endpoints.map_or(1, |pods| pods.ready().max(1))),
+        };
+        let warm_up = env.spec.warm_up.zip(self.process.warm_at);
+        warm_up.map_or(scale, |(warm_up, end)| scale * warm_up.factor(end.since(env.ctx.now())))
+    }
+
+    /// Initializes the instance at boot: joins its autoscaler or kubelet, and schedules deployments and pauses.
+    pub(in crate::services) fn start(&mut self, env: &mut Env<'_, '_>) {
+        let now = env.ctx.now();
+        self.usage = WorkerMetrics::new(now);
+        self.flow.session = env.program.resources.open(env.ctx.me());
+        self.mark_lost_writes(env);
+        if env.ctx.life() > 1 {
+            self.begin_warm_up(env);
+        }
+        self.start_periodic_jobs(env);
+        self.join_fleet(env);
+        self.join_kubelet(env);
+        if let Some(deploy) = env.spec.deploy {
+            let at = Time::ZERO + deploy.from + deploy.gap.times(f64::from(env.instance));
+            if at >= now {
+                env.timers.at(at, Wake::Deploy { stage: 0 });
+            }
+        }
+        if let Some(pauses) = &env.spec.pauses {
+            let at = now + pauses.every.sample(env.ctx.rng());
+            env.timers.at(at, Wake::Pause);
+        }
+    }
+
+    /// Sends a reset to every caller with a call or health check in progress. Used when the process is killed.
+    pub(in crate::services) fn send_resets(&self, send: &mut dyn FnMut(Peer, Message)) {
+        let resets = self.jobs.filter_map(|job| {
+            let (edge, attempt) = (job.edge, job.attempt);
+            let reset = match job.probe {
+                _ if job.abandoned => return None,
+                Some(JobSource::Caller(round)) => Message::Health { edge, round, ok: false },
+                Some(_) => return None,
+                None => Message::Return { attempt, edge, outcome: Outcome::Reset, bytes: HEADER_BYTES },
+            };
+            Some((job.from, reset))
+        });
+        resets.for_each(|(to, reset)| send(to, reset));
+    }
+
+    /// Returns whether the instance accepts connections.
+    pub(super) fn accepts(&self) -> bool {
+        matches!(self.stage, Stage::Up | Stage::Lingering)
+    }
+
+    /// Starts or ends a process pause, and schedules the next transition.
+    pub(in crate::services) fn toggle_pause(&mut self, env: &mut Env<'_, '_>) {
+        let Some(pauses) = &env.spec.pauses else { return };
+        self.paused = !(self.paused || self.outlived_pause());
+        let next = if self.paused { &pauses.lasts } else { &pauses.every };
+        let at = env.ctx.now() + next.sample(env.ctx.rng());
+        env.timers.at(at, Wake::Pause);
+        if self.paused {
+            env.ctx.mark("pause");
+        }
+    }
+
+    /// Ends the process. Calls in progress are reset and dirty keys are lost.
+    pub(super) fn end_process(&mut self, env: &mut Env<'_, '_>) {
+        self.stage = Stage::Down;
+        self.process = Process { number: self.process.number + 1, ..Process::default() };
+        self.disconnect();
+        while self.jobs.unpack(env.ctx.now()).is_some() {
+            self.queue.remove(PACKED);
+        }
+        for slot in self.jobs.live() {
+            // Check again that the job is live: finishing an earlier job also finishes the jobs that waited for its
+            // cache miss.
+            if self.jobs.get(slot).live {
+                env.ctx.mark("cut off");
+                self.queue.remove(slot);
+                self.finish(slot, Outcome::Reset, env);
+            }
+        }
+        self.drop_dirty_keys(env);
+    }
+
+    /// Stops accepting calls and starts flushing dirty keys. Calls in progress continue.
+    pub(super) fn begin_draining(&mut self, env: &mut Env<'_, '_>) {
+        self.stage = Stage::Draining;
+        self.flush_all(env);
+    }
+
+    /// Begins a planned stop: the process refuses new calls, and exits after its last. Returns the grace period.
+    pub(in crate::services) fn on_sigterm(&mut self, env: &mut Env<'_, '_>) -> SimDuration {
+        self.is_stopping = true;
+        self.begin_draining(env);
+        self.exit_if_drained(env);
+        env.spec.lifecycle.clone().unwrap_or_default().termination_grace_period
+    }
+
+    /// Enters the given stage of a deployment and schedules the next stage.
+    pub(in crate::services) fn deploy(&mut self, stage: u8, env: &mut Env<'_, '_>) {
+        let Some(deploy) = env.spec.deploy else { return };
+        let now = env.ctx.now();
+        let next = match stage {
+            0 => {
+                self.stage = Stage::Lingering;
+                Some(deploy.linger)
+            }
+            1 => {
+                self.begin_draining(env);
+                Some(deploy.grace)
+            }
+            2 => {
+                self.end_process(env);
+                Some(deploy.down)
+            }
+            _ => {
+                self.stage = Stage::Up;
+                self.begin_warm_up(env);
+                let configs = env.program.caches.iter();
+                self.caches = configs.map(|(config, _)| Cache::new(*config)).collect();
+                None
+            }
+        };
+        env.ctx.mark(
+            ["deploy: lingers", "deploy: drains", "deploy: down", "deploy: up"][usize::from(stage.min(3))],
+        );
+        if let Some(after) = next {
+            env.timers.at(now + after, Wake::Deploy { stage: stage + 1 });
+        }
+    }
+}

@@ -1,0 +1,141 @@
+//! Settings of a database, and the models that can serve as one.
+
+use indexmap::IndexMap;
+use serde::{Deserialize, Serialize};
+use sim_core::{Call, ClockConfig, Describe, DiskConfig, Node, ProcessorConfig, Terminology, Value};
+
+use super::LeaseSpec;
+use crate::interface::capabilities::role_words_of;
+use crate::interface::{Cluster, Model};
+use crate::stores::primary_backup::Reads;
+
+/// Route name that makes a database call a read; any other route is a write.
+pub(crate) const READ: &str = "read";
+
+/// A database that services call. A call writes the request's key, or reads it with `route: Some("read")`. A node that
+/// cannot serve a call forwards it to the responsible node.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct StoreSpec {
+    /// Number of nodes. `Patroni` adds its DCS to them, and `Sentinel` its sentinels.
+    #[describe(size)]
+    pub nodes: u32,
+    /// Model of the database, with its settings: `Patroni()`, `Raft()`, `Replication(commit: Synchronous())`.
+    pub model: Store,
+    /// Distributed locks that the database keeps, by name, for the step `Lease`. Default: none.
+    #[serde(default, skip_serializing_if = "IndexMap::is_empty")]
+    pub locks: IndexMap<String, LeaseSpec>,
+    /// Zones of the nodes, assigned round-robin. Default: the cluster's zones.
+    #[serde(default, rename = "zones", alias = "places")]
+    pub places: Vec<String>,
+}
+
+/// Passes the models that can serve as databases to the macro `$then`.
+macro_rules! for_each_store {
+    ($then:ident) => {
+        $then! {
+            /// A log replicated with Raft.
+            Raft(crate::consensus::raft::Raft),
+            /// Leaderless quorum replication.
+            Quorum(crate::stores::quorum::Quorum),
+            /// A primary and its replicas. The last node is the lock service, which services do not call.
+            Replication(crate::stores::primary_backup::Replication),
+            /// Multi-Paxos.
+            Paxos(crate::consensus::paxos::Paxos),
+            /// Zab.
+            Zab(crate::consensus::zab::Zab),
+            /// Chain replication. The last node is the master, which services do not call.
+            Chain(crate::stores::chain::Chain),
+            /// Byzantine agreement (PBFT). Services call the nodes listed after the replicas, which run the PBFT client.
+            Pbft(crate::consensus::pbft::Pbft),
+            /// A single server.
+            Solo(crate::stores::solo::Solo),
+            /// PostgreSQL under Patroni. One more node is its DCS.
+            Patroni(crate::Patroni),
+            /// Redis with Sentinel. The sentinels are further nodes. Services ask them for the primary.
+            Sentinel(crate::Sentinel),
+            /// etcd.
+            Etcd(crate::Etcd),
+            /// ZooKeeper.
+            ZooKeeper(crate::ZooKeeper),
+        }
+    };
+}
+pub(in crate::services) use for_each_store;
+
+macro_rules! settings {
+    ($($(#[$doc:meta])* $name:ident($model:ty)),+ $(,)?) => {
+        /// A database that services can call, with its settings.
+        #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+        #[serde(deny_unknown_fields)]
+        #[non_exhaustive]
+        pub enum Store { $($(#[$doc])* $name($model)),+ }
+
+        /// The terminologies of all databases.
+        pub(crate) fn terminologies() -> Vec<Terminology> {
+            vec![$(<$model as Model>::terminology()),+]
+        }
+
+        impl Store {
+            /// Returns the number of nodes that the model needs beside its databases, such as sentinels.
+            fn other_nodes(&self) -> u32 {
+                match self { $(Store::$name(model) => model.capabilities().other_nodes()),+ }
+            }
+
+            /// See [`RoleWords`](crate::interface::capabilities::RoleWords).
+            pub(crate) fn role_words(&self) -> Vec<(&'static str, &'static str)> {
+                match self { $(Store::$name(model) => role_words_of(model)),+ }
+            }
+
+            pub(crate) fn has_connections(&self) -> bool {
+                match self { $(Store::$name(_) => <$model as Model>::Node::CONNECTIONS),+ }
+            }
+
+            pub(crate) fn offers(&self, call: &sim_core::Call) -> bool {
+                match self { $(Store::$name(model) => model.offers(call)),+ }
+            }
+
+            pub(crate) fn check(&self, cluster: &Cluster) -> Result<(), (String, String)> {
+                match self { $(Store::$name(model) => model.validate(cluster)),+ }
+            }
+        }
+    };
+}
+
+for_each_store!(settings);
+
+impl Store {
+    /// Returns whether the model is the preset of a product, with planned stops and connections to its callers.
+    pub(crate) fn is_preset(&self) -> bool {
+        matches!(self, Store::Patroni(_) | Store::Sentinel(_) | Store::Etcd(_) | Store::ZooKeeper(_))
+    }
+
+    pub(in crate::services) fn has_compare_and_set(&self) -> bool {
+        self.offers(&Call::Cas { from: Value::Nil, to: Value::Int(1) })
+    }
+
+    /// Returns whether a replica serves a read only once it has the log position that the read carries.
+    pub(in crate::services) fn reads_by_position(&self) -> bool {
+        matches!(self, Store::Replication(model) if model.reads == Reads::ByPosition)
+    }
+}
+
+impl StoreSpec {
+    /// Returns the number of nodes, with those that a preset adds to its databases.
+    pub(crate) fn node_count(&self) -> u32 {
+        self.nodes.saturating_add(if self.model.is_preset() { self.model.other_nodes() } else { 0 })
+    }
+
+    /// Returns the database's nodes as a separate cluster. CPU, disk and clock are placeholders, because the graph's
+    /// machines provide them.
+    pub(crate) fn machines(&self) -> Cluster {
+        Cluster {
+            nodes: self.node_count(),
+            processor: ProcessorConfig::default(),
+            disk: DiskConfig::INSTANT,
+            clock: ClockConfig::default(),
+            places: self.places.clone(),
+        }
+    }
+}

@@ -1,0 +1,140 @@
+//! Validation of a service's settings for the platform. Paths in errors are relative to the service.
+
+use super::{Refusal, refuse};
+use crate::services::settings::platform::autoscaling::Autoscale;
+use crate::services::settings::platform::pod::Check;
+use crate::services::settings::platform::resources::HEARTBEAT_INTERVAL;
+use crate::services::settings::{Service, ServiceSpec};
+
+/// Minimum CPU request or limit in cores: `1m` in Kubernetes.
+const CPU_MIN: f64 = 0.001;
+
+/// Checks the autoscaler, the kubelet's settings and the resources of the service `name`.
+pub(in crate::services) fn check_platform(
+    graph: &Service,
+    name: &str,
+    spec: &ServiceSpec,
+) -> Result<(), Refusal> {
+    if let Some(autoscale) = &spec.autoscale {
+        check_autoscale(spec, autoscale)?;
+        let mut subscriptions = graph.topics.values().flat_map(|topic| &topic.subscriptions);
+        if autoscale.rule.uses_lag() && !subscriptions.any(|subscription| subscription.deliver.to == name) {
+            return refuse(
+                "autoscale.rule",
+                format!("Lag requires a subscription that delivers to \"{name}\""),
+            );
+        }
+    }
+    check_lifecycle(spec)?;
+    check_cpu(spec)?;
+    check_memory(spec)?;
+    let manager = spec.autoscale.as_ref().map(|_| "autoscale").or(spec.kubelet_setting());
+    let schedules = [("deploy", spec.deploy.is_some()), ("registered", !spec.registered.is_empty())];
+    match (manager, schedules.into_iter().find(|(_, is_set)| *is_set)) {
+        (Some(manager), Some((field, _))) => refuse(
+            field,
+            format!("excludes `{manager}`, with which the platform starts and stops instances itself"),
+        ),
+        _ => Ok(()),
+    }
+}
+
+fn check_autoscale(spec: &ServiceSpec, autoscale: &Autoscale) -> Result<(), Refusal> {
+    autoscale.validate().or_else(|(field, reason)| refuse(format!("autoscale.{field}"), reason))?;
+    if spec.instances > autoscale.max {
+        return refuse("instances", format!("at most autoscale.max ({})", autoscale.max));
+    }
+    if let Some(setting) = spec.kubelet_setting().filter(|_| autoscale.is_on_demand()) {
+        return refuse("autoscale.rule", format!("OnDemand excludes `{setting}`: functions have no kubelet"));
+    }
+    let plain = Autoscale::new(autoscale.max, autoscale.start.clone(), autoscale.rule.clone());
+    if spec.lifecycle.is_some() && (autoscale.linger, autoscale.grace) != (plain.linger, plain.grace) {
+        let field = if autoscale.linger == plain.linger { "autoscale.grace" } else { "autoscale.linger" };
+        return refuse(
+            field,
+            "has no effect beside `lifecycle`; set its `pre_stop` and `termination_grace_period`",
+        );
+    }
+    Ok(())
+}
+
+fn check_lifecycle(spec: &ServiceSpec) -> Result<(), Refusal> {
+    for (name, probe, stops) in [
+        ("liveness", &spec.liveness, true),
+        ("readiness", &spec.readiness, false),
+        ("startup", &spec.startup, true),
+    ] {
+        let Some(probe) = probe else { continue };
+        probe.validate(stops).or_else(|(field, reason)| refuse(format!("{name}.{field}"), reason))?;
+        if let Check::Route(route) = &probe.check {
+            check_route(&format!("{name}.check"), spec, route)?;
+        }
+    }
+    if let Some(route) = &spec.init {
+        check_route("init", spec, route)?;
+    }
+    if let Some(lifecycle) = &spec.lifecycle {
+        lifecycle.start.validate().or_else(|reason| refuse("lifecycle.start", reason))?;
+    }
+    if let Some(warm_up) = spec.warm_up {
+        if warm_up.duration.0 == 0 {
+            return refuse("warm_up.duration", "above 0");
+        }
+        if !(1.0..=1_000.0).contains(&warm_up.slowdown) {
+            return refuse("warm_up.slowdown", format!("1 to 1,000, found {}", warm_up.slowdown));
+        }
+    }
+    if spec.machines.is_some_and(|machines| machines.grace_period < HEARTBEAT_INTERVAL) {
+        return refuse(
+            "machines.grace_period",
+            format!("at least {HEARTBEAT_INTERVAL}, the interval of heartbeats"),
+        );
+    }
+    Ok(())
+}
+
+fn check_route(path: &str, spec: &ServiceSpec, route: &str) -> Result<(), Refusal> {
+    if spec.routes.contains_key(route) {
+        return Ok(());
+    }
+    let known: Vec<&str> = spec.routes.keys().map(String::as_str).collect();
+    let others = if known.is_empty() { String::new() } else { format!("; it has {}", known.join(", ")) };
+    refuse(path, format!("the service has no route \"{route}\"{others}"))
+}
+
+fn check_cpu(spec: &ServiceSpec) -> Result<(), Refusal> {
+    let (request, limit) =
+        (spec.requests.map(|requests| requests.cpu), spec.limits.and_then(|limits| limits.cpu));
+    for (field, cores) in [("requests.cpu", request), ("limits.cpu", limit)] {
+        if let Some(cores) = cores.filter(|cores| !(cores.is_finite() && *cores >= CPU_MIN)) {
+            return refuse(field, format!("at least {CPU_MIN} cores, found {cores}"));
+        }
+    }
+    if limit.is_some() && spec.cores.is_some_and(|cores| cores.quota.is_some()) {
+        return refuse("limits.cpu", "`cores.quota` is the same limit; remove one of them");
+    }
+    match (request, spec.cpu_limit(), spec.cores) {
+        (Some(request), Some(limit), _) if request > limit => {
+            refuse("requests.cpu", format!("at most the CPU limit ({limit})"))
+        }
+        (Some(request), _, Some(cores)) if request > f64::from(cores.count) => refuse(
+            "requests.cpu",
+            format!("at most `cores.count` ({}), or no machine fits the pod", cores.count),
+        ),
+        _ => Ok(()),
+    }
+}
+
+fn check_memory(spec: &ServiceSpec) -> Result<(), Refusal> {
+    match (spec.limits.and_then(|limits| limits.memory), spec.memory) {
+        (Some(_), None) => refuse(
+            "limits.memory",
+            "requires the memory use, such as `memory: (base: \"200MiB\", per_request: \"1MiB\")`",
+        ),
+        (None, Some(_)) => refuse("memory", "requires a limit, such as `limits: (memory: \"512MiB\")`"),
+        (Some(limit), Some(memory)) if memory.base > limit => {
+            refuse("memory.base", format!("at most `limits.memory` ({limit}), or no process could start"))
+        }
+        _ => Ok(()),
+    }
+}
