@@ -87,7 +87,7 @@ pub mod vec_growth {
     pub use crate::collections::vec_growth::reserve;
 }
 pub use crate::faults::{FaultArea, FaultKind};
-pub use crate::nodes::Connections;
+pub use crate::nodes::{Connections, Transit, UserLocation, UserNodes};
 pub use crate::records::{Abort, DeadlockReport, Limit, Unready};
 
 /// For the `compat` modules of the other crates.

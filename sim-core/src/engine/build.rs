@@ -22,6 +22,7 @@ use crate::env::network::topology::Placement;
 use crate::env::random::{Purpose, Streams};
 use crate::faults::target::Names;
 use crate::nodes::context::ChanceFaults;
+use crate::nodes::{UserLocation, UserNodes};
 use crate::records::Record;
 use crate::types::config_error::ConfigError;
 use crate::types::peer::Peer;
@@ -46,6 +47,9 @@ impl<N: EngineNode> World<N> {
     pub fn create(config: WorldConfig<N::Config>) -> Result<World<N>, ConfigError> {
         let (config, configs) = config.split();
         let validated = Validated::new(&config, &|| N::manner(&configs[0]))?;
+        if let Some(zones) = client_zones(&config, &validated.traits) {
+            configs.iter().for_each(|config| N::note_client_zones(config, &zones));
+        }
         let mut slots = Vec::with_capacity(config.node_count() as usize);
         for group in &config.groups {
             let is_plain = group.processor.is_free() && group.clock.is_perfect();
@@ -72,14 +76,33 @@ impl Validated {
     /// Calls `traits` only for a valid configuration.
     fn new(config: &WorldConfig<()>, traits: &dyn Fn() -> NodeTraits) -> Result<Validated, ConfigError> {
         let layout = config.layout();
-        let (placement, names) = layout.validate(&config.faults)?;
-        let traits = traits();
+        let (mut placement, mut names) = layout.validate(&config.faults)?;
+        let mut traits = traits();
+        traits.has_transit |= config.network.topology.is_some() && client_zones(config, &traits).is_some();
         if let Some(vocabulary) = traits.words {
             vocabulary.check_plan(&config.faults).map_err(|unknown| unknown.error)?;
         }
         let streams = Streams::new(config.seed);
-        Ok(Validated { record: layout.record(config.seed, &names), traits, streams, placement, names })
+        let UserNodes { count, location } = traits.users;
+        let leave_zones =
+            |names: &mut Names| names.places.iter_mut().take(count as usize).for_each(String::clear);
+        if location == UserLocation::Nowhere {
+            placement.outside = count;
+            leave_zones(&mut names);
+        }
+        let record = layout.record(config.seed, &names);
+        if location == UserLocation::Near {
+            leave_zones(&mut names);
+        }
+        Ok(Validated { record, traits, streams, placement, names })
     }
+}
+
+/// Returns the zone that each client states, if the model has user nodes and any client states one.
+fn client_zones<'a>(config: &'a WorldConfig<()>, traits: &NodeTraits) -> Option<Vec<Option<&'a str>>> {
+    let groups = config.clients.iter();
+    (traits.users.count > 0 && groups.clone().any(|group| group.place.is_some()))
+        .then(|| groups.flat_map(|group| (0..group.count).map(|_| group.place.as_deref())).collect())
 }
 
 impl Core {
@@ -96,6 +119,9 @@ impl Core {
         }
         let mut network = Network::new(config.network, placement, count);
         network.is_connected = traits.connected;
+        if traits.has_transit {
+            network.require_transit();
+        }
         let contacts = traits.first_contact..count - traits.managed_nodes;
         let mut clients = Clients::new(config.clients, config.schedule.stop_at, &contacts, &streams);
         clients.one_token = traits.one_token;
@@ -108,6 +134,8 @@ impl Core {
             events: Slab::default(),
             requests: Slab::default(),
             replies: Slab::default(),
+            local_request: None,
+            local_replies: Vec::new(),
             reports_links: false,
             is_stopped: false,
             prefetch_enabled: cold_slots.len() >= prefetch::PREFETCH_MIN_NODES,

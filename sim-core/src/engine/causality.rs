@@ -42,6 +42,7 @@ impl<N: EngineNode> World<N> {
             }
             self.core.link_since((node, self.slots[node.index()].seq), before, observer);
         }
+        self.core.deliver_local_replies(observer)?;
         halted.map_or(ControlFlow::Continue(()), |end| self.halt(end, node, observer))
     }
 }

@@ -32,6 +32,10 @@ pub(super) struct Core {
     pub(super) events: Slab<Event>,
     pub(super) requests: Slab<Request>,
     pub(super) replies: Slab<(RequestId, Reply, Peer, Option<FailureKind>)>,
+    /// A request to a user node, which arrives within the event that sent it: (tie-break key, node, slot).
+    pub(super) local_request: Option<(u64, Peer, u32)>,
+    /// Replies of a user node, which arrive when its handler's effects are applied: (tie-break key, slot).
+    pub(super) local_replies: Vec<(u64, u32)>,
     /// Per-node state that few events access, stored apart from the slots for cache efficiency.
     pub(super) cold_slots: Vec<ColdSlot>,
     pub(super) groups: Vec<Group>,
@@ -90,6 +94,11 @@ impl Core {
     /// Iterates over all nodes, up or down.
     pub(super) fn nodes(&self) -> impl Iterator<Item = Peer> + Clone + use<> {
         (0..self.cold_slots.len() as u32).map(Peer::node)
+    }
+
+    #[inline]
+    pub(super) fn is_user(&self, node: Peer) -> bool {
+        node.raw() < self.node_traits.users.count
     }
 
     /// Counts an event and adds it to the fingerprint.

@@ -27,6 +27,8 @@ use crate::types::time::SimDuration;
 pub(super) enum Interruption {
     Dropped(DroppedMessage),
     End(ProcessEnd),
+    /// A user node has added to `Core::local_replies`.
+    Replied,
 }
 
 /// The way in which a node ends its own process.
@@ -68,8 +70,9 @@ impl<N: EngineNode> World<N> {
         let mut halted = None;
         while let Some(interruption) = next {
             self.on_interruption(interruption, &mut halted, node, observer)?;
-            next = self.apply_down_to(0, node);
+            next = if self.effects.is_empty() { None } else { self.apply_down_to(0, node) };
         }
+        self.core.deliver_local_replies(observer)?;
         halted.map_or(ControlFlow::Continue(()), |end| self.halt(end, node, observer))
     }
 
@@ -84,6 +87,7 @@ impl<N: EngineNode> World<N> {
     ) -> Flow {
         match interruption {
             Interruption::End(end) => *halted = Some(end),
+            Interruption::Replied => {}
             Interruption::Dropped(dropped) => {
                 if let ControlFlow::Break(violation) = self.core.report_drop(&dropped, observer) {
                     self.effects.reverse();
@@ -135,7 +139,11 @@ impl<N: EngineNode> World<N> {
                     self.discard_last();
                     self.core.sync((node, &mut self.slots[node.index()].seq), sync);
                 }
-                Effect::Reply { .. } | Effect::ReplyReset(_) => self.reply_last(node),
+                Effect::Reply { .. } | Effect::ReplyReset(_) => {
+                    if self.reply_last(node) {
+                        return Some(Interruption::Replied);
+                    }
+                }
                 &Effect::Mark(name) => {
                     self.discard_last();
                     self.core.mark(node, name);
@@ -169,14 +177,19 @@ impl<N: EngineNode> World<N> {
         }
     }
 
+    /// Sends the reply of the last effect. Returns true if it is in `Core::local_replies`.
     #[inline(never)]
-    fn reply_last(&mut self, node: Peer) {
+    fn reply_last(&mut self, node: Peer) -> bool {
         match self.effects.pop() {
             Some(Effect::Reply { id, reply }) => {
                 if self.core.plan.watches_messages && matches!(reply, Reply::Done(_) | Reply::Told(..)) {
                     self.core.check_triggers(TriggerEvent::Answers, node);
                 }
-                self.core.send_reply_as((node, &mut self.slots[node.index()].seq), id, reply, None);
+                let from = (node, &mut self.slots[node.index()].seq);
+                if self.core.is_user(node) {
+                    return self.core.reply_locally(from, id, reply);
+                }
+                self.core.send_reply_as(from, id, reply, None);
             }
             Some(Effect::ReplyReset(id)) => {
                 cold_path();
@@ -186,6 +199,7 @@ impl<N: EngineNode> World<N> {
             // Unreachable. Without drop code, the reply moves straight to its destination.
             other => std::mem::forget(other),
         }
+        false
     }
 
     /// Pops an effect that only the record or an observer needs.

@@ -264,14 +264,23 @@ impl<N: EngineNode> World<N> {
         target: u32,
         observer: &mut O,
     ) -> Handled {
-        match DecodedEntry::decode(slot) {
-            DecodedEntry::Sync { low, result } => self.synced(tie, target, low, result, observer),
-            DecodedEntry::Request(slot) => self.request_arrives(tie, Peer::from_raw(target), slot, observer),
+        let (tie, to, slot) = match DecodedEntry::decode(slot) {
+            DecodedEntry::Sync { low, result } => return self.synced(tie, target, low, result, observer),
+            DecodedEntry::Request(slot) => (tie, Peer::from_raw(target), slot),
             DecodedEntry::Reply(slot) => {
-                finished(self.core.deliver_reply(tie, slot, &mut Adapter::new(observer).erased()))
+                return finished(self.core.deliver_reply(tie, slot, &mut Adapter::new(observer).erased()));
             }
-            DecodedEntry::Event(slot) => finished(self.dispatch_event(tie, slot, observer)),
-        }
+            DecodedEntry::Event(slot) => {
+                self.dispatch_event(tie, slot, observer)?;
+                let Some((tie, to, slot)) = self.core.local_request.take() else {
+                    return ControlFlow::Continue(None);
+                };
+                self.link(observer, CausalLink::Arrives(tie));
+                self.link(observer, CausalLink::Reached(self.core.now));
+                (tie, to, slot)
+            }
+        };
+        self.request_arrives(tie, to, slot, observer)
     }
 
     #[inline]

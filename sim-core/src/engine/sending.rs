@@ -10,7 +10,7 @@ use crate::engine::slots::Seq;
 use crate::engine::{Core, Flow, World};
 use crate::env::in_progress::LATEST_TIME;
 use crate::env::network::{DropReason, MessageDelivery};
-use crate::nodes::{Effect, Reply, RequestId};
+use crate::nodes::{Effect, Reply, RequestId, Transit};
 use crate::policy::failures::FailureKind;
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
@@ -116,6 +116,9 @@ impl<N: EngineNode> World<N> {
         let kind = N::kind(&message);
         let fate = if from == to {
             MessageDelivery::Deliver(SimDuration::ZERO)
+        } else if self.core.node_traits.has_transit {
+            let transit = N::way(&self.configs[0], (from, to), &message);
+            self.core.decide_in_transit((from, to), (N::bytes(&message), kind), transit)
         } else {
             self.core.network.decide_delivery(
                 &self.core.streams,
@@ -195,6 +198,41 @@ impl Core {
         self.notify_before(observer, &SimEvent::Dropped { from, to, kind, why: Some(reason) })
     }
 
+    #[inline(never)]
+    fn decide_in_transit(
+        &mut self,
+        link: (Peer, Peer),
+        message: (u32, &'static str),
+        transit: Transit,
+    ) -> MessageDelivery {
+        let user = [link.0, link.1].into_iter().find(|end| self.is_user(*end));
+        let roaming = user.zip(transit.process).and_then(|(user, process)| {
+            let (client, _) = self.clients.owner(process);
+            let zone = || self.network.zone_of(Peer::client(client as u32));
+            self.clients.config(client).place.is_some().then(|| (user, zone()))
+        });
+        self.network.decide_in_transit(&self.streams, link, message, (transit.connection, roaming), self.now)
+    }
+
+    /// Passes a user node's reply to its client. Returns true if the reply is in `local_replies`.
+    #[inline(never)]
+    pub(super) fn reply_locally(
+        &mut self,
+        (node, seq): (Peer, &mut Seq),
+        id: RequestId,
+        reply: Reply,
+    ) -> bool {
+        let fate = self.network.decide_locally(&self.streams, (node, id.client), "reply", self.now);
+        let (MessageDelivery::Deliver(after) | MessageDelivery::Twice(after, _)) = fate else { return false };
+        let (slot, seq) = (self.replies.insert(|| (id, reply, node, None)), seq.advance());
+        if after == SimDuration::ZERO {
+            self.local_replies.push((self.tie_key(node, seq), slot));
+        } else {
+            self.schedule_reply(self.now + after, (node, seq), slot);
+        }
+        after == SimDuration::ZERO
+    }
+
     /// Sends a reply over the network to the client.
     pub(super) fn send_reply(&mut self, from: (Peer, &mut Seq), id: RequestId, reply: Reply) {
         self.send_reply_as(from, id, reply, None);
@@ -215,7 +253,11 @@ impl Core {
         kind: Option<FailureKind>,
     ) {
         let bytes = self.clients.reply_bytes(id.client.index(), &reply);
-        let fate = self.network.decide_delivery(&self.streams, node, id.client, bytes, "reply", self.now);
+        let fate = if self.is_user(node) {
+            self.network.decide_locally(&self.streams, (node, id.client), "reply", self.now)
+        } else {
+            self.network.decide_delivery(&self.streams, node, id.client, bytes, "reply", self.now)
+        };
         // Replies use the client's connection, so a duplicated packet does not duplicate the reply.
         let (MessageDelivery::Deliver(after)
         | MessageDelivery::Twice(after, _)

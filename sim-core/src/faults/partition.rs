@@ -17,19 +17,21 @@ pub(crate) struct PartitionPlan {
 }
 
 impl PartitionShape {
-    /// Resolves the shape to a concrete partition, drawing any random choices from `rng`.
+    /// Resolves the shape to a concrete partition, drawing any random choices from `rng`. No choice falls on
+    /// `users`: they stay with the rest, or with the larger half.
     pub(crate) fn resolve(
         &self,
         targets: &[Peer],
-        nodes: &[Peer],
+        (users, nodes): (&[Peer], &[Peer]),
         names: &Names,
         clients: bool,
         rng: &mut Rng,
     ) -> PartitionPlan {
         let mut shuffled = nodes.to_vec();
         rng.shuffle(&mut shuffled);
-        let without =
-            |group: &[Peer]| -> Vec<Peer> { nodes.iter().filter(|n| !group.contains(n)).copied().collect() };
+        let without = |group: &[Peer]| -> Vec<Peer> {
+            users.iter().chain(nodes).filter(|n| !group.contains(n)).copied().collect()
+        };
         let mut plan = match self {
             PartitionShape::Isolate => separate_groups(&[targets.to_vec(), without(targets)], names),
             PartitionShape::Shatter => {
@@ -39,7 +41,7 @@ impl PartitionShape {
             }
             PartitionShape::Halves => {
                 let (smaller, larger) = shuffled.split_at(nodes.len() / 2);
-                separate_groups(&[smaller.to_vec(), larger.to_vec()], names)
+                separate_groups(&[smaller.to_vec(), [users, larger].concat()], names)
             }
             PartitionShape::Minority => {
                 let size = nodes.len().saturating_sub(1) / 2;
@@ -74,11 +76,16 @@ impl PartitionShape {
                 ) => smaller.clone(),
                 _ => PeerSet::of(targets.to_vec()),
             };
-            if *self != PartitionShape::Outbound {
-                plan.cuts.push((PeerSet::Clients, side.clone()));
-            }
-            if *self != PartitionShape::Inbound {
-                plan.cuts.push((side, PeerSet::Clients));
+            let users: Vec<Peer> = users.iter().filter(|user| !side.contains(**user)).copied().collect();
+            for outside in
+                [PeerSet::Clients].into_iter().chain((!users.is_empty()).then(|| PeerSet::of(users)))
+            {
+                if *self != PartitionShape::Outbound {
+                    plan.cuts.push((outside.clone(), side.clone()));
+                }
+                if *self != PartitionShape::Inbound {
+                    plan.cuts.push((side.clone(), outside));
+                }
             }
         }
         plan
@@ -147,7 +154,7 @@ mod tests {
         let nodes: Vec<Peer> = (0..n).map(Peer::node).collect();
         let names = Names { nodes: (0..n).map(|i| format!("n{i}")).collect(), ..Names::default() };
         let targets: Vec<Peer> = targets.iter().map(|i| Peer::node(*i)).collect();
-        shape.resolve(&targets, &nodes, &names, false, &mut Rng::from_key(3))
+        shape.resolve(&targets, (&[], &nodes), &names, false, &mut Rng::from_key(3))
     }
 
     /// Number of nodes that each node reaches, itself included.
@@ -193,7 +200,7 @@ mod tests {
         let nodes: Vec<Peer> = (0..5).map(Peer::node).collect();
         let plan = PartitionShape::Clients.resolve(
             &nodes[..1],
-            &nodes,
+            (&[], &nodes),
             &Names::default(),
             false,
             &mut Rng::from_key(1),

@@ -1,12 +1,15 @@
 //! Fault targets, and their resolution to nodes or clients.
 
+use std::ops::Range;
+
 use serde::{Deserialize, Serialize};
 
 use crate::env::random::Rng;
 use crate::types::describe::Describe;
 use crate::types::peer::Peer;
 
-/// Nodes or clients that a fault is injected into. Random targets are drawn again for each injection.
+/// Nodes or clients that a fault is injected into. Random targets are drawn again for each injection. The users of a
+/// service graph are a target only by their name, their group, or the zones that `users` states.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub enum Target {
@@ -72,12 +75,12 @@ impl Names {
     }
 
     /// Splits `group/role` into the group's nodes and the role. Any other text is a role among all `nodes`.
-    fn scope_of_role<'r>(&self, text: &'r str, nodes: u32) -> (impl Iterator<Item = Peer>, &'r str) {
+    fn scope_of_role<'r>(&self, text: &'r str, nodes: Range<u32>) -> (impl Iterator<Item = Peer>, &'r str) {
         let scoped = text.rsplit_once('/').filter(|(group, _)| self.groups.iter().any(|own| own == group));
         let is_in_scope = move |node: &Peer| {
             scoped.is_none_or(|(group, _)| self.groups.get(node.index()).is_some_and(|own| own == group))
         };
-        ((0..nodes).map(Peer::node).filter(is_in_scope), scoped.map_or(text, |(_, role)| role))
+        (nodes.map(Peer::node).filter(is_in_scope), scoped.map_or(text, |(_, role)| role))
     }
 
     /// Looks up a node by name.
@@ -136,17 +139,18 @@ impl Target {
     }
 
     /// Resolves the target to concrete peers. `role` returns a running node's role. `turn` counts the earlier
-    /// injections of this fault.
+    /// injections of this fault. The nodes before `system` are users, which only a name selects.
     pub(crate) fn resolve<'a>(
         &self,
         names: &Names,
-        nodes: u32,
+        system: Range<u32>,
         role: impl Fn(Peer) -> Option<&'a str>,
         progress: impl Fn(Peer) -> u64,
         (cause, turn): (Option<Peer>, u64),
         rng: &mut Rng,
     ) -> Vec<Peer> {
-        let all_nodes = || (0..nodes).map(Peer::node);
+        let (nodes, all_nodes) = (system.len() as u32, || system.clone().map(Peer::node));
+        let with_users = || (0..system.end).map(Peer::node);
         let at_random = |count: u32, rng: &mut Rng| {
             let mut all: Vec<Peer> = all_nodes().collect();
             rng.shuffle(&mut all);
@@ -162,38 +166,38 @@ impl Target {
             Target::All => all_nodes().collect(),
             Target::Nodes(list) => list.iter().filter_map(|name| names.node(name)).collect(),
             Target::Role(wanted) => {
-                let (nodes, wanted) = names.scope_of_role(wanted, nodes);
+                let (nodes, wanted) = names.scope_of_role(wanted, system);
                 nodes.filter(|node| role(*node) == Some(wanted)).collect()
             }
             Target::NotRole(other) => {
-                let (nodes, other) = names.scope_of_role(other, nodes);
+                let (nodes, other) = names.scope_of_role(other, system);
                 let mut rest: Vec<Peer> = nodes.filter(|node| role(*node) != Some(other)).collect();
                 rng.shuffle(&mut rest);
                 rest.truncate(1);
                 rest
             }
-            Target::Zone(zone) => all_nodes()
+            Target::Zone(zone) => with_users()
                 .filter(|n| names.places.get(n.index()).is_some_and(|p| in_zone(p, zone)))
                 .collect(),
             Target::Group(group) => {
-                all_nodes().filter(|n| names.groups.get(n.index()) == Some(group)).collect()
+                with_users().filter(|n| names.groups.get(n.index()) == Some(group)).collect()
             }
             Target::OneOf(groups) => {
                 let in_one =
                     |node: &Peer| names.groups.get(node.index()).is_some_and(|own| groups.contains(own));
-                let mut all: Vec<Peer> = all_nodes().filter(in_one).collect();
+                let mut all: Vec<Peer> = with_users().filter(in_one).collect();
                 rng.shuffle(&mut all);
                 all.truncate(1);
                 all
             }
-            Target::Cause => cause.into_iter().collect(),
+            Target::Cause => cause.into_iter().filter(|node| node.raw() >= system.start).collect(),
             Target::Latest => {
                 // Ties go to the lowest index.
                 let reporting = all_nodes().filter(|node| progress(*node) > 0);
                 reporting.max_by_key(|node| (progress(*node), std::cmp::Reverse(*node))).into_iter().collect()
             }
             Target::InTurn => {
-                (nodes > 0).then(|| Peer::node((turn % u64::from(nodes)) as u32)).into_iter().collect()
+                all_nodes().nth((turn % u64::from(nodes.max(1))) as usize).into_iter().collect()
             }
             Target::Clients => (0..names.clients).map(Peer::client).collect(),
         }

@@ -10,19 +10,18 @@ pub struct Connections {
     pub reports_resets: bool,
     /// A node stays down for the duration of a `Restart`, although it reports no resets and has no planned stop.
     pub stays_down: bool,
+    /// Messages to which `Node::transit` gives the same connection keep their order.
+    pub keeps_order: bool,
 }
 
 impl Connections {
     /// Datagrams.
     pub const NONE: Connections =
-        Connections { drops_duplicates: false, reports_resets: false, stays_down: false };
+        Connections { drops_duplicates: false, reports_resets: false, stays_down: false, keeps_order: false };
     /// A connection for each call, which nobody watches between calls.
-    pub const PER_CALL: Connections =
-        Connections { drops_duplicates: true, reports_resets: false, stays_down: false };
+    pub const PER_CALL: Connections = Connections { drops_duplicates: true, ..Connections::NONE };
     /// Lasting connections among all nodes.
-    pub const LASTING: Connections =
-        Connections { drops_duplicates: true, reports_resets: true, stays_down: false };
+    pub const LASTING: Connections = Connections { reports_resets: true, ..Connections::PER_CALL };
     /// Datagrams, and resets when a peer's process ends. The protocol handles duplicates itself.
-    pub const RESETS_ONLY: Connections =
-        Connections { drops_duplicates: false, reports_resets: true, stays_down: false };
+    pub const RESETS_ONLY: Connections = Connections { reports_resets: true, ..Connections::NONE };
 }

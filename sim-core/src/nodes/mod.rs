@@ -12,6 +12,7 @@ pub(crate) mod node_enum;
 pub(crate) mod payload;
 mod request;
 pub(crate) mod test_harness;
+mod users;
 
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -25,6 +26,7 @@ pub use context::{Context, ScheduledWork};
 pub use effect::{Effect, Status};
 use payload::PayloadItem;
 pub use request::{Reply, Request, RequestId, Token};
+pub use users::{Transit, UserLocation, UserNodes};
 
 /// The protocol logic of one node. To combine several node types in a cluster, see [`crate::node_kinds`].
 ///
@@ -130,6 +132,27 @@ pub trait Node: Sized {
         0
     }
 
+    /// Returns the nodes that run on the clients' machines.
+    #[doc(hidden)]
+    fn user_nodes(config: &Self::Config) -> UserNodes {
+        let _ = config;
+        UserNodes::default()
+    }
+
+    /// Tells a model with [`Node::user_nodes`] the zone that each client states. Called before the run, if any does.
+    #[doc(hidden)]
+    fn locate_clients(config: &Self::Config, zones: &[Option<&str>]) {
+        let _ = (config, zones);
+    }
+
+    /// Returns the way of a message. The engine asks only if [`Connections::keeps_order`] is set, or if a client of a
+    /// user node states a zone. `config` is that of any node.
+    #[doc(hidden)]
+    fn transit(config: &Self::Config, link: (Peer, Peer), message: &Self::Message) -> Transit {
+        let _ = (config, link, message);
+        Transit::default()
+    }
+
     /// True if nodes keep connections to each other. When a process is killed, halts or has stopped, every other node
     /// that is up gets [`Node::on_disconnect`]. A pause and a power loss close no connection.
     const CONNECTIONS: bool = Self::TRANSPORT.reports_resets;
@@ -152,7 +175,7 @@ pub trait Node: Sized {
         Connections {
             drops_duplicates: Self::CONNECTED,
             reports_resets: Self::CONNECTIONS,
-            stays_down: false,
+            ..Connections::NONE
         }
     }
 

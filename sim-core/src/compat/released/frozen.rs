@@ -185,6 +185,7 @@ macro_rules! __frozen_struct {
 }
 
 /// Declares a frozen enum. Tuple fields need names too. The expression after `else` stands for any newer variant.
+/// Fields after a semicolon are those that only the living variant has; they get their defaults.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! __frozen_enum {
@@ -195,7 +196,8 @@ macro_rules! __frozen_enum {
     ($(#[$meta:meta])* $name:ident = $living:ty { $(
         $(#[$variant_meta:meta])* $variant:ident
         $(($($item:ident: $item_type:ty $(as $item_kind:ident)?),*))?
-        $({ $($(#[$field_meta:meta])* $field:ident: $field_type:ty $(as $field_kind:ident)?),* $(,)? })?,
+        $({ $($(#[$field_meta:meta])* $field:ident: $field_type:ty $(as $field_kind:ident)?),* $(,)?
+            $(; $($added:ident),*)? })?,
     )* } $(else $newer:expr)?) => {
         $(#[$meta])*
         pub enum $name {
@@ -212,12 +214,15 @@ macro_rules! __frozen_enum {
                     match self {$(
                         $name::$variant $(($($item),*))? $({ $($field),* })? => Source::$variant
                             $(($($crate::__frozen_field!(thaw $item, $item_type $(, $item_kind)?)),*))?
-                            $({ $($field: $crate::__frozen_field!(thaw $field, $field_type $(, $field_kind)?)),* })?,
+                            $({
+                                $($field: $crate::__frozen_field!(thaw $field, $field_type $(, $field_kind)?),)*
+                                $($($added: Default::default(),)*)?
+                            })?,
                     )*}
                 }
                 fn freeze(living: &$living) -> $name {
                     match living {
-                        $(Source::$variant $(($($item),*))? $({ $($field),* })? => $name::$variant
+                        $(Source::$variant $(($($item),*))? $({ $($field,)* .. })? => $name::$variant
                             $(($($crate::__frozen_field!(freeze $item, $item_type $(, $item_kind)?)),*))?
                             $({ $($field: $crate::__frozen_field!(freeze $field, $field_type $(, $field_kind)?)),* })?,)*
                         _ => $crate::__frozen_enum!(@newer $($newer)?),

@@ -303,11 +303,17 @@ impl Core {
         let token = self.clients.token(client, process, key);
         let token_bytes = token.as_ref().map_or(0, |token| token.len() as u32);
         let bytes = self.clients.request_bytes(client, is_read_only) + token_bytes;
-        match self.network.decide_delivery(&self.streams, id.client, to, bytes, "request", self.now) {
+        let is_local = self.is_user(to);
+        let delivery = if is_local {
+            self.network.decide_locally(&self.streams, (id.client, to), "request", now)
+        } else {
+            self.network.decide_delivery(&self.streams, id.client, to, bytes, "request", now)
+        };
+        match delivery {
             // Clients use connections, so a duplicated packet does not duplicate the request.
-            delivery @ (MessageDelivery::Deliver(after)
+            MessageDelivery::Deliver(after)
             | MessageDelivery::Twice(after, _)
-            | MessageDelivery::Late(after, _)) => {
+            | MessageDelivery::Late(after, _) => {
                 let operation = &self.record.history.entries[entry_index].operation;
                 let slot = self.requests.insert(|| Request {
                     id,
@@ -322,7 +328,12 @@ impl Core {
                     at = at.min(LATEST_TIME);
                     self.network.enqueued(self.tie_key(id.client, seq), at);
                 }
-                self.schedule_request(at, (id.client, seq), to, slot);
+                // Without layers, a first attempt is the only one that its event sends.
+                if is_local && at == now && id.attempt == 1 && self.clients.client(client).layers.is_none() {
+                    self.local_request = Some((self.tie_key(id.client, seq), to, slot));
+                } else {
+                    self.schedule_request(at, (id.client, seq), to, slot);
+                }
                 self.link(observer, CausalLink::SetsOut(self.tie_key(id.client, seq)));
             }
             MessageDelivery::Drop(reason) => {

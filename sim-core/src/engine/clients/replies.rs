@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 
 use crate::engine::clients::failures::Failure;
 use crate::engine::erased::AnyObserver;
-use crate::engine::observer::SimEvent;
+use crate::engine::observer::{CausalLink, SimEvent};
 use crate::engine::{Core, Flow, Kind};
 use crate::env::fingerprint::content_hash;
 use crate::nodes::{Reply, RequestId};
@@ -37,7 +37,7 @@ impl Core {
                 observer,
             );
         }
-        self.network.counts.delivered += 1;
+        self.network.count_arrival(self.is_user(from));
         self.hash_event(tie, Kind::Reply, id.client, content);
         let (client, process) = self.clients.owner(id.process);
         let Some(op) = self.clients.op(client, process, id.serial) else { return ControlFlow::Continue(()) };
@@ -58,6 +58,19 @@ impl Core {
             other => return self.handle_failed_reply(id, other, stated, from, observer),
         };
         self.complete_operation(client, process, id.serial, answer, from, observer)
+    }
+
+    /// Delivers the replies that a user node has just sent.
+    pub(in crate::engine) fn deliver_local_replies(&mut self, observer: &mut AnyObserver<'_>) -> Flow {
+        let mut next = 0;
+        while let Some(&(tie, slot)) = self.local_replies.get(next) {
+            self.link(observer, CausalLink::Arrives(tie));
+            self.link(observer, CausalLink::Reached(self.now));
+            self.deliver_reply(tie, slot, observer)?;
+            next += 1;
+        }
+        self.local_replies.clear();
+        ControlFlow::Continue(())
     }
 
     /// Returns true, and counts the reply, if the client discards replies that it no longer waits for.

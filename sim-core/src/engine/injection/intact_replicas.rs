@@ -33,7 +33,7 @@ impl Injector<'_> {
 
     /// Removes nodes from `targets` as needed to leave `keep` intact replicas.
     pub(in crate::engine) fn spare_intact_replicas(&self, targets: &mut Vec<Peer>, keep: u32) {
-        let nodes = self.core.nodes();
+        let nodes = self.core.nodes().filter(|node| !self.core.is_user(*node));
         let mut expendable = nodes.filter(|node| self.is_intact(*node)).count().saturating_sub(keep as usize);
         targets.retain(|node| {
             let is_intact = self.is_intact(*node);

@@ -17,10 +17,11 @@ impl Core {
         targets: &[Peer],
         rng: &mut Rng,
     ) -> (String, Vec<Vec<Peer>>) {
+        let users: Vec<Peer> = (0..self.node_traits.users.count).map(Peer::node).collect();
         let change = match fault {
             Fault::Partition { shape, clients, share, only } => {
-                let nodes: Vec<Peer> = (0..self.exposed_nodes()).map(Peer::node).collect();
-                let plan = shape.resolve(targets, &nodes, &self.plan.names, *clients, rng);
+                let nodes: Vec<Peer> = self.exposed_nodes().map(Peer::node).collect();
+                let plan = shape.resolve(targets, (&users, &nodes), &self.plan.names, *clients, rng);
                 for (from, to) in plan.cuts {
                     let kind = only.clone();
                     self.network.cuts.add(PartitionRule {
@@ -44,7 +45,9 @@ impl Core {
             Fault::Mtu(max_bytes) => LinkChange::Mtu(*max_bytes),
             _ => return (self.plan.names.list(targets), Vec::new()),
         };
-        let set = if targets.len() == self.cold_slots.len() {
+        let set = if targets.iter().any(|target| target.is_client()) {
+            PeerSet::of([targets, &users].concat())
+        } else if targets.len() == self.cold_slots.len() {
             PeerSet::Everyone
         } else {
             PeerSet::of(targets.to_vec())

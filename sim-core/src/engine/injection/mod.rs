@@ -14,7 +14,7 @@ mod silence;
 mod stop;
 mod triggers;
 
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Range};
 
 use crate::engine::erased::{AnyWorld, Injector};
 use crate::engine::event_encoding::FaultEvent;
@@ -169,14 +169,14 @@ impl Injector<'_> {
         let core = &*self.core;
         let role = |node: Peer| self.slots.is_up(node).then(|| core.cold_slots[node.index()].role);
         let progress = |node: Peer| self.slots.progress(node);
-        let count = core.exposed_nodes();
-        let mut targets = spec.target.resolve(&core.plan.names, count, role, progress, cause, rng);
-        targets.retain(|peer| peer.is_client() || peer.index() < count as usize);
+        let exposed = core.exposed_nodes();
+        let mut targets = spec.target.resolve(&core.plan.names, exposed.clone(), role, progress, cause, rng);
+        targets.retain(|peer| peer.is_client() || peer.raw() < exposed.end);
         if matches!(spec.fault, Fault::Crash(_) | Fault::Restart | Fault::Pause) {
             targets.retain(|node| !node.is_client() && self.is_running(*node));
             targets.retain(|node| spec.fault != Fault::Restart || !core.is_stopping(*node));
             if spec.min_running > 0 {
-                let nodes = (0..count).map(Peer::node);
+                let nodes = exposed.map(Peer::node);
                 let running = nodes.filter(|node| self.is_running(*node) && !core.is_stopping(*node)).count();
                 targets.truncate(running.saturating_sub(spec.min_running as usize));
             }
@@ -199,7 +199,7 @@ impl Injector<'_> {
         let position = core.record.faults.len();
         // A ring partition affects every node, regardless of the target.
         let affected = if matches!(fault, Fault::Partition { shape: PartitionShape::MajoritiesRing, .. }) {
-            core.nodes().take(core.record.nodes.len().min(core.exposed_nodes() as usize)).collect()
+            core.exposed_nodes().take(core.record.nodes.len()).map(Peer::node).collect()
         } else {
             targets.clone()
         };
@@ -232,9 +232,9 @@ impl Injector<'_> {
 }
 
 impl Core {
-    /// Returns the number of nodes that faults can reach. They come before [`crate::Node::managed_nodes`].
-    fn exposed_nodes(&self) -> u32 {
-        self.cold_slots.len() as u32 - self.node_traits.managed_nodes
+    /// Returns the nodes that any fault can reach: those after the users, and before [`crate::Node::managed_nodes`].
+    fn exposed_nodes(&self) -> Range<u32> {
+        self.node_traits.users.count..self.cold_slots.len() as u32 - self.node_traits.managed_nodes
     }
 
     /// Lists an applied injection as active and schedules its end, unless it is already over.

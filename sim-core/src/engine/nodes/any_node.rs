@@ -16,7 +16,7 @@ use crate::engine::observer::{CausalLink, DynObserver, ErasedObserver, Observer,
 use crate::engine::{NodeGroup, World};
 use crate::env::fingerprint::{Fingerprint, content_hash};
 use crate::nodes::payload::PayloadItem;
-use crate::nodes::{Context, Effect, Node};
+use crate::nodes::{Context, Effect, Node, Transit};
 use crate::records::Violation;
 use crate::records::involved::Involved;
 use crate::types::peer::Peer;
@@ -81,6 +81,12 @@ impl EngineNode for AnyNode {
     fn manner(config: &AnyConfig) -> NodeTraits {
         config.0.manner()
     }
+    fn note_client_zones(config: &AnyConfig, zones: &[Option<&str>]) {
+        config.0.locate_clients(zones);
+    }
+    fn way(config: &AnyConfig, link: (Peer, Peer), message: &AnyMessage) -> Transit {
+        config.0.transit(link, message)
+    }
     fn start(config: &AnyConfig, ctx: &mut AnyContext<'_>) -> AnyNode {
         config.0.boot(ctx)
     }
@@ -131,6 +137,8 @@ impl EngineNode for AnyNode {
 /// Object-safe interface to a node configuration.
 trait DynConfig {
     fn manner(&self) -> NodeTraits;
+    fn locate_clients(&self, zones: &[Option<&str>]);
+    fn transit(&self, link: (Peer, Peer), message: &AnyMessage) -> Transit;
     fn boot(&self, ctx: &mut AnyContext<'_>) -> AnyNode;
 }
 
@@ -179,6 +187,12 @@ impl<N: Node + 'static> DynConfig for TypedConfig<N> {
     fn manner(&self) -> NodeTraits {
         N::manner(&self.0)
     }
+    fn locate_clients(&self, zones: &[Option<&str>]) {
+        N::locate_clients(&self.0, zones);
+    }
+    fn transit(&self, link: (Peer, Peer), message: &AnyMessage) -> Transit {
+        N::transit(&self.0, link, message.0.as_any().downcast_ref().expect(ONE_TYPE))
+    }
     fn boot(&self, ctx: &mut AnyContext<'_>) -> AnyNode {
         let mut effects = Vec::new();
         let node = with_typed_context::<N, _>(ctx, &mut effects, |ctx| N::boot(&self.0, ctx));
@@ -196,6 +210,12 @@ struct Upgraded {
 impl DynConfig for Upgraded {
     fn manner(&self) -> NodeTraits {
         self.before.0.manner()
+    }
+    fn locate_clients(&self, zones: &[Option<&str>]) {
+        [&self.before, &self.next].iter().for_each(|version| version.0.locate_clients(zones));
+    }
+    fn transit(&self, link: (Peer, Peer), message: &AnyMessage) -> Transit {
+        self.before.0.transit(link, message)
     }
     fn boot(&self, ctx: &mut AnyContext<'_>) -> AnyNode {
         let version = if ctx.now() < self.at { &self.before } else { &self.next };

@@ -131,7 +131,7 @@ impl<N: EngineNode> World<N> {
             return finished(self.core.drop_request(tie, (to, &mut slot.seq), stored, &mut adapter.erased()));
         }
         self.core.hash_request(tie, to, stored);
-        self.core.network.counts.delivered += 1;
+        self.core.network.count_arrival(self.core.is_user(to));
         let is_plain =
             |machine: &Machine<N>| machine.is_bypassed() && machine.hardware.chances.errors.is_empty();
         if slot.machine.as_deref().is_none_or(is_plain) {
@@ -227,7 +227,10 @@ impl Core {
     /// Adds the arrival of a stored request to the fingerprint.
     #[inline(never)]
     fn hash_request(&mut self, tie: u64, to: Peer, stored: u32) {
-        self.hash_event(tie, Kind::Request, to, content_hash(&self.requests[stored]));
+        // The fingerprint already has the operation, which a user node gets unchanged.
+        let request = &self.requests[stored];
+        let content = if self.is_user(to) { request.id.process.into() } else { content_hash(request) };
+        self.hash_event(tie, Kind::Request, to, content);
     }
 
     /// Drops an arriving request because a partition blocks it or the receiver is down.

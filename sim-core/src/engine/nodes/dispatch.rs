@@ -11,7 +11,7 @@ use crate::compat::released as compat;
 use crate::engine::limits::TypeSizes;
 use crate::env::disk::{SyncId, SyncResult};
 use crate::env::fingerprint::content_hash;
-use crate::nodes::{Connections, Context, Node, Request};
+use crate::nodes::{Connections, Context, Node, Request, Transit, UserNodes};
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
 use crate::types::vocabulary::Vocabulary;
@@ -89,6 +89,17 @@ pub trait EngineNode: Sized {
         let _ = (me, now, silent, stopped);
         None
     }
+    /// See [`Node::locate_clients`].
+    #[doc(hidden)]
+    fn note_client_zones(config: &Self::Config, zones: &[Option<&str>]) {
+        let _ = (config, zones);
+    }
+    /// See [`Node::transit`].
+    #[doc(hidden)]
+    fn way(config: &Self::Config, link: (Peer, Peer), message: &Self::Message) -> Transit {
+        let _ = (config, link, message);
+        Transit::default()
+    }
     /// See [`Node::resets`].
     fn reset(&self, send: &mut dyn FnMut(Peer, Self::Message));
     /// See [`Node::progress`].
@@ -154,6 +165,10 @@ pub struct NodeTraits {
     pub(crate) first_contact: u32,
     /// See [`Node::managed_nodes`].
     pub(crate) managed_nodes: u32,
+    /// See [`Node::user_nodes`].
+    pub(crate) users: UserNodes,
+    /// Whether the engine asks for [`Node::transit`].
+    pub(crate) has_transit: bool,
     /// See [`Node::CONNECTIONS`].
     pub(crate) connections: bool,
     /// Whether a node without a planned stop stays down for the duration of a `Restart`.
@@ -172,7 +187,8 @@ impl<N: Node> EngineNode for N {
     type Timer = <N as Node>::Timer;
 
     fn manner(config: &Self::Config) -> NodeTraits {
-        let Connections { drops_duplicates, reports_resets, stays_down } = N::connections(config);
+        let Connections { drops_duplicates, reports_resets, stays_down, keeps_order } =
+            N::connections(config);
         NodeTraits {
             message_kinds: N::MESSAGE_KINDS,
             words: N::WORDS,
@@ -180,6 +196,8 @@ impl<N: Node> EngineNode for N {
             connected: drops_duplicates,
             first_contact: N::first_contact(config),
             managed_nodes: N::managed_nodes(config),
+            users: N::user_nodes(config),
+            has_transit: keeps_order,
             connections: reports_resets,
             stays_down: stays_down || reports_resets,
             watches_machines: N::watches_machines(config),
@@ -247,6 +265,13 @@ impl<N: Node> EngineNode for N {
         stopped: &[Peer],
     ) -> Option<(Self::Timer, SimDuration)> {
         self.on_silence(me, now, silent, stopped)
+    }
+    fn note_client_zones(config: &Self::Config, zones: &[Option<&str>]) {
+        N::locate_clients(config, zones);
+    }
+    #[inline(always)]
+    fn way(config: &Self::Config, link: (Peer, Peer), message: &Self::Message) -> Transit {
+        N::transit(config, link, message)
     }
     fn reset(&self, send: &mut dyn FnMut(Peer, Self::Message)) {
         self.resets(send);

@@ -6,6 +6,8 @@
 
 use indexmap::IndexMap;
 
+use super::topology::ZoneId;
+use super::transit::{self, ConnectionKey};
 use super::{DropReason, LinkChange, LinkFault, MessageDelivery, Network, lane};
 use crate::env::in_progress::{InProgress, LATEST_TIME};
 use crate::env::random::Rng;
@@ -41,7 +43,10 @@ pub(super) struct DelayedMessage {
     wire: InProgress,
     /// Arrival time of the previous message on an ordered link.
     previous_arrival: Time,
-    arrives: Time,
+    /// The message's connection, and the arrival time of the previous message on it.
+    pub(super) connection: Option<(u64, Option<Time>)>,
+    roaming: Option<(Peer, ZoneId)>,
+    pub(super) arrives: Time,
     /// Earliest arrival time of the duplicate, if there is one.
     duplicate_at: Option<Time>,
     /// Event queue entries (tie-breaker, time) of the message and its duplicate. Both are `None` if the message was
@@ -223,6 +228,8 @@ impl Network {
                 rng: draws,
                 wire,
                 previous_arrival,
+                connection: None,
+                roaming: self.placement.roaming,
                 arrives: now + latency,
                 duplicate_at: again.map(|again| now + again),
                 entries: [None; 2],
@@ -288,7 +295,14 @@ impl Network {
         let mut late = std::mem::take(&mut self.delayed);
         // For each link: when its wire becomes free, and when the previous message arrives.
         let mut links: IndexMap<(Peer, Peer), (Time, Time)> = IndexMap::new();
+        let mut connections: IndexMap<ConnectionKey, Time> = IndexMap::new();
         for message in late.iter_mut().filter(|late| ended.applies_to(late.link, late.wire.newest_fault)) {
+            self.placement.roaming = message.roaming;
+            let connection = message.connection.as_mut().map(|(number, previous)| {
+                let key = (message.link.0, message.link.1, *number);
+                *previous = connections.get(&key).copied().or(*previous);
+                (key, transit::behind(*previous))
+            });
             let params =
                 self.link_params(&message.rng, message.link, message.kind, message.wire.newest_fault);
             let before = links.get(&message.link);
@@ -302,7 +316,8 @@ impl Network {
             if message.arrives > now {
                 let ordered =
                     self.placement.link(&self.config, message.link.0, message.link.1).config.in_order;
-                let alone = (message.wire.done + params.latency).max(now);
+                let earliest = connection.map_or(now, |(_, earliest)| earliest.max(now));
+                let alone = (message.wire.done + params.latency).max(earliest);
                 message.arrives = if ordered { alone.max(behind) } else { alone };
                 let again = message.duplicate_at.map_or(Time::ZERO, |again| again.max(message.arrives));
                 for (entry, at) in message.entries.iter_mut().flatten().zip([message.arrives, again]) {
@@ -313,7 +328,10 @@ impl Network {
                 }
             }
             links.insert(message.link, (message.wire.done, message.arrives));
+            connections.extend(connection.map(|(key, _)| (key, message.arrives)));
         }
+        self.placement.roaming = None;
+        self.arrivals.last.extend(connections);
         for (link, (free, last)) in links {
             if let Some(state) = self.states.get_mut(&link) {
                 (state.busy_until, state.last_arrival) = (free, last);

@@ -14,6 +14,7 @@ pub(crate) mod link;
 mod message_overrides;
 pub(crate) mod partition;
 pub(crate) mod topology;
+mod transit;
 
 use std::hint::cold_path;
 
@@ -120,6 +121,8 @@ pub struct Network {
     pub(crate) tracked: Option<Box<MessageTracker>>,
     /// True if nodes communicate over connections, which discard duplicate messages.
     pub(crate) is_connected: bool,
+    arrivals: transit::Arrivals,
+    has_latencies_by_kind: bool,
 }
 
 /// An active fault that degrades some links, on top of their settings.
@@ -171,7 +174,15 @@ impl Network {
             [flat, zone, region, between]
         });
         let fast_path = FastPath::of(&config, flat);
+        let has_latencies_by_kind = config
+            .topology
+            .iter()
+            .flat_map(Topology::links)
+            .chain([&config.link])
+            .any(|link| !link.kinds.is_empty());
         Network {
+            has_latencies_by_kind,
+            arrivals: transit::Arrivals::default(),
             reliable_latency: fast_path
                 .is_none()
                 .then(|| LatencySampler::if_reliable(&config, flat))

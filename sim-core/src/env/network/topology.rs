@@ -21,7 +21,7 @@ pub struct Topology {
     pub regions: IndexMap<String, Vec<String>>,
     /// Link between two peers in the same zone.
     pub within_zone: LinkConfig,
-    /// Link between two zones of the same region. Default: the same as `within_zone`.
+    /// Link between two zones of the same region, and to users who are in no zone. Default: the same as `within_zone`.
     #[serde(default)]
     pub within_region: Option<LinkConfig>,
     /// Link between regions. Its `latency` is added, as jitter, to the base latency computed from `rtt`. Default: no
@@ -64,6 +64,10 @@ pub struct Placement {
     /// Matrix of one-way latencies between regions, in row-major order.
     distances: Vec<SimDuration>,
     region_count: usize,
+    /// Number of the first nodes that are in no zone.
+    pub(crate) outside: u32,
+    /// A user node that is in this zone for the message at hand.
+    pub(super) roaming: Option<(Peer, ZoneId)>,
 }
 
 impl Topology {
@@ -223,6 +227,7 @@ impl Placement {
             regions,
             distances: topology.distances()?,
             region_count: topology.regions.len(),
+            ..Placement::default()
         })
     }
 
@@ -241,7 +246,17 @@ impl Placement {
     /// Returns true if two peers are in different regions.
     #[inline]
     pub(crate) fn is_between_regions(&self, from: Peer, to: Peer) -> bool {
-        self.region_count > 1 && self.region(self.zone_of(from)) != self.region(self.zone_of(to))
+        self.region_count > 1 && self.ends(from, to).is_some_and(|(a, b)| self.region(a) != self.region(b))
+    }
+
+    /// Returns the zones at the ends of a link, or `None` if one end is in no zone.
+    #[inline(always)]
+    fn ends(&self, from: Peer, to: Peer) -> Option<(ZoneId, ZoneId)> {
+        let zone = |peer: Peer| match self.roaming {
+            Some((user, zone)) if user == peer => Some(zone),
+            _ => (peer.raw() >= self.outside).then(|| self.zone_of(peer)),
+        };
+        zone(from).zip(zone(to))
     }
 
     /// Looks up the link between two peers.
@@ -250,14 +265,17 @@ impl Placement {
         let Some(topology) = &config.topology else {
             return ResolvedLink { config: &config.link, distance: SimDuration::ZERO, kind: 0 };
         };
-        let (a, b) = (self.zone_of(from), self.zone_of(to));
+        let within_region = || {
+            let link = topology.within_region.as_ref().unwrap_or(&topology.within_zone);
+            ResolvedLink { config: link, distance: SimDuration::ZERO, kind: 2 }
+        };
+        let Some((a, b)) = self.ends(from, to) else { return within_region() };
         if a == b {
             return ResolvedLink { config: &topology.within_zone, distance: SimDuration::ZERO, kind: 1 };
         }
         let (ra, rb) = (self.region(a), self.region(b));
         if ra == rb {
-            let link = topology.within_region.as_ref().unwrap_or(&topology.within_zone);
-            return ResolvedLink { config: link, distance: SimDuration::ZERO, kind: 2 };
+            return within_region();
         }
         let distance = self.distances[ra * self.region_count + rb];
         ResolvedLink { config: &topology.between_regions, distance, kind: 3 }
