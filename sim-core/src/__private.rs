@@ -54,12 +54,14 @@ pub use crate::records::{
     ConvergedInterval, Injection, NodeInfo, PartitionGroups, ProcessChange, ProcessEvent, Record,
 };
 pub use crate::types::describe::{Description, Member, Shape};
+pub use crate::types::describe_notes::Spelling;
 pub use crate::types::number::{
     counted, duration, fixed, instant, mean_with_interval, milliseconds, moment, number, percent,
     percent_fixed, percent_trimmed, rough_bytes, rough_count, rough_duration, short, trimmed, ungrouped,
     whole,
 };
 pub use crate::types::peer::with_group_name;
+pub use crate::types::quantity::cores;
 pub use crate::types::units::Bandwidth;
 pub use crate::types::vocabulary::ANY_KIND;
 

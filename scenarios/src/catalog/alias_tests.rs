@@ -26,7 +26,7 @@ struct Site {
 
 impl Site {
     fn is_field(&self) -> bool {
-        self.member.name.starts_with(char::is_lowercase)
+        self.member.name.starts_with(char::is_lowercase) && !matches!(self.member.shape, Shape::Tuple([]))
     }
 
     fn inside(self, step: &str, wrap: impl Fn(&str) -> String) -> Site {
@@ -132,6 +132,11 @@ fn aliases(file: Shape) -> Vec<(&'static str, Site)> {
     all.iter().flat_map(|site| site.member.aliases().map(|alias| (alias, copy(site)))).collect()
 }
 
+/// Returns whether an alias can be a step of a path, unlike a product's `-1` or `when-synced`.
+fn is_word(alias: &str) -> bool {
+    alias.starts_with(char::is_alphabetic) && !alias.contains(['-', '.'])
+}
+
 fn read(text: &str, overrides: &[String]) -> Result<Scenario, String> {
     let document = Document::parse(text, "test", Scenario::SHAPE, overrides);
     let read = |mut document: Document| {
@@ -157,15 +162,20 @@ fn the_generated_files_cover_every_alias() {
 #[test]
 fn both_names_give_the_same_scenario_and_it_prints_the_standard_name() {
     for (alias, site) in aliases(Scenario::SHAPE) {
-        let (standard, aliased) = (site.text.replace(NAME, site.member.name), site.text.replace(NAME, alias));
+        let written =
+            if is_word(alias) || alias.parse::<i64>().is_ok() { alias.into() } else { format!("{alias:?}") };
+        let (standard, aliased) =
+            (site.text.replace(NAME, site.member.name), site.text.replace(NAME, &written));
         let scenario = read(&standard, &[]).unwrap_or_else(|error| panic!("{error}"));
         assert_eq!(read(&aliased, &[]).as_ref(), Ok(&scenario), "{aliased}");
         assert_eq!(standard_text(&aliased, Scenario::SHAPE), standard);
         assert_eq!(read(&scenario.to_text(), &[]), Ok(scenario), "{standard}");
-        assert_eq!(
-            field_paths::standard(&site.path.replace(NAME, alias)),
-            site.path.replace(NAME, site.member.name)
-        );
+        if is_word(alias) {
+            assert_eq!(
+                field_paths::standard(&site.path.replace(NAME, alias)),
+                site.path.replace(NAME, site.member.name)
+            );
+        }
     }
 }
 
@@ -223,7 +233,7 @@ fn no_name_belongs_to_two_members_of_a_type() {
 
 #[test]
 fn explain_answers_an_alias_with_the_standard_name() {
-    for (alias, site) in aliases(Scenario::SHAPE) {
+    for (alias, site) in aliases(Scenario::SHAPE).into_iter().filter(|(alias, _)| is_word(alias)) {
         let path = site.path.replace(NAME, alias);
         let name = if path.contains(".key.") || path.contains("][") { alias } else { &path };
         let text = explain(name).unwrap_or_else(|near| panic!("{name}: {near:?}"));

@@ -4,8 +4,8 @@
 //! and yaml-language-server. Validators ignore them.
 
 use serde_json::{Map, Value, json};
-use sim_core::__private::{Description, Member, Shape};
-use sim_core::{Describe as _, Load, Rate};
+use sim_core::__private::{Description, Member, Shape, Spelling};
+use sim_core::{Describe as _, Load, Rate, SimDuration};
 
 use super::defaults::{self, Step};
 use crate::format::presets::PRESETS;
@@ -115,6 +115,9 @@ impl Walk<'_> {
         let (mut properties, mut required, mut one_of_names) = (Map::new(), Vec::new(), Vec::new());
         for field in shape.members().iter() {
             let mut schema = self.inside(Step::Field(field.name, shape), field.shape);
+            if let Some(spelling) = field.spelling() {
+                schema = json!({"anyOf": [schema, self.spelled(spelling, field.shape)]});
+            }
             // The fields of a struct have their own defaults.
             if field.has_default && !has_fields(field.shape) && !defaults[field.name].is_null() {
                 schema["default"] = defaults[field.name].clone();
@@ -138,6 +141,21 @@ impl Walk<'_> {
             }
         }
         schema
+    }
+
+    /// Returns the schema of a product's spelling of a value that has the shape `shape`.
+    fn spelled(&mut self, spelling: Spelling, shape: Shape) -> Value {
+        let amount = |pattern: &str| json!({"type": ["string", "number"], "pattern": pattern, "minimum": 0});
+        match spelling {
+            Spelling::Milliseconds if matches!(shape, Shape::Plain("u32", _)) => {
+                self.value(SimDuration::SHAPE)
+            }
+            Spelling::Seconds | Spelling::Milliseconds => amount("^[0-9.][0-9_.]*m?$"),
+            Spelling::Percent => json!({"type": "number", "minimum": 0, "maximum": 100}),
+            Spelling::Cores => amount("^[+]?[0-9.]+([mun]|[eE][+-]?[0-9]+)?$"),
+            Spelling::OnOff => json!({"type": "string", "pattern": "^(on|off|yes|no)$"}),
+            Spelling::Words => json!({"type": "string"}),
+        }
     }
 
     /// A variant is its name alone, a mapping from its name to its content, or the content of `Fixed`.
@@ -165,8 +183,10 @@ impl Walk<'_> {
         let aliases: Vec<&str> = bare.iter().flat_map(|variant| variant.aliases()).collect();
         if !aliases.is_empty() {
             // In a list, yaml-language-server offers only the last `enum`, even one marked `doNotSuggest`.
-            forms.push(json!({"type": "string", "pattern": format!("^({})$", aliases.join("|"))}));
+            forms.push(json!({"type": "string", "pattern": format!("^({})$", aliases.join("|").replace('.', "[.]"))}));
         }
+        let numbers = aliases.iter().filter_map(|alias| alias.parse::<i64>().ok());
+        forms.extend(numbers.map(|number| json!({"type": "integer", "minimum": number, "maximum": number})));
         if !variants.iter().all(is_unit) {
             forms.push(with_one_key(
                 json!({"type": "object", "properties": properties, "additionalProperties": false}),
@@ -256,7 +276,7 @@ fn plain(name: &str, words: &str) -> Value {
         ),
         "Ratio" => quantity("%?", Some(json!({"minimum": 0, "maximum": 1}))),
         "Rate" => quantity("/ *(s|min|h)", None),
-        "Bytes" => quantity("([kKMGT]i?)?B|", Some(json!({"minimum": 0}))),
+        "Bytes" => quantity("([kKMGT]i?)?B|[KMGTPE]i|[kMGTPE]|[0-9]{9}m|", Some(json!({"minimum": 0}))),
         "Bandwidth" => quantity("(([kKMGT]i?)?(B|bit))?/s", None),
         _ => json!({"type": ["string", "number"]}),
     }

@@ -18,6 +18,9 @@ use syn::{Attribute, Data, DeriveInput, Error, Expr, ExprLit, Fields, Ident, Lit
 /// `#[describe(size)]` marks a setting that is an amount of a resource, such as nodes or cores. Comparisons then prefer
 /// the smallest sufficient value.
 ///
+/// `#[describe(seconds)]`, `milliseconds`, `percent`, `cores`, `on_off` and `words` let a field take a product's
+/// spelling of its value, such as `30` for `"30s"`. Each adds a sentence about that spelling to the description.
+///
 /// To rename a field or a variant in files, give it `#[serde(alias = "new_name")]` and `#[describe(prefer_alias)]`.
 /// Files accept both names, and Squall shows the new one. serde still writes the old one, so scenario hashes and JSON
 /// stay the same. A type has its Rust name; `#[serde(rename = "OldName")]` on the type makes `OldName` its alias.
@@ -106,7 +109,7 @@ impl Notes {
     fn of(name: &Ident, attributes: &[Attribute]) -> Result<Notes> {
         let (mut name, mut lines) = (name.unraw().to_string(), Vec::new());
         let (mut has_default, mut is_skipped, mut is_remote, mut is_size) = (false, false, false, false);
-        let (mut aliases, mut prefer_alias) = (Vec::new(), None);
+        let (mut aliases, mut prefer_alias, mut spelling) = (Vec::new(), None, None);
         for attribute in attributes {
             if attribute.path().is_ident("doc") {
                 lines.extend(text_of(&attribute.meta).map(|line| line.trim().to_string()));
@@ -114,7 +117,7 @@ impl Notes {
                 match attribute.parse_args::<Ident>()?.to_string().as_str() {
                     "size" => is_size = true,
                     "prefer_alias" => prefer_alias = Some(attribute),
-                    _ => return Err(Error::new_spanned(attribute, "expected `size` or `prefer_alias`")),
+                    other => spelling = Some(spelling_sentence(other, attribute)?),
                 }
             } else if attribute.path().is_ident("serde") {
                 for meta in attribute.parse_args_with(Punctuated::<Meta, Token![,]>::parse_terminated)? {
@@ -140,6 +143,7 @@ impl Notes {
             std::mem::swap(&mut name, aliases.first_mut().ok_or_else(missing)?);
         }
         let mut lines = Vec::from_iter(prose(&lines));
+        lines.extend(spelling.map(String::from));
         lines.extend((!aliases.is_empty()).then(|| also_accepted(&aliases)));
         // `Member::is_size` looks for this sentence.
         lines.extend(is_size.then(|| "Counts as a size in comparisons.".to_string()));
@@ -182,6 +186,23 @@ fn prose(lines: &[String]) -> Option<String> {
 /// Returns the sentence that lists `aliases` in a description. sim-core's `describe_notes` reads it.
 fn also_accepted(aliases: &[String]) -> String {
     format!("Also accepted: `{}`.", aliases.join("`, `"))
+}
+
+/// Returns the sentence that declares a product's spelling. sim-core's `describe_notes` reads it.
+fn spelling_sentence(name: &str, attribute: &Attribute) -> Result<&'static str> {
+    Ok(match name {
+        "seconds" => "A bare number is in seconds.",
+        "milliseconds" => "A bare number is in milliseconds.",
+        "percent" => "A bare number above 1 is a percentage.",
+        "cores" => "The suffix `m` means millicores.",
+        "on_off" => "Also takes on, off, yes and no.",
+        "words" => "Also takes one text with spaces.",
+        _ => {
+            let expected = "expected `size`, `prefer_alias`, `seconds`, `milliseconds`, `percent`, `cores`, \
+                            `on_off` or `words`";
+            return Err(Error::new_spanned(attribute, expected));
+        }
+    })
 }
 
 /// Returns the string value of a `name = "text"` attribute.

@@ -7,18 +7,21 @@ use crate::types::describe::Describe;
 use crate::types::time::SimDuration;
 use crate::types::units::Ratio;
 
-/// Resilience4j's circuit breaker, with the library's names and defaults. Write rates as percentages: 50% for the
-/// library's 50. As in the library, a late reply to a call from before the breaker opened counts if it arrives while
+/// Resilience4j's circuit breaker, with the library's names and defaults. Write the library's rate 1 as 1%, because a
+/// bare 1 is 100%. As in the library, a late reply to a call from before the breaker opened counts if it arrives while
 /// the breaker is half-open.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 #[expect(non_snake_case, reason = "a scenario names the fields as the library does")]
 pub struct Resilience4j {
     /// Failure rate in the window at which the breaker opens. Default: 50%.
+    #[describe(percent)]
     pub failureRateThreshold: Ratio,
     /// Slow-call rate in the window at which the breaker opens. Default: 100%.
+    #[describe(percent)]
     pub slowCallRateThreshold: Ratio,
     /// Latency above which a call is slow, whether it fails or not. Default: 60 s.
+    #[describe(milliseconds)]
     pub slowCallDurationThreshold: SimDuration,
     /// Number of calls that pass while the breaker is half-open; their rates decide whether it closes. Default: 10.
     pub permittedNumberOfCallsInHalfOpenState: u32,
@@ -29,6 +32,7 @@ pub struct Resilience4j {
     /// Minimum number of calls in the window. With fewer, the breaker does not evaluate the rates. Default: 100.
     pub minimumNumberOfCalls: u32,
     /// Time that the breaker stays open. Default: 60 s.
+    #[describe(milliseconds)]
     pub waitDurationInOpenState: SimDuration,
 }
 

@@ -5,7 +5,38 @@
 
 use crate::types::describe::{Description, Member};
 
+/// A product's way to write a field's value, which scenario files accept beside Squall's.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Spelling {
+    /// A bare number is in seconds, and `m` means minutes.
+    Seconds,
+    /// A bare number is in milliseconds, and `m` means minutes. A `u32` of milliseconds also takes a length of time.
+    Milliseconds,
+    /// A bare number above 1 is a percentage.
+    Percent,
+    /// Kubernetes' quantity of CPU, such as `500m`.
+    Cores,
+    /// `on` and `yes` are true, and `off` and `no` are false.
+    OnOff,
+    /// A list is one text, with spaces between the items.
+    Words,
+}
+
 impl Member {
+    /// Returns the product's spelling that `#[describe(…)]` declares for the field's value.
+    #[must_use]
+    pub fn spelling(&self) -> Option<Spelling> {
+        const SENTENCES: [(&str, Spelling); 6] = [
+            ("A bare number is in seconds.", Spelling::Seconds),
+            ("A bare number is in milliseconds.", Spelling::Milliseconds),
+            ("A bare number above 1 is a percentage.", Spelling::Percent),
+            ("The suffix `m` means millicores.", Spelling::Cores),
+            ("Also takes on, off, yes and no.", Spelling::OnOff),
+            ("Also takes one text with spaces.", Spelling::Words),
+        ];
+        SENTENCES.iter().find(|(sentence, _)| self.text.contains(sentence)).map(|(_, spelling)| *spelling)
+    }
+
     /// Returns the other names that scenario files may use for this member.
     pub fn aliases(&self) -> impl Iterator<Item = &'static str> + use<> {
         aliases_in(self.text)

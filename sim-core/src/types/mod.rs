@@ -2,10 +2,10 @@
 
 pub(crate) mod config_error;
 pub mod describe;
-mod describe_notes;
+pub(crate) mod describe_notes;
 pub(crate) mod number;
 pub(crate) mod peer;
-mod quantity;
+pub(crate) mod quantity;
 pub(crate) mod time;
 pub(crate) mod units;
 pub(crate) mod value;

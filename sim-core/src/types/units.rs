@@ -7,7 +7,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::types::describe::plain;
-use crate::types::quantity::from_text;
+use crate::types::quantity::{from_text, kubernetes};
 use crate::types::time::SimDuration;
 
 /// A probability or a share, from 0 to 1. Written `10%` or `0.1`.
@@ -133,15 +133,18 @@ impl<'de> Deserialize<'de> for Rate {
     }
 }
 
-/// A number of bytes. Written `1500B`, `64KiB`, `10MB`, or as a bare number of bytes.
+/// A number of bytes. Written `1500B`, `64KiB`, `10MB`, as a bare number of bytes, or as in Kubernetes: `512Mi`, `1G`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Bytes(pub u64);
 
 impl FromStr for Bytes {
     type Err = String;
     fn from_str(text: &str) -> Result<Bytes, String> {
-        let wrong =
-            || format!("expected a size such as \"64KiB\" (units: B KB KiB MB MiB GB GiB), found \"{text}\"");
+        let wrong = || {
+            format!(
+                "expected a size such as \"64KiB\" (units: B KB KiB MB MiB GB GiB k Ki M Mi G Gi), found \"{text}\""
+            )
+        };
         let trimmed = text.trim();
         let split =
             trimmed.find(|c: char| !(c.is_ascii_digit() || c == '.' || c == '_')).unwrap_or(trimmed.len());
@@ -154,7 +157,16 @@ impl FromStr for Bytes {
             "MiB" => 1_048_576.0,
             "GB" => 1e9,
             "GiB" => 1_073_741_824.0,
-            _ => return Err(wrong()),
+            _ => {
+                let bytes = kubernetes(trimmed).filter(|bytes| *bytes <= 9e18).ok_or_else(wrong)?;
+                // Kubernetes itself prints 1.2Gi as 1288490188800m, so only a small amount is a mistake.
+                if bytes < 1e6 && unit.ends_with(['m', 'u', 'n']) {
+                    return Err(format!(
+                        "`{unit}` means a fraction of a byte; write {number}Mi or {number}M"
+                    ));
+                }
+                return Ok(Bytes(bytes.ceil() as u64));
+            }
         };
         let value: f64 = number.replace('_', "").parse().map_err(|_| wrong())?;
         let bytes = value * scale;
@@ -227,6 +239,8 @@ impl FromStr for Bandwidth {
         let bits = [("Gbit", 1e9), ("Mbit", 1e6), ("Kbit", 1e3), ("kbit", 1e3), ("bit", 1.0)];
         let value = match bits.iter().find_map(|(unit, scale)| Some((amount.strip_suffix(unit)?, scale))) {
             Some((number, scale)) => number.trim().parse::<f64>().map_err(|_| wrong())? * scale / 8.0,
+            // `10M/s` could be bits or bytes.
+            None if amount.ends_with(|last: char| last.is_alphabetic() && last != 'B') => return Err(wrong()),
             None => amount.parse::<Bytes>().map_err(|_| wrong())?.0 as f64,
         };
         Bandwidth::bytes_per_second(value).ok_or_else(wrong)
@@ -285,10 +299,10 @@ mod tests {
         for text in ["0/s", "-1/s", "NaN/s", "inf/s", "5", "5/fortnight"] {
             assert!(text.parse::<Rate>().is_err(), "{text}");
         }
-        for text in ["0B/s", "5MB", "-1Gbit/s", "infbit/s"] {
+        for text in ["0B/s", "5MB", "5M/s", "-1Gbit/s", "infbit/s"] {
             assert!(text.parse::<Bandwidth>().is_err(), "{text}");
         }
-        for text in ["", "-1B", "1parsec", "NaNB"] {
+        for text in ["", "-1B", "1parsec", "NaNB", "-1Mi", "1K", "1ki", "Mi", "inf", "8Ei", "512m"] {
             assert!(text.parse::<Bytes>().is_err(), "{text}");
         }
     }

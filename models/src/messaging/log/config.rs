@@ -87,11 +87,14 @@ pub struct PartitionedLog {
 #[serde(deny_unknown_fields)]
 pub enum Acks {
     /// None: the producer does not wait (`acks=0`).
+    #[serde(alias = "0")]
     Zero,
     /// The leader (`acks=1`). A failover loses the records that no other replica has yet.
+    #[serde(alias = "1")]
     One,
     /// All in-sync replicas (`acks=all`).
     #[default]
+    #[serde(alias = "all", alias = "-1")]
     All,
 }
 

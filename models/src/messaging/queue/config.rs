@@ -109,8 +109,10 @@ pub enum Queue {
 pub enum Promote {
     /// The most up-to-date mirror available, even if it is missing tasks.
     #[default]
+    #[serde(alias = "always")]
     Always,
     /// Only mirrors that have every task. If there is none, the queue is unavailable until its leader returns.
+    #[serde(alias = "when-synced")]
     WhenSynced,
 }
 

@@ -97,11 +97,14 @@ pub enum WaitPoint {
 #[serde(deny_unknown_fields)]
 pub enum Confirm {
     /// In memory (`remote_write`). A power failure can lose the write.
+    #[serde(alias = "remote_write")]
     Received,
     /// On disk (`on`).
     #[default]
+    #[serde(alias = "on")]
     Stored,
     /// Visible to reads at the replica (`remote_apply`).
+    #[serde(alias = "remote_apply")]
     Applied,
 }
 

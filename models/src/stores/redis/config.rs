@@ -61,8 +61,10 @@ pub struct Sentinel {
     pub shutdown_timeout: u32,
     /// `save`: pairs of seconds and changes. A server saves a snapshot when both have passed, and at a planned stop
     /// unless the list is empty. Default: `[(3600, 1), (300, 100), (60, 10000)]`.
+    #[describe(words)]
     pub save: Vec<(u32, u32)>,
     /// `appendonly`: whether a server appends each write to a file, from which it restarts. Default: false.
+    #[describe(on_off)]
     pub appendonly: bool,
     /// `appendfsync`: schedule of the syncs of the append-only file. Default: `Everysec`.
     pub appendfsync: AppendFsync,
@@ -77,11 +79,14 @@ pub struct Sentinel {
 #[non_exhaustive]
 pub enum AppendFsync {
     /// Before each reply.
+    #[serde(alias = "always")]
     Always,
     /// Once per second.
     #[default]
+    #[serde(alias = "everysec")]
     Everysec,
     /// Left to the operating system, which syncs every 30 s here.
+    #[serde(alias = "no")]
     No,
 }
 

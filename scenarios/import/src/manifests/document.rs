@@ -4,6 +4,7 @@ use std::fmt::{self, Display};
 
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 use serde_saphyr::Spanned;
+use sim_core::__private::cores;
 
 use crate::error::ImportError;
 
@@ -165,10 +166,7 @@ impl<'a> Node<'a> {
 
     /// Parses a quantity of CPU, such as `250m` or `1.5`, as cores.
     pub(super) fn cores(self) -> Result<Option<f64>, ImportError> {
-        self.parsed("cores such as 0.5 or 500m", |text| {
-            let (number, scale) = text.strip_suffix('m').map_or((text, 1.0), |millicores| (millicores, 1e-3));
-            number.parse::<f64>().ok().filter(|cores| (0.0..1e9).contains(cores)).map(|cores| cores * scale)
-        })
+        self.parsed("cores such as 0.5 or 500m", cores)
     }
 
     /// Parses a duration such as `1.5s` or `1m30s`, as nanoseconds.

@@ -8,9 +8,10 @@ use sim_core::__private::{Description, Member, Shape};
 use crate::format::syntax::error::ParseError;
 use crate::format::syntax::path::{self, Segment, Step};
 use crate::format::syntax::tree::{Kind, Name, Node, SourceSpan};
-use crate::format::syntax::{locate, parse};
+use crate::format::syntax::{locate, parse, spellings};
 
-/// Gives all fields and variants in a tree their standard names. Leaves unknown names for the deserializer to reject.
+/// Gives all fields and variants in a tree their standard names, and translates products' spellings of values. Leaves
+/// unknown names for the deserializer to reject.
 ///
 /// # Errors
 /// A record sets the same field under two names.
@@ -147,6 +148,8 @@ impl Renamer {
                     name_for_serde(name.as_mut(), &description);
                     Ok(())
                 }
+                // An entry of `load` may be a list of what its shape describes.
+                (_, Kind::List(items)) => self.items(items, std::iter::repeat(shape)),
                 _ => Ok(()),
             },
             _ => Ok(()),
@@ -171,12 +174,21 @@ impl Renamer {
             }
             seen.push((member.name, name.text.clone()));
             self.rename(&mut name.text, name.span, &member);
+            if let Some(kind) = spellings::translate(value, &member) {
+                value.kind = kind;
+            }
             self.value(value, member.shape).map_err(|problem| problem.within(member.name))?;
         }
         Ok(())
     }
 
     fn variant(&mut self, node: &mut Node, variants: &[Member]) -> Result<(), ParseError> {
+        // A product's name for a variant may be a number, or need quotes: `1`, `"when-synced"`.
+        if let Kind::Number(text) | Kind::Text(text) = &node.kind
+            && Member::find(variants, text).is_some_and(|variant| variant.name != text)
+        {
+            node.kind = Kind::Word(text.clone());
+        }
         let (name, span) = match &mut node.kind {
             Kind::Word(word) => (word, node.span),
             Kind::Tuple(Some(name), _) | Kind::Record(Some(name), _) => (&mut name.text, name.span),

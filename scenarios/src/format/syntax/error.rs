@@ -5,7 +5,7 @@ use std::fmt;
 
 use indexmap::IndexSet;
 use serde::de::{Error, Expected, Unexpected};
-use sim_core::__private::Shape;
+use sim_core::__private::{Shape, Spelling};
 
 use crate::format::syntax::path::{Segment, Step};
 use crate::format::syntax::tree::{Kind, Node, SourceSpan};
@@ -186,8 +186,11 @@ impl ParseError {
             [only] => self.expecting(only),
             _ => self.expecting(format!("one of {}", listed.join(", "))),
         };
+        // Any digit is one edit away from an alias such as `1`.
+        let words =
+            valid.iter().copied().filter(|own| !own.starts_with(|c: char| c.is_ascii_digit() || c == '-'));
         if let Found::Name(name) = &found
-            && let Some(near) = nearest(name, valid.iter().copied()).or_else(|| longer(name))
+            && let Some(near) = nearest(name, words).or_else(|| longer(name))
         {
             self = self.help(format!("did you mean {}?", standard(near)));
         }
@@ -240,6 +243,9 @@ impl ParseError {
         match field.filter(|field| !field.text.is_empty()) {
             Some(field) if matches!(self.0.mention, Some(Mention::Unit)) => {
                 self.help(format!("write the number alone: {}", field.text))
+            }
+            Some(field) if field.spelling() == Some(Spelling::Cores) => {
+                self.or_help("write cores, such as 0.5 or `500m`")
             }
             _ => self,
         }

@@ -22,6 +22,7 @@ mod overrides;
 mod parse;
 mod path;
 mod print;
+mod spellings;
 mod tree;
 pub(crate) mod variants;
 pub(crate) mod write;

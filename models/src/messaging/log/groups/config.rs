@@ -69,8 +69,10 @@ pub enum Commit {
 pub enum Isolation {
     /// All records, including those of open and aborted transactions.
     #[default]
+    #[serde(alias = "read_uncommitted")]
     ReadUncommitted,
     /// Only committed records, up to the first open transaction.
+    #[serde(alias = "read_committed")]
     ReadCommitted,
 }
 
@@ -81,9 +83,11 @@ pub enum Assignor {
     /// Each member gets consecutive partitions (`RangeAssignor`). In a rebalance, all members stop and give up all
     /// their partitions before the coordinator reassigns them.
     #[default]
+    #[serde(alias = "org.apache.kafka.clients.consumer.RangeAssignor")]
     Range,
     /// Moves as few partitions as possible (`CooperativeStickyAssignor`). Members continue with the partitions that
     /// they keep, and a second rebalance assigns the revoked ones.
+    #[serde(alias = "org.apache.kafka.clients.consumer.CooperativeStickyAssignor")]
     CooperativeSticky,
 }
 
@@ -93,8 +97,10 @@ pub enum Assignor {
 pub enum OffsetReset {
     /// The end of the partition. The group never sees earlier records.
     #[default]
+    #[serde(alias = "latest")]
     Latest,
     /// The beginning of the partition.
+    #[serde(alias = "earliest")]
     Earliest,
 }
 

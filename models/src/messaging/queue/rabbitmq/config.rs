@@ -111,8 +111,10 @@ pub struct RabbitMq {
 #[non_exhaustive]
 pub enum QueueType {
     /// The queue lives on `n0`, and on mirrors if `ha_mode` is `All`.
+    #[serde(alias = "classic")]
     Classic,
     /// A majority of the brokers agrees on each change, by Raft.
+    #[serde(alias = "quorum")]
     Quorum,
 }
 
@@ -123,6 +125,7 @@ pub enum HaMode {
     /// No policy sets `ha-mode`, so the queue has no mirrors.
     Off,
     /// All brokers.
+    #[serde(alias = "all")]
     All,
 }
 
@@ -131,8 +134,10 @@ pub enum HaMode {
 #[non_exhaustive]
 pub enum HaSyncMode {
     /// The mirror starts empty, and is synchronised once all older messages are consumed.
+    #[serde(alias = "manual")]
     Manual,
     /// The mirror receives all messages when it joins.
+    #[serde(alias = "automatic")]
     Automatic,
 }
 

@@ -44,24 +44,29 @@ pub struct Patroni {
     pub maximum_lag_on_failover: u64,
     /// `synchronous_mode`: whether writes wait for a synchronous standby, and only that standby may be promoted. If no
     /// standby is left, the primary goes on alone, and no other node may be promoted. Default: false.
+    #[describe(on_off)]
     pub synchronous_mode: bool,
     /// `synchronous_mode_strict`: whether writes block while there is no standby. Requires `synchronous_mode`. Default:
     /// false.
+    #[describe(on_off)]
     pub synchronous_mode_strict: bool,
     /// `synchronous_node_count`: number of synchronous standbys, if that many are available. Default: 1.
     pub synchronous_node_count: u32,
     /// `failsafe_mode`: whether a primary that cannot reach the DCS stays primary while all other members answer it.
     /// Default: false.
+    #[describe(on_off)]
     pub failsafe_mode: bool,
     /// Whether a primary that finds no leader key first checks that no other member has been promoted meanwhile, as Patroni
     /// does from version 3.1.0 on (`is_healthiest_node`). Patroni has no such setting. Default: false.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub stale_primary_check: bool,
-    /// `wal_sender_timeout`: time after which PostgreSQL closes the connection of a silent standby, in milliseconds. 0:
+    /// `wal_sender_timeout`: time after which PostgreSQL closes the connection of a silent standby, such as `"60s"`. 0:
     /// never. Default: 60000.
+    #[describe(milliseconds)]
     pub wal_sender_timeout: u32,
-    /// `wal_retrieve_retry_interval`: minimum time between a standby's attempts to connect, in milliseconds. Default:
+    /// `wal_retrieve_retry_interval`: minimum time between a standby's attempts to connect, such as `"5s"`. Default:
     /// 5000.
+    #[describe(milliseconds)]
     pub wal_retrieve_retry_interval: u32,
     /// WAL that each write adds, for `maximum_lag_on_failover`. It depends on the application. Default: 200 B.
     pub wal_per_write: Bytes,

@@ -1,12 +1,12 @@
 //! Turns plain data into the tree of a typed value. Leaves unknown names and wrong values to the deserializer, so that
 //! all notations have the same errors.
 
-use sim_core::__private::{Member, Shape};
+use sim_core::__private::{Member, Shape, Spelling};
 
 use super::{has_fields, variant};
 use crate::format::syntax::error::ParseError;
-use crate::format::syntax::parse;
 use crate::format::syntax::tree::{Kind, Name, Node};
+use crate::format::syntax::{parse, spellings};
 
 type Read<T> = Result<T, ParseError>;
 
@@ -208,7 +208,15 @@ fn fields(tag: Option<Name>, mut entries: Vec<(Node, Node)>, shape: Shape) -> Re
     let field = |(key, own): (Node, Node)| {
         check_space(&key, shape)?;
         let name = name(&key);
-        let shape = Member::find(&members, &name.text).map_or(Shape::NOTHING, |member| member.shape);
+        let member = Member::find(&members, &name.text);
+        // `value` would reject these two spellings before the tree is standardized.
+        if let Some(member) = member.filter(|_| !is_null(&own))
+            && matches!(member.spelling(), Some(Spelling::OnOff | Spelling::Words))
+            && let Some(kind) = spellings::translate(&own, &member)
+        {
+            return Ok((name, Node { kind, ..own }));
+        }
+        let shape = member.map_or(Shape::NOTHING, |member| member.shape);
         let own = value(own, shape).map_err(|problem| problem.within(&name.text))?;
         Ok((name, own))
     };
