@@ -156,7 +156,7 @@ fn one() -> u32 {
     1
 }
 
-/// Envoy's outlier detection, with Envoy's names and defaults. Write percentages with a percent sign: 10% for Envoy's 10.
+/// Envoy's outlier detection, with Envoy's names and defaults. Write Envoy's 1 as 1%, because a bare 1 is 100%.
 /// By default at most 10% of the hosts are ejected, so none if there are fewer than ten. Rules that Envoy does not
 /// enforce by default are not modelled.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, Describe)]
@@ -171,6 +171,7 @@ pub struct OutlierDetection {
     /// Maximum length of an ejection. Default: 300 s.
     pub max_ejection_time: SimDuration,
     /// Maximum share of the hosts that are ejected at the same time. Default: 10%.
+    #[describe(percent)]
     pub max_ejection_percent: Ratio,
     /// Whether one host can be ejected even beyond `max_ejection_percent`. Default: false.
     pub always_eject_one_host: bool,

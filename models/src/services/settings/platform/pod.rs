@@ -13,12 +13,15 @@ pub struct ContainerProbe {
     /// Time after the start of the process in which the kubelet skips this probe (`initialDelaySeconds`). The first
     /// probe is at the next multiple of `period` since the pod's creation. Default: 0.
     #[serde(default)]
+    #[describe(seconds)]
     pub initial_delay: SimDuration,
     /// Interval between probes (`periodSeconds`), at least 1 ms. Default: 10 s.
     #[serde(default = "ten_seconds")]
+    #[describe(seconds)]
     pub period: SimDuration,
     /// Time after which a probe without a reply fails (`timeoutSeconds`). Default: 1 s.
     #[serde(default = "one_second")]
+    #[describe(seconds)]
     pub timeout: SimDuration,
     /// Number of consecutive failures after which the probe has failed. Default: 3.
     #[serde(default = "three")]
@@ -30,6 +33,7 @@ pub struct ContainerProbe {
     /// Grace period before the process is killed, when a failure of this probe stops an instance. Not allowed for
     /// readiness probes. Default: the value in `lifecycle`.
     #[serde(default)]
+    #[describe(seconds)]
     pub termination_grace_period: Option<SimDuration>,
 }
 
@@ -61,6 +65,7 @@ pub struct Lifecycle {
     /// Time from the decision to stop a process until it is killed and its unfinished work is lost. This time includes
     /// the `preStop` hook; the process gets at least 2 s after SIGTERM. With 0, it is killed at once. Default:
     /// 30 s, as for `terminationGracePeriodSeconds`.
+    #[describe(seconds)]
     pub termination_grace_period: SimDuration,
 }
 

@@ -11,9 +11,10 @@ pub(in crate::services) const HEARTBEAT_INTERVAL: SimDuration = SimDuration::sec
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Requests {
-    /// Cores, such as 0.5 for `500m`. The autoscaler's `Cpu` is a share of this, and `core_hour` is its price. A pod
+    /// Cores, such as 0.5 or `500m`. The autoscaler's `Cpu` is a share of this, and `core_hour` is its price. A pod
     /// may use more.
     #[describe(size)]
+    #[describe(cores)]
     pub cpu: f64,
 }
 
@@ -22,11 +23,12 @@ pub struct Requests {
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct Limits {
-    /// Cores, such as 0.5 for `500m`. A pod that has used its quota for a period of 100 ms waits for the next period
+    /// Cores, such as 0.5 or `500m`. A pod that has used its quota for a period of 100 ms waits for the next period
     /// (the mark `throttled`). Default: none.
     #[describe(size)]
+    #[describe(cores)]
     pub cpu: Option<f64>,
-    /// Memory, such as `"512MiB"`. A process whose `memory` exceeds it is killed (the mark `out of memory`), and
+    /// Memory, such as `"512Mi"`. A process whose `memory` exceeds it is killed (the mark `out of memory`), and
     /// restarts with backoff. Default: none.
     pub memory: Option<Bytes>,
 }
@@ -69,6 +71,7 @@ pub struct Machines {
     /// 10 s. Default: 50 s.
     pub grace_period: SimDuration,
     /// Further time after which the pod is evicted and replaced (`tolerationSeconds`). Default: 300 s.
+    #[describe(seconds)]
     pub toleration: SimDuration,
 }
 

@@ -31,6 +31,7 @@ pub struct Rollout {
     /// Time for which a new instance must be ready before it counts as available. This is Kubernetes'
     /// `minReadySeconds`. Default: 0.
     #[serde(default)]
+    #[describe(seconds)]
     pub min_ready: SimDuration,
     /// Automatic rollback. Default: none.
     #[serde(default)]
@@ -42,6 +43,7 @@ pub struct Rollout {
 #[serde(deny_unknown_fields)]
 pub enum Strategy {
     /// Replaces a few instances at a time: Kubernetes' `RollingUpdate`. `max_surge` or `max_unavailable` must be above 0.
+    #[serde(alias = "RollingUpdate")]
     Rolling {
         /// Maximum number of additional instances, rounded up. Default: 25%.
         #[serde(default = "Amount::quarter")]
@@ -58,6 +60,7 @@ pub enum Strategy {
         /// Time after the switch at which the old instances stop. Until then, a rollback switches back at once.
         /// Default: 30 s.
         #[serde(default = "half_a_minute")]
+        #[describe(seconds)]
         scale_down_delay: SimDuration,
     },
     /// Replaces a growing share of the instances in steps, pausing after each. After the last step, all instances are
@@ -122,6 +125,7 @@ pub struct Rollback {
     /// Time without progress after which the rollout has failed. This is Kubernetes' `progressDeadlineSeconds`.
     /// Default: 600 s.
     #[serde(default = "ten_minutes")]
+    #[describe(seconds)]
     pub progress_deadline: SimDuration,
 }
 

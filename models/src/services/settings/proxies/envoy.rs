@@ -85,6 +85,7 @@ pub struct Envoy {
     /// `outlier_detection`: ejection of hosts whose requests fail. Default: none.
     pub outlier_detection: Option<OutlierDetection>,
     /// `healthy_panic_threshold`: with a smaller share of healthy hosts, Envoy uses all hosts. Default: 50%.
+    #[describe(percent)]
     pub healthy_panic_threshold: Ratio,
     /// `health_checks`: the active health check. Default: none.
     pub health_checks: Option<EnvoyHealthCheck>,
@@ -111,6 +112,7 @@ pub enum LbPolicy {
 #[non_exhaustive]
 pub struct EnvoyRetryBudget {
     /// `budget_percent`: the limit as a share of the active and pending requests. Default: 20%.
+    #[describe(percent)]
     pub budget_percent: Ratio,
     /// `min_retry_concurrency`: the lowest limit. Default: 3.
     pub min_retry_concurrency: u32,

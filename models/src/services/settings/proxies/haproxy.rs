@@ -46,13 +46,17 @@ pub struct Haproxy {
     /// which is no limit.
     pub maxconn: u32,
     /// `timeout connect`: time to open a connection. Default: none.
+    #[describe(milliseconds)]
     pub timeout_connect: Option<SimDuration>,
     /// `timeout server`: time to wait for a reply. Default: none.
+    #[describe(milliseconds)]
     pub timeout_server: Option<SimDuration>,
     /// `timeout queue`: time in the queue after which a request gets a 503. Default: `timeout_connect`.
+    #[describe(milliseconds)]
     pub timeout_queue: Option<SimDuration>,
     /// `timeout check`: time for the reply to a check, once it is connected. Default: none, so the whole check may take
     /// `inter`.
+    #[describe(milliseconds)]
     pub timeout_check: Option<SimDuration>,
     /// `retries`: maximum number of further attempts. A refused connection to the same server is retried after 1 s, or
     /// after `timeout_connect` if that is less. Default: 3.
@@ -77,10 +81,13 @@ pub struct Haproxy {
     #[serde(alias = "httpchk")]
     pub option_httpchk: bool,
     /// `inter`: time from the end of a check until the next. Default: 2 s.
+    #[describe(milliseconds)]
     pub inter: SimDuration,
     /// `fastinter`: replaces `inter` while a server is going down or up. Default: `inter`.
+    #[describe(milliseconds)]
     pub fastinter: Option<SimDuration>,
     /// `downinter`: replaces `inter` while a server is down. Default: `inter`.
+    #[describe(milliseconds)]
     pub downinter: Option<SimDuration>,
     /// `fall`: number of failed checks in a row that mark a server down. Default: 3.
     pub fall: u32,
@@ -149,13 +156,13 @@ pub enum OnError {
     #[serde(rename = "fastinter")]
     Fastinter,
     /// `fail-check`: counts as a failed check.
-    #[serde(rename = "fail_check")]
+    #[serde(rename = "fail_check", alias = "fail-check")]
     FailCheck,
     /// `sudden-death`: one more failed check marks the server down.
-    #[serde(rename = "sudden_death")]
+    #[serde(rename = "sudden_death", alias = "sudden-death")]
     SuddenDeath,
     /// `mark-down`: marks the server down.
-    #[serde(rename = "mark_down")]
+    #[serde(rename = "mark_down", alias = "mark-down")]
     MarkDown,
 }
 
@@ -164,7 +171,7 @@ pub enum OnError {
 #[non_exhaustive]
 pub enum OnMarkedDown {
     /// `shutdown-sessions`: the requests that wait for the server's reply end as if it had closed their connections.
-    #[serde(rename = "shutdown_sessions")]
+    #[serde(rename = "shutdown_sessions", alias = "shutdown-sessions")]
     ShutdownSessions,
 }
 

@@ -46,20 +46,26 @@ pub struct Nginx {
     pub max_fails: u32,
     /// `fail_timeout`: time for which nginx leaves a server out, in whole seconds. One request then tests the server.
     /// A success clears the failures only after this time without one. Default: 10 s.
+    #[describe(seconds)]
     pub fail_timeout: SimDuration,
     /// `keepalive`: maximum number of idle connections that nginx keeps for reuse. Default: 0.
     pub keepalive: u32,
     /// `proxy_connect_timeout`: time to open a connection. Default: 60 s.
+    #[describe(seconds)]
     pub proxy_connect_timeout: SimDuration,
     /// `proxy_read_timeout`: time to wait for a reply. Default: 60 s.
+    #[describe(seconds)]
     pub proxy_read_timeout: SimDuration,
     /// `proxy_next_upstream`: failures after which a request goes to the next server. Default: `[error, timeout]`.
+    #[describe(words)]
     pub proxy_next_upstream: Vec<NextUpstream>,
     /// `proxy_next_upstream_tries`: maximum number of attempts. Default: 0, which is one for each server.
     pub proxy_next_upstream_tries: u32,
     /// `proxy_next_upstream_timeout`: age from which a request gets no further attempt. Default: 0, which is no limit.
+    #[describe(seconds)]
     pub proxy_next_upstream_timeout: SimDuration,
     /// `proxy_ignore_client_abort`: whether a request goes on after its caller has left. Default: false.
+    #[describe(on_off)]
     pub proxy_ignore_client_abort: bool,
 }
 
