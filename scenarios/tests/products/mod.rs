@@ -8,4 +8,5 @@ mod patroni;
 mod proxies;
 mod rabbitmq;
 mod sentinel;
+mod spellings;
 mod zookeeper;
