@@ -14,7 +14,8 @@ use crate::consensus::zab::{Reads, Zab};
 /// client that has seen a later zxid.
 ///
 /// Squall's clients stand for the client library. The Java client is close to `routing: Sticky` with a `timeout` of two
-/// thirds of the session timeout, and `backoff: Exponential(base: "1s", cap: "1s", jitter: Full)`.
+/// thirds of the session timeout, and `backoff: Exponential(base: "1s", cap: "1s", jitter: Full)`. Kazoo tries all
+/// servers before each wait, so it is close to `routing: Local` with `backoff: Exponential(base: "100ms", cap: "60s")`.
 ///
 /// Not modeled:
 /// - Sessions, ephemeral nodes and watches. Optimistic: no session expires, and none has to be revalidated.
@@ -25,12 +26,15 @@ use crate::consensus::zab::{Reads, Zab};
 /// - The JVM's start-up time. Optimistic: add it to the fault's duration.
 /// - The CPU time of a failover. Optimistic: a cold or starved JVM needs tenths of a second more than
 ///   `role_change_time` has by default.
+/// - The bug ZOOKEEPER-4685, which 3.8.5 and 3.9.2 fix. Optimistic: a follower that lags the new leader can acknowledge
+///   a transaction before `NEWLEADER`. A leader that needs this follower then gives up after `initLimit`.
 /// - TCP's fast retransmit. Pessimistic: each lost packet stalls its connection for 200 ms or more.
 /// - Read-only mode. Pessimistic: a server without a quorum serves no reads.
 /// - Observers, weights and reconfiguration. Either way: all servers have one vote.
 ///
-/// Sources: in release 3.8.0, `FastLeaderElection.lookForLeader`, `Leader.lead`, `LearnerHandler.run` and `ping`,
-/// `Learner.connectToLeader` and `syncWithLeader`, `ZooKeeperServer.processConnectRequest`, `ClientCnxn.SendThread`.
+/// Sources: in release 3.8.0, `FastLeaderElection.lookForLeader`, `Leader.lead` and `waitForNewLeaderAck`,
+/// `LearnerHandler.run` and `ping`, `Learner.connectToLeader` and `syncWithLeader`,
+/// `ZooKeeperServer.processConnectRequest`, `ClientCnxn.SendThread`. In kazoo 2.8.0, `ConnectionHandler._connect_loop`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
