@@ -75,7 +75,7 @@ impl<N: EngineNode> World<N> {
     fn send_last_in_general(&mut self, from: Peer, to: Peer) -> Option<DroppedMessage> {
         let mut message = pop_message(&mut self.effects);
         let name = if self.byzantine_nodes.is_empty() { from } else { self.falsify(from, to, &mut message) };
-        self.send_as((from, name), to, message)
+        self.send_as((from, name), to, message, None)
     }
 
     #[inline(never)]
@@ -84,16 +84,17 @@ impl<N: EngineNode> World<N> {
         self.schedule_delivery(fate, (from, to), message)
     }
 
-    /// Sends a message that no handler emitted, such as a connection reset.
+    /// Sends a message that no handler emitted, such as a connection reset. It follows one that arrives at `previous`.
     #[inline(never)]
     pub(super) fn send(
         &mut self,
         from: Peer,
         to: Peer,
         message: N::Message,
+        previous: Option<Time>,
         observer: &mut AnyObserver<'_>,
     ) -> Flow {
-        match self.send_as((from, from), to, message) {
+        match self.send_as((from, from), to, message, previous) {
             Some(dropped) => self.core.report_drop(&dropped, observer),
             None => Flow::Continue(()),
         }
@@ -107,6 +108,7 @@ impl<N: EngineNode> World<N> {
         (from, name): (Peer, Peer),
         to: Peer,
         message: N::Message,
+        previous: Option<Time>,
     ) -> Option<DroppedMessage> {
         assert!(
             to.index() < self.slots.len() && !to.is_client(),
@@ -132,6 +134,7 @@ impl<N: EngineNode> World<N> {
         if self.core.plan.watches_messages {
             self.core.check_triggers(TriggerEvent::Sends(kind), name);
         }
+        let fate = if previous.is_some() { fate.behind(previous, self.core.now) } else { fate };
         self.schedule_delivery(fate, (name, to), message)
     }
 

@@ -237,7 +237,7 @@ pub trait Node: Sized {
     }
 
     /// Sends the connection resets that peers receive when this process crashes but its machine stays up. Waiting
-    /// callers then fail at once. The default sends nothing.
+    /// callers then fail at once. Each follows the messages in flight to its peer. The default sends nothing.
     fn resets(&self, send: &mut dyn FnMut(Peer, Self::Message)) {
         let _ = send;
     }

@@ -81,7 +81,8 @@ impl dyn AnyWorld + '_ {
 }
 
 impl<N: EngineNode> World<N> {
-    /// Resets the connections of a node whose process is about to die while its machine stays up.
+    /// Resets the connections of a node whose process is about to die while its machine stays up. As on a TCP
+    /// connection, a reset arrives after the messages in flight.
     #[inline(never)]
     pub(in crate::engine) fn reset_connections(
         &mut self,
@@ -96,8 +97,9 @@ impl<N: EngineNode> World<N> {
             resets.extend(machine.inbox.refusals());
         }
         let before = self.core.seq_checkpoint(slot.seq);
+        let last_arrivals = if resets.is_empty() { BTreeMap::new() } else { self.core.last_arrivals(node) };
         for (to, message) in resets {
-            self.send(node, to, message, observer)?;
+            self.send(node, to, message, last_arrivals.get(&to.raw()).copied(), observer)?;
         }
         self.injector(observer).reset_other_connections(node, before);
         ControlFlow::Continue(())
@@ -122,15 +124,9 @@ impl Injector<'_> {
         self.core.link_since((node, *self.slots.seq(node)), before, &mut self.observer);
     }
 
-    /// Sends a reset to every other node that is up. As on a TCP connection, it arrives after the messages in flight.
+    /// Sends a reset to every other node that is up.
     fn send_disconnects(&mut self, from: Peer) {
-        let mut last_arrivals: BTreeMap<u32, Time> = BTreeMap::new();
-        for entry in self.core.queue.iter() {
-            if entry.slot >> 30 == MESSAGE >> 30 && self.core.source(entry.tie) == from {
-                let last = last_arrivals.entry(entry.target).or_insert(entry.at);
-                *last = entry.at.max(*last);
-            }
-        }
+        let last_arrivals = self.core.last_arrivals(from);
         for to in self.core.nodes() {
             if to == from || !self.slots.is_up(to) {
                 continue;
@@ -162,6 +158,18 @@ impl Injector<'_> {
 }
 
 impl Core {
+    /// Returns the arrival time of the last message in flight from a node, by receiver.
+    fn last_arrivals(&self, from: Peer) -> BTreeMap<u32, Time> {
+        let mut last_arrivals = BTreeMap::new();
+        for entry in self.queue.iter() {
+            if entry.slot >> 30 == MESSAGE >> 30 && self.source(entry.tie) == from {
+                let last = last_arrivals.entry(entry.target).or_insert(entry.at);
+                *last = entry.at.max(*last);
+            }
+        }
+        last_arrivals
+    }
+
     /// Returns true if a planned stop of the node has begun, and the node has not exited.
     pub(super) fn is_stopping(&self, node: Peer) -> bool {
         self.plan.stops.iter().any(|stop| stop.node == node && !stop.has_exited)

@@ -111,7 +111,7 @@ impl<N: EngineNode> World<N> {
         observer: &mut AnyObserver<'_>,
     ) -> Flow {
         let before = self.core.seq_checkpoint(self.slots[from.index()].seq);
-        self.send(from, to, message, observer)?;
+        self.send(from, to, message, None, observer)?;
         self.core.link_since((from, self.slots[from.index()].seq), before, observer);
         ControlFlow::Continue(())
     }

@@ -24,6 +24,18 @@ pub(super) fn behind(previous: Option<Time>) -> Time {
     previous.map_or(Time::ZERO, |previous| previous + SimDuration(1))
 }
 
+impl MessageDelivery {
+    /// Returns this delivery, delayed so that it follows a message that arrives at `previous`.
+    pub(crate) fn behind(self, previous: Option<Time>, now: Time) -> MessageDelivery {
+        let follow = |after: SimDuration| (now + after).max(behind(previous)).since(now);
+        match self {
+            MessageDelivery::Deliver(after) => MessageDelivery::Deliver(follow(after)),
+            MessageDelivery::Twice(after, again) => MessageDelivery::Twice(follow(after), follow(again)),
+            MessageDelivery::Late(..) | MessageDelivery::Drop(_) => self,
+        }
+    }
+}
+
 impl Arrivals {
     /// Adds a message that would arrive `at` on its own. Returns the arrival of the message before it, if any.
     fn append(&mut self, connection: ConnectionKey, at: Time, now: Time) -> Option<Time> {
