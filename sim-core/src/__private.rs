@@ -61,7 +61,7 @@ pub use crate::types::number::{
     whole,
 };
 pub use crate::types::peer::with_group_name;
-pub use crate::types::quantity::cores;
+pub use crate::types::quantity::{cores, from_text};
 pub use crate::types::units::Bandwidth;
 pub use crate::types::vocabulary::ANY_KIND;
 

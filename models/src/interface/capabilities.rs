@@ -48,6 +48,11 @@ pub trait ClientRules {
     /// Returns the invalid field as a path in the scenario (`clients[0].routing`), and the reason.
     fn check_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)>;
 
+    /// Returns the number of nodes that stand for the users' machines. See [`Node::user_nodes`].
+    fn user_nodes(&self) -> u32 {
+        0
+    }
+
     /// Returns the first node that `clients` use with the routing `Local`, if only the last nodes serve them. The settings
     /// may be invalid.
     fn first_local_node(&self, _cluster: &Cluster, _clients: &ClientConfig) -> u32 {

@@ -224,6 +224,10 @@ impl Model for Service {
 }
 
 impl ClientRules for Service {
+    fn user_nodes(&self) -> u32 {
+        self.users.nodes
+    }
+
     fn check_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
         settings::validation::clients::validate(self, cluster.nodes, clients)
     }
@@ -252,7 +256,9 @@ impl QueueProbe<ServiceNode> for Service {
         nodes: LiveNodes<'_, '_, ServiceNode>,
         at: Time,
     ) -> Vec<(String, Vec<SimDuration>)> {
-        node::open_messages::collect(&nodes.map(|(_, node)| node).collect::<Vec<_>>(), at)
+        let nodes: Vec<&ServiceNode> = nodes.map(|(_, node)| node).collect();
+        nodes.iter().for_each(|node| node.assert_conserved());
+        node::open_messages::collect(&nodes, at)
     }
 }
 

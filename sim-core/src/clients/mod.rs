@@ -66,7 +66,8 @@ pub struct ClientConfig {
     /// until the run ends.
     #[serde(default)]
     pub policies: Vec<Layer>,
-    /// Topology zone of the clients. Default: spread over all zones, round-robin.
+    /// Topology zone of the clients. Default: spread over all zones, round-robin; in a service graph, where their user
+    /// node is.
     #[serde(default, rename = "zone", alias = "place")]
     pub place: Option<String>,
     /// Time at which the clients start. Default: 0.

@@ -27,7 +27,10 @@ pub(crate) fn kubernetes(text: &str) -> Option<f64> {
 }
 
 /// Deserializes a quantity from a string or a bare number, parsing both with `FromStr`.
-pub(crate) fn from_text<'de, T, D>(deserializer: D, expected: &'static str) -> Result<T, D::Error>
+///
+/// # Errors
+/// Fails with `expected` for another kind of value, and with the parser's message for an invalid one.
+pub fn from_text<'de, T, D>(deserializer: D, expected: &'static str) -> Result<T, D::Error>
 where
     T: FromStr<Err = String>,
     D: Deserializer<'de>,

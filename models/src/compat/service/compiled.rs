@@ -30,6 +30,7 @@ frozen_structs! {
     compile::Plan {
         same { window: Option<SimDuration>, trace_every: Option<u64> }
         frozen { parts: Vec<Part> }
+        added { is_deadlock_free, user_location, zone_names, client_zones }
     }
     compile::Part {
         same {
@@ -39,11 +40,12 @@ frozen_structs! {
             fleet: Option<Fleet>, endpoints: Option<Endpoints>, bill: Option<Bill>, edges: Vec<PlanEdge>,
             kind: PartKind,
         }
-        added { audit, topic }
+        added { audit, topic, pools, has_pooled_callers }
     }
     compile::PlanEdge {
         same { to: u16, route: Route, names: EdgeNames, lesser: bool }
         frozen { spec: Edge }
+        added { pool }
     }
 }
 

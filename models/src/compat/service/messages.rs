@@ -7,11 +7,11 @@ use std::hash::{Hash, Hasher};
 use sim_core::client::policy::Outcome;
 use sim_core::{Node, PayloadItem, Peer, SimDuration};
 
-use super::frozen::{Frozen, frozen_enum};
+use super::frozen::{Frozen, frozen_enum, frozen_structs};
 use crate::interface::Model;
 use crate::services::messages as message;
 use crate::services::messages::store::{DbMessage, DbTimer};
-use crate::services::messages::{Baggage, DbCall, Load, Route, Tie};
+use crate::services::messages::{Baggage, Route, Tie};
 
 /// Converts the outcome of a reply. The released type holds a reset as `NoInstance`, which otherwise arises only at a
 /// caller.
@@ -29,26 +29,44 @@ mod reply {
     }
 }
 
+frozen_structs! {
+    (Clone, Copy, Debug, PartialEq, Eq, Hash)
+    message::DbCall {
+        same { caller: Peer, attempt: u64, edge: u16, reply_bytes: u32, key: u64, request: u64, writes: bool, hops: u8 }
+        frozen {}
+        added { port, route, is_login }
+    }
+}
+
+frozen_structs! {
+    (Clone, Copy, Debug, Default, PartialEq, Eq, Hash)
+    message::Load {
+        same { cpu_ppm: u32, workers_ppm: u32, requests: u64, queue: u32 }
+        frozen {}
+        added { memory_bytes, memory_ppm }
+    }
+}
+
 frozen_enum! {
     #[derive(Clone, PartialEq)]
     Message = message::Message {
         Call {
             attempt: u64, edge: u16, baggage: Baggage, left: Option<SimDuration>, bytes: u32, reply_bytes: u32, tie: Tie,
-            route: Route,
+            route: Route; port
         },
-        Return { attempt: u64, edge: u16, outcome: Outcome as reply, bytes: u32 },
-        Cancel { attempt: u64, edge: u16 },
+        Return { attempt: u64, edge: u16, outcome: Outcome as reply, bytes: u32; port, process },
+        Cancel { attempt: u64, edge: u16; port },
         Connect { edge: u16 },
         Connected { edge: u16, ok: bool },
         Probe { edge: u16, round: u32 },
         Health { edge: u16, round: u32, ok: bool },
         Twin { edge: u16, attempt: u64, node: Peer, other: u64 },
         Begun { caller: Peer, edge: u16, attempt: u64 },
-        Ask(call: DbCall),
+        Ask(call: DbCall as frozen),
         Told { process: u32, serial: u32, outcome: Outcome as reply },
         Mail(mail: Box<Mail> as frozen),
         Closed { edge: u16 },
-        Report { life: u32, load: Load },
+        Report { life: u32, load: Load as frozen },
         Scale { runs: bool },
         Status,
     } else unreachable!("released settings cause only released messages")

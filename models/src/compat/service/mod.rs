@@ -41,8 +41,8 @@ pub mod figures {
     pub use crate::services::plan::names::{EdgeNames, intern as name};
 }
 pub mod message {
-    pub use crate::compat::service::messages::Message;
-    pub use crate::services::messages::{Baggage, DbCall as Asked, HEADER_BYTES as HEADER, Route, Tie};
+    pub use crate::compat::service::messages::{DbCall as Asked, Message};
+    pub use crate::services::messages::{Baggage, HEADER_BYTES as HEADER, Route, Tie};
 }
 pub mod node {
     pub use crate::compat::service::model::ServiceNode;
@@ -88,9 +88,8 @@ pub mod scale {
         pub use crate::services::plan::platform::fleet::{CallId as CallName, Condition, Fleet, Member};
     }
     pub mod formula {
-        pub use crate::compat::service::scaling::wanted;
-        pub use crate::services::messages::Load;
-        pub use crate::services::runtime::platform::desired_replicas::InstanceMetric as Seen;
+        pub use crate::compat::service::messages::Load;
+        pub use crate::compat::service::scaling::{InstanceMetric as Seen, wanted};
     }
     pub mod pace {
         pub use crate::services::runtime::platform::stabilization::History;

@@ -1,5 +1,6 @@
 //! Runs the frozen `Service`. Its node wraps the living node, and converts messages and timers.
 
+use sim_core::__private::{Transit, UserNodes};
 use std::any::Any;
 use std::sync::Arc;
 
@@ -105,6 +106,10 @@ impl Model for Service {
 }
 
 impl ClientRules for Service {
+    fn user_nodes(&self) -> u32 {
+        self.users.nodes
+    }
+
     fn check_clients(&self, cluster: &Cluster, clients: &[ClientConfig]) -> Result<(), (String, String)> {
         self.thaw().check_clients(cluster, clients)
     }
@@ -177,6 +182,15 @@ impl Node for ServiceNode {
     }
     fn connections(config: &NodePlan) -> Connections {
         LivingNode::connections(&config.living())
+    }
+    fn user_nodes(config: &NodePlan) -> UserNodes {
+        LivingNode::user_nodes(&config.living())
+    }
+    fn locate_clients(config: &NodePlan, zones: &[Option<&str>]) {
+        LivingNode::locate_clients(&config.living(), zones);
+    }
+    fn transit(config: &NodePlan, link: (Peer, Peer), message: &Message) -> Transit {
+        LivingNode::transit(&config.living(), link, &message.thaw())
     }
     fn watches_machines(config: &NodePlan) -> bool {
         LivingNode::watches_machines(&config.living())

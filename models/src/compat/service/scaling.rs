@@ -3,9 +3,10 @@
 use sim_core::{Distribution, Rate, Ratio, SimDuration, Time};
 
 use super::frozen::{Frozen, frozen_enum, frozen_settings, like_living};
+use super::messages::Load;
 use crate::services::plan::cost::usage::PriceSchedule;
 use crate::services::plan::platform::fleet::Fleet;
-use crate::services::runtime::platform::desired_replicas::{InstanceMetric, desired_replicas};
+use crate::services::runtime::platform::desired_replicas;
 use crate::services::runtime::platform::stabilization::History;
 use crate::services::settings::platform::autoscaling as config;
 use crate::services::settings::platform::autoscaling::ScalingBehavior;
@@ -32,7 +33,7 @@ frozen_enum! {
 frozen_enum! {
     #[derive(Clone, Copy, Debug, PartialEq)]
     Level = config::Level {
-        Cpu(share: Ratio),
+        Cpu(share: Ratio as utilization),
         Workers(share: Ratio),
         Requests(rate: Rate),
         Queue(length: u32),
@@ -40,6 +41,30 @@ frozen_enum! {
 }
 
 like_living!(ScaleRule, Level);
+
+/// Converts a CPU target. One above 100% does not survive the round trip, so `freeze_whole` rejects it.
+mod utilization {
+    use sim_core::Ratio;
+
+    use crate::services::settings::platform::utilization::Utilization;
+
+    pub(super) fn thaw(share: &Ratio) -> Utilization {
+        Utilization(share.get())
+    }
+
+    pub(super) fn freeze(share: &Utilization) -> Ratio {
+        Ratio::new(share.0).unwrap_or(Ratio::ONE)
+    }
+}
+
+frozen_enum! {
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    InstanceMetric = desired_replicas::InstanceMetric {
+        Load(load: Load as frozen),
+        Missing,
+        Unready,
+    }
+}
 
 impl Autoscale {
     #[must_use]
@@ -79,5 +104,6 @@ impl History {
 
 #[must_use]
 pub fn wanted(config: &Autoscale, current: u32, metrics: &[InstanceMetric]) -> Option<u32> {
-    desired_replicas(&config.thaw(), current, metrics)
+    let metrics: Vec<_> = metrics.iter().map(Frozen::thaw).collect();
+    desired_replicas::desired_replicas(&config.thaw(), current, &metrics)
 }

@@ -32,6 +32,7 @@ frozen_settings! {
     config::Users {
         same { nodes: u32, places: Vec<String> }
         frozen { calls: Vec<Edge> }
+        added { connections }
     }
     config::ServiceSpec {
         same {
@@ -64,7 +65,7 @@ frozen_settings! {
     config::StoreSpec {
         same { nodes: u32, places: Vec<String> }
         frozen { model: Store }
-        added { locks }
+        added { locks, query_time, cores, max_connections, connect_work }
     }
     config::Edge {
         same {

@@ -1,5 +1,6 @@
 //! Messages between the nodes of a service graph.
 
+pub(crate) mod address;
 pub(crate) mod ending;
 pub(crate) mod envelope;
 pub(crate) mod store;
@@ -12,7 +13,7 @@ use sim_core::__private::humanize;
 use sim_core::{Context, PayloadItem, Peer, SimDuration, Value};
 
 use crate::services::policy::{Outcome, Token};
-use ending::Ending;
+use address::{Port, ReturnAddress};
 use envelope::Envelope;
 use store::{DbMessage, DbTimer};
 
@@ -104,6 +105,12 @@ pub struct DbCall {
     pub writes: bool,
     /// Number of times the call has been forwarded.
     pub hops: u8,
+    /// The caller's kept connection, if it uses one.
+    pub port: Option<Port>,
+    /// Kind of query.
+    pub route: Route,
+    /// Whether the call only opens the connection `port`.
+    pub is_login: bool,
 }
 
 /// A message between the nodes of a service graph.
@@ -128,6 +135,8 @@ pub enum Message {
         tie: Tie,
         /// Method to call.
         route: Route,
+        /// The caller's kept connection, if it uses one.
+        port: Option<Port>,
     },
     /// The reply to a `Call`.
     Return {
@@ -139,6 +148,10 @@ pub enum Message {
         outcome: Outcome,
         /// Size of the reply in bytes.
         bytes: u32,
+        /// Connection from the `Call`.
+        port: Option<Port>,
+        /// The client process behind the `Call`, whose zone the reply goes to.
+        process: Option<u32>,
     },
     /// Cancellation of a call that the caller no longer waits for.
     Cancel {
@@ -146,8 +159,10 @@ pub enum Message {
         attempt: u64,
         /// Index of the caller's outgoing edge.
         edge: u16,
+        /// Connection from the `Call`.
+        port: Option<Port>,
     },
-    /// Request to open a connection.
+    /// Request to open the connection of an edge with `connect_timeout`, or of a proxy.
     Connect {
         /// Index of the caller's outgoing edge.
         edge: u16,
@@ -234,16 +249,43 @@ pub enum Message {
     },
     /// A protocol message between the brokers and clients of a topic.
     Broker(Box<Envelope>),
+    /// Request to open one of a caller's `connections`.
+    Open {
+        /// The new connection.
+        port: Port,
+    },
+    /// Reply to `Open`.
+    Opened {
+        /// Connection from the `Open`.
+        port: Port,
+        /// Whether the connection was accepted.
+        ok: bool,
+    },
+    /// The caller's notice that it has closed a connection.
+    Close {
+        /// Connection from the `Open`.
+        port: Port,
+    },
+    /// The callee's notice that a connection takes no more calls.
+    GoAway {
+        /// Connection from the `Open`.
+        port: Port,
+    },
 }
 
 impl Message {
+    /// Returns a reply without a payload, if this is a call.
+    pub(in crate::services) fn reply(&self, outcome: Outcome) -> Option<Message> {
+        let Message::Call { attempt, edge, port, baggage, .. } = *self else { return None };
+        Some(ReturnAddress { attempt, edge, port, request: baggage.request }.reply(outcome, HEADER_BYTES))
+    }
+
     /// Returns the connection-refused reply that the sender receives if the destination process is down.
     #[must_use]
     pub fn refused(&self) -> Option<Message> {
         match *self {
-            Message::Call { attempt, edge, .. } => {
-                Some(Message::Return { attempt, edge, outcome: Outcome::Refused, bytes: HEADER_BYTES })
-            }
+            Message::Call { .. } => self.reply(Outcome::Refused),
+            Message::Open { port } => Some(Message::Opened { port, ok: false }),
             // Bounce the call back to the forwarding node, with the hop limit exhausted.
             Message::Ask(asked) => Some(Message::Ask(DbCall { hops: u8::MAX, ..asked })),
             Message::Connect { edge } => Some(Message::Connected { edge, ok: false }),
@@ -257,9 +299,7 @@ impl Message {
     /// Returns the reply that the sender receives if the process is killed before it has read this message.
     pub(super) fn reset(&self) -> Option<Message> {
         match *self {
-            Message::Call { attempt, edge, .. } => {
-                Some(Message::Return { attempt, edge, outcome: Outcome::Reset, bytes: HEADER_BYTES })
-            }
+            Message::Call { .. } => self.reply(Outcome::Reset),
             // A broker's client reports the end of its own connections.
             Message::Broker(_) => None,
             _ => self.refused(),
@@ -295,8 +335,8 @@ impl Message {
             Message::Call { .. } => "call",
             Message::Return { .. } => "return",
             Message::Cancel { .. } => "cancel",
-            Message::Connect { .. } => "connect",
-            Message::Connected { .. } => "connected",
+            Message::Connect { .. } | Message::Open { .. } => "connect",
+            Message::Connected { .. } | Message::Opened { .. } => "connected",
             Message::Probe { .. } => "probe",
             Message::Health { .. } => "health",
             Message::Twin { .. } => "twin",
@@ -306,7 +346,7 @@ impl Message {
             Message::Told { .. } => "told",
             Message::Mail(mail) => mail.kind(),
             Message::Broker(envelope) => envelope.kind(),
-            Message::Closed { .. } => "closed",
+            Message::Closed { .. } | Message::Close { .. } | Message::GoAway { .. } => "closed",
             Message::Report { .. } => "report",
             Message::Scale { .. } => "scale",
             Message::Status => "status",
@@ -321,18 +361,18 @@ fn id(attempt: &u64) -> u64 {
 }
 
 impl Hash for Message {
-    // A reset hashes like a refusal, so that telling them apart changes no fingerprint.
     #[inline]
     fn hash<H: Hasher>(&self, state: &mut H) {
         std::mem::discriminant(self).hash(state);
         match self {
-            Message::Call { attempt, edge, baggage, left, bytes, reply_bytes, tie, route } => {
-                (id(attempt), edge, baggage, left, bytes, reply_bytes, tie, route).hash(state);
+            // The sizes and the route follow from the edge.
+            Message::Call { attempt, edge, baggage, left, tie, .. } => {
+                (id(attempt), edge, baggage, left, tie).hash(state);
             }
-            Message::Return { attempt, edge, outcome, bytes } => {
-                (id(attempt), edge, Ending::of_reply(*outcome).outcome, bytes).hash(state);
-            }
-            Message::Cancel { attempt, edge } => (id(attempt), edge).hash(state),
+            Message::Return { attempt, edge, outcome, .. } => (id(attempt), edge, outcome).hash(state),
+            Message::Open { port } | Message::Close { port } | Message::GoAway { port } => port.hash(state),
+            Message::Opened { port, ok } => (port, ok).hash(state),
+            Message::Cancel { attempt, edge, .. } => (id(attempt), edge).hash(state),
             Message::Connect { edge } | Message::Closed { edge } => edge.hash(state),
             Message::Connected { edge, ok } => (edge, ok).hash(state),
             Message::Probe { edge, round } => (edge, round).hash(state),
@@ -341,9 +381,7 @@ impl Hash for Message {
             Message::Begun { caller, edge, attempt } => (caller, edge, id(attempt)).hash(state),
             Message::Granted { job } => job.hash(state),
             Message::Ask(call) => DbCall { attempt: id(&call.attempt), ..*call }.hash(state),
-            Message::Told { process, serial, outcome } => {
-                (process, serial, Ending::of_reply(*outcome).outcome).hash(state);
-            }
+            Message::Told { process, serial, outcome } => (process, serial, outcome).hash(state),
             Message::Mail(mail) => mail.hash(state),
             Message::Broker(envelope) => envelope.hash(state),
             Message::Report { life, load } => (life, load).hash(state),
@@ -384,8 +422,8 @@ impl Debug for Message {
             }
             Message::Cancel { attempt, .. } => write!(f, "cancel {}", number(attempt)),
             Message::Granted { .. } => f.write_str("pool or lock granted"),
-            Message::Connect { .. } => f.write_str("connect"),
-            Message::Connected { ok, .. } => {
+            Message::Connect { .. } | Message::Open { .. } => f.write_str("connect"),
+            Message::Connected { ok, .. } | Message::Opened { ok, .. } => {
                 f.write_str(if *ok { "connected" } else { "connection refused" })
             }
             Message::Probe { round, .. } => write!(f, "health check {round}"),
@@ -394,6 +432,7 @@ impl Debug for Message {
             }
             Message::Twin { attempt, node, .. } => write!(f, "{} has a copy at {node}", number(attempt)),
             Message::Begun { attempt, .. } => write!(f, "the copy of {} has begun", number(attempt)),
+            Message::Ask(asked) if asked.is_login => write!(f, "login of {}, passed on", asked.caller),
             Message::Ask(asked) => {
                 write!(f, "call {} of {}, passed on", number(&asked.attempt), asked.caller)
             }
@@ -401,7 +440,9 @@ impl Debug for Message {
             Message::Told { outcome, .. } => write!(f, "told: {}", humanize(outcome)),
             Message::Mail(mail) => mail.fmt(f),
             Message::Broker(envelope) => envelope.fmt(f),
-            Message::Closed { .. } => f.write_str("connection closed"),
+            Message::Closed { .. } | Message::Close { .. } | Message::GoAway { .. } => {
+                f.write_str("connection closed")
+            }
             Message::Report { load, .. } => {
                 let percent = |ppm: u32| f64::from(ppm / 1_000) / 10.0;
                 let (cpu, workers) = (percent(load.cpu_ppm), percent(load.workers_ppm));
@@ -428,4 +469,8 @@ pub struct Load {
     pub requests: u64,
     /// Number of queued requests.
     pub queue: u32,
+    /// Memory use at the time of the report.
+    pub memory_bytes: u64,
+    /// The same in parts per million of the request.
+    pub memory_ppm: u32,
 }

@@ -35,6 +35,8 @@ pub(in crate::services) const GRAPH_VOCABULARY: Vocabulary = Vocabulary {
         "compensation failed",
         "connect timeout",
         "connection closed",
+        "connection failed",
+        "connection opened",
         "connection reset",
         "cut off",
         "dead letter",
@@ -112,8 +114,10 @@ pub(in crate::services) const GRAPH_VOCABULARY: Vocabulary = Vocabulary {
         "taken back",
         "throttled",
         "timeout",
+        "too many connections",
         "topic full",
         "turned away",
+        "worker restarted",
         "write failed",
         "write lost",
     ],
@@ -144,42 +148,16 @@ mod tests {
 
     #[test]
     fn every_mark_in_the_sources_is_listed() {
-        let sources = [
-            include_str!("caller/mod.rs"),
-            include_str!("server/cores.rs"),
-            include_str!("database/mod.rs"),
-            include_str!("node/mod.rs"),
-            include_str!("platform/rollout/controller.rs"),
-            include_str!("server/interpreter.rs"),
-            include_str!("platform/autoscaling/scaler.rs"),
-            include_str!("server/flow/branches.rs"),
-            include_str!("server/flow/crash.rs"),
-            include_str!("server/flow/holding.rs"),
-            include_str!("server/flow/saga.rs"),
-            include_str!("server/local_jobs.rs"),
-            include_str!("server/keep_alive.rs"),
-            include_str!("server/admission.rs"),
-            include_str!("server/background_work.rs"),
-            include_str!("server/lifecycle.rs"),
-            include_str!("server/mod.rs"),
-            include_str!("server/pod/mod.rs"),
-            include_str!("server/pod/probes.rs"),
-            include_str!("server/pod/resources.rs"),
-            include_str!("platform/pod/node_monitor.rs"),
-            include_str!("server/autoscale_agent.rs"),
-            include_str!("proxy/requests.rs"),
-            include_str!("proxy/nginx/upstream.rs"),
-            include_str!("proxy/haproxy/backend.rs"),
-            include_str!("proxy/envoy/router.rs"),
-            include_str!("topic.rs"),
-            include_str!("users.rs"),
-            include_str!("database/extensions.rs"),
-            include_str!("server/transactions/mod.rs"),
-            include_str!("server/transactions/periodic.rs"),
-            include_str!("../../../sim-core/src/policy/stack/mod.rs"),
-        ];
+        let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
+        let mut paths = ["src/services/runtime", "src/services/node", "../sim-core/src/policy/stack/mod.rs"]
+            .map(|path| root.join(path))
+            .to_vec();
         let mut found = 0;
-        for source in sources {
+        while let Some(path) = paths.pop() {
+            let Ok(source) = std::fs::read_to_string(&path) else {
+                paths.extend(path.read_dir().unwrap().map(|entry| entry.unwrap().path()));
+                continue;
+            };
             // Collect the string literals between each `mark(` and the end of its statement.
             for after in source.split("mark(").skip(1).chain(source.split("Mark(").skip(1)) {
                 let statement = after.split(';').next().unwrap_or("");

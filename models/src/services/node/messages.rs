@@ -6,12 +6,12 @@ use sim_core::{Peer, Time};
 
 use super::{Role, ServiceNode};
 use crate::services::messages::ending::Ending;
-use crate::services::messages::{Baggage, Ctx, DbCall, HEADER_BYTES, Message, Route, Tie};
+use crate::services::messages::{Baggage, Ctx, DbCall, Message, Tie};
 use crate::services::plan::{Part, PartKind, Plan};
 use crate::services::policy::{Outcome, Token};
 use crate::services::runtime::server::Server;
 use crate::services::runtime::server::job::NewJob;
-use crate::services::settings::store::READ;
+use crate::services::settings::store::is_read;
 
 impl ServiceNode {
     /// Dispatches a message that arrived at time `arrived`.
@@ -62,8 +62,14 @@ impl ServiceNode {
             Message::Call { .. } | Message::Return { .. } => {
                 unreachable!("`receive` handles calls and replies")
             }
-            Message::Cancel { attempt, edge } => {
+            Message::Cancel { attempt, edge, .. } => {
                 self.with_server(part, ctx, |server, env| server.cancel(from, edge, attempt, env));
+            }
+            Message::Open { .. }
+            | Message::Opened { .. }
+            | Message::Close { .. }
+            | Message::GoAway { .. } => {
+                self.on_connection_message(from, &message, plan, part, ctx);
             }
             Message::Connect { edge } if !is_server => ctx.send(from, Message::Connected { edge, ok: true }),
             Message::Connect { edge } => {
@@ -116,42 +122,65 @@ impl ServiceNode {
     /// Handles a call to an instance, a topic or a database.
     #[inline]
     fn on_call(&mut self, arrived: Time, from: Peer, call: &Message, part: &Part, ctx: &mut Ctx<'_>) {
-        let Message::Call { attempt, edge, baggage, left, bytes: _, reply_bytes, tie, route } = *call else {
+        let Message::Call { attempt, edge, baggage, left, bytes: _, reply_bytes, tie, route, port } = *call
+        else {
             return;
         };
         if let Some(bill) = &part.bill {
             cold_path();
             bill.request(ctx.now());
         }
+        let reply = |outcome, ctx: &mut Ctx<'_>| {
+            call.reply(outcome).into_iter().for_each(|reply| ctx.send(from, reply))
+        };
         let deadline = left.map_or(Time::NEVER, |left| arrived + left);
         if matches!(self.role, Role::Topic(_) | Role::Store(_)) && ctx.fails() {
             cold_path();
-            return ctx.send(
-                from,
-                Message::Return { attempt, edge, outcome: Outcome::Failed, bytes: HEADER_BYTES },
-            );
+            return reply(Outcome::Failed, ctx);
         }
         if let (Role::Topic(topic), PartKind::Topic(spec)) = (&mut self.role, &part.kind) {
             cold_path();
             let taken = topic.publish(spec, baggage, &mut self.caller, ctx);
             let outcome = if taken { Outcome::Ok } else { Outcome::Rejected };
-            return ctx.send(from, Message::Return { attempt, edge, outcome, bytes: HEADER_BYTES });
+            return reply(outcome, ctx);
         }
         if let PartKind::Store(_) = part.kind {
             cold_path();
             let Baggage { key, request, .. } = baggage;
-            let writes = route != Route(Some(READ));
-            let asked = DbCall { caller: from, attempt, edge, reply_bytes, key, request, writes, hops: 0 };
+            let writes = !is_read(route.0);
+            let asked = DbCall {
+                caller: from,
+                attempt,
+                edge,
+                reply_bytes,
+                key,
+                request,
+                writes,
+                hops: 0,
+                port,
+                route,
+                is_login: false,
+            };
             return self.with_database(part, ctx, |database, host| database.on_call(asked, host));
         }
         let Some(program) = self.program(part) else { return };
         let Some(entry) = program.entry(route) else {
             // This instance runs a version that lacks the method.
-            return ctx
-                .send(from, Message::Return { attempt, edge, outcome: Outcome::Fatal, bytes: HEADER_BYTES });
+            return reply(Outcome::Fatal, ctx);
         };
-        let origin =
-            NewJob { from, arrived, attempt, edge, reply_bytes, baggage, deadline, probe: None, tie, entry };
+        let origin = NewJob {
+            from,
+            arrived,
+            attempt,
+            edge,
+            port,
+            reply_bytes,
+            baggage,
+            deadline,
+            probe: None,
+            tie,
+            entry,
+        };
         self.with_server(part, ctx, |server, env| server.on_call(&origin, env));
     }
 }

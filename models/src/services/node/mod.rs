@@ -1,20 +1,24 @@
 //! The node type of a service graph. It passes each event either to the code for its role (users, instance, proxy,
 //! topic, database, autoscaler or controller) or to the code that manages its outgoing calls.
 
+mod connections;
+mod conservation;
 mod facts;
 pub(crate) mod final_facts;
 mod guests;
 mod inspect;
 mod messages;
+mod metrics;
 pub(crate) mod open_messages;
 mod platform;
 mod stray_messages;
+mod transit;
 mod wakes;
 
 use std::hint::cold_path;
 use std::sync::Arc;
 
-use sim_core::__private::Connections;
+use sim_core::__private::{Connections, Transit, UserNodes};
 use sim_core::{Node, PayloadItem, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
 use crate::services::messages::store::DbTimer;
@@ -79,27 +83,29 @@ impl Node for ServiceNode {
     fn boot(config: &NodePlan, ctx: &mut Ctx<'_>) -> ServiceNode {
         let plan = Arc::clone(&config.plan);
         let part = &plan.parts[usize::from(config.part)];
+        let mut timers = Timers::default();
         let role = match &part.kind {
             PartKind::Users => Role::Users(Users::default()),
-            PartKind::Service(spec, program) => match &spec.proxy {
-                Some(proxy) => Role::Proxy(Box::new(Relay::new(proxy, &plan, part, ctx))),
-                None => Role::Server(Box::new(Server::new(spec, program))),
-            },
+            PartKind::Service(spec, program) => {
+                match spec.proxy.as_ref().and_then(|proxy| Relay::new(proxy, &plan, part, ctx)) {
+                    Some(relay) => Role::Proxy(Box::new(relay)),
+                    None => Role::Server(Box::new(Server::new(part, spec, program))),
+                }
+            }
             PartKind::Topic(spec) => {
                 let plain = part.topic.as_ref().filter(|_| spec.broker.is_none());
                 plain.map_or(Role::Broker, |state| Role::Topic(Topic::new(spec, state, part.audit.clone())))
             }
             PartKind::Store(db) => {
-                let mut host = DbContext { ctx, first: part.first, replies: Vec::new() };
-                let number = host.ctx.me().index() as u32 - part.first;
+                let mut host = DbContext { ctx, timers: &mut timers, first: part.first, replies: Vec::new() };
                 // The part has exactly as many nodes as the database, so the fallback is never used.
-                Database::boot(db, number, &mut host)
+                Database::boot(&plan, part, db, &mut host)
                     .map_or(Role::Users(Users::default()), |database| Role::Store(Box::new(database)))
             }
             // Placeholder: the real role is set below, once the timers exist.
             PartKind::Scaler(_) | PartKind::Controller(_) => Role::Users(Users::default()),
         };
-        let (caller, timers) = (Caller::new(&plan, part, ctx.me(), ctx.life()), Timers::default());
+        let caller = Caller::new(&plan, part, ctx.me(), ctx.life());
         let guests = guests::Guests::new(&plan, ctx.me());
         let (plan, part) = (Some(Arc::clone(&config.plan)), config.part);
         let mut node = ServiceNode { plan, part, caller, timers, role, pause_buffer: Vec::new(), guests };
@@ -196,15 +202,26 @@ impl Node for ServiceNode {
     const TRANSPORT: Connections = Connections::PER_CALL;
 
     fn connections(config: &NodePlan) -> Connections {
-        let is_lasting = config.plan.parts_in_use().into_iter().any(|part| match &part.kind {
-            PartKind::Store(db) => db.has_connections,
-            _ => part.cluster().is_some_and(|cluster| cluster.has_connections),
-        });
-        if is_lasting {
-            Connections::LASTING
+        let parts = config.plan.parts_in_use();
+        let keeps_order = parts.iter().any(|part| part.keeps_order());
+        if parts.iter().any(|part| part.has_lasting_connections()) {
+            Connections { keeps_order, ..Connections::LASTING }
         } else {
-            Connections { stays_down: true, ..Connections::PER_CALL }
+            Connections { keeps_order, stays_down: true, ..Connections::PER_CALL }
         }
+    }
+
+    fn user_nodes(config: &NodePlan) -> UserNodes {
+        UserNodes { count: config.plan.parts[0].count, location: config.plan.user_location }
+    }
+
+    fn locate_clients(config: &NodePlan, zones: &[Option<&str>]) {
+        config.plan.locate_clients(zones);
+    }
+
+    #[inline]
+    fn transit(config: &NodePlan, (from, _): (Peer, Peer), message: &Message) -> Transit {
+        transit::of(&config.plan, from, message)
     }
 
     fn watches_machines(config: &NodePlan) -> bool {
@@ -254,6 +271,7 @@ impl Node for ServiceNode {
     fn on_faster(&mut self, ctx: &mut Ctx<'_>) {
         self.handle_event(ctx, |node, plan, part, ctx| {
             node.with_server(part, ctx, Server::faster);
+            node.with_database(part, ctx, |database, host| database.rescale(SimDuration::ZERO, host));
             node.with_host(plan, part, ctx, |host, env| host.on_faster(env.ctx));
         });
     }
@@ -261,6 +279,7 @@ impl Node for ServiceNode {
     fn on_slower(&mut self, paused_for: SimDuration, ctx: &mut Ctx<'_>) {
         self.handle_event(ctx, |node, plan, part, ctx| {
             node.with_server(part, ctx, |server, env| server.slower(paused_for, env));
+            node.with_database(part, ctx, |database, host| database.rescale(paused_for, host));
             node.with_host(plan, part, ctx, |host, env| host.on_slower(paused_for, env.ctx));
         });
     }
@@ -332,9 +351,8 @@ impl ServiceNode {
         let (plan, part) = (&*shared, &shared.parts[usize::from(self.part)]);
         handler(self, plan, part, ctx);
         self.run_actions(plan, part, ctx);
-        if self.guests.is_some() {
-            cold_path();
-            self.settle_guests(plan, part, ctx);
+        if self.guests.is_some() || !part.pools.is_empty() {
+            self.settle(plan, part, ctx);
         }
         let caller = &self.caller;
         let dead =
@@ -343,6 +361,19 @@ impl ServiceNode {
             ctx.arm(DbTimer::Own, at.since(ctx.now()));
         }
         self.plan = Some(shared);
+    }
+
+    /// Completes an event at a node with guests or pools.
+    #[cold]
+    fn settle(&mut self, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) {
+        loop {
+            if self.guests.is_some() {
+                self.settle_guests(plan, part, ctx);
+            }
+            if part.pools.is_empty() || !self.settle_pools(plan, part, ctx) {
+                return;
+            }
+        }
     }
 
     /// Runs `handler` on the server if this node is a service instance.
@@ -383,7 +414,8 @@ impl ServiceNode {
         handler: impl FnOnce(&mut Database, &mut DbContext<'_, '_>),
     ) {
         if let Role::Store(database) = &mut self.role {
-            let mut host = DbContext { ctx, first: part.first, replies: Vec::new() };
+            let mut host =
+                DbContext { ctx, timers: &mut self.timers, first: part.first, replies: Vec::new() };
             handler(database, &mut host);
             database.route_replies(&mut host);
         }
@@ -412,9 +444,14 @@ impl ServiceNode {
             }
             match act {
                 PolicyAction::Send { attempt, tag, deadline, twin, .. } => {
-                    let (baggage, timers) = (self.baggage(edge, tag), &mut self.timers);
                     let sent = OutgoingAttempt { edge, attempt, tag, deadline, twin };
-                    self.caller.send(plan, part, sent, baggage, timers, ctx);
+                    if part.edges[usize::from(edge)].pool.is_some() {
+                        cold_path();
+                        self.send_pooled(sent, plan, part, ctx);
+                    } else {
+                        let baggage = self.baggage(edge, tag);
+                        self.caller.send(plan, part, sent, baggage, &mut self.timers, ctx);
+                    }
                 }
                 PolicyAction::Cancel { attempt, why: reason } => {
                     self.caller.cancelled(plan, part, edge, attempt, reason, ctx)
@@ -454,40 +491,5 @@ impl ServiceNode {
                 self.with_server(part, ctx, |server, env| server.on_call_result(tag, outcome, optional, env));
             }
         }
-    }
-
-    /// Emits the metrics of the current window and schedules the next window.
-    #[inline(never)]
-    fn emit_metrics(&mut self, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) {
-        let Some(window) = plan.window else { return };
-        let now = ctx.now();
-        for held in self.guests.iter().flat_map(|guests| guests.host.held_messages()) {
-            let topic = plan.parts[usize::from(held.part)].topic.as_ref();
-            topic.inspect(|topic| topic.add_held(held.subscription, held.count));
-        }
-        match (&mut self.role, &part.kind) {
-            (Role::Users(users), _) => users.red.emit(|name, value| ctx.measure(name, value)),
-            // An instance that the autoscaler has not started emits no metrics.
-            (Role::Server(server), _) if server.is_off() => {}
-            (Role::Server(server), PartKind::Service(spec, _)) => {
-                if let Some(known) = spec.capacity.and_then(|capacity| capacity.known_load()) {
-                    server.load_watch.add(server.red.requests + server.red.rejected, known, part.name, ctx);
-                }
-                server.red.emit(|name, value| ctx.measure(name, value));
-                let waiting = server.queue.len();
-                server.usage.emit(spec.workers, waiting, now, |name, value| ctx.measure(name, value));
-                if let Some(session) = server.resources() {
-                    session.emit_metrics(Time(now.0 / window.0 * window.0), |name, value| {
-                        ctx.measure(name, value)
-                    });
-                }
-            }
-            (Role::Proxy(relay), _) => relay.emit_metrics(part, ctx),
-            _ => part.topic.iter().for_each(|topic| topic.emit_lag(window, ctx)),
-        }
-        if !matches!(self.role, Role::Proxy(_)) {
-            self.caller.emit_metrics(part, ctx);
-        }
-        self.timers.at(now + window, Wake::Window);
     }
 }

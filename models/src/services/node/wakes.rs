@@ -31,7 +31,14 @@ impl ServiceNode {
                 self.caller.connect_and_dispatch(plan, part, edge, attempt, &mut self.timers, ctx)
             }
             Wake::Cores { round } => {
-                self.with_server(part, ctx, |server, env| server.on_cores_timer(round, env))
+                self.with_server(part, ctx, |server, env| server.on_cores_timer(round, env));
+                self.with_database(part, ctx, |database, host| database.on_cores_timer(round, host));
+            }
+            Wake::Pool { pool, lane } => self.caller.on_pool_timer((pool, lane), ctx.now()),
+            Wake::Accepted { caller, port } => {
+                if let Some(listener) = self.role.listener() {
+                    listener.on_timer((caller, port), &mut self.timers, ctx);
+                }
             }
             Wake::Overdue { job } => self.with_server(part, ctx, |server, env| server.on_deadline(job, env)),
             Wake::Resume { .. }

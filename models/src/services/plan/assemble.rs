@@ -1,6 +1,6 @@
 //! Turns a service's steps into the instructions of its [`Program`].
 
-use sim_core::{SimDuration, Time};
+use sim_core::{Distribution, SimDuration, Time};
 
 use super::Edges;
 use super::program::{Control, Op, Program, StageCode, Wanted};
@@ -35,7 +35,10 @@ impl Assembler<'_, '_> {
             assembler.program.routes.push((route.clone(), entry));
         }
         spec.jobs.values().for_each(|job| assembler.periodic_job(job));
-        assembler.program
+        let mut work = |time: &Distribution| assembler.entry_point(&[Step::Work(time.clone())]);
+        let connect_work = spec.connect_work.as_ref().map(&mut work);
+        let recycle = spec.recycle.as_ref().map(|recycle| work(&recycle.boot_time));
+        Program { connect_work, recycle, ..assembler.program }
     }
 
     /// Appends steps at which a job can start, and returns the index of their first instruction.

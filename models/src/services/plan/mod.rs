@@ -8,6 +8,7 @@ pub(crate) mod cost;
 pub(crate) mod database;
 pub(crate) mod names;
 pub(crate) mod platform;
+pub(crate) mod pools;
 pub(crate) mod program;
 pub(crate) mod resources;
 pub(crate) mod spans;
@@ -17,6 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use indexmap::IndexSet;
+use sim_core::__private::UserLocation;
 use sim_core::{Peer, SimDuration};
 
 use crate::kit::hash::unit;
@@ -32,7 +34,11 @@ use database::EmbeddedDb;
 use names::{EdgeNames, intern};
 use platform::endpoints::Endpoints;
 use platform::fleet::Fleet;
+use pools::PlanPool;
 pub use program::{Op, Program};
+
+/// Index of a zone that no instance is in.
+pub(crate) const NO_ZONE: u16 = u16::MAX;
 
 /// A compiled service graph.
 #[derive(Clone, Debug)]
@@ -44,6 +50,13 @@ pub struct Plan {
     pub window: Option<SimDuration>,
     /// Every n-th request is traced.
     pub trace_every: Option<u64>,
+    /// Whether the steps rule out a deadlock, so that no search is needed.
+    pub(crate) is_deadlock_free: bool,
+    pub(crate) user_location: UserLocation,
+    /// The name of each zone, by its index in `Part::zones`.
+    pub(crate) zone_names: Vec<String>,
+    /// The index of the zone that each client states. Set before the run, if any does.
+    pub(crate) client_zones: OnceLock<Vec<Option<u16>>>,
 }
 
 /// A group of nodes with one role: the users, a service, a topic, a database, an autoscaler or a controller.
@@ -73,6 +86,10 @@ pub struct Part {
     pub(crate) audit: Audit,
     /// The shared state of a topic.
     pub(crate) topic: Option<Arc<TopicState>>,
+    /// The connections that each node keeps.
+    pub(crate) pools: Vec<PlanPool>,
+    /// Whether another part keeps connections to this one.
+    pub(crate) has_pooled_callers: bool,
 }
 
 /// Role of a group of nodes.
@@ -108,6 +125,8 @@ pub struct PlanEdge {
     pub names: EdgeNames,
     /// Whether calls can get degraded responses, because of a fallback on this edge or downstream.
     pub lesser: bool,
+    /// Index in the caller's `Part::pools`, if it keeps connections to the callee.
+    pub(crate) pool: Option<u8>,
 }
 
 /// A service's external side effects, by idempotency key. The ledger is shared by all instances and survives restarts.
@@ -205,6 +224,8 @@ impl Plan {
                 kind,
                 audit,
                 topic: None,
+                pools: Vec::new(),
+                has_pooled_callers: false,
             });
         };
         add(&mut parts, "users", service.users.nodes, &service.users.places, PartKind::Users);
@@ -216,7 +237,7 @@ impl Plan {
             add(&mut parts, label, spec.node_count(), &spec.places, PartKind::Topic(spec.clone()));
         }
         for (label, spec) in &service.stores {
-            let db = EmbeddedDb::new(&spec.model, &spec.machines());
+            let db = EmbeddedDb::new(spec);
             add(&mut parts, label, spec.node_count(), &spec.places, PartKind::Store(Arc::new(db)));
         }
         // Part 0 is the users, so services start at index 1.
@@ -227,10 +248,22 @@ impl Plan {
             }
         }
         link(service, &mut parts);
+        let user_location = service.users.location(locations);
+        if user_location == UserLocation::Nowhere {
+            parts[0].zones.fill(NO_ZONE);
+        }
         // An instance compares its load with the recorded one at the end of each window.
         let is_watched = service.services.values().any(|spec| spec.capacity.is_some());
         let window = service.window.or(is_watched.then_some(SimDuration::secs(1)));
-        Plan { parts, window, trace_every: service.trace_every }
+        Plan {
+            parts,
+            window,
+            trace_every: service.trace_every,
+            is_deadlock_free: service.is_deadlock_free(),
+            user_location,
+            zone_names: zones,
+            client_zones: OnceLock::new(),
+        }
     }
 }
 
@@ -239,6 +272,7 @@ fn link(service: &Service, parts: &mut [Part]) {
     link_managers(parts);
     compile_edges(service, parts);
     mark_degradable(parts);
+    pools::link(service, parts);
     cancel_calls_to_proxies(parts);
     broker::link(parts);
     if service.is_audited {
@@ -330,6 +364,23 @@ impl Plan {
         parts
     }
 
+    #[inline]
+    pub(in crate::services) fn part_of(&self, node: Peer) -> &Part {
+        &self.parts[self.parts.partition_point(|part| part.first <= node.raw()) - 1]
+    }
+
+    /// Returns the callee of the pool at this index in `caller.pools`.
+    pub(in crate::services) fn callee_of_pool(&self, caller: &Part, pool: u8) -> &Part {
+        &self.parts[usize::from(caller.edges[usize::from(caller.pools[usize::from(pool)].edge)].to)]
+    }
+
+    /// Notes the zone that each client states, unless an earlier call has.
+    pub(in crate::services) fn locate_clients(&self, zones: &[Option<&str>]) {
+        let index =
+            |zone: &str| self.zone_names.iter().position(|name| name == zone).map_or(NO_ZONE, |at| at as u16);
+        self.client_zones.get_or_init(|| zones.iter().map(|zone| zone.map(index)).collect());
+    }
+
     /// Seeds the steps `Flag` of all services, unless an earlier boot has done so.
     pub(in crate::services) fn seed_flags(&self, seed: u64) {
         for part in &self.parts {
@@ -375,6 +426,7 @@ impl Edges<'_> {
             to,
             names: EdgeNames::new(self.from, &edge.to),
             lesser: false,
+            pool: None,
             route: Route(edge.route.as_deref().map(intern)),
         });
     }

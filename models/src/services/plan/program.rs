@@ -30,6 +30,9 @@ pub struct Program {
     pub(crate) resources: Resources,
     pub(crate) transactions: Box<Transactions>,
     pub(crate) audit: Audit,
+    /// First instructions of `connect_work`, and of a worker's restart.
+    pub(crate) connect_work: Option<u16>,
+    pub(crate) recycle: Option<u16>,
     /// Program of the version that rollouts deploy, if that version differs from the initial one.
     pub changed: Option<Box<Program>>,
 }

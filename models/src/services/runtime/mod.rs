@@ -2,7 +2,9 @@
 
 pub(crate) mod broker;
 pub(crate) mod caller;
+mod cpu_shares;
 pub(crate) mod database;
+pub(crate) mod listener;
 mod metrics;
 pub(crate) mod platform;
 pub(crate) mod proxy;

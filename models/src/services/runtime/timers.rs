@@ -7,6 +7,7 @@ use std::collections::{BinaryHeap, VecDeque};
 use sim_core::{Peer, Time};
 
 use super::platform::kubelet::KubeletEvent;
+use crate::services::messages::address::Port;
 use crate::services::policy::Token;
 
 /// A timer of a service-graph node.
@@ -40,6 +41,10 @@ pub(crate) enum Wake {
     ConnectLate { edge: u16, instance: u32, round: u32 },
     /// A connection to this instance may have been idle for too long.
     Idle { caller: Peer, edge: u16 },
+    /// A connection or a waiting call of a pool may be due.
+    Pool { pool: u8, lane: u16 },
+    /// An accepted connection may be too old, or idle for too long.
+    Accepted { caller: Peer, port: Port },
     /// The next stage of a deployment begins.
     Deploy { stage: u8 },
     /// A process pause begins or ends.

@@ -66,6 +66,10 @@ impl Users {
         caller.begin(number as u16, u64::from(slot), key, deadline.unwrap_or(Time::NEVER), ctx);
     }
 
+    pub(in crate::services) fn assert_conserved(&self, open_calls: u64) {
+        assert_eq!((self.pending.len() - self.free.len()) as u64, open_calls, "requests of the users");
+    }
+
     #[inline]
     pub(in crate::services) fn baggage(&self, tag: u64) -> Option<Baggage> {
         self.pending.get(tag as usize)?.as_ref().map(|pending| pending.baggage)

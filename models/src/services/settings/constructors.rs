@@ -28,7 +28,7 @@ impl Users {
     /// Creates one user node that makes `calls`.
     #[must_use]
     pub fn new(calls: Vec<Edge>) -> Users {
-        Users { nodes: 1, places: Vec::new(), calls }
+        Users { calls, ..Users::default() }
     }
 }
 
@@ -46,6 +46,11 @@ impl ServiceSpec {
             threads: Threads::default(),
             abandoned: OnCancel::default(),
             keep_alive: None,
+            max_connections: None,
+            max_connection_age: None,
+            connect_work: None,
+            connections: IndexMap::new(),
+            recycle: None,
             steps,
             routes: IndexMap::new(),
             pools: IndexMap::new(),

@@ -6,6 +6,7 @@
 pub(crate) mod balancer;
 pub(crate) mod broker;
 mod capacity;
+pub(crate) mod connections;
 mod constructors;
 pub(crate) mod flow;
 pub(crate) mod platform;
@@ -17,15 +18,18 @@ pub(crate) mod store;
 pub(crate) mod topics;
 pub(crate) mod transactions;
 pub(crate) mod validation;
+mod waits;
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
+use sim_core::__private::UserLocation;
 use sim_core::{Describe, Distribution, Ratio, SimDuration};
 
 use crate::services::policy::dedup::DedupConfig;
 use crate::services::policy::queue::Discipline;
 use crate::services::policy::shed::ShedConfig;
 pub use capacity::Capacity;
+use connections::Connections;
 pub use flow::{SagaStage, Times};
 use platform::autoscaling::Autoscale;
 use platform::pod::{ContainerProbe, Lifecycle};
@@ -75,7 +79,8 @@ pub struct Service {
     pub(crate) is_audited: bool,
 }
 
-/// Users that send requests into the graph. Each client operation becomes one call.
+/// Users that send requests into the graph. Each client operation becomes one call, which goes to its entry point
+/// in one hop. A fault hits the users only if it names them.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
@@ -85,19 +90,33 @@ pub struct Users {
     #[serde(default = "one")]
     #[describe(size)]
     pub nodes: u32,
-    /// Zones of the nodes, assigned round-robin. A zone fault also affects the users in that zone. Default: the
-    /// cluster's zones.
+    /// Zones of the nodes, assigned round-robin. A zone fault also affects the users in that zone. Default: none, and no
+    /// such fault. With a node for each of `cluster.zones`, the users have the latencies of those.
     #[serde(default, rename = "zones", alias = "places")]
     pub places: Vec<String>,
     /// Calls that users can make. The operation `Invoke(i)` makes call i; any other operation makes the first call.
     /// The scenario's `load` finds a call by its `to` and `route`, and adds those that are missing. Default: none.
     #[serde(default)]
     pub calls: Vec<Edge>,
+    /// Connections that each node keeps, by the name of the callee. Default: a new one for each call, at no cost.
+    #[serde(default, skip_serializing_if = "IndexMap::is_empty")]
+    pub connections: IndexMap<String, Connections>,
+}
+
+impl Users {
+    /// Returns the users' relation to the zones. A few nodes do not stand for all of `cluster_zones`.
+    pub(in crate::services) fn location(&self, cluster_zones: &[String]) -> UserLocation {
+        match cluster_zones.len() {
+            _ if !self.places.is_empty() => UserLocation::Inside,
+            zones if (1..=self.nodes as usize).contains(&zones) => UserLocation::Near,
+            _ => UserLocation::Nowhere,
+        }
+    }
 }
 
 impl Default for Users {
     fn default() -> Users {
-        Users { nodes: 1, places: Vec::new(), calls: Vec::new() }
+        Users { nodes: 1, places: Vec::new(), calls: Vec::new(), connections: IndexMap::new() }
     }
 }
 
@@ -137,9 +156,28 @@ pub struct ServiceSpec {
     #[describe(prefer_alias)]
     pub abandoned: OnCancel,
     /// Time after which an instance closes an idle connection. A call already in transit is then refused. Callers must
-    /// set `connect_timeout`. Default: never.
+    /// set `connections` or `connect_timeout`. Default: never.
     #[serde(default)]
     pub keep_alive: Option<SimDuration>,
+    /// Maximum number of connections to an instance; further ones are refused, with the mark `too many connections`. A
+    /// call of a caller without `connections` counts as one while it lasts. Default: unlimited.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[describe(size)]
+    pub max_connections: Option<u32>,
+    /// Age, give or take 10%, at which an instance asks a caller to replace one of its `connections`, as a gRPC server
+    /// does. Calls in progress finish. Default: never.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_connection_age: Option<SimDuration>,
+    /// Work to accept one of a caller's `connections`, as for a TLS handshake. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub connect_work: Option<Distribution>,
+    /// Connections that each instance keeps, by the name of the callee: `{"db": HikariCP()}`. Default: a new one for
+    /// each call, at no cost.
+    #[serde(default, skip_serializing_if = "IndexMap::is_empty")]
+    pub connections: IndexMap<String, Connections>,
+    /// Restart of each worker after a number of requests. Default: never.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub recycle: Option<Recycle>,
     /// Steps that an instance runs for each call.
     pub steps: Vec<Step>,
     /// Steps of additional methods, by name. Methods share the instances, workers and caches. Default: none.
@@ -200,7 +238,7 @@ pub struct ServiceSpec {
     /// Limits on the CPU time and memory of each pod. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limits: Option<Limits>,
-    /// Memory use of a process, which `limits.memory` restricts. Default: none.
+    /// Memory use of a process, for `limits.memory` and the autoscaler. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub memory: Option<Memory>,
     /// Spare machines, and the times after which the pod of a silent machine becomes unready and is replaced. Default:
@@ -323,6 +361,21 @@ pub struct Pauses {
     #[serde(alias = "duration")]
     #[describe(prefer_alias)]
     pub lasts: Distribution,
+}
+
+/// Restart of each worker after a number of requests, with the names of gunicorn. It frees the memory that the worker
+/// has leaked, and the run records the mark `worker restarted`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Recycle {
+    /// Number of requests after which a worker restarts.
+    pub max_requests: u32,
+    /// Largest number of further requests, drawn for each start of a worker. Default: 0.
+    #[serde(default)]
+    pub max_requests_jitter: u32,
+    /// Work of a restart, during which the worker serves nothing.
+    pub boot_time: Distribution,
 }
 
 /// Handling of health checks.

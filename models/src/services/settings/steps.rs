@@ -198,7 +198,8 @@ pub enum Step {
 pub struct Edge {
     /// Name of the service, proxy, database or topic.
     pub to: String,
-    /// Method to call: a name from the service's `routes`, or `read` or `write` for a database. Default: the service's
+    /// Method to call: a name from the service's `routes`, or for a database `read`, `write` or one of its
+    /// `query_time`. Default: the service's
     /// `steps`, or `write`.
     #[serde(default)]
     pub route: Option<String>,

@@ -2,15 +2,14 @@
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
-use sim_core::{Call, ClockConfig, Describe, DiskConfig, Node, ProcessorConfig, Terminology, Value};
+use sim_core::{
+    Call, ClockConfig, Describe, DiskConfig, Distribution, Node, ProcessorConfig, Terminology, Value,
+};
 
-use super::LeaseSpec;
+use super::{Cores, LeaseSpec};
 use crate::interface::capabilities::role_words_of;
 use crate::interface::{Cluster, Model};
 use crate::stores::primary_backup::Reads;
-
-/// Route name that makes a database call a read; any other route is a write.
-pub(crate) const READ: &str = "read";
 
 /// A database that services call. A call writes the request's key, or reads it with `route: Some("read")`. A node that
 /// cannot serve a call forwards it to the responsible node.
@@ -26,6 +25,21 @@ pub struct StoreSpec {
     /// Distributed locks that the database keeps, by name, for the step `Lease`. Default: none.
     #[serde(default, skip_serializing_if = "IndexMap::is_empty")]
     pub locks: IndexMap<String, LeaseSpec>,
+    /// CPU time of a query at the node that serves it, by route: `read`, `write`, or one of them with a name, such as
+    /// `read/report`. The fault `Slow` stretches it. Default: none.
+    #[serde(default, skip_serializing_if = "IndexMap::is_empty")]
+    pub query_time: IndexMap<String, Distribution>,
+    /// CPU cores that the queries at a node share. Default: one core per query, so the node never saturates.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cores: Option<Cores>,
+    /// Maximum number of connections to a node; further ones are refused, with the mark `too many connections`. A call
+    /// of a caller without `connections` counts as one while it lasts. Default: unlimited.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[describe(size)]
+    pub max_connections: Option<u32>,
+    /// CPU time to accept one of a caller's `connections`, as for a new process and a login. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub connect_work: Option<Distribution>,
     /// Zones of the nodes, assigned round-robin. Default: the cluster's zones.
     #[serde(default, rename = "zones", alias = "places")]
     pub places: Vec<String>,
@@ -121,7 +135,27 @@ impl Store {
     }
 }
 
+/// Returns `read` or `write` for a route of a database, or `None` if the route begins with neither.
+pub(in crate::services) fn base_route(route: &str) -> Option<&str> {
+    route.split('/').next().filter(|base| ["read", "write"].contains(base))
+}
+
+/// Returns whether a call to a database reads. One without a route writes.
+pub(in crate::services) fn is_read(route: Option<&str>) -> bool {
+    route.is_some_and(|route| route == "read" || route.starts_with("read/"))
+}
+
 impl StoreSpec {
+    /// Returns the routes that a call may name.
+    pub(in crate::services) fn routes(&self) -> Vec<&str> {
+        let named = self.query_time.keys().map(String::as_str).filter(|route| route.contains('/'));
+        ["read", "write"].into_iter().chain(named).collect()
+    }
+
+    pub(in crate::services) fn query_time_of(&self, route: Option<&str>) -> Option<&Distribution> {
+        self.query_time.get(route.unwrap_or("write"))
+    }
+
     /// Returns the number of nodes, with those that a preset adds to its databases.
     pub(crate) fn node_count(&self) -> u32 {
         self.nodes.saturating_add(if self.model.is_preset() { self.model.other_nodes() } else { 0 })

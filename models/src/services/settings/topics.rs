@@ -5,6 +5,7 @@ use sim_core::__private::Backoff;
 use sim_core::{Describe, SimDuration};
 
 use super::broker::Broker;
+use super::connections::ConnectionsByCallee;
 use super::price::DAY;
 use super::validation::{Refusal, refuse};
 use super::{Edge, Service};
@@ -180,7 +181,12 @@ impl Service {
         for (name, topic) in &self.topics {
             for (i, subscription) in topic.subscriptions.iter().enumerate() {
                 let path = format!("topics[\"{name}\"].subscriptions[{i}]");
-                self.check_edge(&format!("{path}.deliver"), &subscription.deliver, false)?;
+                self.check_edge(
+                    &format!("{path}.deliver"),
+                    &subscription.deliver,
+                    false,
+                    &ConnectionsByCallee::new(),
+                )?;
                 subscription.check(&path)?;
                 subscription.check_time_passes(&path)?;
                 // Two unnamed subscriptions may deliver to the same service.
@@ -193,7 +199,7 @@ impl Service {
                     return refuse(format!("{path}.name"), reason);
                 }
                 let Some(edge) = &subscription.dead_letters else { continue };
-                self.check_edge(&format!("{path}.dead_letters"), edge, true)?;
+                self.check_edge(&format!("{path}.dead_letters"), edge, true, &ConnectionsByCallee::new())?;
                 if edge.chance != sim_core::Ratio::ONE {
                     return refuse(
                         format!("{path}.dead_letters.probability"),

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use sim_core::{Describe, Ratio, SimDuration};
 
+use super::connections::ConnectionsByCallee;
 use super::flow::yes;
 use super::validation::steps::check_rounds;
 use super::validation::{MIN_INTERVAL, Refusal, refuse};
@@ -191,13 +192,13 @@ impl Service {
         if edge.route.is_some() {
             return refuse(format!("{path}.route"), "an outbox has no routes; remove `route`");
         }
-        self.check_edge(path, edge, false)
+        self.check_edge(path, edge, false, &ConnectionsByCallee::new())
     }
 
     /// Validates the call that takes a lock, and returns the lock.
     fn check_lock(&self, path: &str, edge: &Edge) -> Result<&LeaseSpec, Refusal> {
         self.check_is_store(path, edge)?;
-        self.check_edge(path, &Edge { route: None, ..edge.clone() }, false)?;
+        self.check_edge(path, &Edge { route: None, ..edge.clone() }, false, &ConnectionsByCallee::new())?;
         check_is_required(path, edge)?;
         if let Some(lock) = self.lock_of(edge) {
             return Ok(lock);

@@ -51,7 +51,7 @@ pub(crate) struct Traffic {
     /// Rules for the clients' kinds of failure, and for late replies. Default: all kinds are treated alike.
     #[serde(default, skip_serializing_if = "FailureRules::is_default")]
     pub failures: FailureRules,
-    /// Topology zone of the clients. Default: the zone of their user node.
+    /// Topology zone from which the requests come. Default: the zone of the user node, if it has one.
     #[serde(default)]
     pub zone: Option<String>,
 }

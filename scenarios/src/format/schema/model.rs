@@ -131,6 +131,11 @@ impl ModelSpec {
         self.model.capabilities().external
     }
 
+    /// Returns the number of the first nodes that stand for users, at which no search aims a fault.
+    pub(crate) fn user_nodes(&self) -> usize {
+        self.model.capabilities().clients.map_or(0, |rules| rules.user_nodes() as usize)
+    }
+
     /// Returns the limit of this model's results that every report states, as a sentence.
     #[doc(hidden)]
     #[must_use]

@@ -24,7 +24,7 @@ pub(super) const SHARED: [&str; 5] = ["count", "start", "stop", "failures", "zon
 /// The parts of a scenario that all generated groups depend on.
 struct Surroundings {
     user_nodes: u32,
-    /// Zones of the user nodes, assigned round-robin. Empty without a topology.
+    /// Zones of the user nodes, assigned round-robin. Empty if the users are in no zone.
     zones: Vec<String>,
     /// Zone of a scenario's first client if it names none.
     first_zone: Option<String>,
@@ -133,12 +133,12 @@ impl Surroundings {
             read_node::<Vec<String>>(owner?.field("zones")?)
                 .filter(|zones| !zones.is_empty() && !all.is_empty())
         };
-        let zones = stated(users(root)).or_else(|| stated(root.field("cluster")));
+        let of_cluster = stated(root.field("cluster")).filter(|zones| zones.len() <= user_nodes as usize);
         let run = root.field("run").and_then(read_node::<RunSpec>);
         Surroundings {
             user_nodes,
             first_zone: all.first().cloned(),
-            zones: zones.unwrap_or(all),
+            zones: stated(users(root)).or(of_cluster).unwrap_or_default(),
             timeout: timeout_for(run.map_or(SimDuration::ZERO, |run| run.schedule().end_at)),
         }
     }

@@ -71,6 +71,7 @@ pub fn search_with(
     let baseline = trial(&[]);
     let outcome = baseline.run()?;
     search.found.record_run(loaded, &baseline, Ok(&outcome));
+    let users = &names(&outcome)[..base.model.user_nodes().min(outcome.record.nodes.len())];
     let mut level: Vec<Vec<Perturbation>> = vec![Vec::new()];
     for depth in 1..=lines {
         let mut next = Vec::new();
@@ -85,6 +86,7 @@ pub fn search_with(
             }
             let children: Vec<Vec<Perturbation>> = perturbations(&run, &names(&outcome))
                 .into_iter()
+                .filter(|line| !matches!(line, Perturbation::Restart(.., node) if users.contains(node)))
                 .filter(|line| parent.last().is_none_or(|last| last.sort_key() < line.sort_key()))
                 .map(|line| parent.iter().cloned().chain([line]).collect::<Vec<_>>())
                 .collect();

@@ -49,7 +49,7 @@ pub(super) struct Hunter<'a> {
     strategy: Option<Strategy>,
     /// The scenario with only the checks that a hunt evaluates, and with a limit of events.
     base: Scenario,
-    /// Names of the nodes of `base`.
+    /// Names of the nodes of `base`, without its users.
     nodes: Vec<String>,
     fixed: Fixed,
     knobs: Knobs,
@@ -79,7 +79,13 @@ impl<'a> Hunter<'a> {
             found: Hunt::new(options),
             loaded,
             strategy: by,
-            nodes: first.record.nodes.iter().map(|node| node.name.clone()).collect(),
+            nodes: first
+                .record
+                .nodes
+                .iter()
+                .skip(base.model.user_nodes())
+                .map(|node| node.name.clone())
+                .collect(),
             fixed: Fixed::new(loaded, keeps_settings),
             knobs,
             load: LoadCutter::new(&base, seed, &first.record),
@@ -155,7 +161,10 @@ impl<'a> Hunter<'a> {
         let chaos = Chaos::new(&self.aims, &trial.scenario, from);
         let (follows_up, adds) = (rng.chance(0.7), rng.chance(0.4));
         if follows_up {
-            trial.add_fault(chaos.follow_up(entry.node.as_deref(), rng));
+            trial.add_fault(chaos.follow_up(
+                entry.node.as_deref().filter(|node| self.nodes.iter().any(|own| own == node)),
+                rng,
+            ));
         }
         if adds {
             trial.add_fault(chaos.fault(rng));

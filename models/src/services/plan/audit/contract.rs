@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sim_core::__private::{Contract, Obligations, SubscriptionTerms};
 
 use crate::services::plan::transactions::outbox;
-use crate::services::settings::store::READ;
+use crate::services::settings::store::is_read;
 use crate::services::settings::transactions::is_required;
 use crate::services::settings::{Edge, Service, Step, Times};
 
@@ -204,7 +204,7 @@ impl<'g> Survey<'g> {
                     .and(self.call(&subscription.deliver).deferred())
                     .and(dead_letters.unwrap_or_default());
             }
-        } else if route == Some(READ) {
+        } else if is_read(route) {
             reach.reads.insert(name.to_string());
         } else {
             reach.writes.insert(name.to_string());

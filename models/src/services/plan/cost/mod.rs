@@ -52,10 +52,10 @@ impl Bill {
         let paid = paid.unwrap_or_else(|| InstanceHours::new(self.tariff.clone(), part.count).until(at));
         let hours = paid.0 as f64 / HOUR.0 as f64;
         let cores = match &part.kind {
-            PartKind::Service(spec, _) => match spec.requests {
-                Some(requests) => requests.cpu,
-                None => spec.limits.and_then(|limits| limits.cpu).unwrap_or(f64::from(spec.core_count())),
-            },
+            PartKind::Service(spec, _) => {
+                let stated = spec.requests.and_then(|requests| requests.cpu);
+                stated.or(spec.limits.and_then(|limits| limits.cpu)).unwrap_or(f64::from(spec.core_count()))
+            }
             _ => 0.0,
         };
         let requests = self.requests.load(Ordering::Relaxed) as f64 / 1e12;

@@ -97,6 +97,11 @@ impl Submission {
         Submission::of(Key(asked.key), call)
     }
 
+    /// Returns the read with which a new connection finds the node that serves.
+    pub(in crate::services) fn login() -> Submission {
+        Submission::of(reserved_key(0), Call::Read)
+    }
+
     fn of(key: Key, call: Call) -> Submission {
         Submission { operation: Operation { key: Some(key), call }, token: None }
     }

@@ -10,7 +10,7 @@ use sim_core::Node;
 
 use crate::interface::surviving_writes::Acknowledged;
 use crate::interface::{Cluster, Model};
-use crate::services::settings::store::{Store, for_each_store};
+use crate::services::settings::store::{Store, StoreSpec, for_each_store};
 use extensions::Extensions;
 
 /// Maximum number of times that a call is forwarded.
@@ -39,6 +39,7 @@ for_each_store!(configs);
 
 /// The runtime configuration and shared state of an embedded database.
 pub struct EmbeddedDb {
+    pub(in crate::services) spec: StoreSpec,
     groups: Vec<(u32, DbNodeConfig)>,
     /// The nodes that services call.
     pub(crate) entry_nodes: Range<u32>,
@@ -59,13 +60,15 @@ impl fmt::Debug for EmbeddedDb {
 }
 
 impl EmbeddedDb {
-    pub(crate) fn new(store: &Store, cluster: &Cluster) -> EmbeddedDb {
+    pub(crate) fn new(spec: &StoreSpec) -> EmbeddedDb {
+        let (store, cluster) = (&spec.model, &spec.machines());
         let groups = store.groups(cluster);
         let first = groups.first().map_or(0, |(count, _)| *count);
         let calls_last_nodes = matches!(store, Store::Pbft(_) | Store::Sentinel(_));
         let doors = if calls_last_nodes { first..cluster.nodes } else { 0..first };
         let has_connections = store.has_connections();
         EmbeddedDb {
+            spec: spec.clone(),
             groups,
             entry_nodes: doors,
             has_connections,

@@ -286,8 +286,8 @@ mod tests {
     use sim_core::{SimDuration, Time};
 
     use super::Endpoints;
-    use super::rollout::Revision;
     use crate::services::plan::cost::usage::PriceSchedule;
+    use crate::services::plan::platform::rollout::Revision;
 
     const SECOND: Time = Time(1_000_000_000);
 

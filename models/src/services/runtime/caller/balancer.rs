@@ -47,7 +47,7 @@ pub struct Balancer {
     ejection: Option<EjectionRules>,
     hosts: Vec<HostState>,
     ring: Option<Ring>,
-    zone: u16,
+    pub(super) zone: u16,
     turn: usize,
     total: u32,
     /// Currently connected instance, if `per_connection` is set.

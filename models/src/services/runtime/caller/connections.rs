@@ -1,8 +1,13 @@
-//! State of a caller's connection to one instance, and the calls waiting for it to open.
+//! The one connection to each instance that an edge with `connect_timeout` has, and the calls that wait for it to open.
 
-use sim_core::{SimDuration, Time};
+use sim_core::{Peer, SimDuration, Time};
 
-use crate::services::policy::Token;
+use super::{Caller, InFlightAttempt};
+use crate::services::messages::ending::Ending;
+use crate::services::messages::{Ctx, Message};
+use crate::services::plan::{Part, Plan};
+use crate::services::policy::{Outcome, Token};
+use crate::services::runtime::timers::{Timers, Wake};
 
 /// A connection that multiplexes any number of calls.
 #[derive(Clone, Default)]
@@ -50,13 +55,90 @@ impl Connection {
         self.calls += 1;
     }
 
-    /// Records that a call on the connection ended.
-    #[inline]
-    pub(crate) fn call_ended(&mut self, now: Time) {
+    /// Records that a call on the connection ended. A failure closes the connection.
+    pub(crate) fn call_ended(&mut self, now: Time, is_failure: bool) {
+        self.established &= !is_failure;
         (self.calls, self.idle_since) = (self.calls.saturating_sub(1), now);
     }
 
     pub(crate) fn close(&mut self) {
         self.established = false;
+    }
+}
+
+impl Caller {
+    /// Sends an attempt whose instance is chosen as soon as its connection is open, unless the attempt has ended.
+    #[inline(never)]
+    pub(in crate::services) fn connect_and_dispatch(
+        &mut self,
+        plan: &Plan,
+        part: &Part,
+        edge: u16,
+        attempt: Token,
+        timers: &mut Timers,
+        ctx: &mut Ctx<'_>,
+    ) {
+        let (out, plan_edge) = (&mut self.edges[usize::from(edge)], &part.edges[usize::from(edge)]);
+        let flight = out.flights.get(attempt.index() as usize).and_then(Option::as_ref);
+        let Some(&InFlightAttempt { instance, .. }) = flight.filter(|flight| flight.attempt == attempt)
+        else {
+            return;
+        };
+        let (to, connection) =
+            (&plan.parts[usize::from(plan_edge.to)], &mut out.connections[instance as usize]);
+        let Some(timeout) = plan_edge
+            .spec
+            .connect
+            .filter(|_| plan_edge.pool.is_none() && !connection.is_open(ctx.now(), plan_edge.spec.idle))
+        else {
+            return self.dispatch(to, plan_edge, edge, attempt, ctx);
+        };
+        if let Some(round) = connection.wait(attempt) {
+            timers.at(ctx.now() + timeout, Wake::ConnectLate { edge, instance, round });
+            ctx.send(Peer::node(to.first + instance), Message::Connect { edge });
+        }
+    }
+
+    /// Handles the end of a connection attempt. Sends the call attempts that waited for the connection if it opened,
+    /// and fails them otherwise.
+    pub(in crate::services) fn connected(
+        &mut self,
+        plan: &Plan,
+        part: &Part,
+        edge: u16,
+        instance: u32,
+        outcome: Outcome,
+        ctx: &mut Ctx<'_>,
+    ) {
+        let connection = &mut self.edges[usize::from(edge)].connections[instance as usize];
+        let waiting = connection.connected(outcome.is_ok(), ctx.now());
+        let plan_edge = &part.edges[usize::from(edge)];
+        for attempt in waiting {
+            if outcome.is_ok() {
+                self.dispatch(&plan.parts[usize::from(plan_edge.to)], plan_edge, edge, attempt, ctx);
+            } else {
+                self.on_reply(plan, part, edge, attempt, Ending::unconnected(outcome), ctx);
+            }
+        }
+    }
+
+    /// Fails connection attempt number `round`, if it is still pending.
+    pub(in crate::services) fn on_connect_timeout(
+        &mut self,
+        plan: &Plan,
+        part: &Part,
+        (edge, instance): (u16, u32),
+        round: u32,
+        ctx: &mut Ctx<'_>,
+    ) {
+        if self.edges[usize::from(edge)].connections[instance as usize].is_connecting(round) {
+            ctx.mark("connect timeout");
+            self.connected(plan, part, edge, instance, Outcome::Timeout, ctx);
+        }
+    }
+
+    /// Handles an instance closing its connection.
+    pub(in crate::services) fn closed(&mut self, edge: u16, instance: u32) {
+        self.edges[usize::from(edge)].connections[instance as usize].close();
     }
 }

@@ -1,4 +1,4 @@
-//! A read-only view of a node's attempts in flight, for the search for deadlocks.
+//! A read-only view of a node's attempts in flight, for the search for deadlocks and for assertions.
 
 use sim_core::Peer;
 
@@ -17,6 +17,20 @@ pub(in crate::services) struct SentAttempt {
 }
 
 impl Caller {
+    pub(in crate::services) fn open_calls(&self) -> u64 {
+        self.open_calls
+    }
+
+    pub(in crate::services) fn assert_conserved(&self) {
+        for out in &self.edges {
+            let counted: u32 = out.balancer.in_flight().iter().sum();
+            assert_eq!(counted as usize, out.flights.iter().flatten().count(), "attempts of a balancer");
+        }
+        let flights = self.edges.iter().flat_map(|out| out.flights.iter().flatten());
+        let pooled = flights.filter(|flight| flight.port.is_some()).count();
+        assert_eq!(self.pools.calls(), pooled, "attempts on kept connections");
+    }
+
     /// Returns the attempts on which their calls depend, which are those on edges without hedging.
     pub(in crate::services) fn sole_attempts(&self, plan: &Plan, part: &Part) -> Vec<SentAttempt> {
         let mut attempts = Vec::new();

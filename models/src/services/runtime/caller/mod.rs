@@ -11,6 +11,7 @@ mod health_checks;
 mod in_flight;
 mod local;
 mod outlier_ejection;
+pub(crate) mod pool;
 mod telemetry;
 
 use std::hint::cold_path;
@@ -20,9 +21,10 @@ use sim_core::{Peer, Time, TraceSpan};
 
 use super::metrics::EdgeCounters;
 use super::timers::{Timers, Wake};
+use crate::services::messages::address::{Port, process_of};
 use crate::services::messages::ending::Ending;
 use crate::services::messages::{Baggage, Ctx, Message, Tie};
-use crate::services::plan::{Part, Plan};
+use crate::services::plan::{Part, PartKind, Plan};
 use crate::services::policy::{
     Call, CancelReason, Layer, Outcome, PolicyAction, PolicyActions, Stack, TiedRequest, Token,
 };
@@ -30,6 +32,7 @@ use balancer::Balancer;
 use connections::Connection;
 use discovery::Discovery;
 use outlier_ejection::HealthVerdict;
+use pool::Pools;
 pub(in crate::services) use telemetry::attempt_id;
 
 /// A node's client-side state for all of its outgoing edges.
@@ -38,6 +41,9 @@ pub(in crate::services) struct Caller {
     acts: PolicyActions,
     spans: u64,
     local_spans: Vec<local::LocalSpan>,
+    pools: Pools,
+    /// Number of calls that have begun and have no outcome. An abandoned call keeps counting.
+    open_calls: u64,
     pub(in crate::services) me: Peer,
     /// Whether the latest reply was a connection reset. A call that ends as `Refused` ends with that reply.
     pub(in crate::services) was_reset: bool,
@@ -53,6 +59,8 @@ struct EdgeState {
     /// Instance of each call's last attempt, recorded if retries must go to a different instance.
     last_instance: FxIndexMap<u64, u32>,
     retry_elsewhere: bool,
+    /// Whether the platform chooses the instance, or the caller's zone may depend on the client.
+    is_unusual: bool,
     /// Whether the edge sets `failures`.
     has_rules: bool,
     /// Whether an attempt may have to wait for a `delay` or a connection.
@@ -68,12 +76,28 @@ struct EdgeState {
 struct InFlightAttempt {
     attempt: Token,
     instance: u32,
+    port: Option<Port>,
     began: Time,
     deadline: Time,
     baggage: Baggage,
     /// ID of the parent trace span.
     parent: u64,
     twin: TiedRequest,
+}
+
+/// The instance and the kept connection of an attempt, and the time at which it began to wait for them.
+#[derive(Clone, Copy)]
+struct Way {
+    instance: u32,
+    port: Option<Port>,
+    began: Time,
+}
+
+#[derive(Clone, Copy)]
+enum End {
+    Reply(Ending),
+    /// The caller no longer waits. This says nothing about the instance, unless it is a timeout.
+    GivenUp(Option<Ending>),
 }
 
 /// An attempt that is ready to be sent.
@@ -109,6 +133,7 @@ impl Caller {
                 retry_elsewhere: to.count > 1
                     && edge.spec.balancer.retries_elsewhere()
                     && edge.spec.policies.iter().any(repeats),
+                is_unusual: discovery::on_demand_fleet(to).is_some() || edge.spec.balancer.zone_aware,
                 has_rules: !edge.spec.failures.is_default(),
                 may_defer: edge.spec.delay.is_some() || edge.spec.connect.is_some(),
                 counters: EdgeCounters::default(),
@@ -123,6 +148,8 @@ impl Caller {
             acts: PolicyActions::default(),
             spans: 0,
             local_spans: Vec::new(),
+            pools: Pools::new(plan, part),
+            open_calls: 0,
             me,
             was_reset: false,
         }
@@ -166,6 +193,7 @@ impl Caller {
     ) -> Token {
         let out = &mut self.edges[usize::from(edge)];
         out.counters.calls += 1;
+        self.open_calls += 1;
         let now = ctx.now();
         self.acts.stack = edge;
         out.stack.begin(Call { tag, key, deadline }, now, ctx.rng(), &mut self.acts)
@@ -215,6 +243,7 @@ impl Caller {
     #[inline]
     pub(in crate::services) fn finish_call(&mut self, edge: u16, tag: u64, outcome: Outcome) {
         let out = &mut self.edges[usize::from(edge)];
+        self.open_calls = self.open_calls.checked_sub(1).expect("a call has one outcome");
         out.counters.failures += u64::from(!outcome.is_ok());
         out.counters.degraded += u64::from(outcome == Outcome::Degraded);
         if out.retry_elsewhere {
@@ -223,42 +252,86 @@ impl Caller {
         }
     }
 
-    /// Picks an instance for an attempt and sends the attempt, connecting first if necessary.
+    /// Picks an instance for an attempt and sends the attempt, connecting first if necessary. The edge has no pool.
     #[inline(always)]
     pub(in crate::services) fn send(
         &mut self,
         plan: &Plan,
         part: &Part,
         sent: OutgoingAttempt,
-        mut baggage: Baggage,
+        baggage: Baggage,
         timers: &mut Timers,
         ctx: &mut Ctx<'_>,
     ) {
-        let OutgoingAttempt { edge, attempt, tag, deadline, twin } = sent;
-        let (now, plan_edge) = (ctx.now(), &part.edges[usize::from(edge)]);
+        self.edges[usize::from(sent.edge)].counters.attempts += 1;
+        let Some(instance) = self.pick((plan, part), &sent, &baggage, ctx) else {
+            return self.fail_unsent(sent, Ending::of_reply(Outcome::NoInstance), ctx);
+        };
+        self.launch((plan, part), sent, baggage, Way { instance, port: None, began: ctx.now() }, timers, ctx);
+    }
+
+    /// Returns the balancer's choice for an attempt.
+    #[inline(always)]
+    fn pick(
+        &mut self,
+        (plan, part): (&Plan, &Part),
+        &OutgoingAttempt { edge, attempt, tag, .. }: &OutgoingAttempt,
+        baggage: &Baggage,
+        ctx: &mut Ctx<'_>,
+    ) -> Option<u32> {
+        let (plan_edge, out) = (&part.edges[usize::from(edge)], &mut self.edges[usize::from(edge)]);
         let to = &plan.parts[usize::from(plan_edge.to)];
-        let out = &mut self.edges[usize::from(edge)];
-        out.counters.attempts += 1;
-        let picked = if let Some(fleet) = discovery::on_demand_fleet(to) {
+        if out.is_unusual {
             cold_path();
-            discovery::assigned(fleet, (ctx.me(), edge, attempt.raw()), &mut out.balancer, ctx.rng())
-        } else {
-            if plan_edge.spec.ttl.is_none() {
-                out.discovery.refresh(to, &mut out.balancer, now);
+            if let Some(fleet) = discovery::on_demand_fleet(to) {
+                return discovery::assigned(
+                    fleet,
+                    (ctx.me(), edge, attempt.raw()),
+                    &mut out.balancer,
+                    ctx.rng(),
+                );
             }
-            let avoid = if out.retry_elsewhere { out.last_instance.get(&tag).copied() } else { None };
-            out.balancer.pick(baggage.key, avoid, now, ctx.rng())
-        };
-        let Some(instance) = picked else {
-            cold_path();
-            self.acts.stack = edge;
-            out.stack.end_attempt(attempt, Outcome::NoInstance, now, ctx.rng(), &mut self.acts);
-            return;
-        };
+            if let (PartKind::Users, Some(zones)) = (&part.kind, plan.client_zones.get()) {
+                let stated = zones[process_of(baggage.request) as usize % zones.len()];
+                out.balancer.zone = stated.unwrap_or(part.zones[ctx.me().index()]);
+            }
+        }
+        if plan_edge.spec.ttl.is_none() {
+            out.discovery.refresh(to, &mut out.balancer, ctx.now());
+        }
+        let avoid = if out.retry_elsewhere { out.last_instance.get(&tag).copied() } else { None };
+        let instance = out.balancer.pick(baggage.key, avoid, ctx.now(), ctx.rng())?;
         if out.retry_elsewhere {
             cold_path();
             out.last_instance.insert(tag, instance);
         }
+        Some(instance)
+    }
+
+    /// Tells the edge's policies that an attempt has failed before it was sent.
+    #[cold]
+    fn fail_unsent(&mut self, sent: OutgoingAttempt, ending: Ending, ctx: &mut Ctx<'_>) {
+        let out = &mut self.edges[usize::from(sent.edge)];
+        (self.acts.stack, self.was_reset) = (sent.edge, false);
+        if out.has_rules {
+            ending.mark().into_iter().for_each(|mark| ctx.mark(mark));
+        }
+        out.stack.ended_as(sent.attempt, ending.outcome, ending.kind(), ctx.now(), ctx.rng(), &mut self.acts);
+    }
+
+    /// Sends an attempt that the balancer has counted, after its `delay` and once its connection is open.
+    #[inline(always)]
+    fn launch(
+        &mut self,
+        (plan, part): (&Plan, &Part),
+        OutgoingAttempt { edge, attempt, deadline, twin, .. }: OutgoingAttempt,
+        mut baggage: Baggage,
+        Way { instance, port, began }: Way,
+        timers: &mut Timers,
+        ctx: &mut Ctx<'_>,
+    ) {
+        let (plan_edge, out) = (&part.edges[usize::from(edge)], &mut self.edges[usize::from(edge)]);
+        let (now, to) = (ctx.now(), &plan.parts[usize::from(plan_edge.to)]);
         if let Some(priority) = plan_edge.spec.priority {
             baggage.priority = priority;
         }
@@ -269,7 +342,7 @@ impl Caller {
             baggage.span = ((ctx.me().index() as u64 + 1) << 32) | (self.spans << 2);
             baggage.span |= crate::services::plan::spans::edge_bits(edge, plan_edge);
         }
-        let flight = InFlightAttempt { attempt, instance, began: now, deadline, baggage, parent, twin };
+        let flight = InFlightAttempt { attempt, instance, port, began, deadline, baggage, parent, twin };
         let slot = attempt.index() as usize;
         if out.flights.len() <= slot {
             cold_path();
@@ -283,36 +356,6 @@ impl Caller {
         match &plan_edge.spec.delay {
             Some(delay) => timers.at(now + delay.sample(ctx.rng()), Wake::Delayed { edge, attempt }),
             None => self.connect_and_dispatch(plan, part, edge, attempt, timers, ctx),
-        }
-    }
-
-    /// Sends an attempt whose instance is chosen as soon as its connection is open, unless the attempt has ended.
-    #[inline(never)]
-    pub(in crate::services) fn connect_and_dispatch(
-        &mut self,
-        plan: &Plan,
-        part: &Part,
-        edge: u16,
-        attempt: Token,
-        timers: &mut Timers,
-        ctx: &mut Ctx<'_>,
-    ) {
-        let (out, plan_edge) = (&mut self.edges[usize::from(edge)], &part.edges[usize::from(edge)]);
-        let flight = out.flights.get(attempt.index() as usize).and_then(Option::as_ref);
-        let Some(&InFlightAttempt { instance, .. }) = flight.filter(|flight| flight.attempt == attempt)
-        else {
-            return;
-        };
-        let (to, connection) =
-            (&plan.parts[usize::from(plan_edge.to)], &mut out.connections[instance as usize]);
-        let Some(timeout) =
-            plan_edge.spec.connect.filter(|_| !connection.is_open(ctx.now(), plan_edge.spec.idle))
-        else {
-            return self.dispatch(to, plan_edge, edge, attempt, ctx);
-        };
-        if let Some(round) = connection.wait(attempt) {
-            timers.at(ctx.now() + timeout, Wake::ConnectLate { edge, instance, round });
-            ctx.send(Peer::node(to.first + instance), Message::Connect { edge });
         }
     }
 
@@ -331,7 +374,10 @@ impl Caller {
         if flight.attempt != attempt {
             return;
         }
-        out.connections[flight.instance as usize].call_started();
+        if out.may_defer {
+            cold_path();
+            out.connections[flight.instance as usize].call_started();
+        }
         let tie = match flight.twin {
             TiedRequest::None => Tie::No,
             TiedRequest::Awaited => Tie::Open,
@@ -355,51 +401,9 @@ impl Caller {
             bytes: plan_edge.spec.bytes,
             reply_bytes: plan_edge.spec.reply_bytes,
             route: plan_edge.route,
+            port: flight.port,
         };
         ctx.send(Peer::node(to.first + flight.instance), message);
-    }
-
-    /// Handles the end of a connection attempt. Sends the call attempts that waited for the connection if it opened,
-    /// and fails them otherwise.
-    pub(in crate::services) fn connected(
-        &mut self,
-        plan: &Plan,
-        part: &Part,
-        edge: u16,
-        instance: u32,
-        outcome: Outcome,
-        ctx: &mut Ctx<'_>,
-    ) {
-        let connection = &mut self.edges[usize::from(edge)].connections[instance as usize];
-        let waiting = connection.connected(outcome.is_ok(), ctx.now());
-        let plan_edge = &part.edges[usize::from(edge)];
-        for attempt in waiting {
-            if outcome.is_ok() {
-                self.dispatch(&plan.parts[usize::from(plan_edge.to)], plan_edge, edge, attempt, ctx);
-            } else {
-                self.on_reply(plan, part, edge, attempt, Ending::unconnected(outcome), ctx);
-            }
-        }
-    }
-
-    /// Fails connection attempt number `round`, if it is still pending.
-    pub(in crate::services) fn on_connect_timeout(
-        &mut self,
-        plan: &Plan,
-        part: &Part,
-        (edge, instance): (u16, u32),
-        round: u32,
-        ctx: &mut Ctx<'_>,
-    ) {
-        if self.edges[usize::from(edge)].connections[instance as usize].is_connecting(round) {
-            ctx.mark("connect timeout");
-            self.connected(plan, part, edge, instance, Outcome::Timeout, ctx);
-        }
-    }
-
-    /// Handles an instance closing its connection.
-    pub(in crate::services) fn closed(&mut self, edge: u16, instance: u32) {
-        self.edges[usize::from(edge)].connections[instance as usize].close();
     }
 
     /// Passes an attempt's reply to the edge's policies, unless the attempt has already ended.
@@ -413,7 +417,7 @@ impl Caller {
         ctx: &mut Ctx<'_>,
     ) {
         self.was_reset = ending.is_reset();
-        if !self.end_attempt(plan, part, edge, attempt, Some(ending), ctx) {
+        if !self.end_attempt(plan, part, edge, attempt, End::Reply(ending), ctx) {
             ctx.mark("late answer");
             return;
         }
@@ -446,7 +450,7 @@ impl Caller {
             return None;
         }
         self.was_reset = ending.is_reset();
-        if !self.end_attempt(plan, part, edge, attempt, Some(ending), ctx) {
+        if !self.end_attempt(plan, part, edge, attempt, End::Reply(ending), ctx) {
             ctx.mark("late answer");
             return None;
         }
@@ -466,16 +470,16 @@ impl Caller {
     ) {
         let plan_edge = &part.edges[usize::from(edge)];
         let flight = self.edges[usize::from(edge)].flights.get(attempt.index() as usize);
-        let Some(instance) = flight.and_then(|flight| flight.as_ref()).map(|flight| flight.instance) else {
-            return;
+        let flight = flight.and_then(Option::as_ref).filter(|flight| flight.attempt == attempt);
+        let Some(&InFlightAttempt { instance, port, .. }) = flight else {
+            return plan_edge.pool.into_iter().for_each(|pool| self.pools.withdraw(pool, edge, attempt));
         };
         // A timeout counts as a failure of the instance; other cancellations do not.
         let ending = (reason == CancelReason::Late).then_some(Ending::TIMEOUT);
-        if self.end_attempt(plan, part, edge, attempt, ending, ctx)
-            && (reason == CancelReason::Tied || plan_edge.spec.cancels)
-        {
+        self.end_attempt(plan, part, edge, attempt, End::GivenUp(ending), ctx);
+        if reason == CancelReason::Tied || plan_edge.spec.cancels {
             let to = plan.parts[usize::from(plan_edge.to)].first + instance;
-            ctx.send(Peer::node(to), Message::Cancel { attempt: attempt.raw(), edge });
+            ctx.send(Peer::node(to), Message::Cancel { attempt: attempt.raw(), edge, port });
         }
     }
 
@@ -484,10 +488,12 @@ impl Caller {
         for (edge, (out, plan_edge)) in self.edges.iter().zip(&part.edges).enumerate() {
             let first = plan.parts[usize::from(plan_edge.to)].first;
             for flight in out.flights.iter().flatten().filter(|_| plan_edge.spec.cancels) {
-                let cancel = Message::Cancel { attempt: flight.attempt.raw(), edge: edge as u16 };
+                let cancel =
+                    Message::Cancel { attempt: flight.attempt.raw(), edge: edge as u16, port: flight.port };
                 send(Peer::node(first + flight.instance), cancel);
             }
         }
+        self.pools.close_all(plan, part, send);
     }
 
     /// Removes an in-flight attempt and updates the balancer, connection and trace. Returns false if the attempt was
@@ -498,7 +504,7 @@ impl Caller {
         part: &Part,
         edge: u16,
         attempt: Token,
-        ending: Option<Ending>,
+        end: End,
         ctx: &mut Ctx<'_>,
     ) -> bool {
         let out = &mut self.edges[usize::from(edge)];
@@ -507,6 +513,10 @@ impl Caller {
             return false;
         }
         let Some(flight) = slot.take() else { return false };
+        let (ending, is_reply) = match end {
+            End::Reply(ending) => (Some(ending), true),
+            End::GivenUp(ending) => (ending, false),
+        };
         let (now, outcome) = (ctx.now(), ending.map(|ending| ending.outcome));
         let took = now.since(flight.began);
         match ending {
@@ -522,17 +532,18 @@ impl Caller {
             }
             _ => out.balancer.end_call(flight.instance, outcome, took, now),
         }
-        if let Some(fleet) =
-            discovery::on_demand_fleet(&plan.parts[usize::from(part.edges[usize::from(edge)].to)])
-        {
+        if out.is_unusual || out.may_defer {
             cold_path();
             let is_failure = matches!(outcome, Some(Outcome::Timeout | Outcome::Refused));
-            fleet.done(flight.instance, (ctx.me(), edge, attempt.raw()), is_failure);
+            let to = &plan.parts[usize::from(part.edges[usize::from(edge)].to)];
+            if let Some(fleet) = discovery::on_demand_fleet(to) {
+                fleet.done(flight.instance, (ctx.me(), edge, attempt.raw()), is_failure);
+            }
+            out.connections[flight.instance as usize].call_ended(now, is_failure);
         }
-        let connection = &mut out.connections[flight.instance as usize];
-        connection.call_ended(now);
-        if matches!(outcome, Some(Outcome::Timeout | Outcome::Refused)) {
-            connection.close();
+        if let Some(port) = flight.port {
+            let rules = &part.pools[usize::from(port.pool)].rules;
+            self.pools.release(port, outcome.filter(|_| is_reply), rules, now);
         }
         if flight.baggage.traced {
             cold_path();

@@ -62,6 +62,7 @@ impl Caller {
 
     /// Emits each edge's metrics for the current window and resets its counters.
     pub(in crate::services) fn emit_metrics(&mut self, part: &Part, ctx: &mut Ctx<'_>) {
+        self.pools.emit_metrics(part, ctx);
         for (out, edge) in self.edges.iter_mut().zip(&part.edges) {
             let carried = std::mem::take(&mut out.counters);
             ctx.measure(edge.names.calls, carried.calls as i64);

@@ -11,6 +11,7 @@ use crate::kit::embedding::Embedding;
 use crate::services::messages::store::{DbMessage, DbTimer};
 use crate::services::messages::{Ctx, Message};
 use crate::services::plan::database::DbNodeConfig;
+use crate::services::runtime::timers::Timers;
 use crate::services::settings::store::for_each_store;
 
 macro_rules! nodes {
@@ -122,6 +123,7 @@ for_each_store!(nodes);
 /// The context of an embedded database node. Translates between database node ids and graph node ids.
 pub(crate) struct DbContext<'c, 'w> {
     pub(crate) ctx: &'c mut Ctx<'w>,
+    pub(crate) timers: &'c mut Timers,
     /// Graph index of the database's first node.
     pub(crate) first: u32,
     /// Client replies that the embedded node has produced.

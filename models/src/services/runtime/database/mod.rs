@@ -6,17 +6,21 @@
 
 pub(crate) mod embedded;
 pub(crate) mod lost_writes;
+mod queries;
 
 use std::sync::Arc;
 
 use sim_core::{Key, Peer, Reply, Request, RequestId, Time, Value};
 
+use super::listener::{Listener, ListenerLimits};
 use crate::interface::surviving_writes::Acknowledged;
 use crate::services::messages::{DbCall, HEADER_BYTES, Message};
-use crate::services::plan::database::extensions::{Next, Submission};
+use crate::services::plan::database::extensions::{Extensions, Next, Submission};
 use crate::services::plan::database::{EmbeddedDb, HOPS_MAX};
+use crate::services::plan::{Part, Plan};
 use crate::services::policy::Outcome;
 use embedded::{DbContext, DbNode};
+use queries::Queries;
 
 /// Maximum number of concurrent calls per node; further calls are rejected.
 const MAX_OPEN_CALLS: usize = 1 << 14;
@@ -33,40 +37,63 @@ pub(crate) struct Database {
     /// Client sessions, each serving one call at a time.
     sessions: Vec<Session>,
     free: Vec<u32>,
+    /// `None` if connections are neither kept nor limited.
+    pub(in crate::services) listener: Option<Listener>,
+    queries: Queries,
 }
 
 #[derive(Default)]
 struct Session {
     serial: u32,
-    asked: Option<DbCall>,
+    open: Option<OpenCall>,
+}
+
+/// A call that this node has admitted.
+#[derive(Clone, Copy)]
+struct OpenCall {
+    asked: DbCall,
     since: Time,
 }
 
 impl Database {
-    /// Boots database node `number`. Returns `None` if the database has no such node.
+    /// Boots a node of the database `part`. Returns `None` if the database has no such node.
     pub(in crate::services) fn boot(
+        plan: &Plan,
+        part: &Part,
         db: &Arc<EmbeddedDb>,
-        number: u32,
         host: &mut DbContext<'_, '_>,
     ) -> Option<Database> {
-        let guest = DbNode::boot(db.settings(number)?, host);
-        let db = Arc::clone(db);
-        Some(Database { node: guest, db, sessions: Vec::new(), free: Vec::new() })
+        let node = DbNode::boot(db.settings(host.ctx.me().raw() - part.first)?, host);
+        let limits = ListenerLimits { max_connections: db.spec.max_connections, ..ListenerLimits::default() };
+        let listens = part.has_pooled_callers || limits.max_connections.is_some();
+        let (listener, mut queries) = (listens.then(|| Listener::new(limits, false)), Queries::default());
+        queries.red.silent = plan.window.is_none() || db.spec.query_time.is_empty();
+        Some(Database { node, db: Arc::clone(db), sessions: Vec::new(), free: Vec::new(), listener, queries })
     }
 
     /// Submits a call to the database as a client request. The call comes from a service or another database node.
     pub(in crate::services) fn on_call(&mut self, asked: DbCall, host: &mut DbContext<'_, '_>) {
-        let first = match self.db.extensions.get() {
+        if let Err(outcome) = self.admit(&asked, host.ctx) {
+            return host.ctx.send(asked.caller, asked.reply(outcome));
+        }
+        let open = OpenCall { asked, since: host.ctx.now() };
+        let first = match self.extensions(&asked) {
             Some(extensions) => extensions.begin(&asked, host.ctx),
+            None if asked.is_login => Next::Submit(Submission::login()),
             None => Next::Submit(Submission::plain(&asked)),
         };
         match first {
-            Next::Submit(submission) => self.submit(asked, submission, host),
-            Next::Reply(outcome) => send_return(&asked, outcome, host),
+            Next::Submit(submission) => self.submit(open, submission, host),
+            Next::Reply(outcome) => self.reply(&open, outcome, host),
         }
     }
 
-    fn submit(&mut self, asked: DbCall, submission: Submission, host: &mut DbContext<'_, '_>) {
+    /// Returns the extensions that apply to a call.
+    fn extensions(&self, asked: &DbCall) -> Option<&Extensions> {
+        self.db.extensions.get().filter(|_| !asked.is_login)
+    }
+
+    fn submit(&mut self, open: OpenCall, submission: Submission, host: &mut DbContext<'_, '_>) {
         let slot = match self.free.pop() {
             Some(slot) => slot,
             None if self.sessions.len() < MAX_OPEN_CALLS => {
@@ -75,10 +102,11 @@ impl Database {
                 self.sessions.push(Session { serial, ..Session::default() });
                 self.sessions.len() as u32 - 1
             }
-            None => return send_return(&asked, Outcome::Rejected, host),
+            None => return self.reply(&open, Outcome::Rejected, host),
         };
         let session = &mut self.sessions[slot as usize];
-        session.serial += 1;
+        (session.serial, session.open) = (session.serial + 1, Some(open));
+        let asked = open.asked;
         let id = RequestId {
             client: Peer::client(asked.caller.index() as u32),
             process: slot * NODES_MAX + host.ctx.me().index() as u32,
@@ -86,10 +114,9 @@ impl Database {
             attempt: 1,
         };
         let Submission { operation, token } = submission;
-        if let Some(extensions) = self.db.extensions.get() {
+        if let Some(extensions) = self.extensions(&asked) {
             extensions.on_submit((id.process, id.serial), &asked, &operation, host.ctx);
         }
-        (session.asked, session.since) = (Some(asked), host.ctx.now());
         let request = Request { id, operation, level: None, token, deadline: None };
         self.node.on_request(request, host);
     }
@@ -134,60 +161,86 @@ impl Database {
         mut outcome: Outcome,
         host: &mut DbContext<'_, '_>,
     ) {
-        let Some(asked) = self.take_call(process, serial) else { return };
+        let Some(open @ OpenCall { asked, since }) = self.take_call(process, serial) else { return };
         let mut is_write = asked.writes;
-        if let Some(extensions) = self.db.extensions.get() {
+        if let Some(extensions) = self.extensions(&asked) {
             is_write &= extensions.is_data(&asked);
             match extensions.end((process, serial), &asked, outcome, host.ctx) {
-                Next::Submit(submission) => return self.submit(asked, submission, host),
+                Next::Submit(submission) => return self.submit(open, submission, host),
                 Next::Reply(reply) => outcome = reply,
             }
         }
-        if is_write && outcome == Outcome::Ok {
-            let since = self.sessions[(process / NODES_MAX) as usize].since;
-            let done = Acknowledged {
-                write: (process, serial),
-                key: Some(Key(asked.key)),
-                value: Value::Int(asked.request as i64),
-                asked: since,
-                at: host.ctx.now(),
-            };
-            self.db.acknowledged().push(done);
+        if outcome != Outcome::Ok {
+            return self.reply(&open, outcome, host);
         }
-        send_return(&asked, outcome, host);
+        let write = is_write.then(|| Acknowledged {
+            write: (process, serial),
+            key: Some(Key(asked.key)),
+            value: Value::Int(asked.request as i64),
+            asked: since,
+            at: host.ctx.now(),
+        });
+        self.charge(open, write, host);
     }
 
     fn forward(&mut self, id: RequestId, to: Peer, host: &mut DbContext<'_, '_>) {
-        let Some(asked) = self.take_call(id.process, id.serial) else { return };
-        if let Some(extensions) = self.db.extensions.get() {
+        let Some(open @ OpenCall { asked, .. }) = self.take_call(id.process, id.serial) else { return };
+        if let Some(extensions) = self.extensions(&asked) {
             extensions.on_redirect((id.process, id.serial), &asked, host.ctx);
         }
         if asked.hops < HOPS_MAX {
+            self.dismiss(&asked, host);
             host.ctx.send(to, Message::Ask(DbCall { hops: asked.hops + 1, ..asked }));
         } else {
-            send_return(&asked, Outcome::Rejected, host);
+            self.reply(&open, Outcome::Rejected, host);
         }
     }
 
-    /// Resets the connections of the calls in progress, because the process ends.
-    pub(in crate::services) fn resets(&self, send: &mut dyn FnMut(Peer, Message)) {
-        let calls = self.sessions.iter().filter_map(|session| session.asked).filter(|_| self.db.is_preset);
-        for DbCall { caller, attempt, edge, .. } in calls {
-            send(caller, Message::Return { attempt, edge, outcome: Outcome::Reset, bytes: HEADER_BYTES });
+    /// Ends an admitted call.
+    fn reply(
+        &mut self,
+        OpenCall { asked, since }: &OpenCall,
+        outcome: Outcome,
+        host: &mut DbContext<'_, '_>,
+    ) {
+        self.dismiss(asked, host);
+        if !asked.is_login {
+            self.queries.red.ended(outcome.is_ok(), host.ctx.now().since(*since));
         }
+        host.ctx.send(asked.caller, asked.reply(outcome));
+    }
+
+    /// Resets the connections of the calls in progress, and the kept ones, because the process ends.
+    pub(in crate::services) fn resets(&self, send: &mut dyn FnMut(Peer, Message)) {
+        let in_model = self.calls_in_model().filter(|open| self.db.is_preset || open.asked.port.is_some());
+        for OpenCall { asked, .. } in in_model.chain(self.queries.calls()) {
+            send(asked.caller, DbCall { reply_bytes: HEADER_BYTES, ..*asked }.reply(Outcome::Reset));
+        }
+        self.listener.iter().for_each(|listener| listener.send_away(send));
+    }
+
+    pub(in crate::services) fn assert_conserved(&self) {
+        assert_eq!(
+            self.calls_in_model().count() + self.free.len(),
+            self.sessions.len(),
+            "sessions of a database"
+        );
+        if let Some(listener) = &self.listener {
+            let calls = self.calls_in_model().chain(self.queries.calls()).filter(|open| !open.asked.is_login);
+            assert_eq!(listener.calls() as usize, calls.count(), "calls on a database's connections");
+        }
+    }
+
+    fn calls_in_model(&self) -> impl Iterator<Item = &OpenCall> {
+        self.sessions.iter().filter_map(|session| session.open.as_ref())
     }
 
     /// Removes and returns a session's current call, freeing the session.
-    fn take_call(&mut self, process: u32, serial: u32) -> Option<DbCall> {
+    fn take_call(&mut self, process: u32, serial: u32) -> Option<OpenCall> {
         let slot = process / NODES_MAX;
         let session = self.sessions.get_mut(slot as usize).filter(|session| session.serial == serial)?;
-        let asked = session.asked.take()?;
+        let open = session.open.take()?;
         self.free.push(slot);
-        Some(asked)
+        Some(open)
     }
-}
-
-fn send_return(asked: &DbCall, outcome: Outcome, host: &mut DbContext<'_, '_>) {
-    let DbCall { caller, attempt, edge, reply_bytes: bytes, .. } = *asked;
-    host.ctx.send(caller, Message::Return { attempt, edge, outcome, bytes });
 }

@@ -53,6 +53,8 @@ impl Metrics {
             (InstanceMetric::Load(load), Level::Cpu(_)) => Some(f64::from(load.cpu_ppm) / 1e6),
             (InstanceMetric::Load(load), Level::Workers(_)) => Some(f64::from(load.workers_ppm) / 1e6),
             (InstanceMetric::Load(load), Level::Requests(_)) => Some(load.requests as f64 / 1e3),
+            (InstanceMetric::Load(load), Level::Memory(_)) => Some(f64::from(load.memory_ppm) / 1e6),
+            (InstanceMetric::Load(load), Level::MemoryUse(_)) => Some(load.memory_bytes as f64),
             (InstanceMetric::Load(load), Level::Queue(_)) => Some(f64::from(load.queue)),
         };
         self.instances(level).iter().filter_map(value).collect()
@@ -115,7 +117,7 @@ fn track_target(config: &Autoscale, level: &Level, current: u32, metrics: &Metri
     // Instances without a report count against the change: as idle before scaling up, and as busy before scaling down.
     let assumed = match level {
         _ if grows => 0.0,
-        Level::Cpu(_) => target.max(1.0),
+        Level::Cpu(_) | Level::Memory(_) => target.max(1.0),
         _ => target,
     };
     let counted = loads.len() + missing + unready;
@@ -146,8 +148,8 @@ fn track_lag(config: &Autoscale, target: u32, current: u32, lag: Lag) -> u32 {
 fn mean(level: &Level, sum: f64, instances: usize) -> f64 {
     let mean = sum / instances as f64;
     match level {
-        Level::Cpu(_) | Level::Workers(_) => libm::floor(mean * 100.0 + EPSILON) / 100.0,
-        Level::Requests(_) | Level::Queue(_) | Level::Lag(_) => mean,
+        Level::Cpu(_) | Level::Memory(_) | Level::Workers(_) => libm::floor(mean * 100.0 + EPSILON) / 100.0,
+        Level::Requests(_) | Level::Queue(_) | Level::Lag(_) | Level::MemoryUse(_) => mean,
     }
 }
 

@@ -9,9 +9,7 @@ use sim_core::SimDuration;
 use super::deadlines::Deadline;
 use super::relay::{Env, Relay};
 use crate::services::messages::Message;
-
-/// The lowest port. The indexes of edges are below it.
-pub(in crate::services) const FIRST_PORT: u16 = 0x8000;
+use crate::services::messages::address::FIRST_PROXY_PORT;
 
 /// Linux repeats an unanswered SYN after 1 s, and doubles that time for each further one.
 const FIRST_SYN_TIMEOUT: SimDuration = SimDuration::secs(1);
@@ -21,7 +19,7 @@ pub(in crate::services) const HANDSHAKE_MAX: SimDuration = SimDuration::secs(127
 /// Returns the operating system's reply to a proxy that connects, which needs no help from the process.
 pub(in crate::services) fn handshake_reply(message: &Message) -> Option<Message> {
     match *message {
-        Message::Connect { edge } if edge >= FIRST_PORT => Some(Message::Connected { edge, ok: true }),
+        Message::Connect { edge } if edge >= FIRST_PROXY_PORT => Some(Message::Connected { edge, ok: true }),
         _ => None,
     }
 }
@@ -63,11 +61,11 @@ impl Relay {
         env: &mut Env<'_, '_>,
     ) -> Option<u16> {
         let Connections { by_port, last_port, .. } = &mut self.connections;
-        if by_port.len() > usize::from(u16::MAX - FIRST_PORT) {
+        if by_port.len() > usize::from(u16::MAX - FIRST_PROXY_PORT) {
             return None;
         }
         // Ports take turns, so that a late message finds its port unused.
-        let mut ports = (1..=u16::MAX).map(|step| last_port.wrapping_add(step) | FIRST_PORT);
+        let mut ports = (1..=u16::MAX).map(|step| last_port.wrapping_add(step) | FIRST_PROXY_PORT);
         let port = ports.find(|port| !by_port.contains_key(port))?;
         *last_port = port;
         by_port.insert(port, Connection { server, state, is_reused: false, syn_timeout: FIRST_SYN_TIMEOUT });

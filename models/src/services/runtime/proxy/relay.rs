@@ -57,12 +57,19 @@ pub(in crate::services) struct Relay {
 }
 
 impl Relay {
-    pub(in crate::services) fn new(proxy: &Proxy, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) -> Relay {
+    /// Returns `None` for PgBouncer, which is an ordinary instance with a pool.
+    pub(in crate::services) fn new(
+        proxy: &Proxy,
+        plan: &Plan,
+        part: &Part,
+        ctx: &mut Ctx<'_>,
+    ) -> Option<Relay> {
         let servers = &plan.parts[usize::from(part.edges[0].to)];
         let (rules, limits) = match proxy {
             Proxy::Nginx(nginx) => nginx.start(servers.count, ctx),
             Proxy::Haproxy(haproxy) => haproxy.start(servers.count, ctx),
             Proxy::Envoy(envoy) => envoy.start(servers.count, ctx),
+            Proxy::PgBouncer(_) => return None,
         };
         let upstream = Upstream {
             balancer: Balancer::new(&limits.balancer, 0, &servers.zones, ctx.rng().bits()),
@@ -90,7 +97,7 @@ impl Relay {
             counters: EdgeCounters::default(),
         };
         relay.red.silent = plan.window.is_none();
-        relay
+        Some(relay)
     }
 
     pub(in crate::services) fn start(&mut self, timers: &mut Timers, ctx: &mut Ctx<'_>) {
@@ -102,7 +109,7 @@ impl Relay {
         self.discovery.refresh(env.servers(), &mut self.upstream.balancer, env.ctx.now());
         match *message {
             Message::Call { .. } => self.accept(from, message, env),
-            Message::Cancel { attempt, edge } => {
+            Message::Cancel { attempt, edge, .. } => {
                 if self.limits.aborts_on_close
                     && let Some(&number) = self.numbers.get(&(from, edge, attempt))
                 {
@@ -110,6 +117,7 @@ impl Relay {
                 }
             }
             Message::Connect { edge } => env.ctx.send(from, Message::Connected { edge, ok: true }),
+            Message::Open { port } => env.ctx.send(from, Message::Opened { port, ok: true }),
             Message::Probe { edge, round } => {
                 env.ctx.send(from, Message::Health { edge, round, ok: !env.ctx.fails() });
             }
@@ -145,10 +153,12 @@ impl Relay {
     /// Resets the connections of callers and servers when the process is killed.
     pub(in crate::services) fn resets(&self, send: &mut dyn FnMut(Peer, Message)) {
         for request in self.requests.values() {
-            let (caller, edge, attempt) = request.call;
-            send(caller, Message::Return { attempt, edge, outcome: Outcome::Reset, bytes: HEADER_BYTES });
+            send(request.call.0, request.address().reply(Outcome::Reset, HEADER_BYTES));
             if let Stage::Attempt(Attempt { id, server, port, .. }) = request.stage {
-                send(Peer::node(self.first_server + server), Message::Cancel { attempt: id, edge: port });
+                send(
+                    Peer::node(self.first_server + server),
+                    Message::Cancel { attempt: id, edge: port, port: None },
+                );
             }
         }
     }

@@ -2,10 +2,11 @@
 
 use sim_core::{Peer, SimDuration, Time};
 
-use super::connections::{FIRST_PORT, HANDSHAKE_MAX, State};
+use super::connections::{HANDSHAKE_MAX, State};
 use super::deadlines::Deadline;
 use super::relay::{Env, Relay};
 use super::rules::{End, Next, Progress};
+use crate::services::messages::address::{FIRST_PROXY_PORT, Port, ReturnAddress};
 use crate::services::messages::{Baggage, Message, Route, Tie};
 use crate::services::plan::Plan;
 use crate::services::policy::Outcome;
@@ -21,6 +22,8 @@ pub(super) type Ticket = (Option<u32>, u64);
 
 pub(super) struct Request {
     pub(super) call: CallKey,
+    /// The kept connection of the caller, if it uses one.
+    caller_port: Option<Port>,
     pub(super) baggage: Baggage,
     route: Route,
     bytes: u32,
@@ -45,16 +48,32 @@ pub(super) struct Attempt {
     pub(super) began: Time,
 }
 
+impl Request {
+    pub(super) fn address(&self) -> ReturnAddress {
+        let (_, edge, attempt) = self.call;
+        ReturnAddress { attempt, edge, port: self.caller_port, request: self.baggage.request }
+    }
+}
+
 impl Relay {
     pub(super) fn accept(&mut self, from: Peer, call: &Message, env: &mut Env<'_, '_>) {
-        let Message::Call { attempt, edge, baggage, bytes, reply_bytes, route, .. } = *call else {
+        let Message::Call { attempt, edge, baggage, bytes, reply_bytes, route, port, .. } = *call else {
             return;
         };
         let (now, number, call) = (env.ctx.now(), self.next_serial(), (from, edge, attempt));
         env.part.bill.iter().for_each(|bill| bill.request(now));
         let progress =
             Progress { began: now, is_idempotent: is_idempotent(env.plan, call), ..Progress::default() };
-        let request = Request { call, baggage, route, bytes, reply_bytes, progress, stage: Stage::Waiting };
+        let request = Request {
+            call,
+            caller_port: port,
+            baggage,
+            route,
+            bytes,
+            reply_bytes,
+            progress,
+            stage: Stage::Waiting,
+        };
         self.requests.insert(number, request);
         self.numbers.insert(call, number);
         if env.ctx.fails() {
@@ -113,7 +132,10 @@ impl Relay {
                     return self.keep(attempt.server, attempt.port);
                 }
                 if end != End::Reset && self.is_sent(attempt) {
-                    env.send(attempt.server, Message::Cancel { attempt: attempt.id, edge: attempt.port });
+                    env.send(
+                        attempt.server,
+                        Message::Cancel { attempt: attempt.id, edge: attempt.port, port: None },
+                    );
                 }
                 self.close(attempt.port);
             }
@@ -174,6 +196,7 @@ impl Relay {
             reply_bytes: request.reply_bytes,
             tie: Tie::No,
             route: request.route,
+            port: None,
         };
         env.send(attempt.server, call);
         self.set_state(attempt.port, State::Active(number));
@@ -191,8 +214,7 @@ impl Relay {
             return env.ctx.mark("taken back");
         }
         self.red.ended(outcome.is_ok(), env.ctx.now().since(request.progress.began));
-        let (caller, edge, attempt) = request.call;
-        env.ctx.send(caller, Message::Return { attempt, edge, outcome, bytes: request.reply_bytes });
+        env.ctx.send(request.call.0, request.address().reply(outcome, request.reply_bytes));
     }
 
     /// Routes the first requests of each queue, until one has to stay.
@@ -227,9 +249,8 @@ impl Relay {
 }
 
 fn is_idempotent(plan: &Plan, (caller, edge, attempt): CallKey) -> bool {
-    if edge >= FIRST_PORT {
+    if edge >= FIRST_PROXY_PORT {
         return attempt & NOT_IDEMPOTENT == 0;
     }
-    let part = plan.parts.iter().rfind(|part| part.first as usize <= caller.index());
-    part.and_then(|part| part.edges.get(usize::from(edge))).is_none_or(|edge| edge.spec.failures.idempotent)
+    plan.part_of(caller).edges.get(usize::from(edge)).is_none_or(|edge| edge.spec.failures.idempotent)
 }

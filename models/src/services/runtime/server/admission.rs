@@ -6,7 +6,8 @@ use sim_core::{Peer, SimDuration, Time};
 
 use super::job::{JobSource, NewJob};
 use super::lifecycle::Stage;
-use super::{CallKey, Env, PACKED, Server, send_reply};
+use super::{CallKey, Env, PACKED, Server};
+use crate::services::messages::address::ReturnAddress;
 use crate::services::messages::{Message, Tie};
 use crate::services::policy::Outcome;
 use crate::services::policy::dedup::KeyState;
@@ -25,11 +26,11 @@ impl Server {
     /// Admits or rejects an incoming call.
     pub(in crate::services) fn on_call(&mut self, origin: &NewJob, env: &mut Env<'_, '_>) {
         let now = env.ctx.now();
-        let connection = (origin.from, origin.edge);
         self.start_on_demand((origin.from, origin.edge, origin.attempt), env);
-        let is_connected = self.acquire_connection(connection, env);
+        let unconnected =
+            if self.listener.is_some() { self.acquire_connection(origin, env).err() } else { None };
         let turned_away = match self.stage {
-            _ if !is_connected => Some(Outcome::Reset),
+            _ if unconnected.is_some() => unconnected,
             Stage::Down | Stage::Initializing | Stage::Draining => Some(Outcome::Refused),
             Stage::Starting if env.fleet.is_none_or(|fleet| !fleet.is_on_demand()) => Some(Outcome::Refused),
             _ if env.ctx.fails() => {
@@ -52,14 +53,16 @@ impl Server {
             None if self.may_pack(origin, env.spec) => return self.admit_packed(origin, env),
             None => return self.admit(origin, env),
         };
-        if is_connected {
-            self.release_connection(connection, env);
+        if unconnected.is_none() {
+            self.release_connection(origin.from, origin.edge, origin.port, env);
             if outcome != Outcome::Ok {
                 env.ctx.mark("turned away");
                 self.count_for_rollout(outcome, SimDuration::ZERO, env);
             }
         }
-        send_reply(origin.from, origin.attempt, origin.edge, outcome, origin.reply_bytes, env);
+        let NewJob { attempt, edge, port, baggage, .. } = *origin;
+        let address = ReturnAddress { attempt, edge, port, request: baggage.request };
+        env.ctx.send(origin.from, address.reply(outcome, origin.reply_bytes));
     }
 
     /// Returns whether the load-shedding rules admit the call.
@@ -102,6 +105,7 @@ impl Server {
             && spec.queue == Discipline::Fifo
             && spec.abandoned == OnCancel::GoesOn
             && origin.tie == Tie::No
+            && origin.port.is_none()
     }
 
     #[inline(never)]

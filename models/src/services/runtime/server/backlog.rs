@@ -27,13 +27,22 @@ pub(super) struct Backlog {
     blocks: VecDeque<Vec<u8>>,
     /// Position of the oldest call in the first block.
     position: usize,
+    len: u32,
     last_pushed: Fields,
     last_popped: Fields,
 }
 
 impl Backlog {
+    pub(super) fn len(&self) -> u32 {
+        self.len
+    }
+
     pub(super) fn push(&mut self, number: u32, call: &NewJob) {
-        debug_assert_eq!((call.probe, call.tie), (None, Tie::No), "these fields are not stored");
+        debug_assert_eq!(
+            (call.probe, call.tie, call.port),
+            (None, Tie::No, None),
+            "these fields are not stored"
+        );
         let (fields, mut mask) = (to_fields(number, call), 0);
         for (index, (field, last)) in fields.iter().zip(&self.last_pushed).enumerate() {
             mask |= u64::from(field != last) << index;
@@ -47,7 +56,7 @@ impl Backlog {
             let difference = fields[index].wrapping_sub(self.last_pushed[index]).cast_signed();
             write_integer(block, ((difference << 1) ^ (difference >> 63)).cast_unsigned());
         }
-        self.last_pushed = fields;
+        (self.last_pushed, self.len) = (fields, self.len + 1);
     }
 
     pub(super) fn pop(&mut self) -> Option<(u32, NewJob)> {
@@ -63,6 +72,7 @@ impl Backlog {
             self.blocks.pop_front();
             self.position = 0;
         }
+        self.len -= 1;
         Some(from_fields(self.last_popped))
     }
 }
@@ -104,6 +114,7 @@ fn from_fields(fields: Fields) -> (u32, NewJob) {
         reply_bytes: reply_bytes as u32,
         baggage: Baggage { key: key ^ request, request, span, priority, traced },
         deadline: Time(deadline),
+        port: None,
         probe: None,
         tie: Tie::No,
         entry: (small >> 16) as u16,
@@ -161,6 +172,7 @@ mod tests {
             reply_bytes: next() as u32,
             baggage: Baggage { key: next(), request: next(), span: next(), priority, traced },
             deadline: Time(next()),
+            port: None,
             probe: None,
             tie: Tie::No,
             entry: next() as u16,

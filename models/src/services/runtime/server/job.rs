@@ -6,6 +6,7 @@ use sim_core::{Peer, Time};
 
 use super::backlog::Backlog;
 use super::local_jobs::Starter;
+use crate::services::messages::address::{Port, ReturnAddress};
 use crate::services::messages::{Baggage, HEADER_BYTES, Tie};
 use crate::services::policy::Token;
 use crate::services::runtime::platform::kubelet::ProbeKind;
@@ -50,6 +51,7 @@ pub(crate) struct Job {
     pub(crate) from: Peer,
     pub(crate) attempt: u64,
     pub(crate) edge: u16,
+    pub(crate) port: Option<Port>,
     pub(crate) reply_bytes: u32,
     pub(crate) baggage: Baggage,
     /// ID of the caller's trace span.
@@ -96,6 +98,7 @@ pub(crate) struct NewJob {
     pub(crate) arrived: Time,
     pub(crate) attempt: u64,
     pub(crate) edge: u16,
+    pub(crate) port: Option<Port>,
     pub(crate) reply_bytes: u32,
     pub(crate) baggage: Baggage,
     pub(crate) deadline: Time,
@@ -113,6 +116,7 @@ impl NewJob {
             arrived: came,
             attempt: 0,
             edge: 0,
+            port: None,
             reply_bytes: HEADER_BYTES,
             baggage: Baggage::default(),
             deadline: Time::NEVER,
@@ -124,6 +128,16 @@ impl NewJob {
 }
 
 impl Job {
+    #[inline]
+    pub(super) fn address(&self) -> ReturnAddress {
+        ReturnAddress {
+            attempt: self.attempt,
+            edge: self.edge,
+            port: self.port,
+            request: self.baggage.request,
+        }
+    }
+
     #[inline(always)]
     fn new(origin: &NewJob, number: u32, epoch: u32, calls: Vec<(u16, Token)>) -> Job {
         // The server span is a child of the caller's span and needs a separate id. The low two bits of the id tell them
@@ -136,6 +150,7 @@ impl Job {
             from: origin.from,
             attempt: origin.attempt,
             edge: origin.edge,
+            port: origin.port,
             reply_bytes: origin.reply_bytes,
             baggage: Baggage { span, ..origin.baggage },
             parent: origin.baggage.span,
@@ -275,6 +290,14 @@ impl Jobs {
         }
         all.sort_by_key(|(number, _)| *number);
         all.into_iter().map(|(_, description)| description)
+    }
+
+    /// Asserts that each job is in a slot or in the backlog, and returns the number of the latter.
+    pub(super) fn assert_conserved(&self) -> u32 {
+        let unpacked = self.unpacked().count();
+        assert_eq!(unpacked + self.free.len(), self.list.len(), "slots of jobs");
+        assert_eq!(unpacked as u32 + self.backlog.len(), self.live_count, "jobs of an instance");
+        self.backlog.len()
     }
 
     /// Returns the number of live jobs, without their branches.

@@ -63,6 +63,11 @@ impl Server {
         }
     }
 
+    /// Returns the number of the process, if one runs and can make calls.
+    pub(in crate::services) fn running_process(&self) -> Option<u32> {
+        self.can_start_jobs().then_some(self.process.number)
+    }
+
     /// Sets whether the process outlasts its last job after SIGTERM, at most for its grace period.
     pub(in crate::services) fn hold_process(&mut self, is_held: bool, env: &mut Env<'_, '_>) {
         if std::mem::replace(&mut self.process.is_held, is_held) && !is_held {
@@ -138,16 +143,16 @@ impl Server {
     /// Sends a reset to every caller with a call or health check in progress. Used when the process is killed.
     pub(in crate::services) fn send_resets(&self, send: &mut dyn FnMut(Peer, Message)) {
         let resets = self.jobs.filter_map(|job| {
-            let (edge, attempt) = (job.edge, job.attempt);
             let reset = match job.probe {
                 _ if job.abandoned => return None,
-                Some(JobSource::Caller(round)) => Message::Health { edge, round, ok: false },
+                Some(JobSource::Caller(round)) => Message::Health { edge: job.edge, round, ok: false },
                 Some(_) => return None,
-                None => Message::Return { attempt, edge, outcome: Outcome::Reset, bytes: HEADER_BYTES },
+                None => job.address().reply(Outcome::Reset, HEADER_BYTES),
             };
             Some((job.from, reset))
         });
         resets.for_each(|(to, reset)| send(to, reset));
+        self.listener.iter().for_each(|listener| listener.send_away(send));
     }
 
     /// Returns whether the instance accepts connections.
@@ -171,7 +176,7 @@ impl Server {
     pub(super) fn end_process(&mut self, env: &mut Env<'_, '_>) {
         self.stage = Stage::Down;
         self.process = Process { number: self.process.number + 1, ..Process::default() };
-        self.disconnect();
+        self.worker_lives.clear();
         while self.jobs.unpack(env.ctx.now()).is_some() {
             self.queue.remove(PACKED);
         }
@@ -184,12 +189,16 @@ impl Server {
                 self.finish(slot, Outcome::Reset, env);
             }
         }
+        self.disconnect(env);
         self.drop_dirty_keys(env);
     }
 
     /// Stops accepting calls and starts flushing dirty keys. Calls in progress continue.
     pub(super) fn begin_draining(&mut self, env: &mut Env<'_, '_>) {
         self.stage = Stage::Draining;
+        self.listener
+            .iter()
+            .for_each(|listener| listener.send_away(&mut |to, message| env.ctx.send(to, message)));
         self.flush_all(env);
     }
 

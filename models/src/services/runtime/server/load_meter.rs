@@ -56,7 +56,13 @@ impl Server {
         let cpu_ns = if env.spec.cpu_limit().is_some() { granted_ns } else { meter.cores_ns };
         let passed = (now.since(meter.since).0 as f64).max(1.0);
         let ppm = |used: f64, all: f64| (used / passed / all * 1e6 + 0.5) as u32;
+        let served = self.pod.as_ref().map_or(0, |pod| pod.served);
+        let memory_bytes = env.spec.memory.map_or(0, |memory| memory.used(self.jobs.live_count(), served).0);
+        let memory_share =
+            env.spec.memory_request().map_or(0.0, |request| memory_bytes as f64 / request.0 as f64);
         let load = Load {
+            memory_bytes,
+            memory_ppm: (memory_share * 1e6 + 0.5) as u32,
             cpu_ppm: ppm(cpu_ns, env.spec.cpu_request()),
             workers_ppm: ppm(meter.workers_ns, f64::from(env.spec.workers)),
             requests: (meter.requests as f64 * 1e3 / (passed / 1e9) + 0.5) as u64,

@@ -3,13 +3,14 @@
 //! A local job queues for a worker like a call, but bypasses admission. Its starter receives exactly one outcome, unless
 //! a fault kills the node. If the process ends first, the stage is `Down` and the outcome is `Outcome::Reset`.
 
-use sim_core::Time;
+use sim_core::{Peer, Time};
 
 use super::deferred::Deferred;
 use super::flow::emit_own_span;
 use super::job::{Job, JobSource, NewJob};
 use super::{Env, Server, emit_spans};
-use crate::services::messages::Baggage;
+use crate::services::messages::address::Port;
+use crate::services::messages::{Baggage, Message};
 use crate::services::policy::Outcome;
 use crate::services::runtime::timers::Wake;
 use crate::services::settings::OnCancel;
@@ -31,6 +32,10 @@ pub(crate) enum Starter {
     Init,
     /// A lease, for its renewal or release.
     Lease,
+    /// A caller that opens this connection. The ticket is the caller's node.
+    Handshake(Port),
+    /// A worker that restarts. The ticket is its number.
+    Recycling,
 }
 
 /// Parameters of a local job.
@@ -106,6 +111,10 @@ impl Server {
             Starter::Consumer(edge) => self.on_delivery_end(edge, job, outcome),
             Starter::Periodic(job) => self.on_run_end(job, outcome, env),
             Starter::Lease => {}
+            Starter::Handshake(port) => {
+                env.ctx.send(Peer::node(job.attempt as u32), Message::Opened { port, ok: outcome.is_ok() });
+            }
+            Starter::Recycling => self.on_worker_booted(job.attempt, env),
         }
     }
 

@@ -8,19 +8,20 @@ mod admission;
 mod autoscale_agent;
 mod background_work;
 mod backlog;
+mod connections;
 mod cores;
 pub(crate) mod deferred;
 mod deliveries;
 pub(crate) mod flow;
 pub(crate) mod interpreter;
 pub(crate) mod job;
-mod keep_alive;
 pub(crate) mod lifecycle;
 mod load_meter;
 mod local_jobs;
 pub(crate) mod pause_buffer;
 mod pod;
 mod recorded_load;
+mod recycling;
 pub(crate) mod transactions;
 
 use std::collections::VecDeque;
@@ -30,13 +31,15 @@ use sim_core::__private::{Coalesce, FxIndexMap, ScheduledWork, StateSnapshot};
 use sim_core::{Peer, Time, TraceSpan};
 
 use super::caller::Caller;
+use super::cpu_shares::CpuShares;
+use super::listener::Listener;
 use super::metrics::{RequestMetrics, WorkerMetrics};
 use super::timers::{Timers, Wake};
 use crate::services::messages::{Ctx, Message, Tie};
 use crate::services::plan::platform::endpoints::Endpoints;
 use crate::services::plan::platform::fleet::Fleet;
 use crate::services::plan::resources::Session;
-use crate::services::plan::{Ledger, Program};
+use crate::services::plan::{Ledger, Part, Program};
 use crate::services::policy::Outcome;
 use crate::services::policy::cache::Cache;
 use crate::services::policy::dedup::Dedup;
@@ -45,12 +48,11 @@ use crate::services::policy::shed::Shed;
 use crate::services::settings::{OnCancel, ServiceSpec};
 use autoscale_agent::AutoscaleAgent;
 use background_work::DirtyKeys;
-use cores::CpuShares;
+use connections::Connections;
 use flow::Flow;
 pub(in crate::services) use flow::deadlocks;
 use interpreter::scalability_factor;
 use job::{Job, JobSource, Jobs};
-use keep_alive::Connections;
 use lifecycle::{Process, Stage};
 use pod::Pod;
 
@@ -106,6 +108,10 @@ pub(in crate::services) struct Server {
     /// Whether a planned stop has begun, so the process exits when it has drained.
     is_stopping: bool,
     connections: Connections,
+    /// `None` if connections are neither kept nor limited, nor closed when idle.
+    pub(in crate::services) listener: Option<Box<Listener>>,
+    /// Empty without `recycle`, and before the process's first request.
+    worker_lives: Vec<recycling::WorkerLife>,
     /// Whether the process is paused. Events that need the process are buffered until it resumes.
     pub(in crate::services) paused: bool,
     /// Factor by which work slows down as the service has more instances (the `scaling` setting).
@@ -131,7 +137,7 @@ impl Server {
         self.jobs.heap_bytes() + remembered.sum::<usize>()
     }
 
-    pub(in crate::services) fn new(spec: &ServiceSpec, program: &Program) -> Server {
+    pub(in crate::services) fn new(part: &Part, spec: &ServiceSpec, program: &Program) -> Server {
         Server {
             jobs: Jobs::default(),
             queue: Queue::new(spec.queue),
@@ -154,6 +160,8 @@ impl Server {
             process: Process::default(),
             is_stopping: false,
             connections: Connections::default(),
+            listener: connections::listener(part, spec),
+            worker_lives: Vec::new(),
             paused: false,
             scale: scalability_factor(spec, spec.instances),
             slowed: Vec::new(),
@@ -237,7 +245,7 @@ impl Server {
 
     #[inline]
     fn occupy(&mut self, change: i32, now: Time) {
-        self.busy = self.busy.saturating_add_signed(change);
+        self.busy = self.busy.checked_add_signed(change).expect("a worker is freed once");
         self.usage.busy(self.busy, now);
         self.meter_busy(now);
     }
@@ -302,11 +310,25 @@ impl Server {
         // A caller that cancelled the call expects no reply. If the other copy of a tied request cancelled it, the
         // caller still expects a reply.
         if outcome != Outcome::TakenBack || !job.abandoned {
-            send_reply(job.from, job.attempt, job.edge, outcome, job.reply_bytes, env);
+            env.ctx.send(job.from, job.address().reply(outcome, job.reply_bytes));
         }
+        let had_worker = job.begun;
         self.count_for_rollout(outcome, took, env);
         self.leave_core(env);
         self.on_jobs_changed(env);
+        if env.program.recycle.is_some() && had_worker {
+            self.count_for_recycling(env);
+        }
+    }
+
+    pub(in crate::services) fn assert_conserved(&self) {
+        let packed = self.jobs.assert_conserved();
+        let count = |is: fn(&Job) -> bool| self.jobs.unpacked().filter(|job| is(job)).count() as u32;
+        assert_eq!(self.busy, count(|job| job.has_worker), "busy workers");
+        assert!(self.queue.len() <= packed + count(|job| !job.has_worker), "queued jobs");
+        if let Some(listener) = &self.listener {
+            assert_eq!(listener.calls(), packed + count(|job| job.probe.is_none()), "calls on connections");
+        }
     }
 
     /// Frees what an ending job holds: its steps, its worker, its calls and its connection.
@@ -326,8 +348,8 @@ impl Server {
             cold_path();
             self.caches[usize::from(cache)].fail(key, now);
         }
-        if job.probe.is_none() {
-            self.release_connection((job.from, job.edge), env);
+        if self.listener.is_some() && job.probe.is_none() {
+            self.release_connection(job.from, job.edge, job.port, env);
         }
         if let Some(cache) = waits {
             cold_path();
@@ -427,10 +449,4 @@ fn emit_spans(job: &Job, outcome: Outcome, now: Time, env: &mut Env<'_, '_>) {
     if job.began > job.arrived {
         emit(job.parent | 3, job.baggage.span, "queue", job.arrived, job.began);
     }
-}
-
-/// Sends the outcome of a call to its caller.
-#[inline]
-fn send_reply(to: Peer, attempt: u64, edge: u16, outcome: Outcome, bytes: u32, env: &mut Env<'_, '_>) {
-    env.ctx.send(to, Message::Return { attempt, edge, outcome, bytes });
 }

@@ -1,7 +1,9 @@
 //! Autoscaling settings in scenario files. The `scaler` module applies them.
 
 use serde::{Deserialize, Serialize};
-use sim_core::{Describe, Distribution, Rate, Ratio, SimDuration};
+use sim_core::{Bytes, Describe, Distribution, Rate, Ratio, SimDuration};
+
+use super::utilization::Utilization;
 
 /// Autoscaling: the number of a service's instances follows its load. The cluster has nodes for all `max` instances.
 /// Stopped instances accept no calls, and service discovery lists only ready instances.
@@ -81,9 +83,9 @@ pub enum ScaleRule {
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub enum Level {
-    /// CPU use as a share of `requests.cpu`, or else of the CPU limit, or else of the cores. A request that waits for
-    /// a downstream reply uses no CPU.
-    Cpu(Ratio),
+    /// CPU use as a share of `requests.cpu`, or else of the CPU limit, or else of the cores. It may exceed 100%. A request
+    /// that waits for a downstream reply uses no CPU.
+    Cpu(Utilization),
     /// Share of busy workers. A request that waits for a downstream reply keeps its worker busy, unless `threads` is
     /// `Released`.
     Workers(Ratio),
@@ -94,6 +96,10 @@ pub enum Level {
     /// Unfinished messages per instance, in all subscriptions that deliver to the service (`lagThreshold` in KEDA). A
     /// log's lag asks for at most one instance per partition.
     Lag(u32),
+    /// The process's `memory` as a share of `requests.memory`, or else of the limit (`averageUtilization`).
+    Memory(Utilization),
+    /// The process's `memory` (`averageValue`).
+    MemoryUse(Bytes),
 }
 
 /// Scaling behaviour in one direction: stabilisation, cooldown, tolerance and rate limits.
@@ -210,10 +216,13 @@ impl Autoscale {
 impl ScaleRule {
     /// Returns whether a level of the rule is `Lag`.
     pub(in crate::services) fn uses_lag(&self) -> bool {
-        let is_lag = |level: &Level| matches!(level, Level::Lag(_));
+        self.has_level(|level| matches!(level, Level::Lag(_)))
+    }
+
+    pub(in crate::services) fn has_level(&self, is: fn(&Level) -> bool) -> bool {
         match self {
-            ScaleRule::Target(levels) => levels.iter().any(is_lag),
-            ScaleRule::Steps { up, down } => up.iter().chain(down).any(|(level, _)| is_lag(level)),
+            ScaleRule::Target(levels) => levels.iter().any(is),
+            ScaleRule::Steps { up, down } => up.iter().chain(down).any(|(level, _)| is(level)),
             ScaleRule::OnDemand { .. } => false,
         }
     }
@@ -248,7 +257,9 @@ impl Level {
     #[must_use]
     pub fn get(&self) -> f64 {
         match self {
-            Level::Cpu(share) | Level::Workers(share) => share.get(),
+            Level::Cpu(share) | Level::Memory(share) => share.0,
+            Level::Workers(share) => share.get(),
+            Level::MemoryUse(bytes) => bytes.0 as f64,
             Level::Requests(rate) => rate.get(),
             Level::Queue(length) | Level::Lag(length) => f64::from(*length),
         }

@@ -5,6 +5,9 @@ pub(crate) mod int_or_percent;
 pub(crate) mod pod;
 pub(crate) mod resources;
 pub(crate) mod rollout;
+pub(crate) mod utilization;
+
+use sim_core::Bytes;
 
 use super::steps::Routes;
 use super::{Cores, ServiceSpec, Step};
@@ -51,6 +54,7 @@ impl ServiceSpec {
             ("init", self.init.is_some()),
             ("requests", self.requests.is_some()),
             ("limits", self.limits.is_some()),
+            ("memory", self.memory.is_some()),
             ("machines", self.machines.is_some()),
             ("rollout", self.rollout.is_some()),
             ("drains", !self.drains.is_empty()),
@@ -83,8 +87,13 @@ impl ServiceSpec {
 
     /// Returns the cores that are an instance's 100%. As in Kubernetes, a limit without a request is the request.
     pub(in crate::services) fn cpu_request(&self) -> f64 {
-        let stated = self.requests.map(|requests| requests.cpu).or(self.cpu_limit());
+        let stated = self.requests.and_then(|requests| requests.cpu).or(self.cpu_limit());
         stated.unwrap_or(f64::from(self.core_count()))
+    }
+
+    /// Returns the memory that is an instance's 100%.
+    pub(in crate::services) fn memory_request(&self) -> Option<Bytes> {
+        self.requests.and_then(|requests| requests.memory).or(self.limits.and_then(|limits| limits.memory))
     }
 
     /// Returns the settings for a run: the CPU limit is the cores' quota, and autoscaled pods have a lifecycle.

@@ -1,6 +1,6 @@
 //! Settings for the resources of a pod: requests and limits, memory use, warm-up, and the machines that run it.
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 use sim_core::{Bytes, Describe, SimDuration};
 
 /// Interval at which a kubelet renews its node's lease.
@@ -12,10 +12,19 @@ pub(in crate::services) const HEARTBEAT_INTERVAL: SimDuration = SimDuration::sec
 #[non_exhaustive]
 pub struct Requests {
     /// Cores, such as 0.5 or `500m`. The autoscaler's `Cpu` is a share of this, and `core_hour` is its price. A pod
-    /// may use more.
+    /// may use more. Default: `limits.cpu`, or else all `cores`.
+    #[serde(default, skip_serializing_if = "Option::is_none", serialize_with = "without_some")]
     #[describe(size)]
     #[describe(cores)]
-    pub cpu: f64,
+    pub cpu: Option<f64>,
+    /// Memory, such as `"256Mi"`. The autoscaler's `Memory` is a share of this. Default: `limits.memory`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub memory: Option<Bytes>,
+}
+
+/// Writes a stated number as released scenarios have it, which keeps their hashes.
+fn without_some<S: Serializer>(cores: &Option<f64>, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_f64(cores.unwrap_or_default())
 }
 
 /// Resources that a pod cannot exceed (`resources.limits`).

@@ -208,8 +208,8 @@ impl DisruptionBudget {
 mod tests {
     use sim_core::SimDuration;
 
-    use super::int_or_percent::Amount;
     use super::{DisruptionBudget, Rollout, Strategy};
+    use crate::services::settings::platform::int_or_percent::Amount;
 
     fn read(text: &str) -> Rollout {
         ron::from_str(text).unwrap_or_else(|reason| panic!("{text}: {reason}"))

@@ -3,16 +3,18 @@
 pub(crate) mod envoy;
 pub(crate) mod haproxy;
 pub(crate) mod nginx;
+pub(crate) mod pgbouncer;
 
 use std::borrow::Cow;
 
 use serde::{Deserialize, Serialize};
 use sim_core::{Describe, SimDuration};
 
-use super::{Edge, Service, ServiceSpec, Step};
+use super::{Edge, OnCancel, Service, ServiceSpec, Step, StoreSpec, Threads};
 pub use envoy::Envoy;
 pub use haproxy::Haproxy;
 pub use nginx::Nginx;
+use pgbouncer::PgBouncer;
 
 /// A reverse proxy in front of a service. Callers name it in `to`, and their `route` passes through it.
 ///
@@ -30,10 +32,12 @@ pub enum Proxy {
     Haproxy(Haproxy),
     /// Envoy, with API v3.
     Envoy(Envoy),
+    /// PgBouncer 1.x, a pool of connections to a database.
+    PgBouncer(PgBouncer),
 }
 
 /// A setting's name, and the reason why its value is invalid.
-type Invalid = (&'static str, String);
+pub(super) type Invalid = (&'static str, String);
 
 /// The settings of a product.
 trait Product {
@@ -56,6 +60,7 @@ impl Proxy {
             Proxy::Nginx(nginx) => nginx,
             Proxy::Haproxy(haproxy) => haproxy,
             Proxy::Envoy(envoy) => envoy,
+            Proxy::PgBouncer(bouncer) => bouncer,
         }
     }
 
@@ -84,6 +89,10 @@ impl Service {
             let routes = self.origin(&name).map(|origin| self.routes_of(origin)).unwrap_or_default();
             spec.routes = routes.into_iter().map(|route| (route.to_string(), forward(Some(route)))).collect();
             (spec.instances, spec.places) = (placement.instances, placement.zones.to_vec());
+            if let Proxy::PgBouncer(bouncer) = &proxy {
+                (spec.threads, spec.abandoned) = (Threads::Released, OnCancel::Stops);
+                spec.max_connections = Some(bouncer.max_client_conn);
+            }
             spec.proxy = Some(Box::new(proxy));
             graph.services.insert(name, spec);
         }
@@ -100,7 +109,7 @@ impl Service {
     fn routes_of(&self, name: &str) -> Vec<&str> {
         match self.services.get(name) {
             Some(spec) => spec.routes.keys().map(String::as_str).collect(),
-            None => vec![super::store::READ, "write"],
+            None => self.stores.get(name).map(StoreSpec::routes).unwrap_or_default(),
         }
     }
 
@@ -138,12 +147,11 @@ impl Service {
     }
 }
 
-fn at_least_one(field: &'static str, value: u32) -> Result<(), Invalid> {
+pub(super) fn at_least_one(field: &'static str, value: u32) -> Result<(), Invalid> {
     if value == 0 { Err((field, "at least 1".into())) } else { Ok(()) }
 }
 
-/// All three products count time in milliseconds.
-fn at_least_1_ms(field: &'static str, value: Option<SimDuration>) -> Result<(), Invalid> {
+pub(super) fn at_least_1_ms(field: &'static str, value: Option<SimDuration>) -> Result<(), Invalid> {
     match value {
         Some(value) if value < SimDuration::ms(1) => Err((field, format!("at least 1ms, found {value}"))),
         _ => Ok(()),

@@ -2,16 +2,17 @@
 
 mod call_graph;
 pub(crate) mod clients;
+mod connections;
 mod platform;
 pub(crate) mod steps;
 mod zero_time;
 
 use sim_core::SimDuration;
 
+use super::connections::{Connections, ConnectionsByCallee};
 use super::platform::manager_name;
 use super::proxies::Proxy;
-use super::store::READ;
-use super::{Edge, Pauses, Service, ServiceSpec};
+use super::{Cores, Edge, Pauses, Service, ServiceSpec};
 use crate::interface::Cluster;
 use crate::services::policy::Layer;
 use crate::services::policy::shed::ShedConfig;
@@ -70,7 +71,12 @@ impl Service {
             return refuse("window", format!("at least {MIN_INTERVAL}"));
         }
         for (i, edge) in self.users.calls.iter().enumerate() {
-            self.check_edge(&format!("users.calls[{i}]"), edge, self.topics.contains_key(&edge.to))?;
+            self.check_edge(
+                &format!("users.calls[{i}]"),
+                edge,
+                self.topics.contains_key(&edge.to),
+                &self.users.connections,
+            )?;
         }
         for (name, spec) in &self.services {
             let path = format!("services[\"{name}\"]");
@@ -96,8 +102,10 @@ impl Service {
             }
             let of_model = |(field, reason)| refuse(format!("{path}.model"), format!("{field}: {reason}"));
             spec.model.check(&spec.machines()).or_else(of_model)?;
+            connections::check_store(&path, spec)?;
         }
         self.check_transactions()?;
+        self.check_connections()?;
         self.check_prices()?;
         let changed = self.after_rollouts();
         let endless =
@@ -180,14 +188,8 @@ impl Service {
         for (i, shed) in spec.shed.iter().enumerate() {
             shed.validate().or_else(|reason| refuse(format!("{path}.shed[{i}]"), reason))?;
         }
-        if spec.cores.is_some_and(|cores| cores.count == 0) {
-            return refuse(format!("{path}.cores"), "count: at least 1");
-        }
-        if let Some(quota) = spec.cores.and_then(|cores| cores.quota)
-            && !(quota.is_finite() && quota >= 0.001)
-        {
-            return refuse(format!("{path}.cores"), format!("quota: at least 0.001 cores, found {quota}"));
-        }
+        check_cores(path, spec.cores)?;
+        connections::check_server(path, spec)?;
         if spec.strain.is_some_and(|strain| strain.full == 0) {
             return refuse(format!("{path}.slowdown"), "saturation: at least 1");
         }
@@ -250,13 +252,16 @@ impl Service {
         path: &str,
         edge: &Edge,
         publishes: bool,
+        kept: &ConnectionsByCallee,
     ) -> Result<(), Refusal> {
+        let kept = kept.get(&edge.to);
+        kept.map_or(Ok(()), |kept| connections::check_pooled_call(path, edge, kept))?;
         let is_topic = self.topics.contains_key(&edge.to);
         if let Some(store) = self.stores.get(&edge.to).filter(|_| !publishes) {
-            if edge.route.as_ref().is_some_and(|route| route != READ && route != "write") {
+            if edge.route.as_ref().is_some_and(|route| !store.routes().contains(&route.as_str())) {
                 return refuse(
                     format!("{path}.route"),
-                    format!("\"{}\" is a database; it has read and write", edge.to),
+                    format!("\"{}\" is a database; it has {}", edge.to, store.routes().join(" and ")),
                 );
             }
             let balancer = |(field, reason)| refuse(format!("{path}.balancer.{field}"), reason);
@@ -296,7 +301,17 @@ impl Service {
             };
             return refuse(format!("{path}.route"), reason);
         }
-        if edge.connect.is_none() {
+        self.check_service_call(path, edge, spec, kept)
+    }
+
+    fn check_service_call(
+        &self,
+        path: &str,
+        edge: &Edge,
+        spec: &ServiceSpec,
+        kept: Option<&Connections>,
+    ) -> Result<(), Refusal> {
+        if edge.connect.is_none() && kept.is_none() {
             let reason = "required, because closed connections must be reopened";
             if edge.idle.is_some() {
                 return refuse(format!("{path}.connect"), format!("{reason}: see `idle_timeout`"));
@@ -344,6 +359,18 @@ impl Service {
         let rules = failures.validate_for_calls(&edge.policies, balancer.breaker.is_some(), ejects);
         rules.or_else(|(field, reason)| refuse(format!("{path}.failures.{field}"), reason))
     }
+}
+
+fn check_cores(path: &str, cores: Option<Cores>) -> Result<(), Refusal> {
+    if cores.is_some_and(|cores| cores.count == 0) {
+        return refuse(format!("{path}.cores"), "count: at least 1");
+    }
+    if let Some(quota) = cores.and_then(|cores| cores.quota)
+        && !(quota.is_finite() && quota >= 0.001)
+    {
+        return refuse(format!("{path}.cores"), format!("quota: at least 0.001 cores, found {quota}"));
+    }
+    Ok(())
 }
 
 fn check_pauses(path: &str, pauses: &Pauses) -> Result<(), Refusal> {

@@ -1,7 +1,7 @@
 //! Validation of a service's settings for the platform. Paths in errors are relative to the service.
 
 use super::{Refusal, refuse};
-use crate::services::settings::platform::autoscaling::Autoscale;
+use crate::services::settings::platform::autoscaling::{Autoscale, Level};
 use crate::services::settings::platform::pod::Check;
 use crate::services::settings::platform::resources::HEARTBEAT_INTERVAL;
 use crate::services::settings::{Service, ServiceSpec};
@@ -104,7 +104,7 @@ fn check_route(path: &str, spec: &ServiceSpec, route: &str) -> Result<(), Refusa
 
 fn check_cpu(spec: &ServiceSpec) -> Result<(), Refusal> {
     let (request, limit) =
-        (spec.requests.map(|requests| requests.cpu), spec.limits.and_then(|limits| limits.cpu));
+        (spec.requests.and_then(|requests| requests.cpu), spec.limits.and_then(|limits| limits.cpu));
     for (field, cores) in [("requests.cpu", request), ("limits.cpu", limit)] {
         if let Some(cores) = cores.filter(|cores| !(cores.is_finite() && *cores >= CPU_MIN)) {
             return refuse(field, format!("at least {CPU_MIN} cores, found {cores}"));
@@ -126,12 +126,25 @@ fn check_cpu(spec: &ServiceSpec) -> Result<(), Refusal> {
 }
 
 fn check_memory(spec: &ServiceSpec) -> Result<(), Refusal> {
-    match (spec.limits.and_then(|limits| limits.memory), spec.memory) {
-        (Some(_), None) => refuse(
-            "limits.memory",
-            "requires the memory use, such as `memory: (base: \"200MiB\", per_request: \"1MiB\")`",
-        ),
-        (None, Some(_)) => refuse("memory", "requires a limit, such as `limits: (memory: \"512MiB\")`"),
+    let needs_use = "requires the memory use, such as `memory: (base: \"200MiB\", per_request: \"1MiB\")`";
+    let (limit, request) = (spec.limits.and_then(|limits| limits.memory), spec.memory_request());
+    let has_level = |is: fn(&Level) -> bool| spec.autoscale.iter().any(|scale| scale.rule.has_level(is));
+    let scales = has_level(|level| matches!(level, Level::Memory(_) | Level::MemoryUse(_)));
+    if has_level(|level| matches!(level, Level::Memory(_))) && request.is_none_or(|request| request.0 == 0) {
+        return refuse(
+            "autoscale.rule",
+            "Memory is a share of the request; add `requests: (memory: \"256Mi\")`",
+        );
+    }
+    match (limit, spec.memory) {
+        (Some(limit), _) if request > Some(limit) => {
+            refuse("requests.memory", format!("at most `limits.memory` ({limit})"))
+        }
+        (Some(_), None) => refuse("limits.memory", needs_use),
+        (None, None) if scales => refuse("autoscale.rule", needs_use),
+        (None, Some(_)) if !scales && request.is_none() => {
+            refuse("memory", "requires a limit, such as `limits: (memory: \"512MiB\")`")
+        }
         (Some(limit), Some(memory)) if memory.base > limit => {
             refuse("memory.base", format!("at most `limits.memory` ({limit}), or no process could start"))
         }

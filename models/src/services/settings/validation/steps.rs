@@ -56,22 +56,22 @@ impl Service {
                         self.check_steps(spec, &format!("{at}{field}"), inner)?;
                     }
                 }
-                Step::Call(edge) => self.check_edge(&at, edge, false)?,
-                Step::Publish(edge) => self.check_edge(&at, edge, true)?,
+                Step::Call(edge) => self.check_edge(&at, edge, false, &spec.connections)?,
+                Step::Publish(edge) => self.check_edge(&at, edge, true, &spec.connections)?,
                 Step::All { calls, .. } if calls.is_empty() => return refuse(at, "All: calls: at least one"),
                 Step::Spread { copies, .. } if !(1..=COPIES_MAX).contains(copies) => {
                     return refuse(format!("{at}.copies"), format!("1 to {COPIES_MAX}, found {copies}"));
                 }
                 Step::All { calls, need } => {
                     for (j, edge) in calls.iter().enumerate() {
-                        self.check_edge(&format!("{at}.calls[{j}]"), edge, false)?;
+                        self.check_edge(&format!("{at}.calls[{j}]"), edge, false, &spec.connections)?;
                     }
                     if need.is_some_and(|need| need as usize > calls.len()) {
                         return refuse(format!("{at}.need"), format!("there are only {} calls", calls.len()));
                     }
                 }
                 Step::Spread { call, copies, need } => {
-                    self.check_edge(&format!("{at}.call"), call, false)?;
+                    self.check_edge(&format!("{at}.call"), call, false, &spec.connections)?;
                     if need.is_some_and(|need| need > *copies) {
                         return refuse(format!("{at}.need"), format!("there are only {copies} copies"));
                     }

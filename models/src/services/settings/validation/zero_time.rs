@@ -9,18 +9,22 @@ use sim_core::{Distribution, SimDuration};
 use crate::services::settings::{Service, ServiceSpec, Step};
 
 impl Service {
-    /// Returns whether any service has a step that takes time.
+    /// Returns whether any service has a step, or any database a query, that takes time.
     #[must_use]
     pub fn takes_time(&self) -> bool {
         let steps = |spec: &ServiceSpec| {
             steps_take_time(&spec.steps) || spec.routes.values().any(|steps| steps_take_time(steps))
         };
-        self.services.values().any(steps)
+        let mut queries = self.stores.values().flat_map(|store| store.query_time.values());
+        self.services.values().any(steps) || queries.any(takes)
     }
 }
 
+fn takes(time: &Distribution) -> bool {
+    time.mean().is_none_or(|mean| mean > SimDuration::ZERO)
+}
+
 fn steps_take_time(steps: &[Step]) -> bool {
-    let takes = |time: &Distribution| time.mean().is_none_or(|mean| mean > SimDuration::ZERO);
     steps.iter().any(|step| match step {
         Step::Work(time) | Step::Wait(time) => takes(time),
         Step::OneOf(choices) => choices.iter().any(|(weight, steps)| *weight > 0.0 && steps_take_time(steps)),

@@ -5,8 +5,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use petgraph::algo::is_cyclic_directed;
-use petgraph::graph::DiGraph;
 use sim_core::Peer;
 
 use super::Frame;
@@ -16,7 +14,7 @@ use crate::services::plan::resources::{Claim, LineId, Resource};
 use crate::services::plan::{Part, Plan};
 use crate::services::runtime::caller::Caller;
 use crate::services::runtime::server::{CallKey, Server};
-use crate::services::settings::{LockMode, Service, ServiceSpec, Step, Threads};
+use crate::services::settings::{LockMode, ServiceSpec, Threads};
 
 /// An instance that is up.
 #[derive(Clone, Copy)]
@@ -41,27 +39,9 @@ struct Search<'a> {
     graph: WaitGraph<Vertex>,
 }
 
-impl Service {
-    /// Returns whether the graph has pools or locks, or services that call each other in a cycle.
-    pub(in crate::services) fn can_deadlock(&self) -> bool {
-        let mut calls = Vec::new();
-        for (from, spec) in self.services.values().enumerate() {
-            let (steps, routes) = spec.rollout_version().unwrap_or_default();
-            let lists = [&spec.steps, &steps].into_iter().chain(spec.routes.values()).chain(routes.values());
-            let mut pending: Vec<&Step> = lists.flatten().collect();
-            while let Some(step) = pending.pop() {
-                pending.extend(step.nested().into_iter().flat_map(|(_, steps)| steps));
-                let callees = step.edges().iter().filter_map(|edge| self.services.get_index_of(&edge.to));
-                calls.extend(callees.map(|to| (from as u32, to as u32)));
-            }
-        }
-        self.services.values().any(|spec| !spec.pools.is_empty() || !spec.locks.is_empty())
-            || is_cyclic_directed(&DiGraph::<(), ()>::from_edges(calls))
-    }
-}
-
 /// Returns the deadlocks among these instances.
 pub(in crate::services) fn find<'a>(instances: impl Iterator<Item = (Peer, Instance<'a>)>) -> Deadlocks {
+    let instances = instances.take_while(|(_, instance)| !instance.plan.is_deadlock_free);
     let mut search = Search { instances: instances.collect(), graph: WaitGraph::new() };
     let mut result = Deadlocks { found: Vec::new(), examined: search.instances.len() as u64 };
     if !search.instances.values().any(Instance::has_waiters) {

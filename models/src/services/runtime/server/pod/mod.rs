@@ -41,7 +41,7 @@ pub(super) struct Pod {
     /// Whether the instance is being removed from this machine and will not restart.
     is_leaving: bool,
     /// Number of requests that the process has finished.
-    served: u32,
+    pub(super) served: u32,
     /// Whether the process is about to be killed for its memory use.
     is_out_of_memory: bool,
     /// Whether the process was killed during a pause, and the timer that ends that pause has not fired yet.

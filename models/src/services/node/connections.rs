@@ -1,0 +1,81 @@
+//! Passes the events of kept connections to a node's pools, or to the role that accepts them.
+
+use sim_core::Peer;
+
+use super::{Role, ServiceNode};
+use crate::services::messages::{Ctx, Message};
+use crate::services::plan::{Part, Plan};
+use crate::services::runtime::caller::OutgoingAttempt;
+use crate::services::runtime::caller::pool::Env;
+use crate::services::runtime::listener::Listener;
+
+impl Role {
+    pub(super) fn listener(&mut self) -> Option<&mut Listener> {
+        match self {
+            Role::Server(server) => server.listener.as_deref_mut(),
+            Role::Store(database) => database.listener.as_mut(),
+            _ => None,
+        }
+    }
+}
+
+impl ServiceNode {
+    /// Handles a message that opens or ends a kept connection.
+    pub(super) fn on_connection_message(
+        &mut self,
+        from: Peer,
+        message: &Message,
+        plan: &Plan,
+        part: &Part,
+        ctx: &mut Ctx<'_>,
+    ) {
+        let env = &mut Env { plan, part, timers: &mut self.timers, ctx };
+        match *message {
+            Message::Opened { port, ok } => self.caller.on_opened(from, port, ok, env),
+            Message::GoAway { port } => self.caller.on_go_away(port, env),
+            Message::Close { port } => {
+                self.role.listener().into_iter().for_each(|own| own.on_close((from, port)))
+            }
+            Message::Open { port } => {
+                self.with_server(part, ctx, |server, env| server.on_open((from, port), env));
+                self.with_database(part, ctx, |database, host| database.on_open((from, port), host));
+            }
+            _ => {}
+        }
+    }
+
+    /// Queues an attempt for a connection of its edge's pool.
+    #[inline(never)]
+    pub(super) fn send_pooled(&mut self, sent: OutgoingAttempt, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) {
+        let baggage = self.baggage(sent.edge, sent.tag);
+        let origin = match &self.role {
+            Role::Server(server) => Some(server.jobs.get(sent.tag as u32)),
+            _ => None,
+        };
+        let origin = origin.and_then(|job| Some((job.from, job.port?)));
+        self.caller.wait_for_connection(
+            sent,
+            baggage,
+            origin,
+            &mut Env { plan, part, timers: &mut self.timers, ctx },
+        );
+    }
+
+    /// Completes an event at a node with pools. Returns whether their policies have acted, so that more may follow.
+    #[inline(never)]
+    pub(super) fn settle_pools(&mut self, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) -> bool {
+        let mut process = Some(0);
+        if let Role::Server(server) = &mut self.role {
+            process = server.running_process();
+            while let Some(socket) = server.listener.as_mut().and_then(|listener| listener.take_ended()) {
+                self.caller.end_session(socket);
+            }
+        }
+        if !self.is_paused() {
+            self.caller.settle_pools(process, &mut Env { plan, part, timers: &mut self.timers, ctx });
+        }
+        let has_actions = self.caller.has_actions();
+        self.run_actions(plan, part, ctx);
+        has_actions
+    }
+}

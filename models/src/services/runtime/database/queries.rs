@@ -1,0 +1,148 @@
+//! What queries and connections cost a database node.
+//!
+//! A query takes its CPU time after the model has answered, so only the node that serves it pays. A new connection logs
+//! in with a read, so it ends up at that node too.
+
+use sim_core::{Ratio, SimDuration, Time};
+
+use super::embedded::DbContext;
+use super::{Database, OpenCall};
+use crate::interface::surviving_writes::Acknowledged;
+use crate::services::messages::address::{Port, Socket};
+use crate::services::messages::{Ctx, DbCall, HEADER_BYTES, Route};
+use crate::services::policy::Outcome;
+use crate::services::runtime::cpu_shares::CpuShares;
+use crate::services::runtime::metrics::RequestMetrics;
+use crate::services::settings::Cores;
+
+/// The calls that use a node's cores.
+#[derive(Default)]
+pub(super) struct Queries {
+    shares: CpuShares,
+    running: Vec<Option<(OpenCall, Option<Acknowledged>)>>,
+    free: Vec<u32>,
+    pub(super) red: RequestMetrics,
+    last_report: Time,
+}
+
+impl Queries {
+    pub(super) fn calls(&self) -> impl Iterator<Item = &OpenCall> {
+        self.running.iter().flatten().map(|(open, _)| open)
+    }
+}
+
+impl DbCall {
+    /// Returns the kept connection on which the call has reached its current node.
+    fn own_port(&self) -> Option<Port> {
+        self.port.filter(|_| self.hops == 0)
+    }
+}
+
+impl Database {
+    /// Begins the login of a new connection.
+    pub(in crate::services) fn on_open(&mut self, (caller, port): Socket, host: &mut DbContext<'_, '_>) {
+        let login = DbCall {
+            caller,
+            attempt: 0,
+            edge: 0,
+            reply_bytes: HEADER_BYTES,
+            key: 0,
+            request: 0,
+            writes: false,
+            hops: 0,
+            port: Some(port),
+            route: Route(None),
+            is_login: true,
+        };
+        self.on_call(login, host);
+    }
+
+    /// Counts a call against the node's connections, or returns the outcome with which it fails.
+    pub(super) fn admit(&mut self, asked: &DbCall, ctx: &mut Ctx<'_>) -> Result<(), Outcome> {
+        let Some(listener) = self.listener.as_mut().filter(|_| !asked.is_login) else { return Ok(()) };
+        let admitted = listener.begin_call(asked.caller, asked.own_port(), ctx);
+        self.queries.red.rejected += u64::from(admitted.is_err());
+        admitted
+    }
+
+    /// Reverses `admit`.
+    pub(super) fn dismiss(&mut self, asked: &DbCall, host: &mut DbContext<'_, '_>) {
+        if let Some(listener) = self.listener.as_mut().filter(|_| !asked.is_login) {
+            listener.end_call(asked.caller, asked.own_port(), host.ctx.now(), host.timers);
+        }
+    }
+
+    /// Charges a call that the model has served, and then replies. `write` is what the reply acknowledges.
+    pub(super) fn charge(
+        &mut self,
+        open: OpenCall,
+        write: Option<Acknowledged>,
+        host: &mut DbContext<'_, '_>,
+    ) {
+        let (DbCall { caller, port, route, is_login, .. }, spec) = (open.asked, &self.db.spec);
+        if let (true, Some(listener), Some(port)) = (is_login, &mut self.listener, port)
+            && !listener.accept((caller, port), host.timers, host.ctx)
+        {
+            return self.reply(&open, Outcome::Refused, host);
+        }
+        let time = if is_login { spec.connect_work.as_ref() } else { spec.query_time_of(route.0) };
+        let cost = time.map_or(SimDuration::ZERO, |time| time.sample(host.ctx.rng()));
+        if cost == SimDuration::ZERO {
+            return self.acknowledge(&open, write, host);
+        }
+        let queries = &mut self.queries;
+        let slot = queries.free.pop().unwrap_or_else(|| {
+            queries.running.push(None);
+            queries.running.len() as u32 - 1
+        });
+        queries.running[slot as usize] = Some((open, write));
+        queries.shares.start((slot, 0), cost, host.ctx.now());
+        self.reschedule(host);
+    }
+
+    pub(in crate::services) fn on_cores_timer(&mut self, round: u32, host: &mut DbContext<'_, '_>) {
+        let Some(finished) = self.queries.shares.take_finished(round, host.ctx.now()) else { return };
+        self.reschedule(host);
+        for (slot, _) in finished {
+            let (open, write) = self.queries.running[slot as usize].take().expect("a step has its query");
+            self.queries.free.push(slot);
+            self.acknowledge(&open, write, host);
+        }
+    }
+
+    /// Reschedules the running queries after a change of the CPU's speed, or a pause of length `paused_for`.
+    pub(in crate::services) fn rescale(&mut self, paused_for: SimDuration, host: &mut DbContext<'_, '_>) {
+        if self.queries.shares.steps().len() > 0 {
+            self.queries.shares.resume(paused_for, host.ctx.now());
+            self.reschedule(host);
+        }
+    }
+
+    /// Emits the node's metrics of the current window, if its queries cost something.
+    pub(in crate::services) fn emit_metrics(&mut self, ctx: &mut Ctx<'_>) {
+        self.listener.iter_mut().for_each(|listener| listener.emit_metrics(ctx));
+        let (queries, now) = (&mut self.queries, ctx.now());
+        if queries.red.silent {
+            return;
+        }
+        queries.red.emit(|name, value| ctx.measure(name, value));
+        let passed = now.since(std::mem::replace(&mut queries.last_report, now));
+        if let Some(Cores { count, .. }) = self.db.spec.cores {
+            let share = queries.shares.take_cpu_time(now) / (f64::from(count) * passed.0 as f64).max(1.0);
+            ctx.measure("utilisation %", (share * 100.0 + 0.5) as i64);
+            ctx.measure("queue", queries.shares.steps().len().saturating_sub(count as usize) as i64);
+        }
+    }
+
+    fn reschedule(&mut self, host: &mut DbContext<'_, '_>) {
+        let unlimited = Cores { count: u32::MAX, switching: Ratio::ZERO, quota: None };
+        self.queries.shares.reschedule(&self.db.spec.cores.unwrap_or(unlimited), host.timers, host.ctx);
+    }
+
+    fn acknowledge(&mut self, open: &OpenCall, write: Option<Acknowledged>, host: &mut DbContext<'_, '_>) {
+        if let Some(write) = write {
+            self.db.acknowledged().push(Acknowledged { at: host.ctx.now(), ..write });
+        }
+        self.reply(open, Outcome::Ok, host);
+    }
+}

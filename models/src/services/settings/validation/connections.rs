@@ -1,0 +1,129 @@
+//! Validation of the connections that callers keep, and of what they cost their callees.
+
+use sim_core::Distribution;
+
+use super::{MIN_INTERVAL, Refusal, refuse};
+use crate::services::settings::connections::{Connections, ConnectionsByCallee};
+use crate::services::settings::store::{StoreSpec, base_route};
+use crate::services::settings::{Edge, Service, ServiceSpec, Step};
+
+/// Maximum number of callees in one `connections`.
+const CALLEES_MAX: usize = 255;
+/// Maximum number of instances of a callee in `connections`, and of workers with `recycle`.
+const COUNT_MAX: u32 = 10_000;
+
+impl Service {
+    /// Checks the `connections` of the users and of every service.
+    pub(super) fn check_connections(&self) -> Result<(), Refusal> {
+        let callees: Vec<String> = self.users.calls.iter().map(|call| call.to.clone()).collect();
+        self.check_callees("users", &self.users.connections, &callees)?;
+        for (name, spec) in self.services.iter().filter(|(_, spec)| !spec.connections.is_empty()) {
+            let of_jobs = spec.jobs.values().flat_map(|job| job.outbox.iter().chain(&job.lease));
+            let mut callees: Vec<String> = of_jobs.map(|call| call.to.clone()).collect();
+            self.for_each_step(&mut |service, step| {
+                let calls = match step {
+                    Step::Outbox(call) | Step::Lease { lock: call, .. } => std::slice::from_ref(call),
+                    _ => step.edges(),
+                };
+                callees.extend(calls.iter().filter(|_| service == name).map(|call| call.to.clone()));
+            });
+            self.check_callees(&format!("services[\"{name}\"]"), &spec.connections, &callees)?;
+        }
+        Ok(())
+    }
+
+    fn check_callees(
+        &self,
+        caller: &str,
+        all: &ConnectionsByCallee,
+        callees: &[String],
+    ) -> Result<(), Refusal> {
+        if all.len() > CALLEES_MAX {
+            return refuse(format!("{caller}.connections"), format!("at most {CALLEES_MAX} callees"));
+        }
+        for (name, connections) in all {
+            let path = format!("{caller}.connections[\"{name}\"]");
+            let service = self.services.get(name);
+            if !callees.contains(name) {
+                let mut known = callees.to_vec();
+                known.sort();
+                known.dedup();
+                let known = if known.is_empty() { "nothing".into() } else { known.join(", ") };
+                return refuse(path, format!("no call goes to \"{name}\"; the calls go to {known}"));
+            } else if self.topics.contains_key(name) {
+                return refuse(path, "a topic's broker manages its own connections; remove this entry");
+            } else if service
+                .and_then(|spec| spec.autoscale.as_ref())
+                .is_some_and(|scale| scale.is_on_demand())
+            {
+                return refuse(
+                    path,
+                    format!("\"{name}\" scales on demand, so its platform routes each call"),
+                );
+            } else if service.is_some_and(|spec| spec.nodes() > COUNT_MAX) {
+                return refuse(path, format!("only for a service of at most {COUNT_MAX} instances"));
+            }
+            let of_field = |(field, reason)| refuse(format!("{path}.{}.{field}", connections.name()), reason);
+            connections.validate().or_else(of_field)?;
+        }
+        Ok(())
+    }
+}
+
+/// Checks that a call has no setting which its caller's `connections` override.
+pub(super) fn check_pooled_call(path: &str, call: &Edge, connections: &Connections) -> Result<(), Refusal> {
+    if call.connect.is_some() || call.idle.is_some() {
+        let field = if call.connect.is_some() { "connect" } else { "idle" };
+        return refuse(format!("{path}.{field}"), format!("set it in the `connections` to \"{}\"", call.to));
+    }
+    if call.balancer.choose.is_by_key() && !connections.balances_calls() {
+        let reason =
+            "a connection carries calls for any key; use `Pool(per_instance: true)` in `connections`";
+        return refuse(format!("{path}.balancer.choose"), reason);
+    }
+    Ok(())
+}
+
+/// Checks a service's limits on connections and on the requests of a worker.
+pub(super) fn check_server(path: &str, spec: &ServiceSpec) -> Result<(), Refusal> {
+    check_accepting(path, spec.max_connections, spec.connect_work.as_ref())?;
+    if spec.max_connection_age.is_some_and(|age| age < MIN_INTERVAL) {
+        return refuse(format!("{path}.max_connection_age"), format!("at least {MIN_INTERVAL}"));
+    }
+    let Some(recycle) = &spec.recycle else { return Ok(()) };
+    if recycle.max_requests == 0 {
+        return refuse(format!("{path}.recycle.max_requests"), "at least 1; for no limit, remove `recycle`");
+    }
+    if spec.workers > COUNT_MAX {
+        return refuse(format!("{path}.workers"), format!("at most {COUNT_MAX} with `recycle`"));
+    }
+    recycle.boot_time.validate().or_else(|reason| refuse(format!("{path}.recycle.boot_time"), reason))
+}
+
+/// Checks what a database's queries and connections cost.
+pub(super) fn check_store(path: &str, spec: &StoreSpec) -> Result<(), Refusal> {
+    for (route, time) in &spec.query_time {
+        let path = format!("{path}.query_time[\"{route}\"]");
+        if base_route(route).is_none() {
+            return refuse(
+                path,
+                format!("read, write, or one of them with a name, such as \"read/{route}\""),
+            );
+        }
+        time.validate().or_else(|reason| refuse(&path, reason))?;
+    }
+    if spec.cores.is_some() && spec.query_time.is_empty() && spec.connect_work.is_none() {
+        let reason = "has no effect without work; add `query_time: {\"read\": \"1ms\", \"write\": \"2ms\"}`";
+        return refuse(format!("{path}.cores"), reason);
+    }
+    super::check_cores(path, spec.cores)?;
+    check_accepting(path, spec.max_connections, spec.connect_work.as_ref())
+}
+
+fn check_accepting(path: &str, max: Option<u32>, work: Option<&Distribution>) -> Result<(), Refusal> {
+    if max == Some(0) {
+        return refuse(format!("{path}.max_connections"), "at least 1");
+    }
+    work.map_or(Ok(()), Distribution::validate)
+        .or_else(|reason| refuse(format!("{path}.connect_work"), reason))
+}
