@@ -2,7 +2,10 @@
 
 mod brokers;
 mod combinations;
+mod connections;
 mod correctness;
+mod costs;
+mod formulas;
 mod jobs_and_leases;
 mod kubernetes;
 mod presets;
@@ -10,3 +13,5 @@ mod queues;
 mod released;
 mod short_forms;
 mod steps;
+mod users;
+mod yaml;

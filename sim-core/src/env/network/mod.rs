@@ -117,6 +117,8 @@ pub struct Network {
     /// The default latency of reliable links that miss the fast path, because they are ordered or have latencies by
     /// kind of message.
     reliable_latency: Option<LatencySampler>,
+    /// Whether the engine must ask for each message's `Transit`.
+    has_transit: bool,
     /// Per-message tracking, present if the run overrides individual messages or logs lost and duplicated ones.
     pub(crate) tracked: Option<Box<MessageTracker>>,
     /// True if nodes communicate over connections, which discard duplicate messages.
@@ -182,6 +184,7 @@ impl Network {
             .any(|link| !link.kinds.is_empty());
         Network {
             has_latencies_by_kind,
+            has_transit: false,
             arrivals: transit::Arrivals::default(),
             reliable_latency: fast_path
                 .is_none()
@@ -249,10 +252,15 @@ impl Network {
     /// Returns true if all links are identical and reliable but not simple, and no fault is active.
     #[inline(always)]
     pub(crate) fn is_reliable(&self) -> bool {
+        self.has_reliable_links() && !self.has_transit
+    }
+
+    #[inline(always)]
+    fn has_reliable_links(&self) -> bool {
         self.reliable_latency.is_some() && self.cuts.is_empty() && self.link_faults.is_empty()
     }
 
-    /// Draws the latency of a message and counts it. Requires [`Network::is_reliable`].
+    /// Draws the latency of a message and counts it. Requires reliable links.
     #[inline(never)]
     pub(crate) fn draw_reliable(
         &mut self,

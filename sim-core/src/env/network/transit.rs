@@ -1,5 +1,6 @@
 //! The ways that are more than a link: connections, which keep their messages in order, and the machines of users.
 
+use super::compiled_link::LatencySampler;
 use super::topology::ZoneId;
 use super::{DropReason, MessageDelivery, Network};
 use crate::collections::FxIndexMap;
@@ -61,7 +62,8 @@ impl Network {
 
     /// Makes every message take the general path, on which the engine asks for its `Transit`.
     pub(crate) fn require_transit(&mut self) {
-        (self.fast_path, self.reliable_latency) = (None, None);
+        (self.fast_path, self.has_transit) = (None, true);
+        self.reliable_latency = LatencySampler::if_reliable(&self.config, self.compiled_links[0]);
     }
 
     /// Like `decide_delivery`, for a message on `connection`. `roaming` is a user node at one end, with the zone that
@@ -74,9 +76,14 @@ impl Network {
         (connection, roaming): (Option<u64>, Option<(Peer, ZoneId)>),
         now: Time,
     ) -> MessageDelivery {
-        self.placement.roaming = roaming;
-        let delivery = self.decide_slow_path(streams, (from, to), message, now);
-        self.placement.roaming = None;
+        let delivery = if self.has_reliable_links() {
+            MessageDelivery::Deliver(self.draw_reliable(streams, (from, to), message, now))
+        } else {
+            self.placement.roaming = roaming;
+            let delivery = self.decide_slow_path(streams, (from, to), message, now);
+            self.placement.roaming = None;
+            delivery
+        };
         let (
             Some(connection),
             MessageDelivery::Deliver(after)

@@ -1,0 +1,174 @@
+//! Tests of kept connections, and of the presets HikariCP, gRPC and PgBouncer.
+
+use super::yaml::{assert_near, error, marks, outcome};
+
+/// Users call `api` over `connections`, at even intervals. A round trip takes 2 ms.
+fn graph(connections: &str, api: &str, rate: u32, seconds: u32) -> String {
+    format!(
+        "
+model:
+  Service:
+    users: {{calls: [{{to: api}}], connections: {{api: {connections}}}}}
+    services: {{api: {{workers: 1000, {api}}}}}
+    window: 1s
+network: {{link: {{latency: 1ms}}}}
+load: {{api: {{rate: {rate}/s, arrivals: Even}}}}
+run: {{duration: {seconds}s, drain: 1s}}
+"
+    )
+}
+
+fn killed(from: u32, seconds: u32) -> String {
+    format!(
+        "faults: [{{when: {{At: {from}s}}, target: All, fault: {{Crash: KeepAll}}, duration: {seconds}s}}]"
+    )
+}
+
+#[test]
+fn a_close_follows_the_last_acknowledgement() {
+    for broker in ["{RabbitMq: {prefetch_count: 1, confirm_select: true}}", "{TaskQueue: {}}", "{Kafka: {}}"]
+    {
+        let text = format!(
+            "
+model:
+  Service:
+    services: {{worker: {{instances: 12, workers: 1, steps: [Wait: 1s, Apply: {{effect: mail}}], rollout: {{from: 10s}}}}}}
+    topics: {{tasks: {{broker: {broker}, subscriptions: [deliver: {{to: worker}}]}}}}
+load: {{tasks: {}/s}}
+run: {{duration: 20s, drain: 60s}}",
+            if broker.contains("Kafka") { 1 } else { 9 }
+        );
+        let outcome = outcome(&text, &[]);
+        assert!(marks(&outcome, "effect") > 10.0 && marks(&outcome, "instance stops") == 12.0, "{broker}");
+        assert_eq!(marks(&outcome, "effect repeated"), 0.0, "{broker}");
+    }
+}
+
+#[test]
+fn opening_costs_a_round_trip_the_servers_work_and_the_stated_time() {
+    let api = "steps: [Work: 10ms], connect_work: 3ms";
+    let kept = outcome(&graph("{Pool: {open_time: 20ms}}", api, 10, 10), &[]);
+    assert_near(kept.metrics["latency_ms_p50"], 12.0, 0.001);
+    assert_near(kept.metrics["latency_ms_max"], 12.0 + 2.0 + 3.0 + 20.0, 0.001);
+    assert_eq!(marks(&kept, "connection opened"), 1.0);
+    let each = outcome(&graph("{Pool: {open_time: 20ms, lifetime: 0s}}", api, 10, 10), &[]);
+    assert_near(each.metrics["latency_ms_p50"], 37.0, 0.001);
+}
+
+#[test]
+fn a_pool_limits_the_throughput_by_littles_law() {
+    let pool = outcome(&graph("{Pool: {size: 5, wait_timeout: 200ms}}", "steps: [Wait: 98ms]", 100, 60), &[]);
+    assert_near(pool.metrics["throughput_per_s"], 5.0 / 0.1, 0.5);
+    assert_eq!(marks(&pool, "pool timeout"), pool.metrics["operations_failed"]);
+    let shared = outcome(&graph("{Http2: {}}", "steps: [Wait: 98ms]", 100, 60), &[]);
+    assert_eq!((shared.metrics["availability"], marks(&shared, "connection opened")), (1.0, 1.0));
+}
+
+#[test]
+fn a_lifetime_is_shorter_by_its_jitter() {
+    let text =
+        graph("{Pool: {size: 50, min_idle: 50, lifetime: 10s, lifetime_jitter: 50%}}", "steps: []", 1, 600);
+    // Each slot renews every 7.5 s on average.
+    assert_near(marks(&outcome(&text, &[]), "connection opened"), 50.0 * (601.0 / 7.5 + 0.5), 40.0);
+}
+
+#[test]
+fn a_server_refuses_connections_beyond_its_limit() {
+    let api = "steps: [Wait: 98ms], max_connections: 3";
+    let pooled = outcome(&graph("{Pool: {size: 10, wait_timeout: 200ms}}", api, 100, 60), &[]);
+    assert_near(pooled.metrics["throughput_per_s"], 30.0, 0.5);
+    assert_eq!(pooled.metrics["measure_connections_max"], 3.0);
+    // Without kept connections and with Poisson arrivals, Erlang's B formula gives the loss: B(3, 2) = 4/19.
+    let text = "model: {Service: {services: {api: {workers: 9, steps: [Wait: 100ms], max_connections: 3}}}}
+load: {api: 20/s}
+run: {duration: 1000s}";
+    assert_near(outcome(text, &[]).metrics["availability"], 15.0 / 19.0, 0.015);
+}
+
+#[test]
+fn attempts_to_reconnect_back_off() {
+    let http = "{Http2: {reconnect: {initial: 1s, multiplier: 2}}}";
+    let outcome = outcome(&(graph(http, "steps: []", 100, 60) + &killed(10, 10)), &[]);
+    // Attempts come 0, 1, 3, 7 and 15 s after the kill.
+    assert_eq!(marks(&outcome, "connection failed"), 4.0);
+    assert_near(outcome.metrics["outage_ms_longest"], 15_000.0, 100.0);
+}
+
+#[test]
+fn grpc_reconnects_within_its_longest_backoff() {
+    let outage = |settings: &str| {
+        let text = graph(&format!("{{Grpc: {{{settings}}}}}"), "steps: []", 10, 400) + &killed(10, 200);
+        outcome(&text, &[]).metrics["outage_ms_longest"] / 1e3
+    };
+    assert!((200.0..212.1).contains(&outage("max_reconnect_backoff_ms: 10000")));
+    assert!((212.1..344.1).contains(&outage("")), "{}", outage(""));
+    let waiting = graph("{Grpc: {wait_for_ready: true}}", "steps: []", 10, 60) + &killed(10, 5);
+    assert!(outcome(&waiting, &[]).metrics["availability"] > 0.995);
+}
+
+#[test]
+fn http2_stays_with_its_instance_after_a_scale_up() {
+    let text = "
+model:
+  Service:
+    users: {nodes: 8, calls: [{to: api, policies: [Timeout: 1s]}], connections: {api: {Http2: {}}}}
+    services:
+      api: {workers: 4, steps: [Work: 20ms], queue_capacity: 8, autoscale: {max: 8, rule: {Target: [Cpu: 20%]}}}
+load: {api: 300/s}
+run: {duration: 240s}";
+    let stuck = outcome(text, &[]);
+    assert!(stuck.metrics["measure_instances_max"] > 2.0);
+    // One instance serves 4 / 20 ms.
+    assert_near(stuck.metrics["throughput_per_s"], 200.0, 3.0);
+    let renewed = outcome(text, &["model.Service.services.api.max_connection_age=10s"]);
+    assert!(renewed.metrics["throughput_per_s"] > 270.0, "{}", renewed.metrics["throughput_per_s"]);
+}
+
+#[test]
+fn hikari_fills_its_pool_and_renews_it_before_max_lifetime() {
+    let opened = |factor: u32, seconds: u32| {
+        let hikari = format!(
+            "{{HikariCP: {{maximumPoolSize: 24, maxLifetime: 600000, lifeTimeVarianceFactor: {factor}}}}}"
+        );
+        marks(&outcome(&graph(&hikari, "steps: []", 1, seconds), &[]), "connection opened")
+    };
+    assert_eq!([opened(40, 583), opened(40, 602)], [24.0, 48.0]);
+    assert_eq!([opened(4, 448), opened(4, 602)], [24.0, 48.0]);
+    assert!(opened(4, 583) > 40.0);
+}
+
+const BOUNCED: &str = "
+model:
+  Service:
+    users: {calls: [{to: bouncer}], connections: {bouncer: {Pool: {size: 8, min_idle: 8}}}}
+    proxies: {bouncer: {PgBouncer: {upstream: db, default_pool_size: 2, query_wait_timeout: 1}}}
+    stores: {db: {nodes: 1, model: {Raft: {}}, query_time: {write: 10ms}, max_connections: 2}}
+    window: 1s
+load: {bouncer: {rate: 100/s, start: 1s}}
+run: {duration: 20s, drain: 10s}";
+
+#[test]
+fn pgbouncer_shares_server_connections_only_between_transactions() {
+    let shared = outcome(BOUNCED, &["model.Service.proxies.bouncer.PgBouncer.pool_mode=transaction"]);
+    assert_eq!((shared.metrics["availability"], marks(&shared, "too many connections")), (1.0, 0.0));
+    let sessions = outcome(BOUNCED, &[]);
+    assert!(marks(&sessions, "pool timeout") > 10.0 && sessions.metrics["availability"] < 1.0);
+}
+
+#[test]
+fn bad_connections_are_refused_with_their_cause() {
+    for (connections, message) in [
+        ("{Pool: {size: 0}}", "1 to 10000"),
+        ("{Pool: {size: 2, min_idle: 3}}", "at most size (2)"),
+        ("{HikariCP: {maxLifetime: 1000}}", "0 or at least 30s"),
+        ("{HikariCP: {maximumPoolsize: 3}}", "maximumPoolSize"),
+        ("{Grpc: {max_reconnect_backoff_ms: 10}}", "at least initial_reconnect_backoff_ms"),
+    ] {
+        let error = error(&graph(connections, "steps: []", 1, 1), &[]);
+        assert!(error.contains(message), "{error}");
+    }
+    assert!(
+        error(&graph("{Pool: {}}", "steps: []", 1, 1).replace("connections: {api", "connections: {apy"), &[])
+            .contains("api")
+    );
+}

@@ -1,0 +1,84 @@
+//! Tests of what queries, restarts of workers and memory cost.
+
+use super::yaml::{assert_near, marks, outcome};
+
+fn store(model: &str, settings: &str, rate: u32) -> String {
+    format!(
+        "
+model:
+  Service:
+    users: {{calls: [{{to: db, route: read}}]}}
+    stores: {{db: {{nodes: 1, model: {{{model}: {{}}}}, {settings}}}}}
+network: {{link: {{latency: 0s}}}}
+load: {{db/read: {{rate: {rate}/s, start: 20s}}}}
+run: {{duration: 320s, drain: 1s}}
+"
+    )
+}
+
+#[test]
+fn a_store_is_a_processor_sharing_queue() {
+    for model in ["Patroni", "Raft", "Etcd"] {
+        let latency = |settings: &str| outcome(&store(model, settings, 50), &[]).metrics["latency_ms_mean"];
+        let free = latency("");
+        assert_near(latency("query_time: {read: 10ms, write: 1s}") - free, 10.0, 0.01);
+        // M/G/1-PS at a load of 0.5: 10 ms / (1 - 0.5).
+        assert_near(latency("query_time: {read: 10ms}, cores: 1") - free, 20.0, 1.0);
+    }
+}
+
+#[test]
+fn a_store_saturates_at_its_cores() {
+    let text = store("Patroni", "query_time: {read: 20ms}, cores: 2, max_connections: 50", 200);
+    let outcome = outcome(&text, &[]);
+    assert_near(outcome.metrics["operations_ok"] / 300.0, 100.0, 1.0);
+    assert_eq!(marks(&outcome, "too many connections"), outcome.metrics["operations_failed"]);
+}
+
+#[test]
+fn the_fault_slow_stretches_queries() {
+    let fault = "faults: [{when: {At: 100s}, target: All, fault: {Slow: {factor: 5}}, duration: 100s}]";
+    let metrics = outcome(&(store("Patroni", "query_time: {read: 10ms}", 5) + fault), &[]).metrics;
+    assert_near(metrics["latency_ms_p50_during"] - metrics["latency_ms_p50_before"], 40.0, 0.1);
+}
+
+#[test]
+fn jitter_keeps_workers_from_restarting_together() {
+    let text = "
+model: {Service: {services: {app: {workers: 8, steps: [Work: 10ms], recycle: {max_requests: 500, boot_time: 1s}}}}}
+load: {app: 100/s}
+run: {duration: 130s, drain: 2s}";
+    let together = outcome(text, &[]);
+    assert_eq!(marks(&together, "worker restarted"), 8.0 * 3.0);
+    assert!(together.metrics["latency_ms_max"] > 800.0);
+    let apart = outcome(text, &["model.Service.services.app.recycle.max_requests_jitter=200"]);
+    assert!(apart.metrics["latency_ms_max"] < 50.0, "{}", apart.metrics["latency_ms_max"]);
+}
+
+#[test]
+fn the_autoscaler_follows_shares_of_the_requests() {
+    let instances = |level: &str| {
+        let text = format!(
+            "
+model:
+  Service:
+    services:
+      app:
+        workers: 100
+        steps: [Work: 100ms]
+        requests: {{cpu: 100m, memory: 512Mi}}
+        memory: {{base: 256Mi}}
+        autoscale: {{max: 20, rule: {{Target: [{level}]}}}}
+load: {{app: {{rate: 19/s, arrivals: Even}}}}
+run: {{duration: 600s}}"
+        );
+        outcome(&text, &[]).metrics["measure_instances_max"]
+    };
+    // 1.9 cores, at 500% of 0.1 each.
+    assert_eq!(instances("Cpu: 500%"), 4.0);
+    // More pods do not lower the base, so a target below it scales up to the limit.
+    assert_eq!(
+        [instances("Memory: 60%"), instances("Memory: 40%"), instances("MemoryUse: 200Mi")],
+        [1.0, 20.0, 20.0]
+    );
+}
