@@ -76,7 +76,8 @@ fn a_lifetime_is_shorter_by_its_jitter() {
 fn a_server_refuses_connections_beyond_its_limit() {
     let api = "steps: [Wait: 98ms], max_connections: 3";
     let pooled = outcome(&graph("{Pool: {size: 10, wait_timeout: 200ms}}", api, 100, 60), &[]);
-    assert_near(pooled.metrics["throughput_per_s"], 30.0, 0.5);
+    // A connection that becomes free waits for up to 10 ms, until the next request.
+    assert!((3.0 / 0.11..30.1).contains(&pooled.metrics["throughput_per_s"]));
     assert_eq!(pooled.metrics["measure_connections_max"], 3.0);
     // Without kept connections and with Poisson arrivals, Erlang's B formula gives the loss: B(3, 2) = 4/19.
     let text = "model: {Service: {services: {api: {workers: 9, steps: [Wait: 100ms], max_connections: 3}}}}
@@ -122,6 +123,38 @@ run: {duration: 240s}";
     assert_near(stuck.metrics["throughput_per_s"], 200.0, 3.0);
     let renewed = outcome(text, &["model.Service.services.api.max_connection_age=10s"]);
     assert!(renewed.metrics["throughput_per_s"] > 270.0, "{}", renewed.metrics["throughput_per_s"]);
+}
+
+#[test]
+fn a_ping_ends_a_connection_to_a_silent_machine() {
+    let outage = |connections: &str| {
+        let text = graph(connections, "steps: [Wait: 1s]", 10, 100)
+            + "faults: [{when: {At: 10s}, target: All, fault: Pause, duration: 30s}]";
+        let outcome = outcome(&text, &[]);
+        (marks(&outcome, "ping timeout"), outcome.metrics["operations_failed"] > 0.0)
+    };
+    assert_eq!(outage("{Grpc: {}}"), (0.0, false));
+    assert_eq!(outage("{Grpc: {keepalive_time_ms: 500, keepalive_timeout_ms: 40000}}"), (0.0, false));
+    assert_eq!(outage("{Grpc: {keepalive_time_ms: 5000}}"), (1.0, true));
+}
+
+#[test]
+fn a_burst_reopens_the_connections_beyond_max_idle() {
+    let burst = |pool: &str| {
+        let text = format!(
+            "
+model:
+  Service:
+    services:
+      web: {{workers: 1, connections: {{api: {{Pool: {{{pool}}}}}}}, steps: [Spread: {{call: {{to: api}}, copies: 5}}]}}
+      api: {{workers: 10, steps: [Work: 50ms]}}
+load: {{web: {{pattern: {{Replay: [1s, 2s, 3s]}}}}}}
+run: {{duration: 5s}}"
+        );
+        let outcome = outcome(&text, &[]);
+        (marks(&outcome, "connection opened"), marks(&outcome, "pool wait"))
+    };
+    assert_eq!([burst(""), burst("max_idle: 2")], [(5.0, 5.0), (5.0 + 3.0 + 3.0, 5.0 + 3.0 + 3.0)]);
 }
 
 #[test]

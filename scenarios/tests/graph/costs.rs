@@ -36,6 +36,21 @@ fn a_store_saturates_at_its_cores() {
 }
 
 #[test]
+fn a_read_that_is_cut_short_frees_its_core() {
+    let text = "
+model:
+  Service:
+    users: {calls: [{to: db, route: read/scan, policies: [Timeout: 1s]}, {to: db, route: read}]}
+    stores: {db: {nodes: 3, model: {Raft: {}}, cores: 1, query_time: {read: 100ms, read/scan: 1000s}}}
+load: {db/read/scan: {pattern: {Replay: [2s, 3s, 4s]}}, db/read: {pattern: {Replay: [10s]}}}
+run: {duration: 20s}";
+    let latency = |set: &[&str]| outcome(text, set).metrics["latency_ms_max"];
+    assert_near(latency(&[]), 400.0, 10.0);
+    assert_near(latency(&["model.Service.users.calls[0].propagate_cancel=true"]), 100.0, 10.0);
+    assert_near(latency(&["model.Service.stores.db.statement_timeout=5s"]), 100.0, 10.0);
+}
+
+#[test]
 fn the_fault_slow_stretches_queries() {
     let fault = "faults: [{when: {At: 100s}, target: All, fault: {Slow: {factor: 5}}, duration: 100s}]";
     let metrics = outcome(&(store("Patroni", "query_time: {read: 10ms}", 5) + fault), &[]).metrics;

@@ -65,7 +65,7 @@ frozen_settings! {
     config::StoreSpec {
         same { nodes: u32, places: Vec<String> }
         frozen { model: Store }
-        added { locks, query_time, cores, max_connections, connect_work }
+        added { locks, query_time, statement_timeout, cores, max_connections, connect_work }
     }
     config::Edge {
         same {

@@ -271,6 +271,25 @@ pub enum Message {
         /// Connection from the `Open`.
         port: Port,
     },
+    /// The caller's check of a silent connection.
+    Ping {
+        /// Connection from the `Open`.
+        port: Port,
+    },
+    /// The reply to a `Ping`.
+    Pong {
+        /// Connection from the `Open`.
+        port: Port,
+    },
+    /// A `Cancel` that follows its call to another node of a database.
+    Unask {
+        /// The calling service instance.
+        caller: Peer,
+        /// Index of the caller's outgoing edge.
+        edge: u16,
+        /// The caller's attempt ID.
+        attempt: u64,
+    },
 }
 
 impl Message {
@@ -286,6 +305,7 @@ impl Message {
         match *self {
             Message::Call { .. } => self.reply(Outcome::Refused),
             Message::Open { port } => Some(Message::Opened { port, ok: false }),
+            Message::Ping { port } => Some(Message::GoAway { port }),
             // Bounce the call back to the forwarding node, with the hop limit exhausted.
             Message::Ask(asked) => Some(Message::Ask(DbCall { hops: u8::MAX, ..asked })),
             Message::Connect { edge } => Some(Message::Connected { edge, ok: false }),
@@ -334,11 +354,11 @@ impl Message {
         match self {
             Message::Call { .. } => "call",
             Message::Return { .. } => "return",
-            Message::Cancel { .. } => "cancel",
+            Message::Cancel { .. } | Message::Unask { .. } => "cancel",
             Message::Connect { .. } | Message::Open { .. } => "connect",
             Message::Connected { .. } | Message::Opened { .. } => "connected",
-            Message::Probe { .. } => "probe",
-            Message::Health { .. } => "health",
+            Message::Probe { .. } | Message::Ping { .. } => "probe",
+            Message::Health { .. } | Message::Pong { .. } => "health",
             Message::Twin { .. } => "twin",
             Message::Begun { .. } => "begun",
             Message::Granted { .. } => "granted",
@@ -370,7 +390,11 @@ impl Hash for Message {
                 (id(attempt), edge, baggage, left, tie).hash(state);
             }
             Message::Return { attempt, edge, outcome, .. } => (id(attempt), edge, outcome).hash(state),
-            Message::Open { port } | Message::Close { port } | Message::GoAway { port } => port.hash(state),
+            Message::Open { port }
+            | Message::Close { port }
+            | Message::GoAway { port }
+            | Message::Ping { port }
+            | Message::Pong { port } => port.hash(state),
             Message::Opened { port, ok } => (port, ok).hash(state),
             Message::Cancel { attempt, edge, .. } => (id(attempt), edge).hash(state),
             Message::Connect { edge } | Message::Closed { edge } => edge.hash(state),
@@ -378,7 +402,9 @@ impl Hash for Message {
             Message::Probe { edge, round } => (edge, round).hash(state),
             Message::Health { edge, round, ok } => (edge, round, ok).hash(state),
             Message::Twin { edge, attempt, node, other } => (edge, id(attempt), node, id(other)).hash(state),
-            Message::Begun { caller, edge, attempt } => (caller, edge, id(attempt)).hash(state),
+            Message::Begun { caller, edge, attempt } | Message::Unask { caller, edge, attempt } => {
+                (caller, edge, id(attempt)).hash(state)
+            }
             Message::Granted { job } => job.hash(state),
             Message::Ask(call) => DbCall { attempt: id(&call.attempt), ..*call }.hash(state),
             Message::Told { process, serial, outcome } => (process, serial, outcome).hash(state),
@@ -432,6 +458,11 @@ impl Debug for Message {
             }
             Message::Twin { attempt, node, .. } => write!(f, "{} has a copy at {node}", number(attempt)),
             Message::Begun { attempt, .. } => write!(f, "the copy of {} has begun", number(attempt)),
+            Message::Ping { .. } => f.write_str("ping"),
+            Message::Pong { .. } => f.write_str("pong"),
+            Message::Unask { caller, attempt, .. } => {
+                write!(f, "cancel {} of {caller}, passed on", number(attempt))
+            }
             Message::Ask(asked) if asked.is_login => write!(f, "login of {}, passed on", asked.caller),
             Message::Ask(asked) => {
                 write!(f, "call {} of {}, passed on", number(&asked.attempt), asked.caller)

@@ -33,6 +33,11 @@ impl ServiceNode {
         match *message {
             Message::Opened { port, ok } => self.caller.on_opened(from, port, ok, env),
             Message::GoAway { port } => self.caller.on_go_away(port, env),
+            Message::Pong { port } => self.caller.on_pong(port, env.ctx.now()),
+            Message::Ping { port } => {
+                let is_open = self.role.listener().is_some_and(|own| own.is_open((from, port)));
+                ctx.send(from, if is_open { Message::Pong { port } } else { Message::GoAway { port } });
+            }
             Message::Close { port } => {
                 self.role.listener().into_iter().for_each(|own| own.on_close((from, port)))
             }

@@ -64,11 +64,17 @@ impl ServiceNode {
             }
             Message::Cancel { attempt, edge, .. } => {
                 self.with_server(part, ctx, |server, env| server.cancel(from, edge, attempt, env));
+                self.with_database(part, ctx, |db, host| db.cancel((from, edge, attempt), true, host));
+            }
+            Message::Unask { caller, edge, attempt } => {
+                self.with_database(part, ctx, |db, host| db.cancel((caller, edge, attempt), false, host));
             }
             Message::Open { .. }
             | Message::Opened { .. }
             | Message::Close { .. }
-            | Message::GoAway { .. } => {
+            | Message::GoAway { .. }
+            | Message::Ping { .. }
+            | Message::Pong { .. } => {
                 self.on_connection_message(from, &message, plan, part, ctx);
             }
             Message::Connect { edge } if !is_server => ctx.send(from, Message::Connected { edge, ok: true }),

@@ -20,10 +20,10 @@ pub(in crate::services) fn is_plausible(plan: &Plan, part: &Part, from: Peer, me
         | Message::Closed { edge } => {
             part.edges.get(usize::from(edge)).is_some_and(|edge| is_from(&plan.parts[usize::from(edge.to)]))
         }
-        Message::Opened { port, .. } | Message::GoAway { port } => {
+        Message::Opened { port, .. } | Message::GoAway { port } | Message::Pong { port } => {
             usize::from(port.pool) < part.pools.len() && is_from(plan.callee_of_pool(part, port.pool))
         }
-        Message::Ask(_) | Message::Told { .. } | Message::Mail(_) => is_from(part),
+        Message::Ask(_) | Message::Unask { .. } | Message::Told { .. } | Message::Mail(_) => is_from(part),
         _ => true,
     }
 }

@@ -60,10 +60,12 @@ fn connection(plan: &Plan, from: Peer, message: &Message) -> Option<Connection> 
         Message::Call { port: Some(port), .. }
         | Message::Cancel { port: Some(port), .. }
         | Message::Open { port }
+        | Message::Ping { port }
         | Message::Close { port } => Connection::Pooled(port, Direction::ToCallee),
         Message::Return { port: Some(port), .. }
         | Message::Opened { port, .. }
-        | Message::GoAway { port } => Connection::Pooled(port, Direction::ToCaller),
+        | Message::GoAway { port }
+        | Message::Pong { port } => Connection::Pooled(port, Direction::ToCaller),
         Message::Call { edge, .. } | Message::Cancel { edge, .. } if edge >= FIRST_PROXY_PORT => {
             Connection::Proxied(edge, Direction::ToCallee)
         }

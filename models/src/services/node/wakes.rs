@@ -40,7 +40,10 @@ impl ServiceNode {
                     listener.on_timer((caller, port), &mut self.timers, ctx);
                 }
             }
-            Wake::Overdue { job } => self.with_server(part, ctx, |server, env| server.on_deadline(job, env)),
+            Wake::Overdue { job } => {
+                self.with_server(part, ctx, |server, env| server.on_deadline(job, env));
+                self.with_database(part, ctx, |database, host| database.on_statement_timeout(job, host));
+            }
             Wake::Resume { .. }
             | Wake::Revive { .. }
             | Wake::Grants

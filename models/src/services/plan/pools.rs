@@ -51,6 +51,7 @@ pub(crate) struct PoolRules {
     /// Number of further connections, and the wait of a call that allows them.
     pub(crate) reserve: (u32, SimDuration),
     pub(crate) min_idle: u32,
+    pub(crate) max_idle: u32,
     pub(crate) min_open: u32,
     /// `None` if a connection carries one call, and closes when that is given up. Otherwise its maximum of calls.
     pub(crate) streams: Option<u32>,
@@ -58,6 +59,8 @@ pub(crate) struct PoolRules {
     pub(crate) has_sessions: bool,
     pub(crate) wait_timeout: SimDuration,
     pub(crate) idle_timeout: SimDuration,
+    pub(crate) ping_after: SimDuration,
+    pub(crate) ping_timeout: SimDuration,
     pub(crate) open_time: Distribution,
     /// If connections open one at a time, the pause after each.
     pub(crate) open_pause: Option<SimDuration>,
@@ -133,11 +136,14 @@ impl PoolRules {
             size: pool.size,
             reserve: (0, NEVER),
             min_idle: pool.min_idle,
+            max_idle: pool.max_idle.unwrap_or(u32::MAX),
             min_open: 0,
             streams: None,
             has_sessions: false,
             wait_timeout: pool.wait_timeout.unwrap_or(NEVER),
             idle_timeout: pool.idle_timeout.unwrap_or(NEVER),
+            ping_after: NEVER,
+            ping_timeout: NEVER,
             open_time: pool.open_time.clone(),
             open_pause: None,
             connect_timeout: pool.connect_timeout,
@@ -158,6 +164,8 @@ impl PoolRules {
             connect_timeout,
             lifetime,
             lifetime_jitter,
+            ping_after,
+            ping_timeout,
             reconnect,
         } = http.clone();
         let pool = ConnectionPool {
@@ -169,7 +177,12 @@ impl PoolRules {
             reconnect,
             ..ConnectionPool::default()
         };
-        PoolRules { streams: Some(max_concurrent_streams.unwrap_or(u32::MAX)), ..PoolRules::of_pool(&pool) }
+        PoolRules {
+            streams: Some(max_concurrent_streams.unwrap_or(u32::MAX)),
+            ping_after: ping_after.unwrap_or(NEVER),
+            ping_timeout,
+            ..PoolRules::of_pool(&pool)
+        }
     }
 
     /// `HikariPool.PoolEntryCreator`, `PoolBase.setLoginTimeout` and `HikariConfig.validateNumerics`.
@@ -200,6 +213,8 @@ impl PoolRules {
         let http = Http2 {
             max_concurrent_streams: grpc.max_concurrent_streams,
             open_time: grpc.open_time.clone(),
+            ping_after: grpc.keepalive_time_ms.map(ms),
+            ping_timeout: ms(grpc.keepalive_timeout_ms),
             connect_timeout: ms(grpc.min_reconnect_backoff_ms),
             reconnect: Reconnect {
                 initial: ms(grpc.initial_reconnect_backoff_ms),

@@ -114,9 +114,13 @@ impl Listener {
         }
     }
 
+    pub(in crate::services) fn is_open(&mut self, socket: Socket) -> bool {
+        self.get(socket).is_some()
+    }
+
     /// Forgets a connection that its caller has closed.
     pub(in crate::services) fn on_close(&mut self, socket: Socket) {
-        if self.get(socket).is_some() {
+        if self.is_open(socket) {
             self.remove(slot(socket));
         }
     }

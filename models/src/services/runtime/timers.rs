@@ -27,7 +27,7 @@ pub(crate) enum Wake {
     Delayed { edge: u16, attempt: Token },
     /// The next step on shared cores finishes.
     Cores { round: u32 },
-    /// A job's deadline expires.
+    /// A job's deadline expires, or a query's `statement_timeout`.
     Overdue { job: u32 },
     /// A metrics window ends.
     Window,

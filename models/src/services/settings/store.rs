@@ -3,7 +3,8 @@
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 use sim_core::{
-    Call, ClockConfig, Describe, DiskConfig, Distribution, Node, ProcessorConfig, Terminology, Value,
+    Call, ClockConfig, Describe, DiskConfig, Distribution, Node, ProcessorConfig, SimDuration, Terminology,
+    Value,
 };
 
 use super::{Cores, LeaseSpec};
@@ -29,6 +30,11 @@ pub struct StoreSpec {
     /// `read/report`. The fault `Slow` stretches it. Default: none.
     #[serde(default, skip_serializing_if = "IndexMap::is_empty")]
     pub query_time: IndexMap<String, Distribution>,
+    /// Time after which a read fails and frees its share of the cores. A call's `propagate_cancel` also stops a read.
+    /// A write always runs to its end. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[describe(milliseconds)]
+    pub statement_timeout: Option<SimDuration>,
     /// CPU cores that the queries at a node share. Default: one core per query, so the node never saturates.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cores: Option<Cores>,

@@ -40,6 +40,8 @@ pub(crate) struct Database {
     /// `None` if connections are neither kept nor limited.
     pub(in crate::services) listener: Option<Listener>,
     queries: Queries,
+    /// The node to which this one has last passed a read on.
+    last_forward: Option<Peer>,
 }
 
 #[derive(Default)]
@@ -63,12 +65,21 @@ impl Database {
         db: &Arc<EmbeddedDb>,
         host: &mut DbContext<'_, '_>,
     ) -> Option<Database> {
-        let node = DbNode::boot(db.settings(host.ctx.me().raw() - part.first)?, host);
+        let index = host.ctx.me().raw() - part.first;
+        let node = DbNode::boot(db.settings(index)?, host);
         let limits = ListenerLimits { max_connections: db.spec.max_connections, ..ListenerLimits::default() };
         let listens = part.has_pooled_callers || limits.max_connections.is_some();
         let (listener, mut queries) = (listens.then(|| Listener::new(limits, false)), Queries::default());
-        queries.red.silent = plan.window.is_none() || db.spec.query_time.is_empty();
-        Some(Database { node, db: Arc::clone(db), sessions: Vec::new(), free: Vec::new(), listener, queries })
+        queries.red.silent = plan.window.is_none() || db.spec.query_time.is_empty() || index >= db.spec.nodes;
+        Some(Database {
+            node,
+            db: Arc::clone(db),
+            sessions: Vec::new(),
+            free: Vec::new(),
+            listener,
+            queries,
+            last_forward: None,
+        })
     }
 
     /// Submits a call to the database as a client request. The call comes from a service or another database node.
@@ -190,6 +201,7 @@ impl Database {
         }
         if asked.hops < HOPS_MAX {
             self.dismiss(&asked, host);
+            self.last_forward = if asked.writes { self.last_forward } else { Some(to) };
             host.ctx.send(to, Message::Ask(DbCall { hops: asked.hops + 1, ..asked }));
         } else {
             self.reply(&open, Outcome::Rejected, host);

@@ -3,16 +3,17 @@
 //! A query takes its CPU time after the model has answered, so only the node that serves it pays. A new connection logs
 //! in with a read, so it ends up at that node too.
 
-use sim_core::{Ratio, SimDuration, Time};
+use sim_core::{Peer, Ratio, SimDuration, Time};
 
 use super::embedded::DbContext;
 use super::{Database, OpenCall};
 use crate::interface::surviving_writes::Acknowledged;
 use crate::services::messages::address::{Port, Socket};
-use crate::services::messages::{Ctx, DbCall, HEADER_BYTES, Route};
+use crate::services::messages::{Ctx, DbCall, HEADER_BYTES, Message, Route};
 use crate::services::policy::Outcome;
 use crate::services::runtime::cpu_shares::CpuShares;
 use crate::services::runtime::metrics::RequestMetrics;
+use crate::services::runtime::timers::Wake;
 use crate::services::settings::Cores;
 
 /// The calls that use a node's cores.
@@ -29,9 +30,19 @@ impl Queries {
     pub(super) fn calls(&self) -> impl Iterator<Item = &OpenCall> {
         self.running.iter().flatten().map(|(open, _)| open)
     }
+
+    fn take(&mut self, slot: u32) -> (OpenCall, Option<Acknowledged>) {
+        self.free.push(slot);
+        self.running[slot as usize].take().expect("a step has its query")
+    }
 }
 
 impl DbCall {
+    /// Returns whether the call may be cut short. A write cannot, because the model has applied it.
+    fn is_read(&self) -> bool {
+        !self.writes && !self.is_login
+    }
+
     /// Returns the kept connection on which the call has reached its current node.
     fn own_port(&self) -> Option<Port> {
         self.port.filter(|_| self.hops == 0)
@@ -97,15 +108,55 @@ impl Database {
         });
         queries.running[slot as usize] = Some((open, write));
         queries.shares.start((slot, 0), cost, host.ctx.now());
+        if let Some(timeout) = spec.statement_timeout.filter(|_| open.asked.is_read()) {
+            host.timers.at((open.since + timeout).max(host.ctx.now()), Wake::Overdue { job: slot });
+        }
         self.reschedule(host);
+    }
+
+    /// Stops the read of a caller's attempt. If `may_forward`, the notice follows the last call that this node passed on.
+    pub(in crate::services) fn cancel(
+        &mut self,
+        (caller, edge, attempt): (Peer, u16, u64),
+        may_forward: bool,
+        host: &mut DbContext<'_, '_>,
+    ) {
+        let is_own = |asked: &DbCall| (asked.caller, asked.edge, asked.attempt) == (caller, edge, attempt);
+        let slot = self.queries.running.iter().position(|query| {
+            query.as_ref().is_some_and(|(open, _)| open.asked.is_read() && is_own(&open.asked))
+        });
+        if let Some(slot) = slot {
+            host.ctx.mark("query cancelled");
+            let open = self.stop(slot as u32, host);
+            self.dismiss(&open.asked, host);
+        } else if let Some(to) = self.last_forward.filter(|_| may_forward) {
+            host.ctx.send(to, Message::Unask { caller, edge, attempt });
+        }
+    }
+
+    /// Fails the read in a slot, if it has run for too long.
+    pub(in crate::services) fn on_statement_timeout(&mut self, slot: u32, host: &mut DbContext<'_, '_>) {
+        let query = self.queries.running[slot as usize].as_ref().zip(self.db.spec.statement_timeout);
+        if query.is_some_and(|((open, _), timeout)| {
+            open.asked.is_read() && host.ctx.now() >= open.since + timeout
+        }) {
+            host.ctx.mark("statement timeout");
+            let open = self.stop(slot, host);
+            self.reply(&open, Outcome::Failed, host);
+        }
+    }
+
+    fn stop(&mut self, slot: u32, host: &mut DbContext<'_, '_>) -> OpenCall {
+        self.queries.shares.retain(|(other, _)| other != slot, host.ctx.now());
+        self.reschedule(host);
+        self.queries.take(slot).0
     }
 
     pub(in crate::services) fn on_cores_timer(&mut self, round: u32, host: &mut DbContext<'_, '_>) {
         let Some(finished) = self.queries.shares.take_finished(round, host.ctx.now()) else { return };
         self.reschedule(host);
         for (slot, _) in finished {
-            let (open, write) = self.queries.running[slot as usize].take().expect("a step has its query");
-            self.queries.free.push(slot);
+            let (open, write) = self.queries.take(slot);
             self.acknowledge(&open, write, host);
         }
     }

@@ -1,4 +1,4 @@
-//! The settings of a gRPC channel, from `channel_arg_names.h`, `subchannel.cc`, `wait-for-ready.md` and gRFC A62.
+//! The settings of a gRPC channel, from `channel_arg_names.h`, `subchannel.cc`, `wait-for-ready.md`, `keepalive.md` and gRFC A62.
 
 use serde::{Deserialize, Serialize};
 use sim_core::{Describe, Distribution};
@@ -7,8 +7,8 @@ use super::check_open_time;
 use crate::services::settings::proxies::{Invalid, at_least_one};
 
 /// A gRPC channel, with the names and defaults of its arguments. Each wait to reconnect is 1.6 times the last, give or
-/// take 20%. The server's `max_connection_age` is a setting of the service. Not modelled: keepalive pings, the idle
-/// timeout, and transparent retries.
+/// take 20%. The server's `max_connection_age` is a setting of the service. Not modelled: the server's limit on
+/// pings, the idle timeout, and transparent retries.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
@@ -29,6 +29,12 @@ pub struct Grpc {
     /// Least time between two lookups of the instances, for `round_robin`. Default: 30000.
     #[describe(milliseconds)]
     pub dns_min_time_between_resolutions_ms: u32,
+    /// Time without a reply after which a connection with calls is checked by a ping. Default: never.
+    #[describe(milliseconds)]
+    pub keepalive_time_ms: Option<u32>,
+    /// Wait for the reply to a ping, after which the connection and its calls fail. Default: 20000.
+    #[describe(milliseconds)]
+    pub keepalive_timeout_ms: u32,
     /// The server's limit on the calls in progress on one connection; further ones wait. Default: unlimited.
     pub max_concurrent_streams: Option<u32>,
     /// Further time to open a connection, as for TLS. It is no setting of gRPC. Default: 0.
@@ -39,7 +45,7 @@ pub struct Grpc {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 #[non_exhaustive]
 pub enum GrpcPolicy {
-    /// One connection for all calls. The call's `balancer` chooses its instance, like a Service of Kubernetes.
+    /// One connection for all calls. The call's `balancer` chooses its instance, as for `Http2`.
     #[serde(rename = "pick_first")]
     PickFirst,
     /// A connection to each instance, used in turn. The channel learns of new instances only after a connection has
@@ -57,6 +63,8 @@ impl Default for Grpc {
             max_reconnect_backoff_ms: 120_000,
             min_reconnect_backoff_ms: 20_000,
             dns_min_time_between_resolutions_ms: 30_000,
+            keepalive_time_ms: None,
+            keepalive_timeout_ms: 20_000,
             max_concurrent_streams: None,
             open_time: Distribution::ZERO,
         }
@@ -68,6 +76,8 @@ impl Grpc {
         let initial = self.initial_reconnect_backoff_ms;
         at_least_one("initial_reconnect_backoff_ms", initial)?;
         at_least_one("min_reconnect_backoff_ms", self.min_reconnect_backoff_ms)?;
+        at_least_one("keepalive_time_ms", self.keepalive_time_ms.unwrap_or(1))?;
+        at_least_one("keepalive_timeout_ms", self.keepalive_timeout_ms)?;
         at_least_one("max_concurrent_streams", self.max_concurrent_streams.unwrap_or(1))?;
         if self.max_reconnect_backoff_ms < initial {
             return Err((

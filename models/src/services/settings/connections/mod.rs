@@ -33,8 +33,8 @@ pub enum Connections {
     Grpc(Grpc),
 }
 
-/// A pool of connections. A call holds one until its reply, and closes it if it gives up. Calls fail at once while no
-/// connection is open and the last attempt to open one has failed.
+/// A pool of connections. A call holds one until its reply, and closes it if it gives up. A failed attempt to open
+/// one fails a call that waits, and all of them if no connection is open.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
@@ -44,6 +44,8 @@ pub struct ConnectionPool {
     pub size: u32,
     /// Number of idle connections that the pool keeps open. Default: 0.
     pub min_idle: u32,
+    /// Number of idle connections beyond which a connection is closed after its call. Default: `size`.
+    pub max_idle: Option<u32>,
     /// Whether there is a pool for each instance of the callee, so that the call's `balancer` chooses for each call.
     /// Default: false, so it chooses for each connection, like a Service of Kubernetes.
     pub per_instance: bool,
@@ -63,8 +65,8 @@ pub struct ConnectionPool {
     pub reconnect: Reconnect,
 }
 
-/// An HTTP/2 connection. The call's `balancer` chooses the instance when the connection opens. Calls fail at once while
-/// the caller waits to reconnect.
+/// An HTTP/2 connection. The call's `balancer` chooses the instance when the connection opens; `RoundRobin` chooses at
+/// random, like a Service of Kubernetes. Calls fail at once while the caller waits to reconnect.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
@@ -79,6 +81,11 @@ pub struct Http2 {
     pub lifetime: Option<SimDuration>,
     /// Largest share by which a connection's lifetime is shorter, drawn uniformly. Default: 0.
     pub lifetime_jitter: Ratio,
+    /// Time without a reply after which a connection with calls is checked by a ping. Default: never, so a connection
+    /// to a silent machine stays.
+    pub ping_after: Option<SimDuration>,
+    /// Wait for the reply to a ping, after which the connection and its calls fail. Default: 15 s.
+    pub ping_timeout: SimDuration,
     /// Waits between failed attempts to open the connection.
     pub reconnect: Reconnect,
 }
@@ -104,6 +111,7 @@ impl Default for ConnectionPool {
         ConnectionPool {
             size: 10,
             min_idle: 0,
+            max_idle: None,
             per_instance: false,
             wait_timeout: None,
             idle_timeout: None,
@@ -124,6 +132,8 @@ impl Default for Http2 {
             connect_timeout: SimDuration::secs(20),
             lifetime: None,
             lifetime_jitter: Ratio::ZERO,
+            ping_after: None,
+            ping_timeout: SimDuration::secs(15),
             reconnect: Reconnect::default(),
         }
     }
@@ -163,6 +173,9 @@ impl Connections {
                 if pool.min_idle > pool.size {
                     return Err(("min_idle", format!("at most size ({})", pool.size)));
                 }
+                if pool.max_idle.is_some_and(|max| max < pool.min_idle) {
+                    return Err(("max_idle", format!("at least min_idle ({})", pool.min_idle)));
+                }
                 at_least_1_ms("idle_timeout", pool.idle_timeout)?;
                 at_least_1_ms("lifetime", pool.lifetime.filter(|time| *time > SimDuration::ZERO))?;
                 check_opening(&pool.open_time, pool.connect_timeout, pool.reconnect)
@@ -170,6 +183,8 @@ impl Connections {
             Connections::Http2(http) => {
                 at_least_one("max_concurrent_streams", http.max_concurrent_streams.unwrap_or(1))?;
                 at_least_1_ms("lifetime", http.lifetime)?;
+                at_least_1_ms("ping_after", http.ping_after)?;
+                at_least_1_ms("ping_timeout", Some(http.ping_timeout))?;
                 check_opening(&http.open_time, http.connect_timeout, http.reconnect)
             }
             Connections::HikariCP(hikari) => hikari.validate(),

@@ -116,6 +116,14 @@ pub(super) fn check_store(path: &str, spec: &StoreSpec) -> Result<(), Refusal> {
         let reason = "has no effect without work; add `query_time: {\"read\": \"1ms\", \"write\": \"2ms\"}`";
         return refuse(format!("{path}.cores"), reason);
     }
+    if let Some(timeout) = spec.statement_timeout {
+        let path = format!("{path}.statement_timeout");
+        if timeout < MIN_INTERVAL {
+            return refuse(path, format!("at least {MIN_INTERVAL}; for no limit, remove it"));
+        } else if !spec.query_time.keys().any(|route| base_route(route) == Some("read")) {
+            return refuse(path, "has no effect without slow reads; add `query_time: {\"read\": \"1ms\"}`");
+        }
+    }
     super::check_cores(path, spec.cores)?;
     check_accepting(path, spec.max_connections, spec.connect_work.as_ref())
 }

@@ -6,6 +6,7 @@ use crate::services::messages::ending::Ending;
 use crate::services::plan::pools::Spread;
 use crate::services::policy::Outcome;
 use crate::services::runtime::caller::Caller;
+use crate::services::settings::balancer::Choice;
 
 impl Caller {
     /// Returns the lane in which an attempt is to wait, or `None` if no instance is known.
@@ -56,6 +57,11 @@ impl Caller {
     /// Returns the balancer's choice for a new connection, or the next instance if that one has just refused.
     pub(super) fn choose_for_connection(&mut self, id: LaneId, env: &mut Env<'_, '_>) -> Option<u32> {
         let (untried, edge, now) = (self.untried(id, env), self.edge_of(id, env), env.ctx.now());
+        // The turns of callers with one connection each would move in step.
+        let is_in_turn = env.part.edges[usize::from(edge)].spec.balancer.choose == Choice::RoundRobin;
+        if is_in_turn && env.rules(id.0).streams.is_some() && !untried.is_empty() {
+            return Some(untried[env.ctx.rng().below(untried.len() as u64) as usize]);
+        }
         let balancer = &mut self.edges[usize::from(edge)].balancer;
         let chosen = balancer.pick(0, None, now, env.ctx.rng())?;
         balancer.end_call(chosen, None, Default::default(), now);

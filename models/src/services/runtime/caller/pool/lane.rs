@@ -39,6 +39,9 @@ pub(super) struct Connection {
     pub(super) backoff: SimDuration,
     /// End of the attempt to connect, and later of the lifetime.
     pub(super) expires: Time,
+    /// Time of the last reply, and of the ping that has none yet.
+    pub(super) heard: Time,
+    pub(super) pinged: Option<Time>,
     pub(super) calls: u32,
     pub(super) has_served: bool,
     /// The incoming connection whose session has this one.
@@ -68,6 +71,8 @@ pub(super) enum Step {
     Fail(usize),
     Ready(usize),
     Close(usize),
+    Ping(usize),
+    Abort(usize),
     Send(Waiter, usize),
     TimeOut(Waiter),
     Refuse(Waiter),
@@ -75,6 +80,19 @@ pub(super) enum Step {
 }
 
 impl Connection {
+    pub(super) fn hear(&mut self, now: Time) {
+        (self.heard, self.pinged) = (now, None);
+    }
+
+    /// Returns the time of the next ping, or the end of the wait for its reply.
+    fn ping_due(&self, rules: &PoolRules) -> Time {
+        match self.pinged {
+            Some(sent) => sent + rules.ping_timeout,
+            None if self.calls > 0 => self.heard + rules.ping_after,
+            None => Time::NEVER,
+        }
+    }
+
     fn is_opening(&self) -> bool {
         matches!(self.state, State::Connecting | State::Preparing(_))
     }
@@ -132,6 +150,13 @@ impl Lane {
         session.and_then(|_| usable(session)).or_else(|| usable(None))
     }
 
+    /// Returns whether the open connections can take one more call than those that wait.
+    pub(super) fn has_room(&self, rules: &PoolRules) -> bool {
+        let free = self.connections.iter().filter(|one| (one.state, one.session) == (State::Open, None));
+        free.map(|one| u64::from(rules.streams.unwrap_or(1) - one.calls)).sum::<u64>()
+            > self.waiters.len() as u64
+    }
+
     pub(super) fn next_step(&mut self, rules: &PoolRules, now: Time) -> Option<Step> {
         if let Some(step) = self.due_connection(rules, now) {
             return Some(step);
@@ -162,7 +187,9 @@ impl Lane {
             .waiters
             .front()
             .map(|first| [rules.wait_timeout, rules.reserve.1].map(|wait| first.since + wait));
-        let times = of_connections.chain(of_waiters.into_iter().flatten()).chain([self.next_open]);
+        let pings = self.connections.iter().map(|connection| connection.ping_due(rules));
+        let times =
+            of_connections.chain(pings).chain(of_waiters.into_iter().flatten()).chain([self.next_open]);
         times.filter(|time| *time > now).min().unwrap_or(Time::NEVER)
     }
 
@@ -170,7 +197,8 @@ impl Lane {
         let count =
             |is: fn(&Connection) -> bool| self.connections.iter().filter(|one| is(one)).count() as u32;
         let open = count(|connection| connection.state == State::Open);
-        let has_spare = count(Connection::is_idle) > rules.min_idle && open > rules.min_open;
+        let idle = count(Connection::is_idle);
+        let has_spare = idle > rules.min_idle && open > rules.min_open;
         for (index, connection) in self.connections.iter_mut().enumerate() {
             match connection.state {
                 State::Preparing(until) if now >= until => return Some(Step::Ready(index)),
@@ -187,9 +215,16 @@ impl Lane {
                 }
                 _ => {}
             }
+            if now >= connection.ping_due(rules) {
+                return Some(if connection.pinged.is_some() {
+                    Step::Abort(index)
+                } else {
+                    Step::Ping(index)
+                });
+            }
             let is_spare = has_spare && (now >= connection.since + rules.idle_timeout);
-            // The reserve goes back as soon as nobody waits.
-            let is_extra = open > rules.size && self.waiters.is_empty();
+            // The reserve, and what exceeds `max_idle`, closes as soon as nobody waits.
+            let is_extra = (open > rules.size || idle > rules.max_idle) && self.waiters.is_empty();
             let is_unwanted = connection.is_idle() && (is_spare || is_extra || self.is_unlisted);
             if is_unwanted || (connection.state == State::Retired && connection.calls == 0) {
                 return Some(Step::Close(index));

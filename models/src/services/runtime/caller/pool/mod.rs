@@ -111,6 +111,9 @@ impl Pools {
         let mut connection = lane.connections.remove(index);
         connection.calls = connection.calls.checked_sub(1).expect("a connection counts each of its calls");
         connection.since = now;
+        if outcome.is_some() {
+            connection.hear(now);
+        }
         let is_broken = outcome.map_or(rules.streams.is_none(), |outcome| outcome == Outcome::Refused);
         if is_broken {
             connection.state = State::Retired;
@@ -193,7 +196,7 @@ impl Caller {
         if rules.while_failing != WhileFailing::Wait && own.is_failing(rules, now) {
             return self.give_up((pool, lane), &waiter, Outcome::Refused, env);
         }
-        if !own.waiters.is_empty() || own.free_for(None, rules).is_none() {
+        if !own.has_room(rules) {
             env.ctx.mark("pool wait");
         }
         own.waiters.push_back(waiter);
@@ -230,6 +233,10 @@ impl Caller {
             State::Open | State::Retired => lane.connections[index].state = State::Retired,
         }
         self.pools.list[usize::from(port.pool)].is_outdated = true;
+    }
+
+    pub(in crate::services) fn on_pong(&mut self, port: Port, now: Time) {
+        self.pools.find(port).into_iter().for_each(|(lane, index)| lane.connections[index].hear(now));
     }
 
     pub(in crate::services) fn on_pool_timer(&mut self, lane: LaneId, now: Time) {
@@ -293,6 +300,12 @@ impl Caller {
                     env.ctx.mark("connection closed");
                     env.send(&connection, Message::Close { port: connection.port });
                 }
+                Step::Ping(index) => {
+                    let connection = &mut self.pools.lane(id).connections[index];
+                    connection.pinged = Some(now);
+                    env.send(connection, Message::Ping { port: connection.port });
+                }
+                Step::Abort(index) => self.abort_connection(id, index, env),
                 Step::Send(waiter, index) => {
                     let connection = &mut self.pools.lane(id).connections[index];
                     connection.calls += 1;
@@ -359,6 +372,8 @@ impl Caller {
             since: now,
             backoff,
             expires: now + timeout,
+            heard: now,
+            pinged: None,
             calls: 0,
             has_served: false,
             session: None,
@@ -370,12 +385,34 @@ impl Caller {
     fn finish_opening(&mut self, id: LaneId, index: usize, env: &mut Env<'_, '_>) {
         let (rules, now, lane) = (env.rules(id.0), env.ctx.now(), self.pools.lane(id));
         let connection = &mut lane.connections[index];
-        (connection.state, connection.since) = (State::Open, now);
+        (connection.state, connection.since, connection.heard) = (State::Open, now, now);
         connection.expires = now + rules.draw_lifetime(env.ctx.rng());
         lane.refusers.clear();
         (lane.failures, lane.next_open) = (0, now + rules.open_pause.unwrap_or_default());
         env.ctx.mark("connection opened");
         self.reassign_waiters(id.0, env);
+    }
+
+    /// Gives up a connection whose ping has no reply, and fails its calls.
+    fn abort_connection(&mut self, id: LaneId, index: usize, env: &mut Env<'_, '_>) {
+        env.ctx.mark("ping timeout");
+        let connection = &mut self.pools.lane(id).connections[index];
+        (connection.state, connection.pinged) = (State::Retired, None);
+        let port = Some(connection.port);
+        self.pools.list[usize::from(id.0)].is_outdated = true;
+        for edge in 0..self.edges.len() {
+            let flights = self.edges[edge].flights.iter().flatten().filter(|flight| flight.port == port);
+            for attempt in flights.map(|flight| flight.attempt).collect::<Vec<_>>() {
+                self.on_reply(
+                    env.plan,
+                    env.part,
+                    edge as u16,
+                    attempt,
+                    Ending::of_reply(Outcome::Reset),
+                    env.ctx,
+                );
+            }
+        }
     }
 
     /// Ends an attempt to connect. The backoff begins once every instance has refused.
@@ -389,6 +426,10 @@ impl Caller {
             lane.refusers.clear();
             lane.next_open = if rules.reconnects_by_itself { since } else { now } + backoff;
             lane.failures = lane.failures.saturating_add(1);
+            let is_for_a_call = rules.while_failing == WhileFailing::RefuseAll && rules.streams.is_none();
+            if let Some(waiter) = lane.waiters.pop_front_if(|_| is_for_a_call) {
+                self.give_up(id, &waiter, Outcome::Refused, env);
+            }
         }
         self.pools.list[usize::from(id.0)].is_outdated = true;
         self.reassign_waiters(id.0, env);
