@@ -73,15 +73,17 @@ def start_bouncer(bouncer: Node, settings: Setup) -> None:
 
 
 def closed_load(application: Application, setup: Setup) -> list[Call]:
-    """Each client thinks for an exponential time between its queries. A failed query fails the trial."""
+    """Each client thinks for an exponential time before each query. A failed query fails the trial."""
     calls: list[Call] = []
     end = time.monotonic() + setup["seconds"]
 
     def client(number: int) -> None:
-        while (start := time.monotonic()) < end:
+        while True:
+            time.sleep(random.expovariate(1000 / setup["think_ms"]))
+            if (start := time.monotonic()) >= end:
+                return
             application.query(QUERY)
             calls.append(Call(number, start, time.monotonic(), True))
-            time.sleep(random.expovariate(1000 / setup["think_ms"]))
 
     with ThreadPoolExecutor(setup["clients"]) as pool:
         list(pool.map(client, range(setup["clients"])))
