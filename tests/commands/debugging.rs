@@ -88,5 +88,8 @@ fn diagnose_describes_the_fault_errors_as_errors() {
     std::fs::write(&path, ron).unwrap();
     let story = out(&squall(&["diagnose", path.to_str().unwrap()]));
     let story = story.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(story.contains("return errors for 50% of requests") && !story.contains("slows down"), "{story}");
+    assert!(
+        story.contains("api0 returns errors for 50% of requests") && !story.contains("slows down"),
+        "{story}"
+    );
 }

@@ -26,6 +26,7 @@ fn values(name: &str) -> (&'static str, &'static [&'static str]) {
         "f64" => ("1.0", &["0.0", "1.7e308"]),
         "SimDuration" | "Time" | "Distribution" => ("\"1s\"", &["\"0s\"", "\"106000d\""]),
         "Ratio" => ("0.5", &["0", "1"]),
+        "Utilization" => ("0.5", &["0", "1e300"]),
         "Bytes" => ("\"1kB\"", &["\"0B\"", "\"9e18B\""]),
         "Rate" => ("\"10/s\"", &["\"0.000000001/s\"", "\"1e18/s\""]),
         "Bandwidth" => ("\"1MB/s\"", &["\"1B/s\"", "\"9e18B/s\""]),

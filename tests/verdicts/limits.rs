@@ -49,7 +49,7 @@ fn a_cluster_that_is_too_large_for_names_says_so() {
 #[test]
 fn an_empty_block_is_an_absent_one() {
     let latency = metric(&document("run empty-network.yaml"), "latency_ms_p50");
-    assert!((1.9..2.3).contains(&latency), "{latency}");
+    assert!((1.4..1.7).contains(&latency), "{latency}");
 }
 
 #[test]

@@ -186,6 +186,8 @@ fn pgbouncer_shares_server_connections_only_between_transactions() {
     assert_eq!((shared.metrics["availability"], marks(&shared, "too many connections")), (1.0, 0.0));
     let sessions = outcome(BOUNCED, &[]);
     assert!(marks(&sessions, "pool timeout") > 10.0 && sessions.metrics["availability"] < 1.0);
+    // A client that has waited for too long is disconnected.
+    assert!(marks(&sessions, "connection closed") >= marks(&sessions, "pool timeout"));
 }
 
 #[test]

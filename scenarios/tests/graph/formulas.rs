@@ -1,6 +1,6 @@
 //! Compares random trees of services with closed formulas for latency, loss and retries.
 
-use proptest::prelude::*;
+use proptest::prelude::{Just, Strategy, any, prop, proptest};
 use proptest::test_runner::{Config, RngSeed};
 
 use super::yaml::{assert_near, outcome};
@@ -50,15 +50,21 @@ impl Tree {
     }
 
     fn attempt_fails(&self, loss: f64) -> f64 {
-        1.0 - (1.0 - loss).powi(2) * self.callees.iter().map(|callee| callee.succeeds(loss)).product::<f64>()
+        1.0 - (1.0 - loss)
+            * (1.0 - loss)
+            * self.callees.iter().map(|callee| callee.succeeds(loss)).product::<f64>()
+    }
+
+    fn all_fail(&self, attempts: u32, loss: f64) -> f64 {
+        std::iter::repeat_n(self.attempt_fails(loss), attempts as usize).product()
     }
 
     fn succeeds(&self, loss: f64) -> f64 {
-        1.0 - self.attempt_fails(loss).powi(self.attempts as i32)
+        1.0 - self.all_fail(self.attempts, loss)
     }
 
     fn attempts_per_call(&self, loss: f64) -> f64 {
-        (0..self.attempts as i32).map(|earlier| self.attempt_fails(loss).powi(earlier)).sum()
+        (0..self.attempts).map(|earlier| self.all_fail(earlier, loss)).sum()
     }
 
     fn call(&self, name: &str) -> String {

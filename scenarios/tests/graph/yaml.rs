@@ -12,7 +12,7 @@ pub fn outcome(text: &str, set: &[&str]) -> Outcome {
 
 pub fn error(text: &str, set: &[&str]) -> String {
     let set: Vec<String> = set.iter().map(|setting| setting.to_string()).collect();
-    ValidScenario::parse("test.yaml", text, &set).err().expect("an invalid scenario").to_string()
+    ValidScenario::parse("test.yaml", text, &set).expect_err("an invalid scenario").to_string()
 }
 
 pub fn marks(outcome: &Outcome, name: &str) -> f64 {

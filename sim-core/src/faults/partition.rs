@@ -69,26 +69,29 @@ impl PartitionShape {
             }
         };
         if clients || *self == PartitionShape::Clients {
-            let side = match (self, plan.cuts.first()) {
-                (
-                    PartitionShape::Halves | PartitionShape::Minority | PartitionShape::Groups(_),
-                    Some((smaller, _)),
-                ) => smaller.clone(),
-                _ => PeerSet::of(targets.to_vec()),
-            };
-            let users: Vec<Peer> = users.iter().filter(|user| !side.contains(**user)).copied().collect();
-            for outside in
-                [PeerSet::Clients].into_iter().chain((!users.is_empty()).then(|| PeerSet::of(users)))
-            {
-                if *self != PartitionShape::Outbound {
-                    plan.cuts.push((outside.clone(), side.clone()));
-                }
-                if *self != PartitionShape::Inbound {
-                    plan.cuts.push((side.clone(), outside));
-                }
-            }
+            self.cut_off_clients(&mut plan, targets, users);
         }
         plan
+    }
+
+    /// Adds the cuts between the targets' side and the clients, to whom `users` belong.
+    fn cut_off_clients(&self, plan: &mut PartitionPlan, targets: &[Peer], users: &[Peer]) {
+        let side = match (self, plan.cuts.first()) {
+            (
+                PartitionShape::Halves | PartitionShape::Minority | PartitionShape::Groups(_),
+                Some((smaller, _)),
+            ) => smaller.clone(),
+            _ => PeerSet::of(targets.to_vec()),
+        };
+        let users: Vec<Peer> = users.iter().filter(|user| !side.contains(**user)).copied().collect();
+        for outside in [PeerSet::Clients].into_iter().chain((!users.is_empty()).then(|| PeerSet::of(users))) {
+            if *self != PartitionShape::Outbound {
+                plan.cuts.push((outside.clone(), side.clone()));
+            }
+            if *self != PartitionShape::Inbound {
+                plan.cuts.push((side.clone(), outside));
+            }
+        }
     }
 }
 

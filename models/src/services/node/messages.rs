@@ -66,17 +66,12 @@ impl ServiceNode {
                 self.with_server(part, ctx, |server, env| server.cancel(from, edge, attempt, env));
                 self.with_database(part, ctx, |db, host| db.cancel((from, edge, attempt), true, host));
             }
-            Message::Unask { caller, edge, attempt } => {
-                self.with_database(part, ctx, |db, host| db.cancel((caller, edge, attempt), false, host));
-            }
             Message::Open { .. }
             | Message::Opened { .. }
             | Message::Close { .. }
             | Message::GoAway { .. }
             | Message::Ping { .. }
-            | Message::Pong { .. } => {
-                self.on_connection_message(from, &message, plan, part, ctx);
-            }
+            | Message::Pong { .. } => self.on_connection_message(from, &message, plan, part, ctx),
             Message::Connect { edge } if !is_server => ctx.send(from, Message::Connected { edge, ok: true }),
             Message::Connect { edge } => {
                 self.with_server(part, ctx, |server, env| server.connect(from, edge, env));
@@ -105,13 +100,8 @@ impl ServiceNode {
             Message::Granted { job } => {
                 self.with_server(part, ctx, |server, env| server.on_granted(job, env))
             }
-            Message::Ask(call) => self.with_database(part, ctx, |db, host| db.on_call(call, host)),
-            Message::Told { process, serial, outcome } => {
-                self.with_database(part, ctx, |db, host| db.complete(process, serial, outcome, host));
-            }
-            Message::Mail(mail) => {
-                let from = Peer::node((from.index() as u32).saturating_sub(part.first));
-                self.with_database(part, ctx, |database, host| database.node.on_message(from, *mail, host));
+            Message::Ask(_) | Message::Unask { .. } | Message::Told { .. } | Message::Mail(_) => {
+                self.with_database(part, ctx, |db, host| db.on_peer_message(from, message, host));
             }
             Message::Report { life, load } => self.with_manager(plan, part, |manager, service, _| {
                 manager.on_report(service, from, life, load, ctx.now())

@@ -73,11 +73,7 @@ impl ServiceNode {
                 });
             }
             Wake::Machines { service } => self.monitor_machines(plan, service, ctx),
-            Wake::Open { subscription } => {
-                if let (Role::Topic(topic), PartKind::Topic(spec)) = (&mut self.role, &part.kind) {
-                    topic.open(spec, subscription, &mut self.caller, &mut self.timers, ctx);
-                }
-            }
+            Wake::Open { .. } | Wake::Redeliver { .. } => self.wake_topic(wake, part, ctx),
             Wake::Proxy => self.wake_proxy(plan, part, ctx),
             Wake::Pause => {
                 self.with_server(part, ctx, |server, env| server.toggle_pause(env));
@@ -92,11 +88,19 @@ impl ServiceNode {
                     self.drain_pause_buffer(plan, part, ctx);
                 }
             }
-            Wake::Redeliver { subscription, message } => {
-                if let (Role::Topic(topic), PartKind::Topic(spec)) = (&mut self.role, &part.kind) {
-                    topic.redeliver(spec, subscription, message, &mut self.caller, ctx);
-                }
+        }
+    }
+
+    fn wake_topic(&mut self, wake: Wake, part: &Part, ctx: &mut Ctx<'_>) {
+        let (Role::Topic(topic), PartKind::Topic(spec)) = (&mut self.role, &part.kind) else { return };
+        match wake {
+            Wake::Open { subscription } => {
+                topic.open(spec, subscription, &mut self.caller, &mut self.timers, ctx)
             }
+            Wake::Redeliver { subscription, message } => {
+                topic.redeliver(spec, subscription, message, &mut self.caller, ctx);
+            }
+            _ => {}
         }
     }
 

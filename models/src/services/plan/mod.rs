@@ -94,7 +94,6 @@ pub struct Part {
 
 /// Role of a group of nodes.
 #[derive(Clone, Debug)]
-#[expect(clippy::large_enum_variant, reason = "a plan has few parts")]
 // An explicit tag is cheaper to test than one in a niche.
 #[repr(u8)]
 pub enum PartKind {
@@ -182,6 +181,38 @@ pub struct NodePlan {
     pub part: u16,
 }
 
+impl Part {
+    /// Returns a part without edges, whose nodes begin at `first` and have `zones`.
+    fn new(service: &Service, label: &str, first: u32, zones: Vec<u16>, kind: PartKind) -> Part {
+        let count = zones.len() as u32;
+        let registered = match &kind {
+            PartKind::Service(spec, _) => spec.registered.clone(),
+            PartKind::Store(db) => vec![(SimDuration::ZERO, db.entry_nodes.clone().collect::<Vec<_>>())],
+            _ => Vec::new(),
+        };
+        let tariff = PriceSchedule::new(service.prices.get(label).map_or(&[], |price| &price.by_day));
+        let (fleet, endpoints) = (fleet(&kind, &tariff), endpoints(&kind, count, tariff));
+        let (bill, edges) = (service.prices.get(label).cloned().map(Bill::new), Vec::new());
+        let (name, audit) = (intern(label), Audit::default());
+        Part {
+            name,
+            first,
+            count,
+            zones,
+            registered,
+            fleet,
+            endpoints,
+            bill,
+            edges,
+            kind,
+            audit,
+            topic: None,
+            pools: Vec::new(),
+            has_pooled_callers: false,
+        }
+    }
+}
+
 impl Plan {
     /// Compiles a validated graph. `locations` are the default zones, assigned round-robin.
     #[must_use]
@@ -202,31 +233,7 @@ impl Plan {
                 .map(|i| if locations.is_empty() { 0 } else { zone_of(&locations[i % locations.len()]) })
                 .collect();
             let first = parts.last().map_or(0, |part: &Part| part.first + part.count);
-            let registered = match &kind {
-                PartKind::Service(spec, _) => spec.registered.clone(),
-                PartKind::Store(db) => vec![(SimDuration::ZERO, db.entry_nodes.clone().collect::<Vec<_>>())],
-                _ => Vec::new(),
-            };
-            let tariff = PriceSchedule::new(service.prices.get(label).map_or(&[], |price| &price.by_day));
-            let (fleet, endpoints) = (fleet(&kind, &tariff), endpoints(&kind, count, tariff));
-            let (bill, edges) = (service.prices.get(label).cloned().map(Bill::new), Vec::new());
-            let (name, audit) = (intern(label), Audit::default());
-            parts.push(Part {
-                name,
-                first,
-                count,
-                zones,
-                registered,
-                fleet,
-                endpoints,
-                bill,
-                edges,
-                kind,
-                audit,
-                topic: None,
-                pools: Vec::new(),
-                has_pooled_callers: false,
-            });
+            parts.push(Part::new(service, label, first, zones, kind));
         };
         add(&mut parts, "users", service.users.nodes, &service.users.places, PartKind::Users);
         for (label, spec) in &service.services {

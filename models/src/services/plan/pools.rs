@@ -57,6 +57,8 @@ pub(crate) struct PoolRules {
     pub(crate) streams: Option<u32>,
     /// Whether the connection of a call stays with the incoming connection that has caused the call.
     pub(crate) has_sessions: bool,
+    /// Whether a call that gets no connection ends that incoming connection.
+    pub(crate) disconnects_clients: bool,
     pub(crate) wait_timeout: SimDuration,
     pub(crate) idle_timeout: SimDuration,
     pub(crate) ping_after: SimDuration,
@@ -140,6 +142,7 @@ impl PoolRules {
             min_open: 0,
             streams: None,
             has_sessions: false,
+            disconnects_clients: false,
             wait_timeout: pool.wait_timeout.unwrap_or(NEVER),
             idle_timeout: pool.idle_timeout.unwrap_or(NEVER),
             ping_after: NEVER,
@@ -238,7 +241,7 @@ impl PoolRules {
         }
     }
 
-    /// `launch_new_connection`, `check_fast_fail` and `life_over`.
+    /// `launch_new_connection`, `check_fast_fail`, `pool_client_maint` and `life_over`.
     fn of_pgbouncer(bouncer: &PgBouncer) -> PoolRules {
         let retry = bouncer.server_login_retry;
         PoolRules {
@@ -246,6 +249,7 @@ impl PoolRules {
             reserve: (bouncer.reserve_pool_size, unless_zero(bouncer.reserve_pool_timeout)),
             min_open: bouncer.min_pool_size,
             has_sessions: bouncer.pool_mode == PoolMode::Session,
+            disconnects_clients: true,
             wait_timeout: unless_zero(bouncer.query_wait_timeout),
             idle_timeout: unless_zero(bouncer.server_idle_timeout),
             open_time: bouncer.open_time.clone(),

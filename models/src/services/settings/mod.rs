@@ -54,7 +54,8 @@ pub struct Service {
     pub users: Users,
     /// Services by name. In the cluster, their nodes follow the users' nodes, in the order listed here. Autoscaler and
     /// controller nodes come last: a service `api` gets `api-autoscaler0` if it has `autoscale`, and `api-controller0`
-    /// if it has `rollout` or `drains`.
+    /// if it has `rollout` or `drains`. Default: none.
+    #[serde(default)]
     pub services: IndexMap<String, ServiceSpec>,
     /// Reverse proxies by name, such as `Nginx(upstream: "api")`. Their nodes follow the services' nodes. Default: none.
     #[serde(default, skip_serializing_if = "IndexMap::is_empty")]

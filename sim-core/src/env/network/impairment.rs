@@ -236,6 +236,17 @@ impl Network {
             };
             self.track_delayed(message, now);
         }
+        self.conclude((lost, corrupted, late), latency, again)
+    }
+
+    /// Counts what has happened to a message, and returns its delivery. `again` is the latency of its duplicate.
+    #[inline]
+    fn conclude(
+        &mut self,
+        (lost, corrupted, late): (bool, bool, bool),
+        latency: SimDuration,
+        again: Option<SimDuration>,
+    ) -> MessageDelivery {
         self.counts.lost += u64::from(lost);
         self.counts.corrupted += u64::from(corrupted);
         self.counts.duplicated += u64::from(again.is_some());

@@ -99,6 +99,24 @@ impl Database {
         }
     }
 
+    /// Handles a message from another node of the database.
+    pub(in crate::services) fn on_peer_message(
+        &mut self,
+        from: Peer,
+        message: Message,
+        host: &mut DbContext<'_, '_>,
+    ) {
+        match message {
+            Message::Ask(call) => self.on_call(call, host),
+            Message::Unask { caller, edge, attempt } => self.cancel((caller, edge, attempt), false, host),
+            Message::Told { process, serial, outcome } => self.complete(process, serial, outcome, host),
+            Message::Mail(mail) => {
+                self.node.on_message(Peer::node(from.raw().saturating_sub(host.first)), *mail, host);
+            }
+            _ => {}
+        }
+    }
+
     /// Returns the extensions that apply to a call.
     fn extensions(&self, asked: &DbCall) -> Option<&Extensions> {
         self.db.extensions.get().filter(|_| !asked.is_login)
@@ -165,13 +183,7 @@ impl Database {
     }
 
     /// Completes a request that this node accepted, and replies to its caller.
-    pub(in crate::services) fn complete(
-        &mut self,
-        process: u32,
-        serial: u32,
-        mut outcome: Outcome,
-        host: &mut DbContext<'_, '_>,
-    ) {
+    fn complete(&mut self, process: u32, serial: u32, mut outcome: Outcome, host: &mut DbContext<'_, '_>) {
         let Some(open @ OpenCall { asked, since }) = self.take_call(process, serial) else { return };
         let mut is_write = asked.writes;
         if let Some(extensions) = self.extensions(&asked) {

@@ -7,7 +7,8 @@ use super::{Invalid, Placement, Product, at_least_1_ms, at_least_one};
 use crate::services::settings::connections::{check_open_time, check_pool_size};
 
 /// PgBouncer, with its names and defaults, for one database and one user. A call is one transaction. A caller without
-/// `connections` connects for each call. Not modelled: PgBouncer's own CPU, and checks of idle connections.
+/// `connections` connects for each call. Not modelled: PgBouncer's own CPU, checks of idle connections, and the
+/// third of a second between its checks of timeouts.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
@@ -28,12 +29,13 @@ pub struct PgBouncer {
     pub default_pool_size: u32,
     /// Number of server connections that stay open. Default: 0.
     pub min_pool_size: u32,
-    /// Number of further server connections for clients that have waited for `reserve_pool_timeout`. Default: 0.
+    /// Number of further server connections for clients that have waited for `reserve_pool_timeout`. Once open, they
+    /// serve everyone. Default: 0.
     pub reserve_pool_size: u32,
     /// Wait after which a client gets a connection of the reserve; 0 for never. Default: 5 s.
     #[describe(seconds)]
     pub reserve_pool_timeout: SimDuration,
-    /// Maximum wait for a server connection; 0 for none. Default: 120 s.
+    /// Maximum wait for a server connection, after which the client is disconnected; 0 for none. Default: 120 s.
     #[describe(seconds)]
     pub query_wait_timeout: SimDuration,
     /// Age from which an unused server connection is closed; with 0, after its first use. Two are closed at least

@@ -64,6 +64,8 @@ pub(super) struct Waiter {
     pub(super) baggage: Baggage,
     pub(super) since: Time,
     pub(super) session: Option<Socket>,
+    /// The incoming connection that ends if this attempt gets no connection.
+    pub(super) client: Option<Socket>,
 }
 
 /// The next thing to do. A number is an index in `Lane::connections`.
@@ -223,8 +225,7 @@ impl Lane {
                 });
             }
             let is_spare = has_spare && (now >= connection.since + rules.idle_timeout);
-            // The reserve, and what exceeds `max_idle`, closes as soon as nobody waits.
-            let is_extra = (open > rules.size || idle > rules.max_idle) && self.waiters.is_empty();
+            let is_extra = idle > rules.max_idle && self.waiters.is_empty();
             let is_unwanted = connection.is_idle() && (is_spare || is_extra || self.is_unlisted);
             if is_unwanted || (connection.state == State::Retired && connection.calls == 0) {
                 return Some(Step::Close(index));

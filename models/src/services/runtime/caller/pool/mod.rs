@@ -185,7 +185,9 @@ impl Caller {
         let pool = env.part.edges[usize::from(sent.edge)].pool.expect("the edge has a pool");
         let (rules, now) = (env.rules(pool), env.ctx.now());
         self.edges[usize::from(sent.edge)].counters.attempts += 1;
-        let waiter = Waiter { sent, baggage, since: now, session: origin.filter(|_| rules.has_sessions) };
+        let [session, client] =
+            [rules.has_sessions, rules.disconnects_clients].map(|is| origin.filter(|_| is));
+        let waiter = Waiter { sent, baggage, since: now, session, client };
         let Some(lane) = self.choose_lane(pool, &waiter, env) else {
             return self.fail_unsent(sent, Ending::of_reply(Outcome::NoInstance), env.ctx);
         };
@@ -342,6 +344,9 @@ impl Caller {
             let (balancer, now) = (&mut self.edges[usize::from(waiter.sent.edge)].balancer, env.ctx.now());
             balancer.assign(Some(lane.into()), env.ctx.rng());
             balancer.end_call(lane.into(), Some(outcome), now.since(waiter.since), now);
+        }
+        if let Some((client, port)) = waiter.client {
+            env.ctx.send(client, Message::GoAway { port });
         }
         self.fail_unsent(waiter.sent, Ending::unconnected(outcome), env.ctx);
     }
