@@ -89,10 +89,9 @@ fn a_loser_keeps_its_connection_and_one_that_is_late_does_not() {
         );
         let latency = Distribution::Fixed(SimDuration::ms(1));
         let record = Run { latency, drain: 5, ..Run::new(poisson(100.0), 65) }.record(&graph);
-        // Each attempt, client request and new connection takes two messages. Subtract the messages of attempts and
-        // client requests to count the connections.
+        // Each attempt and each new connection takes two messages.
         let attempts = total(&record, "attempts users→s", 0, 65) as u64;
-        record.network.sent / 2 - attempts - record.history.entries.len() as u64
+        record.network.sent / 2 - attempts
     };
     // One connection per instance. The count can be lower, because an attempt that loses while connecting is counted
     // but never sent.

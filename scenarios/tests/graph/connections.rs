@@ -191,6 +191,41 @@ fn pgbouncer_shares_server_connections_only_between_transactions() {
 }
 
 #[test]
+fn a_session_that_ends_while_it_waits_keeps_no_server_connection() {
+    let text = "
+model:
+  Service:
+    users: {calls: [{to: pg, route: read, policies: [Timeout: 300ms]}], connections: {pg: {Pool: {size: 8, idle_timeout: 1ms}}}}
+    proxies: {pg: {PgBouncer: {upstream: db, default_pool_size: 2}}}
+    stores: {db: {nodes: 1, model: {Raft: {}}, query_time: {read: 80ms}}}
+load: {pg/read: [{rate: 100/s, start: 2s, stop: 5s}, {rate: 1/s, arrivals: Even, start: 30s}]}
+faults: [{when: {At: 2s}, target: {Group: pg}, fault: {Partition: {shape: Isolate, only: cancel}}, duration: 5s}]
+run: {duration: 40s, drain: 1s}";
+    let record = outcome(text, &[]).record;
+    assert!(record.history.entries.iter().rev().take(9).all(|entry| entry.is_ok()));
+}
+
+#[test]
+fn grpc_keeps_waiting_calls_when_instances_leave_the_list() {
+    for listed in ["[0]", "[]"] {
+        let channel =
+            "{Grpc: {lb_policy_name: round_robin, max_concurrent_streams: 1, wait_for_ready: true}}";
+        let api = format!(
+            "instances: 2, steps: [Wait: 100ms], discovery: [[0s, [0, 1]], [2s, {listed}], [3s, [0]]]"
+        );
+        let set = ["model.Service.users.calls[0].ttl=100ms", "run.drain=60s"];
+        assert_eq!(outcome(&graph(channel, &api, 60, 4), &set).metrics["operations_ok"], 240.0, "{listed}");
+    }
+}
+
+#[test]
+fn a_setting_that_connections_would_defeat_is_refused() {
+    let pooled = graph("{Pool: {}}", "steps: [], connect_work: 1ms", 1, 1);
+    assert!(error(&pooled, &["model.Service.users.connections={}"]).contains("no caller has `connections`"));
+    assert!(error(&pooled, &["model.Service.users.calls[0].balancer.outliers=()"]).contains("per_instance"));
+}
+
+#[test]
 fn bad_connections_are_refused_with_their_cause() {
     for (connections, message) in [
         ("{Pool: {size: 0}}", "1 to 10000"),

@@ -51,6 +51,20 @@ run: {duration: 20s}";
 }
 
 #[test]
+fn calls_that_a_model_drops_do_not_fill_its_connections_for_ever() {
+    let text = "
+model:
+  Service:
+    users: {calls: [{to: db, policies: [Timeout: 200ms]}]}
+    stores: {db: {nodes: 3, model: {Zab: {}}, max_connections: 20}}
+load: {db: {rate: 50/s, start: 5s}}
+faults: [{when: {At: 10s}, target: All, fault: {Loss: 40%}, duration: 20s}]
+run: {duration: 100s, drain: 1s}";
+    let record = outcome(text, &[]).record;
+    assert!(record.history.entries.iter().rev().take(500).all(|entry| entry.is_ok()));
+}
+
+#[test]
 fn the_fault_slow_stretches_queries() {
     let fault = "faults: [{when: {At: 100s}, target: All, fault: {Slow: {factor: 5}}, duration: 100s}]";
     let metrics = outcome(&(store("Patroni", "query_time: {read: 10ms}", 5) + fault), &[]).metrics;

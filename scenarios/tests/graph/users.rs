@@ -57,3 +57,26 @@ fn a_fault_hits_the_users_only_by_name() {
     assert_eq!(hit("{Nodes: [0]}"), [0]);
     assert_eq!(hit("{Nodes: [users0]}"), [0]);
 }
+
+#[test]
+fn users_near_an_isolated_zone_reach_it() {
+    let text = with_fault("{Zone: east/a}", "{Partition: {shape: Isolate}}");
+    let set = [
+        "model.Service.users.nodes=3",
+        r#"cluster.zones=["east/a","east/b","east/c"]"#,
+        "model.Service.users.calls[0].balancer.zone_aware=true",
+    ];
+    assert_eq!(outcome(&text, &set).metrics["amplification_users→api"], 1.0);
+}
+
+#[test]
+fn time_passes_for_a_closed_loop_that_fails_at_once() {
+    let text = "
+model:
+  Service:
+    users: {calls: [{to: api, policies: [Bulkhead: {concurrency: 1, max_queued: 0}]}]}
+    services: {api: {workers: 4, steps: [Work: 10s]}}
+load: {api: {count: 2, pattern: {Closed: {think: 0ms}}}}
+run: {duration: 3s}";
+    assert_near(outcome(text, &[]).metrics["operations_failed"], 3_000.0, 1.0);
+}

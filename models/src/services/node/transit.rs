@@ -3,8 +3,8 @@
 use sim_core::__private::Transit;
 use sim_core::Peer;
 
-use crate::services::messages::Message;
 use crate::services::messages::address::{FIRST_PROXY_PORT, Port, process_of};
+use crate::services::messages::{DbCall, Message};
 use crate::services::plan::{Part, PartKind, Plan};
 
 /// A connection between two nodes, in one direction.
@@ -75,6 +75,9 @@ fn connection(plan: &Plan, from: Peer, message: &Message) -> Option<Connection> 
         Message::Call { edge, attempt, .. } | Message::Cancel { edge, attempt, .. } => {
             let cancels = plan.part_of(from).edges.get(usize::from(edge))?.spec.cancels;
             return cancels.then_some(Connection::OfAttempt(edge, attempt));
+        }
+        Message::Ask(DbCall { edge, attempt, .. }) | Message::Unask { edge, attempt, .. } => {
+            Connection::OfAttempt(edge, attempt)
         }
         Message::Broker(ref envelope) => Connection::OfGuests(envelope.topic, envelope.from, envelope.to),
         Message::Mail(_) if plan.part_of(from).has_lasting_connections() => Connection::OfStore,

@@ -173,9 +173,13 @@ impl Listener {
         self.kept.len() as u32 + self.loose_calls
     }
 
+    pub(in crate::services) fn is_full(&self) -> bool {
+        self.limits.max_connections.is_some_and(|max| self.count() >= max)
+    }
+
     /// Returns whether one more connection fits, which the caller then adds.
     fn has_room(&mut self, ctx: &mut Ctx<'_>) -> bool {
-        let has_room = self.limits.max_connections.is_none_or(|max| self.count() < max);
+        let has_room = !self.is_full();
         if has_room {
             self.count_max = self.count_max.max(self.count() + 1);
         } else {

@@ -350,7 +350,7 @@ pub struct Scaling {
 }
 
 /// Random pauses of an instance. While paused, it receives messages but does no work. It still accepts connections, so
-/// it passes liveness checks.
+/// it passes liveness checks, but a caller's `connections` open only after the pause.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Pauses {

@@ -39,7 +39,8 @@ pub struct StoreSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cores: Option<Cores>,
     /// Maximum number of connections to a node; further ones are refused, with the mark `too many connections`. A call
-    /// of a caller without `connections` counts as one while it lasts. Default: unlimited.
+    /// of a caller without `connections` counts as one while it lasts. A full node resets calls that its model has not
+    /// answered for 30 s. Default: unlimited.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[describe(size)]
     pub max_connections: Option<u32>,

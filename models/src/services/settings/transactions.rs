@@ -3,7 +3,6 @@
 use serde::{Deserialize, Serialize};
 use sim_core::{Describe, Ratio, SimDuration};
 
-use super::connections::ConnectionsByCallee;
 use super::flow::yes;
 use super::validation::steps::check_rounds;
 use super::validation::{MIN_INTERVAL, Refusal, refuse};
@@ -119,7 +118,7 @@ impl Service {
         match &job.outbox {
             Some(edge) => {
                 let path = format!("{path}.outbox");
-                self.check_outbox_edge(&path, edge)?;
+                self.check_outbox_edge(spec, &path, edge)?;
                 check_is_required(&path, edge)?;
                 let writes = |step: &Step| matches!(step, Step::Outbox(other) if other.to == edge.to);
                 if any_within(&job.steps, &writes) {
@@ -133,7 +132,7 @@ impl Service {
             None => {}
         }
         if let Some(lock) = &job.lease
-            && self.check_lock(&format!("{path}.lease"), lock)?.per_key
+            && self.check_lock(spec, &format!("{path}.lease"), lock)?.per_key
         {
             return refuse(
                 format!("{path}.lease"),
@@ -171,9 +170,9 @@ impl Service {
                 };
                 refuse(format!("{at}.effect"), format!("no step applies the effect \"{effect}\"; {choices}"))
             }
-            Step::Outbox(edge) => self.check_outbox_edge(at, edge),
+            Step::Outbox(edge) => self.check_outbox_edge(spec, at, edge),
             Step::Lease { lock, steps } => {
-                self.check_lock(&format!("{at}.lock"), lock)?;
+                self.check_lock(spec, &format!("{at}.lock"), lock)?;
                 let is_same = |step: &Step| matches!(step, Step::Lease { lock: inner, .. } if (&inner.to, &inner.route) == (&lock.to, &lock.route));
                 if any_within(steps, &is_same) {
                     return refuse(
@@ -187,18 +186,18 @@ impl Service {
         }
     }
 
-    fn check_outbox_edge(&self, path: &str, edge: &Edge) -> Result<(), Refusal> {
+    fn check_outbox_edge(&self, spec: &ServiceSpec, path: &str, edge: &Edge) -> Result<(), Refusal> {
         self.check_is_store(path, edge)?;
         if edge.route.is_some() {
             return refuse(format!("{path}.route"), "an outbox has no routes; remove `route`");
         }
-        self.check_edge(path, edge, false, &ConnectionsByCallee::new())
+        self.check_edge(path, edge, false, &spec.connections)
     }
 
     /// Validates the call that takes a lock, and returns the lock.
-    fn check_lock(&self, path: &str, edge: &Edge) -> Result<&LeaseSpec, Refusal> {
+    fn check_lock(&self, spec: &ServiceSpec, path: &str, edge: &Edge) -> Result<&LeaseSpec, Refusal> {
         self.check_is_store(path, edge)?;
-        self.check_edge(path, &Edge { route: None, ..edge.clone() }, false, &ConnectionsByCallee::new())?;
+        self.check_edge(path, &Edge { route: None, ..edge.clone() }, false, &spec.connections)?;
         check_is_required(path, edge)?;
         if let Some(lock) = self.lock_of(edge) {
             return Ok(lock);

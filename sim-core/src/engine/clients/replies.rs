@@ -3,6 +3,7 @@
 use std::hint::cold_path;
 use std::ops::ControlFlow;
 
+use crate::engine::clients::ClientAction;
 use crate::engine::clients::failures::Failure;
 use crate::engine::erased::AnyObserver;
 use crate::engine::observer::{CausalLink, SimEvent};
@@ -12,6 +13,7 @@ use crate::nodes::{Reply, RequestId};
 use crate::policy::failures::FailureKind;
 use crate::records::history::{Answer, Outcome};
 use crate::types::peer::Peer;
+use crate::types::time::SimDuration;
 use crate::types::value::Value;
 
 impl Core {
@@ -223,10 +225,25 @@ impl Core {
         if known {
             (entry.completed, entry.completed_index) = (self.now, index);
         }
+        let took_no_time = entry.invoked == self.now;
         self.notify_before(observer, &SimEvent::Completed(&self.record.history.entries[entry_index]))?;
-        if !self.clients.is_open_loop(client) {
+        if self.clients.is_open_loop(client) {
+            return ControlFlow::Continue(());
+        }
+        if took_no_time && self.node_traits.users.count > 0 {
+            self.schedule_invocation_after_pause(client);
+        } else {
             self.schedule_invocation(client);
         }
         ControlFlow::Continue(())
+    }
+
+    /// Lets time pass for a closed-loop client whose user node has answered at once, as an open breaker does.
+    #[cold]
+    fn schedule_invocation_after_pause(&mut self, client: usize) {
+        if let Some(at) = self.clients.next_arrival(client, self.now) {
+            let action = ClientAction::Invoke { client: client as u32 };
+            self.schedule_client(at.max(self.now + SimDuration::ms(1)), client, action);
+        }
     }
 }

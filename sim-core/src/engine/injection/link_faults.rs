@@ -4,7 +4,8 @@ use crate::engine::Core;
 use crate::env::network::partition::{PartitionRule, PeerSet};
 use crate::env::network::{LinkChange, LinkFault};
 use crate::env::random::Rng;
-use crate::faults::Fault;
+use crate::faults::{Fault, Target};
+use crate::nodes::users::UserLocation;
 use crate::types::peer::Peer;
 
 impl Core {
@@ -12,15 +13,25 @@ impl Core {
     /// groups.
     pub(super) fn apply_link_fault(
         &mut self,
-        (id, rng_key): (u32, u64),
+        (id, rng_key, line): (u32, u64, usize),
         fault: &Fault,
         targets: &[Peer],
         rng: &mut Rng,
     ) -> (String, Vec<Vec<Peer>>) {
-        let users: Vec<Peer> = (0..self.node_traits.users.count).map(Peer::node).collect();
+        let mut users: Vec<Peer> = (0..self.node_traits.users.count).map(Peer::node).collect();
         let change = match fault {
             Fault::Partition { shape, clients, share, only } => {
                 let nodes: Vec<Peer> = self.exposed_nodes().map(Peer::node).collect();
+                if !clients && matches!(self.plan.lines[line].spec.target, Target::Zone(_)) {
+                    // Users who only have this zone's latencies belong to no side.
+                    let is_near = |user: &Peer| {
+                        let zone = self.network.zone_of(*user);
+                        targets.iter().any(|target| self.network.zone_of(*target) == zone)
+                    };
+                    if self.node_traits.users.location == UserLocation::Near {
+                        users.retain(|user| !is_near(user));
+                    }
+                }
                 let plan = shape.resolve(targets, (&users, &nodes), &self.plan.names, *clients, rng);
                 for (from, to) in plan.cuts {
                     let kind = only.clone();

@@ -203,7 +203,7 @@ impl Injector<'_> {
         } else {
             targets.clone()
         };
-        let (detail, groups) = core.apply_link_fault((id, rng_key), fault, targets, rng);
+        let (detail, groups) = core.apply_link_fault((id, rng_key, line), fault, targets, rng);
         core.record.faults.push(Injection {
             at: core.now,
             until: fault.is_momentary().then_some(core.now),

@@ -108,6 +108,11 @@ impl Balancer {
         }
     }
 
+    /// Moves the rotation of `RoundRobin` to a random place.
+    pub(super) fn shuffle_turn(&mut self, rng: &mut Rng) {
+        self.turn = rng.below(1 << 30) as usize;
+    }
+
     /// Returns the health check settings, if any.
     #[must_use]
     pub fn health(&self) -> Option<HealthCheck> {

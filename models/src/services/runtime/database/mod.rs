@@ -10,7 +10,7 @@ mod queries;
 
 use std::sync::Arc;
 
-use sim_core::{Key, Peer, Reply, Request, RequestId, Time, Value};
+use sim_core::{Key, Peer, Reply, Request, RequestId, SimDuration, Time, Value};
 
 use super::listener::{Listener, ListenerLimits};
 use crate::interface::surviving_writes::Acknowledged;
@@ -28,6 +28,8 @@ const MAX_OPEN_CALLS: usize = 1 << 14;
 const SERIALS_PER_BOOT: u32 = 1 << 20;
 /// Maximum number of nodes for which session IDs are unique.
 const NODES_MAX: u32 = 1 << 16;
+/// Time without the model's answer after which a call no longer keeps others from a full node.
+const STUCK_AFTER: SimDuration = SimDuration::secs(30);
 
 /// A database node in a service graph.
 pub(crate) struct Database {
@@ -55,6 +57,8 @@ struct Session {
 struct OpenCall {
     asked: DbCall,
     since: Time,
+    /// Whether the caller has cancelled this read while the model had it.
+    is_cancelled: bool,
 }
 
 impl Database {
@@ -84,10 +88,13 @@ impl Database {
 
     /// Submits a call to the database as a client request. The call comes from a service or another database node.
     pub(in crate::services) fn on_call(&mut self, asked: DbCall, host: &mut DbContext<'_, '_>) {
+        if self.listener.as_ref().is_some_and(Listener::is_full) {
+            self.reset_stuck_calls(host);
+        }
         if let Err(outcome) = self.admit(&asked, host.ctx) {
             return host.ctx.send(asked.caller, asked.reply(outcome));
         }
-        let open = OpenCall { asked, since: host.ctx.now() };
+        let open = OpenCall { asked, since: host.ctx.now(), is_cancelled: false };
         let first = match self.extensions(&asked) {
             Some(extensions) => extensions.begin(&asked, host.ctx),
             None if asked.is_login => Next::Submit(Submission::login()),
@@ -114,6 +121,16 @@ impl Database {
                 self.node.on_message(Peer::node(from.raw().saturating_sub(host.first)), *mail, host);
             }
             _ => {}
+        }
+    }
+
+    /// Frees the connections of calls that the model has dropped, as their callers' closes would have.
+    fn reset_stuck_calls(&mut self, host: &mut DbContext<'_, '_>) {
+        for slot in 0..self.sessions.len() {
+            let Session { serial, open } = self.sessions[slot];
+            if open.is_some_and(|open| host.ctx.now().since(open.since) > STUCK_AFTER) {
+                self.complete(slot as u32 * NODES_MAX + host.ctx.me().raw(), serial, Outcome::Reset, host);
+            }
         }
     }
 
@@ -184,7 +201,7 @@ impl Database {
 
     /// Completes a request that this node accepted, and replies to its caller.
     fn complete(&mut self, process: u32, serial: u32, mut outcome: Outcome, host: &mut DbContext<'_, '_>) {
-        let Some(open @ OpenCall { asked, since }) = self.take_call(process, serial) else { return };
+        let Some(open @ OpenCall { asked, since, .. }) = self.take_call(process, serial) else { return };
         let mut is_write = asked.writes;
         if let Some(extensions) = self.extensions(&asked) {
             is_write &= extensions.is_data(&asked);
@@ -211,7 +228,7 @@ impl Database {
         if let Some(extensions) = self.extensions(&asked) {
             extensions.on_redirect((id.process, id.serial), &asked, host.ctx);
         }
-        if asked.hops < HOPS_MAX {
+        if asked.hops < HOPS_MAX && !open.is_cancelled {
             self.dismiss(&asked, host);
             self.last_forward = if asked.writes { self.last_forward } else { Some(to) };
             host.ctx.send(to, Message::Ask(DbCall { hops: asked.hops + 1, ..asked }));
@@ -223,7 +240,7 @@ impl Database {
     /// Ends an admitted call.
     fn reply(
         &mut self,
-        OpenCall { asked, since }: &OpenCall,
+        OpenCall { asked, since, .. }: &OpenCall,
         outcome: Outcome,
         host: &mut DbContext<'_, '_>,
     ) {

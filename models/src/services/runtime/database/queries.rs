@@ -96,6 +96,10 @@ impl Database {
         {
             return self.reply(&open, Outcome::Refused, host);
         }
+        if open.is_cancelled {
+            host.ctx.mark("query cancelled");
+            return self.dismiss(&open.asked, host);
+        }
         let time = if is_login { spec.connect_work.as_ref() } else { spec.query_time_of(route.0) };
         let cost = time.map_or(SimDuration::ZERO, |time| time.sample(host.ctx.rng()));
         if cost == SimDuration::ZERO {
@@ -121,11 +125,19 @@ impl Database {
         may_forward: bool,
         host: &mut DbContext<'_, '_>,
     ) {
-        let is_own = |asked: &DbCall| (asked.caller, asked.edge, asked.attempt) == (caller, edge, attempt);
-        let slot = self.queries.running.iter().position(|query| {
-            query.as_ref().is_some_and(|(open, _)| open.asked.is_read() && is_own(&open.asked))
-        });
-        if let Some(slot) = slot {
+        let is_own = |OpenCall { asked, .. }: &OpenCall| {
+            asked.is_read() && (asked.caller, asked.edge, asked.attempt) == (caller, edge, attempt)
+        };
+        let slot = self
+            .queries
+            .running
+            .iter()
+            .position(|query| query.as_ref().is_some_and(|(open, _)| is_own(open)));
+        if let Some(open) =
+            self.sessions.iter_mut().flat_map(|session| &mut session.open).find(|open| is_own(open))
+        {
+            open.is_cancelled = true;
+        } else if let Some(slot) = slot {
             host.ctx.mark("query cancelled");
             let open = self.stop(slot as u32, host);
             self.dismiss(&open.asked, host);

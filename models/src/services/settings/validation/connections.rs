@@ -4,6 +4,7 @@ use sim_core::Distribution;
 
 use super::{MIN_INTERVAL, Refusal, refuse};
 use crate::services::settings::connections::{Connections, ConnectionsByCallee};
+use crate::services::settings::proxies::Proxy;
 use crate::services::settings::store::{StoreSpec, base_route};
 use crate::services::settings::{Edge, Service, ServiceSpec, Step};
 
@@ -29,7 +30,31 @@ impl Service {
             });
             self.check_callees(&format!("services[\"{name}\"]"), &spec.connections, &callees)?;
         }
-        Ok(())
+        for (name, spec) in &self.services {
+            self.check_has_kept("services", name, "connect_work", spec.connect_work.is_some())?;
+            self.check_has_kept("services", name, "max_connection_age", spec.max_connection_age.is_some())?;
+        }
+        let mut stores = self.stores.iter();
+        stores.try_for_each(|(name, spec)| {
+            self.check_has_kept("stores", name, "connect_work", spec.connect_work.is_some())
+        })
+    }
+
+    /// Checks that some caller keeps connections to the part `name`, if a `field` that concerns only those `is_set`.
+    fn check_has_kept(&self, map: &str, name: &str, field: &str, is_set: bool) -> Result<(), Refusal> {
+        let mut proxies =
+            self.proxies.values().chain(self.services.values().filter_map(|spec| spec.proxy.as_deref()));
+        let is_kept = self.users.connections.contains_key(name)
+            || self.services.values().any(|spec| spec.connections.contains_key(name))
+            || proxies.any(|proxy| matches!(proxy, Proxy::PgBouncer(bouncer) if bouncer.upstream == name));
+        if is_kept || !is_set {
+            return Ok(());
+        }
+        let example = format!("`connections: {{\"{name}\": Pool(lifetime: \"0s\")}}`");
+        let reason = format!(
+            "has no effect, because no caller has `connections` to it; {example} opens one for each call"
+        );
+        refuse(format!("{map}[\"{name}\"].{field}"), reason)
     }
 
     fn check_callees(
@@ -76,12 +101,20 @@ pub(super) fn check_pooled_call(path: &str, call: &Edge, connections: &Connectio
         let field = if call.connect.is_some() { "connect" } else { "idle" };
         return refuse(format!("{path}.{field}"), format!("set it in the `connections` to \"{}\"", call.to));
     }
-    if call.balancer.choose.is_by_key() && !connections.balances_calls() {
-        let reason =
-            "a connection carries calls for any key; use `Pool(per_instance: true)` in `connections`";
-        return refuse(format!("{path}.balancer.choose"), reason);
+    let balancer = &call.balancer;
+    let per_call = [
+        ("choose", balancer.choose.is_by_key()),
+        ("outliers", balancer.outliers.is_some()),
+        ("outlier_detection", balancer.outlier_detection.is_some()),
+        ("breaker", balancer.breaker.is_some()),
+    ];
+    match per_call.iter().find(|(_, is_set)| *is_set && !connections.balances_calls()) {
+        Some((field, _)) => refuse(
+            format!("{path}.balancer.{field}"),
+            "needs a choice of instance for each call; use `Pool(per_instance: true)` in `connections`",
+        ),
+        None => Ok(()),
     }
-    Ok(())
 }
 
 /// Checks a service's limits on connections and on the requests of a worker.

@@ -3,10 +3,9 @@
 use super::lane::Waiter;
 use super::{Env, LaneId};
 use crate::services::messages::ending::Ending;
-use crate::services::plan::pools::Spread;
+use crate::services::plan::pools::{Spread, WhileFailing};
 use crate::services::policy::Outcome;
 use crate::services::runtime::caller::Caller;
-use crate::services::settings::balancer::Choice;
 
 impl Caller {
     /// Returns the lane in which an attempt is to wait, or `None` if no instance is known.
@@ -34,6 +33,11 @@ impl Caller {
                 let hopeful = || listed.clone().find(|lane| own.lanes[*lane].failures == 0);
                 let chosen = connected.or_else(hopeful).or_else(|| listed.next());
                 own.is_outdated |= chosen.is_none();
+                if chosen.is_none() && rules.while_failing == WhileFailing::Wait {
+                    // The call waits in an unlisted lane, whose timer repeats the lookup.
+                    own.lanes.first_mut()?.next_open = now + rules.draw_backoff(0, env.ctx.rng());
+                    return Some(0);
+                }
                 own.turn = chosen?;
                 Some(own.turn as u16)
             }
@@ -57,12 +61,11 @@ impl Caller {
     /// Returns the balancer's choice for a new connection, or the next instance if that one has just refused.
     pub(super) fn choose_for_connection(&mut self, id: LaneId, env: &mut Env<'_, '_>) -> Option<u32> {
         let (untried, edge, now) = (self.untried(id, env), self.edge_of(id, env), env.ctx.now());
-        // The turns of callers with one connection each would move in step.
-        let is_in_turn = env.part.edges[usize::from(edge)].spec.balancer.choose == Choice::RoundRobin;
-        if is_in_turn && env.rules(id.0).streams.is_some() && !untried.is_empty() {
-            return Some(untried[env.ctx.rng().below(untried.len() as u64) as usize]);
-        }
         let balancer = &mut self.edges[usize::from(edge)].balancer;
+        if env.rules(id.0).streams.is_some() {
+            // The turns of callers with one connection each would move in step.
+            balancer.shuffle_turn(env.ctx.rng());
+        }
         let chosen = balancer.pick(0, None, now, env.ctx.rng())?;
         balancer.end_call(chosen, None, Default::default(), now);
         untried.iter().find(|instance| **instance >= chosen).or(untried.first()).copied()
@@ -98,6 +101,7 @@ impl Caller {
         for (index, lane) in (0..).zip(&mut own.lanes) {
             let is_unlisted = listed.binary_search(&index).is_err();
             if std::mem::replace(&mut lane.is_unlisted, is_unlisted) != is_unlisted {
+                lane.next_open = if is_unlisted { env.ctx.now() } else { lane.next_open };
                 self.pools.changed.push((pool, index as u16));
             }
         }

@@ -247,11 +247,12 @@ impl Caller {
 
     /// Frees the connection that an incoming connection had for its session.
     pub(in crate::services) fn end_session(&mut self, socket: Socket) {
-        let mut connections = self.pools.lanes().flat_map(|lane| &lane.connections);
-        let port = connections.find(|connection| connection.session == Some(socket)).map(|own| own.port);
-        drop(connections);
-        if let Some((lane, index)) = port.and_then(|port| self.pools.find(port)) {
-            lane.connections[index].session = None;
+        // Only PgBouncer has sessions, and it has one pool with one lane.
+        let lane = self.pools.change((0, 0));
+        let of_waiters = lane.waiters.iter_mut().map(|waiter| &mut waiter.session);
+        for session in lane.connections.iter_mut().map(|connection| &mut connection.session).chain(of_waiters)
+        {
+            session.take_if(|own| *own == socket);
         }
     }
 
@@ -322,6 +323,10 @@ impl Caller {
                 }
                 Step::Refuse(waiter) => self.give_up(id, &waiter, Outcome::Refused, env),
             }
+        }
+        let lane = self.pools.lane(id);
+        if lane.is_unlisted && !lane.waiters.is_empty() && !lane.is_connected() && now >= lane.next_open {
+            self.reassign_waiters(id.0, env);
         }
         self.pools.list[usize::from(id.0)].note_usage(id.1.into());
         let lane = self.pools.lane(id);
