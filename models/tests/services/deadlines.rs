@@ -70,12 +70,11 @@ fn each_call_tells_what_is_left() {
             all[0]
         })
     };
-    // The first deadline is 1 s, minus a 100 ms margin, minus 10 ms of latency to the users' node. Each service then
-    // subtracts the time of its own work.
-    assert_eq!(deadlines(Some(100), "[]"), [Some(890), Some(840), Some(770)]);
+    // The first deadline is 1 s, minus a 100 ms margin. Each service then subtracts the time of its own work.
+    assert_eq!(deadlines(Some(100), "[]"), [Some(900), Some(850), Some(780)]);
     // A short timeout tightens the deadline; a long one does not extend it.
-    assert_eq!(deadlines(Some(100), "[Timeout(\"200ms\")]"), [Some(890), Some(840), Some(200)]);
-    assert_eq!(deadlines(Some(100), "[Timeout(\"9s\")]"), [Some(890), Some(840), Some(770)]);
+    assert_eq!(deadlines(Some(100), "[Timeout(\"200ms\")]"), [Some(900), Some(850), Some(200)]);
+    assert_eq!(deadlines(Some(100), "[Timeout(\"9s\")]"), [Some(900), Some(850), Some(780)]);
     // Without a client deadline, a service's own timeout is not propagated.
     assert_eq!(deadlines(None, "[Timeout(\"200ms\")]"), [None, None, None]);
 }

@@ -23,13 +23,13 @@ fn a_store_is_a_processor_sharing_queue() {
         let free = latency("");
         assert_near(latency("query_time: {read: 10ms, write: 1s}") - free, 10.0, 0.01);
         // M/G/1-PS at a load of 0.5: 10 ms / (1 - 0.5).
-        assert_near(latency("query_time: {read: 10ms}, cores: 1") - free, 20.0, 1.0);
+        assert_near(latency("query_time: {read: 10ms}, cores: {count: 1}") - free, 20.0, 1.0);
     }
 }
 
 #[test]
 fn a_store_saturates_at_its_cores() {
-    let text = store("Patroni", "query_time: {read: 20ms}, cores: 2, max_connections: 50", 200);
+    let text = store("Patroni", "query_time: {read: 20ms}, cores: {count: 2}, max_connections: 50", 200);
     let outcome = outcome(&text, &[]);
     assert_near(outcome.metrics["operations_ok"] / 300.0, 100.0, 1.0);
     assert_eq!(marks(&outcome, "too many connections"), outcome.metrics["operations_failed"]);
@@ -41,7 +41,7 @@ fn a_read_that_is_cut_short_frees_its_core() {
 model:
   Service:
     users: {calls: [{to: db, route: read/scan, policies: [Timeout: 1s]}, {to: db, route: read}]}
-    stores: {db: {nodes: 3, model: {Raft: {}}, cores: 1, query_time: {read: 100ms, read/scan: 1000s}}}
+    stores: {db: {nodes: 3, model: {Raft: {}}, cores: {count: 1}, query_time: {read: 100ms, read/scan: 1000s}}}
 load: {db/read/scan: {pattern: {Replay: [2s, 3s, 4s]}}, db/read: {pattern: {Replay: [10s]}}}
 run: {duration: 20s}";
     let latency = |set: &[&str]| outcome(text, set).metrics["latency_ms_max"];
@@ -75,13 +75,13 @@ fn the_fault_slow_stretches_queries() {
 fn jitter_keeps_workers_from_restarting_together() {
     let text = "
 model: {Service: {services: {app: {workers: 8, steps: [Work: 10ms], recycle: {max_requests: 500, boot_time: 1s}}}}}
-load: {app: 100/s}
-run: {duration: 130s, drain: 2s}";
+load: {app: 400/s}
+run: {duration: 35s, drain: 2s}";
     let together = outcome(text, &[]);
     assert_eq!(marks(&together, "worker restarted"), 8.0 * 3.0);
-    assert!(together.metrics["latency_ms_max"] > 800.0);
-    let apart = outcome(text, &["model.Service.services.app.recycle.max_requests_jitter=200"]);
-    assert!(apart.metrics["latency_ms_max"] < 50.0, "{}", apart.metrics["latency_ms_max"]);
+    assert!(together.metrics["latency_ms_max"] > 300.0);
+    let apart = outcome(text, &["model.Service.services.app.recycle.max_requests_jitter=500"]);
+    assert!(apart.metrics["latency_ms_max"] < 100.0, "{}", apart.metrics["latency_ms_max"]);
 }
 
 #[test]

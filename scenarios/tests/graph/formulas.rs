@@ -7,7 +7,7 @@ use super::yaml::{assert_near, outcome};
 
 const WITHIN_ZONE_MS: u32 = 1;
 const BETWEEN_ZONES_MS: u32 = 7;
-/// Services are in three of these zones. The fourth is lost during the run.
+/// Services are in three of these zones. The fourth has only a bystander, and is lost during the run.
 const ZONES: [&str; 4] = ["east/a", "east/b", "east/c", "east/d"];
 
 /// A service, and the call that reaches it.
@@ -96,7 +96,7 @@ impl Tree {
             false => ("", ""),
         };
         format!(
-            "model: {{Service: {{users: {{calls: [{call}]}}, services: {{{idle}{services}}}, {others}}}}}
+            "model: {{Service: {{users: {{calls: [{call}]}}, services: {{{idle}{services}lost: {{workers: 1, zones: [{lost}], steps: []}}}}, {others}}}}}
 network:
   topology:
     regions: {{east: [a, b, c, d]}}

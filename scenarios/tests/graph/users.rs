@@ -54,7 +54,7 @@ fn a_fault_hits_the_users_only_by_name() {
         record.faults.iter().flat_map(|fault| &fault.targets).map(|node| node.index()).collect::<Vec<_>>()
     };
     assert_eq!(hit("All"), [1, 2, 3, 4, 5, 6]);
-    assert_eq!(hit("{Nodes: [0]}"), [0]);
+    assert_eq!(hit("{Group: users}"), [0]);
     assert_eq!(hit("{Nodes: [users0]}"), [0]);
 }
 

@@ -164,7 +164,7 @@ mod tests {
             // Collect the string literals between each `mark(` and the end of its statement.
             for after in source.split("mark(").skip(1).chain(source.split("Mark(").skip(1)) {
                 let statement = after.split(';').next().unwrap_or("");
-                for word in statement.split('"').skip(1).step_by(2) {
+                for word in statement.split('"').skip(1).step_by(2).filter(|word| !word.starts_with('{')) {
                     assert!(WORDS.marks.contains(&word), "\"{word}\" is marked and not listed");
                     found += 1;
                 }

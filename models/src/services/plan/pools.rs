@@ -216,7 +216,7 @@ impl PoolRules {
         let http = Http2 {
             max_concurrent_streams: grpc.max_concurrent_streams,
             open_time: grpc.open_time.clone(),
-            ping_after: grpc.keepalive_time_ms.map(ms),
+            ping_after: Some(ms(grpc.keepalive_time_ms)),
             ping_timeout: ms(grpc.keepalive_timeout_ms),
             connect_timeout: ms(grpc.min_reconnect_backoff_ms),
             reconnect: Reconnect {

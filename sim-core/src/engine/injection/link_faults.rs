@@ -5,7 +5,7 @@ use crate::env::network::partition::{PartitionRule, PeerSet};
 use crate::env::network::{LinkChange, LinkFault};
 use crate::env::random::Rng;
 use crate::faults::{Fault, Target};
-use crate::nodes::users::UserLocation;
+use crate::nodes::UserLocation;
 use crate::types::peer::Peer;
 
 impl Core {

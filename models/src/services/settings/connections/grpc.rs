@@ -29,9 +29,9 @@ pub struct Grpc {
     /// Least time between two lookups of the instances, for `round_robin`. Default: 30000.
     #[describe(milliseconds)]
     pub dns_min_time_between_resolutions_ms: u32,
-    /// Time without a reply after which a connection with calls is checked by a ping. Default: never.
+    /// Time without a reply after which a connection with calls is checked by a ping. Default: 2147483647.
     #[describe(milliseconds)]
-    pub keepalive_time_ms: Option<u32>,
+    pub keepalive_time_ms: u32,
     /// Wait for the reply to a ping, after which the connection and its calls fail. Default: 20000.
     #[describe(milliseconds)]
     pub keepalive_timeout_ms: u32,
@@ -63,7 +63,7 @@ impl Default for Grpc {
             max_reconnect_backoff_ms: 120_000,
             min_reconnect_backoff_ms: 20_000,
             dns_min_time_between_resolutions_ms: 30_000,
-            keepalive_time_ms: None,
+            keepalive_time_ms: i32::MAX as u32,
             keepalive_timeout_ms: 20_000,
             max_concurrent_streams: None,
             open_time: Distribution::ZERO,
@@ -76,7 +76,7 @@ impl Grpc {
         let initial = self.initial_reconnect_backoff_ms;
         at_least_one("initial_reconnect_backoff_ms", initial)?;
         at_least_one("min_reconnect_backoff_ms", self.min_reconnect_backoff_ms)?;
-        at_least_one("keepalive_time_ms", self.keepalive_time_ms.unwrap_or(1))?;
+        at_least_one("keepalive_time_ms", self.keepalive_time_ms)?;
         at_least_one("keepalive_timeout_ms", self.keepalive_timeout_ms)?;
         at_least_one("max_concurrent_streams", self.max_concurrent_streams.unwrap_or(1))?;
         if self.max_reconnect_backoff_ms < initial {
