@@ -222,7 +222,7 @@ fn grpc_keeps_waiting_calls_when_instances_leave_the_list() {
 fn a_setting_that_connections_would_defeat_is_refused() {
     let pooled = graph("{Pool: {}}", "steps: [], connect_work: 1ms", 1, 1);
     assert!(error(&pooled, &["model.Service.users.connections={}"]).contains("no caller has `connections`"));
-    assert!(error(&pooled, &["model.Service.users.calls[0].balancer.outliers=()"]).contains("per_instance"));
+    assert!(error(&pooled, &["model.Service.users.calls[0].balancer.outlier_detection=()"]).contains("per_instance"));
 }
 
 #[test]

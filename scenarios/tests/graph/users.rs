@@ -62,6 +62,7 @@ fn a_fault_hits_the_users_only_by_name() {
 fn users_near_an_isolated_zone_reach_it() {
     let text = with_fault("{Zone: east/a}", "{Partition: {shape: Isolate}}");
     let set = [
+        "model.Service.window=1s",
         "model.Service.users.nodes=3",
         r#"cluster.zones=["east/a","east/b","east/c"]"#,
         "model.Service.users.calls[0].balancer.zone_aware=true",
