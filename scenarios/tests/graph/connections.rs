@@ -222,7 +222,41 @@ fn grpc_keeps_waiting_calls_when_instances_leave_the_list() {
 fn a_setting_that_connections_would_defeat_is_refused() {
     let pooled = graph("{Pool: {}}", "steps: [], connect_work: 1ms", 1, 1);
     assert!(error(&pooled, &["model.Service.users.connections={}"]).contains("no caller has `connections`"));
-    assert!(error(&pooled, &["model.Service.users.calls[0].balancer.outlier_detection=()"]).contains("per_instance"));
+    assert!(
+        error(&pooled, &["model.Service.users.calls[0].balancer.outlier_detection=()"])
+            .contains("per_instance")
+    );
+}
+
+#[test]
+fn a_lost_handshake_is_repeated() {
+    let text = graph("{HikariCP: {}}", "steps: [Work: 10ms], connect_work: 1500ms", 10, 300);
+    let set = ["network.link.loss=1%", r#"model.Service.users.calls[0].policies=[Timeout("500ms")]"#];
+    let lossy = outcome(&text, &set);
+    assert_near(lossy.metrics["availability"], 0.99 * 0.99, 0.02);
+    assert_eq!(marks(&lossy, "connect timeout"), 0.0);
+}
+
+#[test]
+fn a_graceful_stop_loses_no_call_on_a_shared_connection() {
+    let api = "instances: 6, steps: [Work: 5ms], lifecycle: {start: 1s, pre_stop: 1s}, rollout: {from: 2s}";
+    let outcome = outcome(&graph("{Grpc: {}}", api, 2_000, 30), &[]);
+    assert!(marks(&outcome, "connection opened") > 1.0);
+    assert_eq!(outcome.metrics["availability"], 1.0);
+}
+
+#[test]
+fn pgbouncer_follows_a_failover_away_from_a_silent_primary() {
+    let text = "
+model:
+  Service:
+    users: {calls: [{to: bouncer, policies: [Timeout: 500ms]}]}
+    proxies: {bouncer: {PgBouncer: {upstream: db, pool_mode: transaction}}}
+    stores: {db: {nodes: 3, model: Patroni, query_time: {write: 20ms}}}
+load: {bouncer: {rate: 100/s, start: 3s}}
+faults: [{when: {At: 10s}, target: {Role: db/primary}, fault: {Partition: {shape: Isolate}}, duration: 190s}]
+run: {duration: 200s}";
+    assert!(outcome(text, &[]).metrics["availability"] > 0.55);
 }
 
 #[test]

@@ -3,8 +3,10 @@
 use sim_core::Peer;
 
 use super::{Role, ServiceNode};
+use crate::services::messages::address::Port;
 use crate::services::messages::{Ctx, Message};
 use crate::services::plan::{Part, Plan};
+use crate::services::policy::Token;
 use crate::services::runtime::caller::OutgoingAttempt;
 use crate::services::runtime::caller::pool::Env;
 use crate::services::runtime::listener::Listener;
@@ -47,6 +49,19 @@ impl ServiceNode {
             }
             _ => {}
         }
+    }
+
+    /// Returns true if an attempt that was refused on a kept connection will use another.
+    #[cold]
+    pub(super) fn resend(
+        &mut self,
+        (edge, attempt): (u16, Token),
+        port: Port,
+        plan: &Plan,
+        part: &Part,
+        ctx: &mut Ctx<'_>,
+    ) -> bool {
+        self.caller.resend(edge, attempt, port, &mut Env { plan, part, timers: &mut self.timers, ctx })
     }
 
     /// Queues an attempt for a connection of its edge's pool.

@@ -27,6 +27,8 @@ impl ServiceNode {
     ) {
         match message {
             Message::Call { .. } => self.on_call(arrived, from, &message, part, ctx),
+            Message::Return { attempt, edge, outcome: Outcome::Refused, port: Some(port), .. }
+                if self.resend((edge, Token::from_raw(attempt)), port, plan, part, ctx) => {}
             Message::Return { attempt, edge, outcome, .. } => {
                 let (attempt, ending) = (Token::from_raw(attempt), Ending::of_reply(outcome));
                 if let Some(tag) = self.caller.on_reply_fast(plan, part, edge, attempt, ending, ctx) {

@@ -197,7 +197,7 @@ impl PoolRules {
         let (initial, max) = (SimDuration::ms(10), SimDuration::secs(5));
         PoolRules {
             size,
-            min_idle: hikari.minimum_idle.unwrap_or(size).min(size),
+            min_idle: hikari.minimum_idle.unwrap_or(size),
             wait_timeout,
             idle_timeout: if expires_first { NEVER } else { unless_zero(hikari.idle_timeout) },
             open_time: hikari.open_time.clone(),

@@ -39,6 +39,8 @@ struct Accepted {
     /// `Time::NEVER` once the caller has been told to go away.
     expires: Time,
     armed: Time,
+    /// Whether the handshake is over.
+    is_answered: bool,
 }
 
 /// Returns what a connection has in common with its predecessors.
@@ -69,9 +71,31 @@ impl Listener {
             .map_or(Time::NEVER, |age| now + age.times(1.0 + AGE_JITTER * (2.0 * ctx.rng().unit() - 1.0)));
         self.kept.insert(
             slot(socket),
-            Accepted { port: socket.1, calls: 0, idle_since: now, expires, armed: Time::NEVER },
+            Accepted {
+                port: socket.1,
+                calls: 0,
+                idle_since: now,
+                expires,
+                armed: Time::NEVER,
+                is_answered: false,
+            },
         );
         self.arm(socket, timers);
+        true
+    }
+
+    /// Ends a handshake.
+    pub(in crate::services) fn answer(&mut self, socket: Socket, ok: bool, ctx: &mut Ctx<'_>) {
+        self.get(socket).into_iter().for_each(|accepted| accepted.is_answered = true);
+        ctx.send(socket.0, Message::Opened { port: socket.1, ok });
+    }
+
+    /// Returns true if a request to connect repeats one that was accepted, and then repeats the answer, if any.
+    pub(in crate::services) fn handles_repeat(&mut self, socket: Socket, ctx: &mut Ctx<'_>) -> bool {
+        let Some(accepted) = self.get(socket) else { return false };
+        if accepted.is_answered {
+            self.answer(socket, true, ctx);
+        }
         true
     }
 

@@ -31,7 +31,7 @@ pub struct StoreSpec {
     #[serde(default, skip_serializing_if = "IndexMap::is_empty")]
     pub query_time: IndexMap<String, Distribution>,
     /// Time after which a read fails and frees its share of the cores. A call's `propagate_cancel` also stops a read.
-    /// A write always runs to its end. Default: none.
+    /// A write always runs to its end. Default: 0, for none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[describe(milliseconds)]
     pub statement_timeout: Option<SimDuration>,
@@ -157,6 +157,10 @@ impl StoreSpec {
     pub(in crate::services) fn routes(&self) -> Vec<&str> {
         let named = self.query_time.keys().map(String::as_str).filter(|route| route.contains('/'));
         ["read", "write"].into_iter().chain(named).collect()
+    }
+
+    pub(in crate::services) fn read_timeout(&self) -> Option<SimDuration> {
+        self.statement_timeout.filter(|timeout| *timeout > SimDuration::ZERO)
     }
 
     pub(in crate::services) fn query_time_of(&self, route: Option<&str>) -> Option<&Distribution> {

@@ -91,10 +91,12 @@ impl Database {
         host: &mut DbContext<'_, '_>,
     ) {
         let (DbCall { caller, port, route, is_login, .. }, spec) = (open.asked, &self.db.spec);
-        if let (true, Some(listener), Some(port)) = (is_login, &mut self.listener, port)
-            && !listener.accept((caller, port), host.timers, host.ctx)
-        {
-            return self.reply(&open, Outcome::Refused, host);
+        if let (true, Some(listener), Some(port)) = (is_login, &mut self.listener, port) {
+            if listener.handles_repeat((caller, port), host.ctx) {
+                return;
+            } else if !listener.accept((caller, port), host.timers, host.ctx) {
+                return listener.answer((caller, port), false, host.ctx);
+            }
         }
         if open.is_cancelled {
             host.ctx.mark("query cancelled");
@@ -112,7 +114,7 @@ impl Database {
         });
         queries.running[slot as usize] = Some((open, write));
         queries.shares.start((slot, 0), cost, host.ctx.now());
-        if let Some(timeout) = spec.statement_timeout.filter(|_| open.asked.is_read()) {
+        if let Some(timeout) = spec.read_timeout().filter(|_| open.asked.is_read()) {
             host.timers.at((open.since + timeout).max(host.ctx.now()), Wake::Overdue { job: slot });
         }
         self.reschedule(host);
@@ -148,7 +150,7 @@ impl Database {
 
     /// Fails the read in a slot, if it has run for too long.
     pub(in crate::services) fn on_statement_timeout(&mut self, slot: u32, host: &mut DbContext<'_, '_>) {
-        let query = self.queries.running[slot as usize].as_ref().zip(self.db.spec.statement_timeout);
+        let query = self.queries.running[slot as usize].as_ref().zip(self.db.spec.read_timeout());
         if query.is_some_and(|((open, _), timeout)| {
             open.asked.is_read() && host.ctx.now() >= open.since + timeout
         }) {
@@ -206,6 +208,11 @@ impl Database {
         if let Some(write) = write {
             self.db.acknowledged().push(Acknowledged { at: host.ctx.now(), ..write });
         }
-        self.reply(open, Outcome::Ok, host);
+        match (open.asked, &mut self.listener) {
+            (DbCall { is_login: true, caller, port: Some(port), .. }, Some(listener)) => {
+                listener.answer((caller, port), true, host.ctx);
+            }
+            _ => self.reply(open, Outcome::Ok, host),
+        }
     }
 }

@@ -30,7 +30,7 @@ impl Server {
         let unconnected =
             if self.listener.is_some() { self.acquire_connection(origin, env).err() } else { None };
         let turned_away = match self.stage {
-            _ if unconnected.is_some() => unconnected,
+            _ if unconnected.is_some() && (origin.port.is_none() || self.accepts()) => unconnected,
             Stage::Down | Stage::Initializing | Stage::Draining => Some(Outcome::Refused),
             Stage::Starting if env.fleet.is_none_or(|fleet| !fleet.is_on_demand()) => Some(Outcome::Refused),
             _ if env.ctx.fails() => {

@@ -60,10 +60,16 @@ impl Server {
 
     /// Handles a caller's request to open one of its `connections`.
     pub(in crate::services) fn on_open(&mut self, socket @ (caller, port): Socket, env: &mut Env<'_, '_>) {
-        let ok = self.accepts()
-            && self.listener.as_mut().is_some_and(|listener| listener.accept(socket, env.timers, env.ctx));
+        let accepts = self.accepts();
+        let Some(listener) = self.listener.as_mut().filter(|_| accepts) else {
+            return env.ctx.send(caller, Message::Opened { port, ok: false });
+        };
+        if listener.handles_repeat(socket, env.ctx) {
+            return;
+        }
+        let ok = listener.accept(socket, env.timers, env.ctx);
         let Some(entry) = env.program.connect_work.filter(|_| ok) else {
-            return env.ctx.send(caller, Message::Opened { port, ok });
+            return listener.answer(socket, ok, env.ctx);
         };
         let (starter, ticket, baggage) = (Starter::Handshake(port), caller.raw().into(), Baggage::default());
         self.queue_local_job(LocalJob { starter, ticket, entry, baggage, deadline: Time::NEVER }, env);

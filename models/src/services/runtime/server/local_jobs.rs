@@ -9,8 +9,8 @@ use super::deferred::Deferred;
 use super::flow::emit_own_span;
 use super::job::{Job, JobSource, NewJob};
 use super::{Env, Server, emit_spans};
+use crate::services::messages::Baggage;
 use crate::services::messages::address::Port;
-use crate::services::messages::{Baggage, Message};
 use crate::services::policy::Outcome;
 use crate::services::runtime::timers::Wake;
 use crate::services::settings::OnCancel;
@@ -112,7 +112,10 @@ impl Server {
             Starter::Periodic(job) => self.on_run_end(job, outcome, env),
             Starter::Lease => {}
             Starter::Handshake(port) => {
-                env.ctx.send(Peer::node(job.attempt as u32), Message::Opened { port, ok: outcome.is_ok() });
+                let socket = (Peer::node(job.attempt as u32), port);
+                self.listener
+                    .iter_mut()
+                    .for_each(|listener| listener.answer(socket, outcome.is_ok(), env.ctx));
             }
             Starter::Recycling => self.on_worker_booted(job.attempt, env),
         }

@@ -8,7 +8,7 @@ use crate::services::settings::proxies::{Invalid, at_least_one};
 
 /// A gRPC channel, with the names and defaults of its arguments. Each wait to reconnect is 1.6 times the last, give or
 /// take 20%. The server's `max_connection_age` is a setting of the service. Not modelled: the server's limit on
-/// pings, the idle timeout, and transparent retries.
+/// pings, and the idle timeout.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]

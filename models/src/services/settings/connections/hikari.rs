@@ -58,6 +58,9 @@ impl HikariCP {
     /// Refuses the values that HikariCP rejects, or replaces with a default.
     pub(super) fn validate(&self) -> Result<(), Invalid> {
         check_pool_size("maximumPoolSize", self.maximum_pool_size)?;
+        if self.minimum_idle > Some(self.maximum_pool_size) {
+            return Err(("minimumIdle", format!("at most maximumPoolSize ({})", self.maximum_pool_size)));
+        }
         for (field, time, min) in [
             ("connectionTimeout", self.connection_timeout, SimDuration::ms(250)),
             ("maxLifetime", self.max_lifetime, SimDuration::secs(30)),

@@ -149,10 +149,10 @@ pub(super) fn check_store(path: &str, spec: &StoreSpec) -> Result<(), Refusal> {
         let reason = "has no effect without work; add `query_time: {\"read\": \"1ms\", \"write\": \"2ms\"}`";
         return refuse(format!("{path}.cores"), reason);
     }
-    if let Some(timeout) = spec.statement_timeout {
+    if let Some(timeout) = spec.read_timeout() {
         let path = format!("{path}.statement_timeout");
         if timeout < MIN_INTERVAL {
-            return refuse(path, format!("at least {MIN_INTERVAL}; for no limit, remove it"));
+            return refuse(path, format!("0 or at least {MIN_INTERVAL}"));
         } else if !spec.query_time.keys().any(|route| base_route(route) == Some("read")) {
             return refuse(path, "has no effect without slow reads; add `query_time: {\"read\": \"1ms\"}`");
         }

@@ -60,7 +60,12 @@ impl Caller {
 
     /// Returns the balancer's choice for a new connection, or the next instance if that one has just refused.
     pub(super) fn choose_for_connection(&mut self, id: LaneId, env: &mut Env<'_, '_>) -> Option<u32> {
-        let (untried, edge, now) = (self.untried(id, env), self.edge_of(id, env), env.ctx.now());
+        let (mut untried, edge, now) = (self.untried(id, env), self.edge_of(id, env), env.ctx.now());
+        let silent = &mut self.pools.lane(id).silent;
+        if untried.iter().all(|instance| silent.contains(instance)) {
+            silent.retain(|instance| !untried.contains(instance));
+        }
+        untried.retain(|instance| !silent.contains(instance));
         let balancer = &mut self.edges[usize::from(edge)].balancer;
         if env.rules(id.0).streams.is_some() {
             // The turns of callers with one connection each would move in step.

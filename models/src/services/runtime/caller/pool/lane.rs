@@ -21,6 +21,8 @@ pub(super) struct Lane {
     pub(super) failures: u32,
     /// The instances that have refused since the last failure or success.
     pub(super) refusers: Vec<u32>,
+    /// The nodes of a database that have let an attempt to connect time out. They are tried last.
+    pub(super) silent: Vec<u32>,
     pub(super) next_open: Time,
     pub(super) next_expiry: Time,
     /// Time of the lane's timer, if it is set.
@@ -39,7 +41,7 @@ pub(super) struct Connection {
     pub(super) backoff: SimDuration,
     /// End of the attempt to connect, and later of the lifetime.
     pub(super) expires: Time,
-    /// Time of the last reply, and of the ping that has none yet.
+    /// Time of the last reply or, before that, of the last request to connect. Then the time of the ping that has none yet.
     pub(super) heard: Time,
     pub(super) pinged: Option<Time>,
     pub(super) calls: u32,
@@ -73,6 +75,7 @@ pub(super) enum Step {
     Fail(usize),
     Ready(usize),
     Close(usize),
+    Repeat(usize),
     Ping(usize),
     Abort(usize),
     Send(Waiter, usize),
@@ -84,6 +87,11 @@ pub(super) enum Step {
 impl Connection {
     pub(super) fn hear(&mut self, now: Time) {
         (self.heard, self.pinged) = (now, None);
+    }
+
+    /// Returns the time at which the request to connect is sent again: after 1, 3, 7 s and so on, like a SYN (RFC 6298).
+    fn repeat_due(&self) -> Time {
+        self.heard + self.heard.since(self.since) + SimDuration::secs(1)
     }
 
     /// Returns the time of the next ping, or the end of the wait for its reply.
@@ -180,7 +188,7 @@ impl Lane {
     /// Returns the next time after `now` at which `next_step` may have a step.
     pub(super) fn next_time(&self, rules: &PoolRules, now: Time) -> Time {
         let of_connections = self.connections.iter().flat_map(|connection| match connection.state {
-            State::Connecting => [connection.expires, Time::NEVER],
+            State::Connecting => [connection.expires, connection.repeat_due()],
             State::Preparing(until) => [connection.expires, until],
             State::Open => [connection.expires.max(self.next_expiry), connection.since + rules.idle_timeout],
             State::Retired => [Time::NEVER; 2],
@@ -207,6 +215,7 @@ impl Lane {
                 State::Connecting | State::Preparing(_) if now >= connection.expires => {
                     return Some(Step::Fail(index));
                 }
+                State::Connecting if now >= connection.repeat_due() => return Some(Step::Repeat(index)),
                 State::Open if now >= connection.expires.max(self.next_expiry) => {
                     // A connection without a lifetime serves once. Spaced expiries take only idle connections.
                     let may_end =
