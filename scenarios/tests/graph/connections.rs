@@ -230,10 +230,10 @@ fn a_setting_that_connections_would_defeat_is_refused() {
 
 #[test]
 fn a_lost_handshake_is_repeated() {
-    let text = graph("{HikariCP: {}}", "steps: [Work: 10ms], connect_work: 1500ms", 10, 300);
-    let set = ["network.link.loss=1%", r#"model.Service.users.calls[0].policies=[Timeout("500ms")]"#];
+    let text = graph("{HikariCP: {}}", "steps: [Work: 10ms]", 2, 1_000);
+    let set = ["network.link.loss=5%", r#"model.Service.users.calls[0].policies=[Timeout("500ms")]"#];
     let lossy = outcome(&text, &set);
-    assert_near(lossy.metrics["availability"], 0.99 * 0.99, 0.02);
+    assert_near(lossy.metrics["availability"], 0.95 * 0.95, 0.02);
     assert_eq!(marks(&lossy, "connect timeout"), 0.0);
 }
 
