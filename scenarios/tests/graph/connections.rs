@@ -219,6 +219,21 @@ fn grpc_keeps_waiting_calls_when_instances_leave_the_list() {
 }
 
 #[test]
+fn calls_with_different_lookups_share_one_channel() {
+    let text = "
+model:
+  Service:
+    users:
+      calls: [{to: api, ttl: 100ms}, {to: api, route: other, ttl: 10s}]
+      connections: {api: {Grpc: {lb_policy_name: round_robin, max_concurrent_streams: 1, wait_for_ready: true}}}
+    services:
+      api: {instances: 2, workers: 9, steps: [Wait: 100ms], routes: {other: []}, discovery: [[0s, [0]], [1s, [1]]]}
+load: {api: 20/s, api/other: 20/s}
+run: {duration: 4s, drain: 60s}";
+    assert_eq!(outcome(text, &[]).metrics["availability"], 1.0);
+}
+
+#[test]
 fn a_setting_that_connections_would_defeat_is_refused() {
     let pooled = graph("{Pool: {}}", "steps: [], connect_work: 1ms", 1, 1);
     assert!(error(&pooled, &["model.Service.users.connections={}"]).contains("no caller has `connections`"));

@@ -20,7 +20,7 @@ const MIN_TIME: SimDuration = SimDuration::ms(1);
 pub(crate) struct PlanPool {
     /// Name in the metrics.
     pub(crate) name: &'static str,
-    /// The first edge to the callee. Its balancer serves while no call waits.
+    /// An edge to the callee, with a `ttl` if any has one. Its balancer serves while no call waits.
     pub(crate) edge: u16,
     pub(crate) rules: PoolRules,
 }
@@ -99,7 +99,11 @@ pub(super) fn link(service: &Service, parts: &mut [Part]) {
                 let name = intern(&format!("{callee} connections"));
                 part.pools.push(PlanPool { name, edge: edge as u16, rules });
             }
-            part.edges[edge].pool = Some(known.unwrap_or(part.pools.len() - 1) as u8);
+            let pool = known.unwrap_or(part.pools.len() - 1);
+            if part.edges[edge].spec.ttl.is_some() {
+                part.pools[pool].edge = edge as u16;
+            }
+            part.edges[edge].pool = Some(pool as u8);
             parts[usize::from(to)].has_pooled_callers = true;
         }
     }

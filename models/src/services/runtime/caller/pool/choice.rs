@@ -21,7 +21,9 @@ impl Caller {
                 Some(instance as u16)
             }
             Spread::InTurn(interval) => {
-                let own = &self.pools.list[usize::from(pool)];
+                // All calls use one edge's list of instances. Two lists that differ would pass the calls back and forth.
+                let (own, edge) =
+                    (&self.pools.list[usize::from(pool)], env.part.pools[usize::from(pool)].edge);
                 let is_due = own.looked_up.is_none_or(|last| own.is_outdated && now >= last + interval);
                 if is_due || env.part.edges[usize::from(edge)].spec.ttl.is_some() {
                     self.look_up_lanes(pool, edge, env);
