@@ -21,16 +21,13 @@ use std::sync::atomic::AtomicBool;
 use checks::verdict::Verdict;
 use models::Model;
 use scenarios::__private::{
-    Capsule, Expect, Failing, Failure, Nondeterminism, Outcome, Recheck, Regressions, SeedRun, ValidScenario,
-    attempt, command, determinism, explore, panics, registry,
+    Capsule, Expect, Failing, Failure, Nondeterminism, Outcome, Recheck, Regressions, SEED_VARIABLE, SeedRun,
+    ValidScenario, attempt, command, determinism, explore, only_seed, panics, registry,
 };
 use scenarios::{Campaign, CheckResult, Exploration, Seeds};
 use sim_core::__private::counted;
 
 use crate::findings::{Finding, findings, recheck_warning};
-
-/// Environment variable that restricts tests to a single seed.
-const SEED_ENV_VAR: &str = "SQUALL_SEED";
 
 /// Runs a scenario file with seeds 1 to `seeds`, after applying `overrides` such as `cluster.nodes=5`. `M` is the
 /// custom model that the file uses. A relative path is resolved from the crate's root.
@@ -169,13 +166,6 @@ fn describe_failure(capsule: &Capsule, failure: &Failure) -> String {
     }
 }
 
-/// Returns the seed set in `SQUALL_SEED`, if any.
-fn only_seed() -> Option<u64> {
-    #[expect(clippy::disallowed_methods, reason = "chooses the seed of a test, which its failure prints")]
-    let text = std::env::var(SEED_ENV_VAR).ok()?;
-    Some(text.parse().unwrap_or_else(|_| panic!("{SEED_ENV_VAR}: expected a number, found \"{text}\"")))
-}
-
 /// Maximum number of failing seeds listed.
 const SEEDS_SHOWN: usize = 10;
 
@@ -211,7 +201,7 @@ fn report(loaded: &ValidScenario, found: &Exploration, findings: &[Finding]) -> 
     let replay = command("replay", &loaded.name, &loaded.overrides, seed);
     let _ = write!(
         text,
-        "\nrun it again:     {SEED_ENV_VAR}={seed} cargo test{test}\nevent by event:   {replay}\n"
+        "\nrun it again:     {SEED_VARIABLE}={seed} cargo test{test}\nevent by event:   {replay}\n"
     );
     text
 }

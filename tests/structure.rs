@@ -35,7 +35,7 @@ fn crates_depend_one_way() {
         ("programs/servers", &["models", "checks", "sim-core", "programs", "supervisor", "transport"]),
         ("programs", &["models", "checks", "sim-core", "supervisor"]),
         ("reports", &["checks", "sim-core", "squall-player"]),
-        ("squall-tokio", &["models", "scenarios", "sim-core", "transport"]),
+        ("squall-tokio", &["disk", "models", "scenarios", "sim-core", "transport"]),
         ("reports/player", &[]),
         (".", &["files", "import", "sim-core", "models", "checks", "scenarios", "reports"]),
     ];

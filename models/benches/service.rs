@@ -70,6 +70,7 @@ fn main() {
         faults: Vec::new(),
         schedule: Schedule { heal_at: end_at, stop_at, end_at },
         tie_break: None,
+        has_plain_names: false,
     };
     let mut world: World<<Service as Model>::Node> = World::create(config).expect("a sound world");
     assert!(world.run(Time::ZERO + end_at, &mut ()).is_continue());

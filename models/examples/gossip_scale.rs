@@ -83,6 +83,7 @@ fn one(nodes: u32, exchange: Exchange, freely: bool) {
         faults: Vec::new(),
         schedule: Schedule { heal_at: end, stop_at: end, end_at: end },
         tie_break: None,
+        has_plain_names: false,
     })
     .expect("a sound configuration");
     let mut round = 0;

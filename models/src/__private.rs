@@ -20,15 +20,17 @@ pub use crate::epidemic::gossip::rumor::{CallSchedule, Exchange, Feedback, StopR
 pub use crate::epidemic::swim::formulas::{periods_to_first_probe, periods_to_first_probe_unsynchronised};
 pub use crate::interface::deadlock::{Deadlock, Deadlocks};
 pub use crate::interface::external::{CHECK, External, needs_servers};
+pub use crate::interface::file_system::FileSystem;
 pub use crate::interface::planning::{Component, MarkCounts, Resource, Unknown};
 pub use crate::interface::prices::check_prices;
 pub use crate::interface::runnable::{
     ClusterSample, Convergence, Ending, Runnable, SampleKind, Setup, Simulation, StopAt, StopTrigger,
     TypedRun,
 };
+pub use crate::interface::runtime::{FaultReach, Hosting, Runtime, RuntimeSpec};
 pub use crate::interface::spans::{SpanKind, TraceDetails};
 pub use crate::interface::surviving_writes::Acknowledged;
-pub use crate::interface::{Contents, IS_RELEASE_BUILD, Isolate, Loop, NodeCount, PAST_RECORDED_LOAD};
+pub use crate::interface::{Contents, IS_RELEASE_BUILD, Loop, NodeCount, PAST_RECORDED_LOAD};
 #[cfg(feature = "messaging")]
 pub use crate::messaging::log::cleanup::config::Cleanup;
 #[cfg(feature = "messaging")]

@@ -6,6 +6,7 @@ pub use crate::campaigns::log::{Log, RUNS, WORLDS};
 pub use crate::campaigns::manifest::{RUN_MANIFEST, RunManifest};
 pub use crate::campaigns::property_tally::PropertyTally;
 pub use crate::campaigns::seeds::SeedShard;
+pub use crate::campaigns::test_seed::{SEED_VARIABLE, only_seed};
 pub use crate::campaigns::{Candidate, MARK_PREFIX, Progress, RunKey, RunSummary, RunTable};
 pub use crate::catalog::field_paths::{FieldPath, of_scenario, standard};
 pub use crate::catalog::{GLOSSARY, Item, Kind, Term, explain, list, terms_named, types_in};
@@ -45,7 +46,7 @@ pub use crate::runner::determinism::{Nondeterminism, check, check_model};
 pub use crate::runner::interrupt::interrupt_runs;
 pub use crate::runner::objectives::{goals, objectives};
 pub use crate::runner::panics::{install_hook, quietly};
-pub use crate::runner::parallel::with_jobs;
+pub use crate::runner::parallel::{par_map, with_jobs};
 pub use crate::runner::recording::{record, record_annotated};
 pub use crate::runner::replay::{
     ReplayOptions, TraceFormat, chain, command, json, numbered, panic, write_trace,
@@ -156,7 +157,7 @@ pub mod objectives {
 }
 
 pub mod panics {
-    pub use crate::runner::panics::CHECK;
+    pub use crate::runner::panics::{CHECK, resume};
 }
 
 pub mod recording {

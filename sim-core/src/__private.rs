@@ -27,6 +27,7 @@ pub use crate::faults::{
 };
 pub use crate::nodes::machine::{DelegatedFault, LostChange, MachineEvent};
 pub use crate::nodes::node_enum::{are_known, count, defined, is_default, join};
+pub use crate::nodes::tasks::{Command, Escape, TaskDelay, TaskEvent, TaskName, TaskOrigin, source_line};
 pub use crate::nodes::test_harness::{Effects, NodeHarness};
 pub use crate::nodes::{Effect, ScheduledWork, Status};
 pub use crate::observers::recording::{

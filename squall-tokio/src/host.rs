@@ -1,101 +1,169 @@
 //! The engine's node. It hands each input to the tasks, runs them until all wait, and turns their output into effects.
 
+use std::cell::Cell;
+use std::rc::Rc;
 use std::sync::Arc;
-use std::sync::atomic::Ordering::Relaxed;
 
-use sim_core::__private::ANY_KIND;
+use sim_core::__private::{ANY_KIND, Effect};
 use sim_core::{Context, Peer, Request, SimDuration, SyncId, SyncResult};
+use transport::Packet;
 
-use crate::executor::Executor;
-use crate::fs::store::Store;
-use crate::kernel::{Directory, Kernel, Shared};
-use crate::logs;
-use crate::net::sockets::Sockets;
-use crate::node::{Inputs, Node, Responder};
-use crate::service::{self, Service};
-use crate::wire::{Body, CallError, Wire};
+use crate::kernel::{Directory, Kernel, Output, nanoseconds};
+use crate::mailbox::Mailbox;
+use crate::node::Node;
+use crate::runtime::escapes::Kind;
+use crate::runtime::executor::{Due, Executor, Step};
+use crate::runtime::process::Process;
+use crate::runtime::run::Run;
+use crate::service::Service;
+use crate::shared::Shared;
+use crate::wire::{CallError, Wire};
 
 type Ctx<'a, 'b, S> = &'a mut Context<'b, Wire<S>, ()>;
 
+#[derive(Clone)]
 pub struct Setup<S> {
-    pub(crate) service: S,
-    pub(crate) directory: Arc<Directory>,
+    service: S,
+    directory: Arc<Directory>,
+    /// The number of the last nodes that cannot start again.
+    lasting_nodes: u32,
+    /// Stands in for the run if a program drives the engine itself.
+    unhosted: Arc<Run>,
 }
 
 pub struct Host<S: Service> {
     executor: Executor,
-    me: Peer,
-    directory: Arc<Directory>,
-    pub(crate) kernel: Shared<Kernel>,
-    inputs: Inputs<S>,
-    /// The result of [`Service::run`].
-    result: Shared<Option<service::Result>>,
-    has_returned: bool,
+    pub(crate) process: Arc<Process>,
+    mailbox: Arc<Shared<Mailbox<S>>>,
+    output: Output,
+    main: Rc<Cell<Main>>,
     is_stopping: bool,
-    /// The node's time, that of tokio's next timer, and that for which the node's one timer is set.
+    /// The node's time, and that for which its one timer is set.
     now: u64,
-    due: u64,
     armed: u64,
+    due: Due,
+    /// Whether the last step has blocked its thread, and its effects wait for that time to pass.
+    is_blocked: bool,
+}
+
+/// The state of [`Service::run`].
+#[derive(Clone, Copy, PartialEq)]
+enum Main {
+    Running,
+    Returned,
+    /// It has returned an error after a failed sync.
+    DiskError,
+}
+
+impl<S> Setup<S> {
+    pub(crate) fn new(service: S, names: Vec<String>, lasting_nodes: u32) -> Setup<S> {
+        Setup { service, directory: Arc::new(Directory { names }), lasting_nodes, unhosted: Arc::default() }
+    }
 }
 
 impl<S: Service> Host<S> {
-    /// Runs the tasks if `is_woken` or if a timer is due, and emits their effects.
-    fn settle(&mut self, mut is_woken: bool, ctx: Ctx<'_, '_, S>) {
+    fn read_clock(&mut self, ctx: Ctx<'_, '_, S>) -> u64 {
         self.now = self.now.max(ctx.now().0);
-        let mut kernel = self.kernel.lock();
-        is_woken |= kernel.sockets.advance(self.now) || self.due <= self.now;
-        // A packet within the node wakes a task again.
-        while is_woken || kernel.sockets.pump() {
-            drop(kernel);
-            self.due = self.kernel.enter(|| self.executor.run(self.now, ctx.wall().0));
-            (kernel, is_woken) = (self.kernel.lock(), false);
-        }
-        logs::drain(|line| ctx.log(line));
-        kernel.store.flush(ctx);
-        for packet in kernel.sockets.outbox.drain(..) {
-            let to = Directory::node_at(*packet.to().ip());
-            ctx.send(to, self.wire(to, Body::Packet(packet)));
-        }
-        self.inputs.mailbox.lock().outbox.drain(..).for_each(|(to, body)| ctx.send(to, self.wire(to, body)));
-        kernel
-            .reports
-            .drain(..)
-            .for_each(|effect| ctx.emit(effect.map(|()| unreachable!("a report is no message"), |()| ())));
-        let wake_at = kernel.sockets.deadline().min(self.due);
-        if wake_at < self.armed {
-            self.armed = wake_at;
-            ctx.arm((), SimDuration(wake_at.saturating_sub(self.now)));
-        }
-        let has_disk_error = kernel.store.has_failed;
-        drop(kernel);
-        self.conclude(has_disk_error, ctx);
+        self.now
     }
 
-    fn conclude(&mut self, has_disk_error: bool, ctx: Ctx<'_, '_, S>) {
-        match self.result.lock().take() {
-            Some(Err(error)) if has_disk_error => {
-                ctx.log(format!("`run` returned an error: {error}"));
-                ctx.halt("disk error");
+    /// Runs the tasks that are woken or due, and emits their effects.
+    fn settle(&mut self, is_input: bool, ctx: Ctx<'_, '_, S>) {
+        let now = self.read_clock(ctx);
+        if now >= self.due.clock && !self.process.run.has_ended() {
+            if self.output.deadline <= now || self.is_blocked {
+                self.emit(ctx);
             }
-            Some(Err(error)) => panic!("`run` returned an error: {error}"),
-            result => self.has_returned |= result.is_some(),
+            if !self.output.woken.is_empty() || self.due.next_step <= now {
+                let step = Step { now, wall: ctx.wall().0, key: ctx.rng().peek(0), is_input };
+                self.due = self.executor.step(&step, &mut self.output);
+            }
+            self.is_blocked = now < self.due.clock;
         }
-        if self.has_returned && self.is_stopping {
-            ctx.exit();
+        if let Some(mut notes) = self.process.run.notes.lock_if_changed() {
+            notes.drain(..).for_each(|note| emit_report(note, ctx));
+        }
+        let wake_at = if self.process.run.has_ended() {
+            // A panic waits for this timer, so that the trace has the lines that lead to it.
+            if self.has_panicked() { now } else { u64::MAX }
+        } else if self.is_blocked {
+            self.due.clock
+        } else {
+            self.emit(ctx);
+            self.conclude(ctx);
+            self.output.deadline.min(self.due.next_step)
+        };
+        match wake_at {
+            _ if wake_at == std::mem::replace(&mut self.armed, wake_at) => {}
+            u64::MAX => ctx.disarm(()),
+            _ => ctx.arm((), SimDuration(wake_at.saturating_sub(now))),
         }
     }
 
-    fn wire(&self, to: Peer, body: Body<S>) -> Wire<S> {
-        let is_refusable = matches!(body, Body::Packet(_) | Body::Message(Some(_), _));
-        Wire { body, is_powered: self.directory.is_powered.get(to.index()).filter(|_| is_refusable).cloned() }
+    fn emit(&mut self, ctx: Ctx<'_, '_, S>) {
+        let Process { kernel, run, .. } = &*self.process;
+        self.output.collect(kernel, self.now);
+        if std::mem::take(&mut self.output.needs_disk) {
+            kernel.lock().store.iter_mut().for_each(|store| store.begin_syncs(ctx));
+        }
+        if run.links.has_changed() {
+            run.links.lock().drop_blocked(&mut self.output.packets);
+        }
+        self.output.packets.drain(..).for_each(|packet| ctx.send(receiver(&packet), Wire::Packet(packet)));
+        if let Some(mut mailbox) = self.mailbox.lock_if_changed() {
+            mailbox.outbox.drain(..).for_each(|(to, wire)| ctx.send(to, wire));
+        }
+        self.output.reports.drain(..).for_each(|report| emit_report(report, ctx));
     }
 
-    /// Returns whether a task waits for the result.
-    fn finish_call(&self, call: u64, result: Option<Result<S::Response, CallError>>) -> bool {
-        let Some(result) = result else { return false };
-        let waiter = self.inputs.mailbox.lock().calls.remove(&call);
-        waiter.is_some_and(|waiter| waiter.send(result).is_ok())
+    fn conclude(&mut self, ctx: Ctx<'_, '_, S>) {
+        match self.main.get() {
+            Main::DiskError => ctx.halt("disk error"),
+            Main::Returned if self.is_stopping => {
+                let Process { me, kernel, run, .. } = &*self.process;
+                let stack = kernel.lock().sockets.close_all(self.now, &mut self.output.packets);
+                run.machines.lock().entry(*me).or_default().closing = Some(stack);
+                self.emit(ctx);
+                ctx.exit();
+            }
+            Main::Running | Main::Returned => {}
+        }
     }
+
+    fn has_panicked(&self) -> bool {
+        self.process.run.panic.lock().as_ref().is_some_and(|panic| panic.node == self.process.me)
+    }
+
+    fn receive(&mut self, packet: Packet) {
+        let links = &self.process.run.links;
+        if !links.has_changed() || links.lock().admits(&packet) {
+            self.process.kernel.lock().sockets.receive(&packet, self.now, &mut self.output.woken);
+        }
+    }
+
+    fn apply_damage(&self, ctx: Ctx<'_, '_, S>) {
+        for injection in ctx.delegated_faults().iter().filter(|injection| injection.take()) {
+            self.process.kernel.lock().store.iter_mut().for_each(|store| store.damage(injection, ctx));
+        }
+    }
+}
+
+async fn run_main<S: Service>(service: S, node: Node<S>, state: Rc<Cell<Main>>) {
+    let Err(error) = service.run(node).await else { return state.set(Main::Returned) };
+    let process = Process::current();
+    let has_disk_error = process.kernel.lock().store.as_ref().is_some_and(|store| store.has_failed);
+    assert!(has_disk_error, "`run` returned an error: {error}");
+    process.run.notes.lock().push(Effect::Log(format!("`run` returned an error: {error}")));
+    state.set(Main::DiskError);
+}
+
+fn emit_report<M>(report: Effect<(), ()>, ctx: &mut Context<'_, M, ()>) {
+    ctx.emit(report.map(|()| unreachable!("a report is no message"), |()| ()));
+}
+
+#[inline]
+fn receiver(packet: &Packet) -> Peer {
+    Directory::node_at(*packet.to().ip())
 }
 
 impl<S: Service> sim_core::Node for Host<S> {
@@ -104,99 +172,122 @@ impl<S: Service> sim_core::Node for Host<S> {
     type Timer = ();
 
     const MESSAGE_KINDS: &'static [&'static str] = &[ANY_KIND];
+    const HAS_MACHINE: bool = true;
 
-    fn boot(Setup { service, directory }: &Setup<S>, ctx: Ctx<'_, '_, S>) -> Host<S> {
-        let (me, now) = (ctx.me(), ctx.now().0);
-        directory.is_powered[me.index()].store(false, Relaxed);
-        let kernel = Shared::new(Kernel {
-            directory: directory.clone(),
-            sockets: Sockets::new(me, directory.names.len(), ctx.life()),
-            store: Store::mount(ctx),
-            rng: sim_core::Rng::from_key(ctx.rng().bits()),
-            reports: Vec::new(),
-            status: None,
-            shown: Default::default(),
-        });
-        let (node, inputs) = Node::new(me, ctx.life(), kernel.clone());
-        let (result, service) = (Shared::new(None), service.clone());
-        let slot = result.clone();
-        let executor = Executor::start(ctx.rng().bits(), now, async move {
-            // Messages wait in the node's queues even after `run` has dropped it.
-            let returned = service.run(node.clone()).await;
-            *slot.lock() = Some(returned);
-            std::future::pending::<()>().await;
-        });
-        let directory = directory.clone();
-        let (has_returned, is_stopping, armed) = (false, false, u64::MAX);
+    fn boot(Setup { service, directory, unhosted, .. }: &Setup<S>, ctx: Ctx<'_, '_, S>) -> Host<S> {
+        let (me, now) = ((ctx.me(), ctx.life()), ctx.now().0);
+        let run = Run::current().unwrap_or_else(|| unhosted.clone());
+        let [node_seed, tasks_seed, disk_seed] = [(); 3].map(|()| ctx.rng().bits());
+        let mut machine = run.machines.lock().remove(&ctx.me()).unwrap_or_default();
+        machine.store = machine.store.and_then(|store| store.after_crash(disk_seed, ctx));
+        let kernel = Kernel::new(me, directory, machine, node_seed);
+        let process = Arc::new(Process::new(me, run, directory.clone(), kernel, tasks_seed));
+        let (node, main) = (Node::new(process.clone()), Rc::new(Cell::new(Main::Running)));
         let mut host = Host {
-            executor,
-            me,
-            directory,
-            kernel,
-            inputs,
-            result,
-            has_returned,
-            is_stopping,
+            mailbox: node.mailbox.clone(),
+            executor: Executor::start(&process, now, Box::pin(run_main(service.clone(), node, main.clone()))),
+            process,
+            output: Output::default(),
+            main,
+            is_stopping: false,
             now,
-            due: now,
-            armed,
+            armed: u64::MAX,
+            due: Due::default(),
+            is_blocked: false,
         };
-        host.settle(true, ctx);
+        host.apply_damage(ctx);
+        host.settle(false, ctx);
         host
     }
 
     fn on_message(&mut self, from: Peer, wire: Wire<S>, ctx: Ctx<'_, '_, S>) {
-        let is_woken = match wire.body {
-            Body::Packet(packet) => self.kernel.lock().sockets.receive(&packet, self.now.max(ctx.now().0)),
-            Body::Message(call, parcel) => parcel.take().is_some_and(|message| {
-                self.inputs.messages.send((message, Responder::new(from, call, &self.inputs.mailbox))).is_ok()
-            }),
-            Body::Response(call, parcel) => self.finish_call(call, parcel.take().map(Ok)),
-            Body::Failure(call, error) => self.finish_call(call, Some(Err(error))),
-        };
-        self.settle(is_woken, ctx);
+        self.read_clock(ctx);
+        match wire {
+            Wire::Packet(packet) => self.receive(packet),
+            wire => {
+                let copy = self.mailbox.lock().deliver(from, wire, &mut self.output.woken);
+                copy.inspect(|kind| {
+                    _ = self.process.escape(Kind::Duplicate, format!("gets no second copy of \"{kind}\""))
+                });
+            }
+        }
+        self.settle(true, ctx);
     }
 
     fn on_timer(&mut self, (): (), ctx: Ctx<'_, '_, S>) {
+        let run = &self.process.run;
+        if run.has_ended() && self.has_panicked() {
+            let panic = run.panic.lock().take();
+            panic.expect("there is one").raise();
+        }
         // A drifting clock may show a nanosecond less than was asked for.
-        self.now = self.now.max(std::mem::replace(&mut self.armed, u64::MAX));
+        self.now = self.now.max(std::mem::replace(&mut self.armed, u64::MAX)).max(ctx.now().0);
+        if run.links.has_changed() {
+            let released = run.links.lock().take_released(self.process.me);
+            released.into_iter().for_each(|packet| self.receive(packet));
+        }
+        self.apply_damage(ctx);
         self.settle(false, ctx);
     }
 
     fn on_request(&mut self, request: Request, ctx: Ctx<'_, '_, S>) {
-        let is_woken = self.inputs.requests.send(request).is_ok();
-        self.settle(is_woken, ctx);
+        self.mailbox.lock().requests.push(request, &mut self.output.woken);
+        self.settle(true, ctx);
     }
 
     fn on_synced(&mut self, sync: SyncId, result: SyncResult, ctx: Ctx<'_, '_, S>) {
-        self.kernel.lock().store.finish_sync(sync, result == SyncResult::Durable);
+        if let Some(store) = &mut self.process.kernel.lock().store {
+            store.finish_sync(sync, (result, ctx.is_false_sync(sync)), &mut self.output.woken);
+        }
         self.settle(true, ctx);
+    }
+
+    fn on_delegated_fault(&mut self) -> Option<()> {
+        (self.armed, self.due.next_step) = (self.now, self.now);
+        Some(())
     }
 
     fn on_stop(&mut self, ctx: Ctx<'_, '_, S>) -> Option<SimDuration> {
-        let grace = self.inputs.mailbox.lock().grace;
-        (self.is_stopping, self.has_returned) = (true, self.has_returned || grace.is_none());
-        self.inputs.is_stopping.send_replace(true);
-        self.settle(true, ctx);
-        Some(SimDuration::from_secs_f64(grace.unwrap_or_default().as_secs_f64()))
+        let grace = self.process.kernel.lock().stop.begin(&mut self.output.woken);
+        if grace.is_none() {
+            self.main.set(Main::Returned);
+        }
+        self.is_stopping = true;
+        self.settle(false, ctx);
+        Some(SimDuration(grace.map_or(0, nanoseconds).min(u64::MAX / 4)))
+    }
+
+    fn lasting_nodes(setup: &Setup<S>) -> u32 {
+        setup.lasting_nodes
     }
 
     fn resets(&self, send: &mut dyn FnMut(Peer, Wire<S>)) {
-        self.directory.is_powered[self.me.index()].store(true, Relaxed);
-        let mut reset = |to, body| send(to, Wire { body, is_powered: None });
-        for packet in self.kernel.lock().sockets.stack.farewells() {
-            reset(Directory::node_at(*packet.to().ip()), Body::Packet(packet));
-        }
-        self.inputs
-            .mailbox
+        let Process { me, kernel, run, .. } = &*self.process;
+        run.machines.lock().entry(*me).or_default().is_powered = true;
+        kernel
             .lock()
-            .serving
-            .iter()
-            .for_each(|(to, call)| reset(*to, Body::Failure(*call, CallError::Reset)));
+            .sockets
+            .stack
+            .farewells()
+            .for_each(|packet| send(receiver(&packet), Wire::Packet(packet)));
+        self.mailbox
+            .lock()
+            .unanswered()
+            .for_each(|(to, call)| send(to, Wire::Failure(call, CallError::Reset)));
     }
 
     fn refusal(wire: &Wire<S>) -> Option<Wire<S>> {
-        wire.refusal()
+        let (to, refusal, is_acknowledgement) = match wire {
+            Wire::Packet(packet) => {
+                (receiver(packet), Wire::Packet(packet.refusal()?), packet.is_acknowledgement())
+            }
+            Wire::Message(to, call, _) => (*to, Wire::Failure((*call)?, CallError::Refused), false),
+            Wire::Response(..) | Wire::Failure(..) => return None,
+        };
+        let run = Run::current()?;
+        let machines = run.machines.lock();
+        let machine = machines.get(&to)?;
+        (machine.is_powered && !(is_acknowledgement && machine.closing.is_some())).then_some(refusal)
     }
 
     fn message_bytes(wire: &Wire<S>) -> u32 {
@@ -210,6 +301,9 @@ impl<S: Service> sim_core::Node for Host<S> {
 
 impl<S: Service> Drop for Host<S> {
     fn drop(&mut self) {
-        self.kernel.enter(|| self.executor.shut_down());
+        let Process { me, kernel, run, .. } = &*self.process;
+        if let Some(store) = kernel.lock().store.take() {
+            run.machines.lock().entry(*me).or_default().store = Some(store);
+        }
     }
 }

@@ -1,16 +1,18 @@
-//! The state that a node's tasks share with its host: sockets, files, and reports for the engine.
+//! The state that a node's tasks share with its host: sockets, files, signals, and reports for the engine.
 
-use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
-use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::Waker;
+use std::time::Duration;
 
 use sim_core::__private::Effect;
 use sim_core::{Peer, Rng};
+use transport::{Packet, Stack};
 
 use crate::fs::store::Store;
 use crate::net::sockets::Sockets;
+use crate::shared::Shared;
+use crate::signal::Stop;
 
 /// The first node's address. The others follow it.
 const FIRST_ADDRESS: u32 = Ipv4Addr::new(10, 0, 0, 1).to_bits();
@@ -18,14 +20,13 @@ const FIRST_ADDRESS: u32 = Ipv4Addr::new(10, 0, 0, 1).to_bits();
 /// The nodes of one run.
 pub(crate) struct Directory {
     pub(crate) names: Vec<String>,
-    /// Whether a node's operating system runs while the node is down. It does after a kill, but not after a power loss.
-    pub(crate) is_powered: Vec<Arc<AtomicBool>>,
 }
 
 pub(crate) struct Kernel {
-    pub(crate) directory: Arc<Directory>,
     pub(crate) sockets: Sockets,
-    pub(crate) store: Store,
+    /// `None` until the node uses a file.
+    pub(crate) store: Option<Box<Store>>,
+    pub(crate) stop: Stop,
     pub(crate) rng: Rng,
     /// Replies to clients, roles, marks and measurements.
     pub(crate) reports: Vec<Effect<(), ()>>,
@@ -34,59 +35,86 @@ pub(crate) struct Kernel {
     pub(crate) shown: BTreeMap<&'static str, String>,
 }
 
-/// A value that a node's tasks and its host share. They take turns, so the lock is always free.
-pub(crate) struct Shared<T>(Arc<Mutex<T>>);
+/// The parts of a node that outlive its process.
+#[derive(Default)]
+pub(crate) struct Machine {
+    /// Whether its operating system runs. It does after a kill, but not after a power loss.
+    pub(crate) is_powered: bool,
+    pub(crate) store: Option<Box<Store>>,
+    /// The connections that a clean exit has closed.
+    pub(crate) closing: Option<Stack>,
+}
 
-thread_local! {
-    static CURRENT: RefCell<Option<Shared<Kernel>>> = const { RefCell::new(None) };
+/// The kernel's part of a node's effects, which the host has yet to emit.
+#[derive(Default)]
+pub(crate) struct Output {
+    pub(crate) woken: Vec<Waker>,
+    pub(crate) packets: Vec<Packet>,
+    pub(crate) reports: Vec<Effect<(), ()>>,
+    pub(crate) needs_disk: bool,
+    /// The time of the next timer of the sockets or the disk.
+    pub(crate) deadline: u64,
 }
 
 impl Directory {
-    pub(crate) fn new(groups: &[(&str, u32)]) -> Directory {
-        let names =
-            groups.iter().flat_map(|(name, count)| (0..*count).map(move |index| format!("{name}{index}")));
-        let names: Vec<String> = names.collect();
-        Directory { is_powered: names.iter().map(|_| Arc::default()).collect(), names }
+    pub(crate) fn find(&self, name: &str) -> Result<Peer, String> {
+        let index = self.names.iter().position(|other| other == name);
+        let unknown = || format!("there is no host {name:?}; the nodes are {}", self.names.join(", "));
+        index.map(|index| Peer::node(index as u32)).ok_or_else(unknown)
     }
 
     pub(crate) fn address(node: usize) -> Ipv4Addr {
         Ipv4Addr::from_bits(FIRST_ADDRESS + node as u32)
     }
 
+    #[inline]
     pub(crate) fn node_at(address: Ipv4Addr) -> Peer {
         Peer::node(address.to_bits() - FIRST_ADDRESS)
     }
 }
 
-impl<T> Shared<T> {
-    pub(crate) fn new(value: T) -> Shared<T> {
-        Shared(Arc::new(Mutex::new(value)))
-    }
-
-    pub(crate) fn lock(&self) -> MutexGuard<'_, T> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+impl Kernel {
+    pub(crate) fn new((me, life): (Peer, u32), directory: &Directory, machine: Machine, seed: u64) -> Kernel {
+        let hosts = || (0..directory.names.len()).map(Directory::address).collect();
+        let stack =
+            machine.closing.unwrap_or_else(|| Stack::new(Directory::address(me.index()), hosts(), life));
+        let (stop, reports, status, shown) = Default::default();
+        Kernel {
+            sockets: Sockets::new(stack),
+            store: machine.store,
+            stop,
+            rng: Rng::from_key(seed),
+            reports,
+            status,
+            shown,
+        }
     }
 }
 
-impl<T> Clone for Shared<T> {
-    fn clone(&self) -> Shared<T> {
-        Shared(self.0.clone())
+impl Output {
+    /// Handles the kernel's due timers, and takes what the tasks have written.
+    #[inline]
+    pub(crate) fn collect(&mut self, kernel: &Shared<Kernel>, now: u64) {
+        if let Some(mut kernel) =
+            kernel.lock_if_changed().or_else(|| (self.deadline <= now).then(|| kernel.lock()))
+        {
+            self.take_from(&mut kernel, now);
+        }
+    }
+
+    fn take_from(&mut self, kernel: &mut Kernel, now: u64) {
+        self.deadline = kernel.sockets.pump(now, &mut self.packets, &mut self.woken);
+        if !kernel.reports.is_empty() {
+            self.reports.append(&mut kernel.reports);
+        }
+        if let Some(store) = &mut kernel.store {
+            self.deadline = self.deadline.min(store.advance(now));
+            self.needs_disk = store.needs_disk();
+        }
     }
 }
 
-impl Shared<Kernel> {
-    /// Returns the kernel of the node whose task is running.
-    pub(crate) fn current() -> Shared<Kernel> {
-        CURRENT
-            .with_borrow(Clone::clone)
-            .expect("the sockets and files of squall-tokio work only in the tasks of a node")
-    }
-
-    /// Makes this the current kernel while `work` runs.
-    pub(crate) fn enter<R>(&self, work: impl FnOnce() -> R) -> R {
-        let outer = CURRENT.replace(Some(self.clone()));
-        let result = work();
-        CURRENT.set(outer);
-        result
-    }
+#[inline]
+pub(crate) fn nanoseconds(time: Duration) -> u64 {
+    time.as_secs().saturating_mul(1_000_000_000).saturating_add(time.subsec_nanos().into())
 }

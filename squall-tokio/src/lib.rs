@@ -1,8 +1,8 @@
 //! Runs async Rust on the real tokio inside Squall. A node is an async function with a runtime of its own, and a crash
 //! drops that runtime. Its time, scheduling, network and disk follow the run's seed.
 //!
-//! Implement [`Service`] for your settings. [`Tokio`] then makes them a model, for `squall::main!` and
-//! `squall::testing`:
+//! [`sim`] has tests whose hosts are closures. For scenario files, clients and checkers, implement [`Service`] for your
+//! settings. [`Tokio`] then makes them a model, for `squall::main!` and `squall::testing`:
 //!
 //! ```
 //! use std::time::Duration;
@@ -33,7 +33,7 @@
 //! # is_model::<Tokio<Pings>>();
 //! ```
 //!
-//! [`net`] and [`fs`] replace tokio's modules of the same names. The features `axum`, `hyper` and `tonic` connect those
+//! [`net`], [`fs`] and [`signal`] replace tokio's modules of the same names. The features `axum`, `hyper` and `tonic` connect those
 //! crates to [`net`]. Squall's book has a tutorial, and says what follows the seed on which platform.
 
 #[cfg(not(any(tokio_unstable, doc)))]
@@ -43,24 +43,18 @@ compile_error!(
      If the variable RUSTFLAGS is set, it replaces that list, so add the flag there too."
 );
 
-mod blocking;
-mod executor;
 pub mod fs;
 mod host;
 mod kernel;
-mod logs;
+mod mailbox;
 pub mod net;
 mod node;
-mod panics;
-#[cfg_attr(
-    any(
-        feature = "portable",
-        not(all(target_os = "linux", target_env = "gnu", target_pointer_width = "64"))
-    ),
-    path = "portable.rs"
-)]
 mod platform;
+mod runtime;
 mod service;
+mod shared;
+pub mod signal;
+pub mod sim;
 mod wire;
 
 pub use node::{Node, Responder};

@@ -2,9 +2,8 @@
 
 use std::error::Error;
 use std::fmt::Debug;
-use std::sync::Arc;
 
-use models::__private::Isolate;
+use models::__private::Capabilities;
 use models::{Cluster, Knob, Model, NodeState, StateView};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -12,9 +11,8 @@ use sim_core::__private::Shape;
 use sim_core::{Call, ConfigError, Describe, NodeGroup, Terminology};
 
 use crate::host::{Host, Setup};
-use crate::kernel::Directory;
 use crate::node::Node;
-use crate::{logs, platform};
+use crate::runtime::hosting::TokioRuntime;
 
 /// The result of [`Service::run`].
 pub type Result = std::result::Result<(), Box<dyn Error + Send + Sync>>;
@@ -39,7 +37,9 @@ pub trait Service: Clone + Debug + Serialize + DeserializeOwned + Send + Sync + 
 
     /// The main function of each node, at its first start and after each crash. Its tasks go on after it returns. An
     /// error fails the run, unless a sync has failed; the node then stops until its disk works again.
-    fn run(self, node: Node<Self>) -> impl Future<Output = Result> + Send;
+    ///
+    /// The future need not be `Send`, and it can call `tokio::task::spawn_local`.
+    fn run(self, node: Node<Self>) -> impl Future<Output = Result>;
 
     /// Returns the name and the size of each group of nodes. The group `db` has the hosts `db0`, `db1` and so on.
     /// Default: all `nodes` are in the group `n`.
@@ -90,19 +90,22 @@ impl<S: Service> Model for Tokio<S> {
 
     const NAME: &'static str = S::NAME;
     const SUMMARY: &'static str = S::SUMMARY;
-    const ISOLATE: Option<Isolate> =
-        Some(|is_observed, run| platform::isolate(&mut || logs::collecting(is_observed, run)));
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Setup<S>>> {
         let groups = self.0.groups(cluster.nodes);
-        let directory = Arc::new(Directory::new(&groups));
-        let setup = || Setup { service: self.0.clone(), directory: directory.clone() };
-        groups.iter().map(|(name, count)| cluster.group(name, *count, setup())).collect()
+        let names =
+            groups.iter().flat_map(|(name, count)| (0..*count).map(move |index| format!("{name}{index}")));
+        let setup = Setup::new(self.0.clone(), names.collect(), 0);
+        groups.iter().map(|(name, count)| cluster.group(name, *count, setup.clone())).collect()
+    }
+
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities { runtime: Some(&TokioRuntime { has_plain_names: false }), ..Capabilities::default() }
     }
 
     fn inspect(state: NodeState<'_, Self>, view: &mut StateView<'_>) {
         if let NodeState::Up(host) = state {
-            host.kernel.lock().shown.iter().for_each(|(name, value)| view.put(name, value));
+            host.process.kernel.lock().shown.iter().for_each(|(name, value)| view.put(name, value));
         }
     }
 

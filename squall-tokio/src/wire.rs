@@ -4,14 +4,13 @@ use std::collections::BTreeSet;
 use std::fmt::{self, Debug, Write as _};
 use std::hash::{Hash, Hasher};
 use std::mem::{Discriminant, discriminant};
-use std::sync::atomic::AtomicBool;
-use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use sim_core::Peer;
 use transport::Packet;
 
-use crate::kernel::Shared;
 use crate::service::Service;
+use crate::shared::Shared;
 
 /// The reason why a call has no response. A call that the network loses never ends, so give it a timeout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
@@ -25,24 +24,18 @@ pub enum CallError {
     Reset,
 }
 
-pub struct Wire<S: Service> {
-    pub(crate) body: Body<S>,
-    /// See `Directory::is_powered`. It is the receiver's.
-    pub(crate) is_powered: Option<Arc<AtomicBool>>,
-}
-
-pub(crate) enum Body<S: Service> {
+pub enum Wire<S: Service> {
     Packet(Packet),
-    /// The number is that of a call.
-    Message(Option<u64>, Parcel<S::Message>),
+    /// The receiver, and the number of a call.
+    Message(Peer, Option<u64>, Parcel<S::Message>),
     Response(u64, Parcel<S::Response>),
     Failure(u64, CallError),
 }
 
 /// A value that need be neither `Clone` nor `Hash`. Its copies share it, and the first to arrive delivers it.
-pub(crate) struct Parcel<T> {
-    kind: &'static str,
-    value: Shared<Option<T>>,
+pub struct Parcel<T> {
+    pub(crate) kind: &'static str,
+    value: Arc<Shared<Option<T>>>,
 }
 
 /// Finds the names of values from their `Debug` text, once for each variant.
@@ -64,7 +57,7 @@ impl<T: Debug> Kinds<T> {
             self.0.push((discriminant(&value), kind));
             kind
         });
-        Parcel { kind, value: Shared::new(Some(value)) }
+        Parcel { kind, value: Arc::new(Shared::new(Some(value))) }
     }
 }
 
@@ -91,7 +84,7 @@ fn intern(name: &str) -> &'static str {
 
 impl<T> Parcel<T> {
     pub(crate) fn take(self) -> Option<T> {
-        self.value.lock().take()
+        Arc::try_unwrap(self.value).map_or_else(|shared| shared.lock().take(), Shared::into_inner)
     }
 }
 
@@ -109,65 +102,53 @@ impl<T: Debug> Debug for Parcel<T> {
 
 impl<S: Service> Wire<S> {
     pub(crate) fn kind(&self) -> &'static str {
-        match &self.body {
-            Body::Packet(packet) => packet.kind(),
-            Body::Message(_, parcel) => parcel.kind,
-            Body::Response(_, parcel) => parcel.kind,
-            Body::Failure(_, CallError::Refused) => "refused",
-            Body::Failure(_, CallError::Reset) => "reset",
+        match self {
+            Wire::Packet(packet) => packet.kind(),
+            Wire::Message(.., parcel) => parcel.kind,
+            Wire::Response(_, parcel) => parcel.kind,
+            Wire::Failure(_, CallError::Refused) => "refused",
+            Wire::Failure(_, CallError::Reset) => "reset",
         }
     }
 
     pub(crate) fn bytes(&self) -> usize {
-        match &self.body {
-            Body::Packet(packet) => packet.wire_bytes(),
-            Body::Message(..) => size_of::<S::Message>(),
-            Body::Response(..) => size_of::<S::Response>(),
-            Body::Failure(..) => size_of::<u64>(),
+        match self {
+            Wire::Packet(packet) => packet.wire_bytes(),
+            Wire::Message(..) => size_of::<S::Message>(),
+            Wire::Response(..) => size_of::<S::Response>(),
+            Wire::Failure(..) => size_of::<u64>(),
         }
-    }
-
-    /// Returns the reply of a machine whose process is down.
-    pub(crate) fn refusal(&self) -> Option<Wire<S>> {
-        let body = match &self.body {
-            _ if !self.is_powered.as_ref()?.load(Relaxed) => return None,
-            Body::Packet(packet) => Body::Packet(packet.refusal()?),
-            Body::Message(call, _) => Body::Failure((*call)?, CallError::Refused),
-            Body::Response(..) | Body::Failure(..) => return None,
-        };
-        Some(Wire { body, is_powered: None })
     }
 }
 
 impl<S: Service> Clone for Wire<S> {
     fn clone(&self) -> Wire<S> {
-        let body = match &self.body {
-            Body::Packet(packet) => Body::Packet(packet.clone()),
-            Body::Message(call, parcel) => Body::Message(*call, parcel.clone()),
-            Body::Response(call, parcel) => Body::Response(*call, parcel.clone()),
-            Body::Failure(call, error) => Body::Failure(*call, *error),
-        };
-        Wire { body, is_powered: self.is_powered.clone() }
+        match self {
+            Wire::Packet(packet) => Wire::Packet(packet.clone()),
+            Wire::Message(to, call, parcel) => Wire::Message(*to, *call, parcel.clone()),
+            Wire::Response(call, parcel) => Wire::Response(*call, parcel.clone()),
+            Wire::Failure(call, error) => Wire::Failure(*call, *error),
+        }
     }
 }
 
 impl<S: Service> Hash for Wire<S> {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        match &self.body {
-            Body::Packet(packet) => packet.hash(state),
-            Body::Message(call, _) => (call, self.kind()).hash(state),
-            Body::Response(call, _) | Body::Failure(call, _) => (call, self.kind()).hash(state),
+        match self {
+            Wire::Packet(packet) => packet.hash(state),
+            Wire::Message(_, call, _) => (call, self.kind()).hash(state),
+            Wire::Response(call, _) | Wire::Failure(call, _) => (call, self.kind()).hash(state),
         }
     }
 }
 
 impl<S: Service> Debug for Wire<S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.body {
-            Body::Packet(packet) => packet.fmt(f),
-            Body::Message(_, parcel) => parcel.fmt(f),
-            Body::Response(_, parcel) => parcel.fmt(f),
-            Body::Failure(_, error) => error.fmt(f),
+        match self {
+            Wire::Packet(packet) => packet.fmt(f),
+            Wire::Message(.., parcel) => parcel.fmt(f),
+            Wire::Response(_, parcel) => parcel.fmt(f),
+            Wire::Failure(_, error) => error.fmt(f),
         }
     }
 }

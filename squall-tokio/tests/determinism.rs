@@ -1,7 +1,6 @@
 //! Time, scheduling and randomness follow the seed. Panics and logs reach the run.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use rand::RngExt as _;
 
@@ -85,25 +84,37 @@ fn tracing_and_log_appear_in_the_trace() {
 }
 
 #[test]
-fn a_planned_stop_waits_for_the_main_function() {
-    let run = Run::new(&fault("1s", "n0", "Restart"), |node, notes| async move {
-        notes.add((node.me().index(), node.life()));
-        node.stopping(Duration::from_secs(5)).await;
-        sleep_ms(100).await;
+fn idle_time_costs_no_events() {
+    let run = Run::new("", |_, _| async {
+        sleep_ms(9000).await;
         Ok(())
     });
-    assert_eq!(run.notes(1), ["(0, 1)", "(1, 1)", "(0, 2)"]);
-    assert!(run.trace(1).contains("2.100000  n0    boot"));
+    assert!(run.outcome(1).record.events < 10);
+}
+
+#[test]
+fn a_fault_waits_for_a_log_line_with_and_without_a_trace() {
+    let run = Run::new(
+        r#"(when: On(event: Logs("ready")), target: Nodes(["n0"]), fault: Restart)"#,
+        |_, _| async {
+            tracing::info!("ready");
+            Ok(())
+        },
+    );
+    assert_eq!(run.outcome(1).record.faults.len(), 1);
 }
 
 #[cfg(all(target_os = "linux", target_env = "gnu", not(feature = "portable")))]
 #[expect(clippy::disallowed_types, clippy::disallowed_methods, reason = "they are what is tested")]
 mod linux {
     use std::collections::HashSet;
+    use std::sync::LazyLock;
     use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
+    use sim_core::Peer;
+
     use super::assert_follows_the_seed;
-    use crate::harness::{Run, fault, sleep_ms};
+    use crate::harness::{Message, Run, fault, sleep_ms};
 
     #[test]
     fn rand_and_the_order_of_hash_maps_follow_the_seed() {
@@ -132,11 +143,20 @@ mod linux {
     }
 
     #[test]
-    fn idle_time_costs_no_events() {
-        let run = Run::new("", |_, _| async {
-            sleep_ms(9000).await;
-            Ok(())
-        });
-        assert!(run.outcome(1).record.events < 10);
+    fn a_constant_static_map_changes_no_run() {
+        static EARLY: LazyLock<HashSet<u8>> = LazyLock::new(|| HashSet::from([1]));
+        static LATE: LazyLock<HashSet<u8>> = LazyLock::new(|| HashSet::from([2]));
+        for constant in [&EARLY, &LATE] {
+            let run = Run::new("", move |node, _| async move {
+                assert_eq!(constant.len(), 1);
+                HashSet::<u32>::from_iter(0..8)
+                    .into_iter()
+                    .for_each(|peer| node.send(Peer::node(peer), Message::Ignore));
+                Ok(())
+            });
+            let run = run.with("cluster.nodes=8");
+            let [cold, warm, other] = [1, 1, 2].map(|seed| run.outcome(seed).record.fingerprint);
+            assert!(cold == warm && warm != other);
+        }
     }
 }

@@ -21,7 +21,9 @@ fn after(crash: &str) -> Run {
             }
             return Ok(());
         }
+        fs::create_dir("data").await?;
         fs::write("./data/draft", "kept").await?;
+        File::open("data/draft").await?.sync_all().await?;
         fs::rename("data/draft", "data/a").await?;
         fs::write("data/b", "old").await?;
         let mut log = File::options().append(true).create(true).open("data/log").await?;
@@ -36,13 +38,13 @@ fn after(crash: &str) -> Run {
 fn a_power_loss_keeps_what_was_synced_and_a_kill_everything() {
     assert_eq!(
         after("Crash(LoseUnsynced)").notes(1),
-        [r#""data/a=kept""#, r#""data/b=old""#, r#""data/log=one""#]
+        [r#""data/a=kept""#, r#""data/b=""#, r#""data/log=one""#]
     );
     assert_eq!(after("Crash(KeepAll)").notes(1), [r#""data/a=kept""#, r#""data/log=onetwo""#]);
     assert!(after("Crash(Wipe)").notes(1).is_empty());
     let torn = after("Crash(Torn)");
     let logs: BTreeSet<_> = (1..20).filter_map(|seed| torn.notes(seed).pop()).collect();
-    assert_eq!(logs, [r#""data/log=one___""#, r#""data/log=onetwo""#].map(String::from).into());
+    assert_eq!(logs, [r#""data/log=one""#, r#""data/log=onetwo""#].map(String::from).into());
 }
 
 #[test]
@@ -71,4 +73,63 @@ fn a_node_that_returns_a_failed_sync_starts_again_when_the_disk_works() {
         Ok(())
     });
     assert_eq!(run.notes(1), ["(1, 1)", "(0, 2)"]);
+}
+
+#[test]
+fn a_rename_needs_a_sync_of_its_folder() {
+    let survivors = |syncs_folder: bool, file_system: &str| {
+        let run = Run::new(&fault("1s", "n0", "Crash(LoseUnsynced)"), move |node, notes| async move {
+            if node.life() == 2 {
+                notes.add(fs::list("").await);
+            }
+            let mut file = File::create("state.tmp").await?;
+            file.write_all(b"1").await?;
+            file.sync_all().await?;
+            fs::rename("state.tmp", "state").await?;
+            if syncs_folder {
+                File::open(".").await?.sync_all().await?;
+            }
+            Ok(())
+        });
+        let run = run.with(&format!("runtime.file_system={file_system}"));
+        let (notes, loss) =
+            (run.notes(1), "took the rename of state.tmp to state, because no sync of the folder . followed");
+        assert_eq!(run.trace(1).contains(loss), !syncs_folder);
+        notes.concat()
+    };
+    assert_eq!([survivors(true, "Ext4"), survivors(true, "Posix")], [r#"["state"]"#; 2]);
+    assert_eq!([survivors(false, "Ext4"), survivors(false, "Posix")], [r#"["state.tmp"]"#, "[]"]);
+}
+
+#[test]
+fn the_kernel_writes_old_data_and_faults_damage_it() {
+    let after = |faults: &[String]| {
+        let run = Run::new(&faults.join(","), |node, notes| async move {
+            match node.life() {
+                1 => fs::write("f", "abcdef").await?,
+                _ => notes.add(fs::read_to_string("f").await.unwrap_or("none".into())),
+            }
+            Ok(())
+        });
+        run.with("run.duration=60s").with("faults[0].when=At(40s)").notes(1)
+    };
+    let loss = || fault("1s", "n0", "Crash(LoseUnsynced)");
+    assert_eq!(after(&[loss()]), [r#""abcdef""#]);
+    assert_eq!(after(&[loss(), loss()]), [r#""none""#; 2]);
+    let cut = r#"(when: At("9s"), target: All, fault: Truncate("2B"))"#;
+    assert_eq!(after(&[loss(), cut.into()]), [r#""abcd""#]);
+}
+
+#[test]
+fn the_seed_orders_a_folder_and_a_cancelled_write_ends() {
+    let run = Run::new("", |_, notes| async move {
+        fs::write("/tmp/a", "1").await?;
+        let write = Box::pin(tokio::task::unconstrained(fs::write("/tmp/b", "2")));
+        tokio::select! { biased; _ = write => unreachable!("it yields"), () = async {} => {} }
+        notes.add(
+            fs::read_to_string(fs::read_dir("tmp").await?.next_entry().await?.ok_or("empty")?.path()).await?,
+        );
+        Ok(())
+    });
+    assert_eq!(run.with("cluster.nodes=1").all_notes(), [r#""1""#, r#""2""#]);
 }

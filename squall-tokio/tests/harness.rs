@@ -1,5 +1,6 @@
 //! A service whose main function a test supplies.
 
+use std::collections::BTreeSet;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 
@@ -8,8 +9,7 @@ use scenarios::RunOptions;
 use serde::{Deserialize, Serialize};
 use squall_tokio::{Node, Service, Tokio};
 
-type Main =
-    dyn Fn(Node<Test>, Notes) -> Pin<Box<dyn Future<Output = squall_tokio::Result> + Send>> + Send + Sync;
+type Main = dyn Fn(Node<Test>, Notes) -> Pin<Box<dyn Future<Output = squall_tokio::Result>>> + Send + Sync;
 
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Test {
@@ -60,7 +60,7 @@ impl Notes {
 impl Run {
     pub fn new<F>(faults: &str, main: impl Fn(Node<Test>, Notes) -> F + Send + Sync + 'static) -> Run
     where
-        F: Future<Output = squall_tokio::Result> + Send + 'static,
+        F: Future<Output = squall_tokio::Result> + 'static,
     {
         scenarios::register::<Tokio<Test>, _>();
         let text = format!(
@@ -73,6 +73,21 @@ impl Run {
         let Scenario { model, .. } = &mut loaded.scenario;
         *model = ModelSpec::new(Tokio(Test { main: Some((main, notes.clone())) }));
         Run { loaded, notes }
+    }
+
+    /// Applies an override, as `--set` does.
+    pub fn with(mut self, setting: &str) -> Run {
+        let ValidScenario { text, mut overrides, scenario, .. } = self.loaded;
+        overrides.push(setting.into());
+        self.loaded =
+            ValidScenario::parse("test", &text, &overrides).unwrap_or_else(|error| panic!("{error}"));
+        self.loaded.scenario.model = scenario.model;
+        self
+    }
+
+    /// Returns the distinct notes of 60 seeds.
+    pub fn all_notes(&self) -> Vec<String> {
+        BTreeSet::from_iter((1..=60).map(|seed| self.notes(seed).join(" "))).into_iter().collect()
     }
 
     pub fn outcome(&self, seed: u64) -> Outcome {

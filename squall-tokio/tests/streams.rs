@@ -55,3 +55,20 @@ fn a_node_reaches_itself_at_once() {
     });
     assert_eq!(run.notes(1), ["(7, 0ns)"; 2]);
 }
+
+#[test]
+fn an_acknowledged_write_leaves_no_timer() {
+    let run = Run::new("", |node, _| async move {
+        let mut stream = match node.me().index() {
+            0 => TcpListener::bind("0.0.0.0:80").await?.accept().await?.0,
+            _ => TcpStream::connect("n0:80").await?,
+        };
+        stream.write_u8(1).await?;
+        std::future::pending().await
+    });
+    let mut timers = 0;
+    scenarios::__private::replay::follow(&run.with("runtime.delays=[]").loaded, 1, &mut |line| {
+        timers += u32::from(line.what == "timer")
+    });
+    assert_eq!(timers, 0);
+}

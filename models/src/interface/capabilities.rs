@@ -8,6 +8,7 @@ use super::deadlock::Deadlocks;
 use super::exchanges::Exchanges;
 use super::external::External;
 use super::planning::{Planning, Ranged};
+use super::runtime::Runtime;
 use super::spans::TraceDetails;
 use super::{Cluster, Model, Vocabulary};
 
@@ -24,6 +25,8 @@ pub struct Capabilities<'a> {
     pub planning: Option<&'a dyn Planning>,
     /// The nodes are processes outside Squall.
     pub external: Option<&'a dyn External>,
+    /// Each node hosts an async runtime.
+    pub runtime: Option<&'a dyn Runtime>,
     /// The settings whose other values can break safety. The story of a violation tries the default of each.
     pub safe_defaults: &'static [&'static str],
 }

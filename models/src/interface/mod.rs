@@ -8,11 +8,13 @@ pub(crate) mod deadlock;
 pub(crate) mod exchanges;
 pub(crate) mod external;
 pub mod facts;
+pub(crate) mod file_system;
 mod knob;
 mod node_count;
 pub(crate) mod planning;
 pub(crate) mod prices;
 pub(crate) mod runnable;
+pub(crate) mod runtime;
 pub(crate) mod spans;
 mod state_view;
 pub(crate) mod surviving_writes;
@@ -51,11 +53,6 @@ pub const IS_RELEASE_BUILD: bool = !cfg!(any(debug_assertions, target_family = "
 /// any are passed.
 pub type Loop<M> =
     fn(&mut World<<M as Model>::Node>, Time, Option<&mut <M as Model>::Invariants>) -> ControlFlow<Violation>;
-
-/// Calls the closure, which advances a run, in the surroundings that the nodes need. The flag says whether the run has
-/// an observer.
-#[doc(hidden)]
-pub type Isolate = fn(bool, &mut dyn FnMut());
 
 /// A simulated system. Implement this trait on the type that holds the model's settings in a scenario file. `Default`
 /// is not required: a file may omit only the fields that have a documented serde default.
@@ -323,10 +320,6 @@ pub trait Model:
         let _ = nodes;
         None
     }
-
-    /// Set if each node hosts an async runtime. The closure may then run on another thread.
-    #[doc(hidden)]
-    const ISOLATE: Option<Isolate> = None;
 
     /// Returns the scheduled maintenance that clients may notice, such as replacing an instance, as (name, start, end).
     /// The steps of one activity share a name.

@@ -79,6 +79,7 @@ pub fn cluster(raft: Raft, nodes: u32, seed: u64, faults: Vec<FaultSpec>) -> Con
         faults,
         schedule: config.schedule,
         tie_break: None,
+        has_plain_names: false,
     }
 }
 

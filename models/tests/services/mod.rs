@@ -121,6 +121,7 @@ impl Run {
             faults: self.faults,
             schedule: Schedule { heal_at: end_at, stop_at, end_at },
             tie_break: None,
+            has_plain_names: false,
         }
     }
 

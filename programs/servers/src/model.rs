@@ -251,9 +251,7 @@ impl External for Servers {
     }
 
     fn file_systems(&self) -> Vec<(&'static str, String)> {
-        let others = FileSystem::ALL.into_iter().filter(|other| *other != self.file_system);
-        let all = [self.file_system].into_iter().chain(others);
-        all.map(|one| (one.title(), format!("model.Servers.file_system={one:?}"))).collect()
+        self.file_system.alternatives("model.Servers.file_system")
     }
 
     fn binaries(&self, nodes: u32) -> Vec<(String, u64)> {

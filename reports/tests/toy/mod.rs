@@ -255,6 +255,7 @@ pub fn run(setting: Setting) -> Record {
             end_at: setting.end,
         },
         tie_break: None,
+        has_plain_names: false,
     };
     let mut world: World<Toy> = World::create(config).expect("a valid world");
     let _ = world.run(Time::ZERO + setting.end, &mut ());

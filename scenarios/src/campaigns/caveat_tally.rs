@@ -108,7 +108,9 @@ impl CaveatTally {
                 count => format!("{} and {} more candidates: ", candidates[0], count - 1),
             };
             match caveat {
-                Caveat::NoCheck | Caveat::Assumed { .. } => format!("{whose}{caveat}"),
+                Caveat::NoCheck | Caveat::OnlyAssertions | Caveat::Assumed { .. } => {
+                    format!("{whose}{caveat}")
+                }
                 _ => format!("{whose}{caveat} ({each} {runs} of {} runs, first with seed {seed})", self.runs),
             }
         };

@@ -16,6 +16,7 @@ pub(crate) mod manifest;
 pub(crate) mod property_tally;
 pub(crate) mod run_summary;
 pub(crate) mod seeds;
+pub(crate) mod test_seed;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;

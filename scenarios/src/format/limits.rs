@@ -83,6 +83,9 @@ pub(crate) fn reached(scenario: &Scenario, record: &Record) -> Option<String> {
     let limits = of(scenario);
     let end = Time::ZERO + scenario.run.schedule().end_at;
     let after = format!("at {} of {end}", violation.at);
+    if record.abort == Some(Abort::Escape) {
+        return Some(format!("stopped {after}: {}", violation.detail));
+    }
     Some(match record.limit()? {
         Limit::Events => format!(
             "stopped {after}, at the limit of {} events; raise it with --max-events or run.limits.events",

@@ -89,6 +89,7 @@ fn validate_model(scenario: &Scenario, model: &dyn AnyModel) -> Result<(), Inval
         InvalidSetting { error: ConfigError { path, ..error }, names: known }
     })?;
     validate_machine_faults(scenario)?;
+    validate_runtime(scenario, &|| world.names().nodes)?;
     validate_message_kinds(scenario, facts.message_kinds)?;
     validate_changes(scenario, || world.names(), facts.message_kinds)?;
     validate_levels(scenario, model)?;
@@ -96,6 +97,26 @@ fn validate_model(scenario: &Scenario, model: &dyn AnyModel) -> Result<(), Inval
     // Validate names against the vocabulary of the node type, which is what the engine uses.
     let mut known = facts.words.into_iter().flatten();
     known.try_for_each(|known| validate_names::validate(scenario, &known)).map_err(unknown)
+}
+
+fn validate_runtime(scenario: &Scenario, nodes: &dyn Fn() -> Vec<String>) -> Result<(), InvalidSetting> {
+    let settings = &scenario.runtime;
+    if settings.is_default() {
+        return Ok(());
+    }
+    let (names, mut delays) = (nodes(), settings.delays.iter().flatten().enumerate());
+    let checked = if scenario.model.runtime().is_none() {
+        fail("runtime", format!("{} has no async nodes; remove `runtime`", scenario.model.name()))
+    } else if settings.poll_timeout < SimDuration::secs(1) {
+        fail("runtime.poll_timeout", "the minimum is 1s")
+    } else if settings.delays.is_some() && settings.max_delay > SimDuration::ZERO {
+        fail("runtime.max_delay", "`delays` lists all delays; remove one of the two settings")
+    } else if let Some((index, delay)) = delays.find(|(_, delay)| !names.contains(&delay.node)) {
+        fail(format!("runtime.delays[{index}].node"), format!("there is no node \"{}\"", delay.node))
+    } else {
+        Ok(())
+    };
+    checked.map_err(|error| InvalidSetting { error, names })
 }
 
 fn validate_machine_faults(scenario: &Scenario) -> Result<(), InvalidSetting> {

@@ -7,7 +7,7 @@ use checks::__private::{Backlog, InFlight, Unfinished, is_open};
 use models::__private::PAST_RECORDED_LOAD;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use sim_core::__private::{Record, milliseconds, whole};
+use sim_core::__private::{Escape, Record, milliseconds, whole};
 use sim_core::{Entry, Load, SimDuration, Time};
 
 use crate::format::schema::Scenario;
@@ -67,7 +67,11 @@ pub enum Caveat {
         name: String,
         finding: String,
     },
+    /// Async code has done something that the simulation does not cover.
+    Escape(Escape),
     NoCheck,
+    /// The scenario has no checks, but its async code may have assertions.
+    OnlyAssertions,
     /// Linearizability holds only because no operation could see an update.
     NoReadAfterWrite,
     /// The scenario has checks, but none could decide.
@@ -76,7 +80,7 @@ pub enum Caveat {
 
 /// Returns the caveats of a run that has reached its end or a violation.
 pub(crate) fn of_run(scenario: &Scenario, record: &Record, unfinished: Vec<Unfinished>) -> Vec<Caveat> {
-    let mut caveats = Vec::new();
+    let mut caveats = of_escapes(record);
     // A violation ends a run early, which explains open work and unused faults.
     if record.violation.is_none() {
         caveats.extend(blocked_clients(scenario, record, &unfinished));
@@ -96,8 +100,13 @@ pub(crate) fn of_run(scenario: &Scenario, record: &Record, unfinished: Vec<Unfin
     caveats.extend((!services.is_empty()).then_some(Caveat::PastRecordedLoad { services }));
     let numbers: Vec<String> = scenario.model.unknowns().into_iter().map(|unknown| unknown.name).collect();
     caveats.extend((!numbers.is_empty()).then_some(Caveat::Assumed { numbers }));
-    caveats.extend(scenario.all_checks().next().is_none().then_some(Caveat::NoCheck));
+    let unchecked = if scenario.model.runtime().is_some() { Caveat::OnlyAssertions } else { Caveat::NoCheck };
+    caveats.extend(scenario.all_checks().next().is_none().then_some(unchecked));
     caveats
+}
+
+pub(crate) fn of_escapes(record: &Record) -> Vec<Caveat> {
+    record.escapes.iter().cloned().map(Caveat::Escape).collect()
 }
 
 /// Reports a group of closed-loop clients that has spent over a twentieth of its time on operations that never ended.
@@ -187,6 +196,9 @@ impl Caveat {
                 faults == others
             }
             (Caveat::Lapse { name, .. }, Caveat::Lapse { name: other, .. }) => name == other,
+            (Caveat::Escape(own), Caveat::Escape(other)) => {
+                (&own.node, &own.name) == (&other.node, &other.name)
+            }
             (ClientsBlocked { .. }, ClientsBlocked { .. })
             | (NotReady { .. }, NotReady { .. })
             | (Limit { .. }, Limit { .. }) => true,
@@ -290,7 +302,9 @@ impl fmt::Display for Caveat {
             ),
             Caveat::Limit { reason } => write!(f, "a limit cut the run short: it {reason}"),
             Caveat::Lapse { name, finding } => write!(f, "{name}: {finding}"),
+            Caveat::Escape(escape) => escape.fmt(f),
             Caveat::NoVerdict => f.write_str("no check could decide, so the run has tested nothing"),
+            Caveat::OnlyAssertions => f.write_str("the scenario has no checks, so only a panic can fail a run"),
             Caveat::NoCheck => {
                 f.write_str("the scenario has no checks, so no run can fail; add some to `checks`")
             }

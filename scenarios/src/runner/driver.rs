@@ -20,7 +20,8 @@ use sim_core::{Fingerprint, LateReplies, Measure, Observer, Peer, SimDuration, T
 use crate::format::schema::{AnyModel, CheckSpec, Scenario, Stop};
 use crate::format::{limits, mixed_versions};
 use crate::runner::convergence_sampler::ReplicaSampler;
-use crate::runner::panics::{Panic, catch, isolated};
+use crate::runner::panics::{Panic, catch};
+use crate::runner::runtime::{host, warmed};
 
 /// An optional observer of a run.
 pub(crate) type OptionalObserver<'a> = Option<&'a mut dyn DynObserver<AnyNode>>;
@@ -28,8 +29,10 @@ pub(crate) type OptionalObserver<'a> = Option<&'a mut dyn DynObserver<AnyNode>>;
 /// Runs a scenario to the end. Other threads can follow its progress through `pulse`.
 pub(crate) fn run_to_end(scenario: &Scenario, seed: u64, pulse: Option<&Arc<ProgressHandle>>) -> Record {
     let model = scenario.model.get();
-    run_typed(scenario, seed, pulse, |run| model.runnable().run_typed(run))
-        .unwrap_or_else(|| drive_with_pulse(scenario, seed, pulse, None))
+    warmed(scenario, &mut || {
+        run_typed(scenario, seed, pulse, |run| model.runnable().run_typed(run))
+            .unwrap_or_else(|| drive_with_pulse(scenario, seed, pulse, None))
+    })
 }
 
 /// Runs a scenario to the end with type-erased nodes.
@@ -41,7 +44,7 @@ pub(crate) fn drive_with_pulse(
 ) -> Record {
     let (model, mut looks) = (scenario.model.get(), ReplicaSampler::of(scenario));
     let mut world = build_world(scenario, model, seed, pulse);
-    advance(&mut world, scenario, model, Time::NEVER, (observer, &mut looks));
+    advance(&mut world, scenario, model, seed, Time::NEVER, (observer, &mut looks));
     record(scenario, ending(scenario, model, world), looks)
 }
 
@@ -56,14 +59,14 @@ fn run_typed(
     if !scenario.cluster.versions.is_empty() {
         return None;
     }
-    let (mut looks, isolate) = (ReplicaSampler::of(scenario), scenario.model.get().constants().isolate);
+    let (mut looks, model) = (ReplicaSampler::of(scenario), scenario.model.get());
     let ending = run(TypedRun {
         cluster: &scenario.cluster.machines(),
         setup: &|| setup(scenario, seed, pulse),
         stop: stop_at(scenario),
         is_audited: scenario.is_audited(),
         checks_invariants: checks_invariants(scenario),
-        drive: &mut |world| isolated(isolate, false, &mut || looks.drive(world, end(scenario))),
+        drive: &mut |world| host((scenario, model), seed, false, &mut || looks.drive(world, end(scenario))),
     })?;
     Some(record(scenario, ending, looks))
 }
@@ -90,7 +93,7 @@ pub(crate) fn drive_to(
     watchers: (OptionalObserver<'_>, &mut ReplicaSampler),
 ) -> World<AnyNode> {
     let mut world = build_world(scenario, model, seed, None);
-    advance(&mut world, scenario, model, until, watchers);
+    advance(&mut world, scenario, model, seed, until, watchers);
     world
 }
 
@@ -120,7 +123,7 @@ pub(crate) fn drive_to_panic(
     watchers: (OptionalObserver<'_>, &mut ReplicaSampler),
 ) -> (World<AnyNode>, Option<(Panic, Peer)>) {
     let mut world = build_world(scenario, model, seed, None);
-    let panic = advance_to_panic(&mut world, scenario, model, until, watchers);
+    let panic = advance_to_panic(&mut world, scenario, model, seed, until, watchers);
     (world, panic)
 }
 
@@ -130,7 +133,14 @@ pub(crate) fn run_with_message_log(scenario: &Scenario, seed: u64) -> (Record, V
     let model = scenario.model.get();
     let mut world = build_world(scenario, model, seed, None);
     world.note_messages();
-    advance_to_panic(&mut world, scenario, model, Time::NEVER, (None, &mut ReplicaSampler::of(scenario)));
+    advance_to_panic(
+        &mut world,
+        scenario,
+        model,
+        seed,
+        Time::NEVER,
+        (None, &mut ReplicaSampler::of(scenario)),
+    );
     let noted = world.noted_messages();
     (world.into_record(), noted)
 }
@@ -139,11 +149,12 @@ fn advance_to_panic(
     world: &mut World<AnyNode>,
     scenario: &Scenario,
     model: &dyn AnyModel,
+    seed: u64,
     until: Time,
     (observer, looks): (OptionalObserver<'_>, &mut ReplicaSampler),
 ) -> Option<(Panic, Peer)> {
     let mut both = (observer.map(ErasedObserver), LastCalled(Peer::node(0)));
-    let ended = catch(|| advance(world, scenario, model, until, (Some(&mut both), looks)));
+    let ended = catch(|| advance(world, scenario, model, seed, until, (Some(&mut both), looks)));
     ended.err().map(|panic| (panic, both.1.0))
 }
 
@@ -169,12 +180,16 @@ fn advance(
     world: &mut World<AnyNode>,
     scenario: &Scenario,
     model: &dyn AnyModel,
+    seed: u64,
     until: Time,
     (observer, looks): (OptionalObserver<'_>, &mut ReplicaSampler),
 ) {
     let machines = scenario.cluster.machines();
-    let isolate = model.constants().isolate;
     if observer.is_some() {
+        // An observer sees a run only once, so another run initialises the statics.
+        if model.capabilities().runtime.is_some_and(|runtime| !runtime.is_warm()) {
+            let _ = catch(|| self::drive(scenario, model, seed, until, None));
+        }
         world.enable_causal_links();
     }
     let end = end(scenario).min(until);
@@ -184,7 +199,7 @@ fn advance(
     let mut drive = |observer: OptionalObserver<'_>| {
         let observer = observer.map(|observer| observer as &mut dyn DynObserver<AnyNode>);
         let mut erased = Erased { world, model: model.runnable(), observer };
-        isolated(isolate, is_observed, &mut || looks.drive(&mut erased, end));
+        host((scenario, model), seed, is_observed, &mut || looks.drive(&mut erased, end));
     };
     if !is_observed && scenario.run.stop.is_none() {
         drive(invariants.as_mut().map(|checker| &mut **checker as _));

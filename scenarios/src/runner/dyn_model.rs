@@ -17,7 +17,6 @@ impl<M: Model> AnyModel for M {
             values: M::VALUES,
             replicated: M::REPLICATED,
             has_invariants: TypeId::of::<M::Invariants>() != TypeId::of::<()>(),
-            isolate: M::ISOLATE,
             message_kinds: M::Node::MESSAGE_KINDS,
             words: [M::WORDS, M::Node::WORDS],
         }

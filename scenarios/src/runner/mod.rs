@@ -23,6 +23,7 @@ pub(crate) mod parallel;
 pub(crate) mod probe;
 pub(crate) mod recording;
 pub(crate) mod replay;
+pub(crate) mod runtime;
 mod truncated_run;
 pub(crate) mod verdicts;
 
@@ -88,7 +89,8 @@ impl Outcome {
             return Outcome::of_panic(loaded, record, &panic);
         }
         if let Some(detail) = limits::reached(scenario, &record) {
-            let caveats = vec![Caveat::Limit { reason: detail.clone() }];
+            let mut caveats = caveats::of_escapes(&record);
+            caveats.extend(record.limit().map(|_| Caveat::Limit { reason: detail.clone() }));
             let limit =
                 CheckResult { name: limits::CHECK.into(), verdict: Verdict::Unknown(detail.clone()), detail };
             // A partial run proves nothing, and its metrics are not comparable with those of full runs.
@@ -140,7 +142,7 @@ impl Outcome {
     fn of_panic(loaded: &ValidScenario, record: Record, panic: &Panic) -> Outcome {
         let mut checks = verdicts::undecided(&loaded.scenario, "the run ended early, in a panic");
         checks.push(panic.result(&record));
-        Outcome::cut_short(record, checks)
+        Outcome { caveats: caveats::of_escapes(&record), ..Outcome::cut_short(record, checks) }
     }
 
     /// Returns the outcome of a run that has no metrics, because it did not reach its end.

@@ -9,8 +9,7 @@ use std::sync::Once;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use checks::verdict::{Verdict, Witness};
-use models::__private::Isolate;
-use sim_core::__private::{Abort, Record};
+use sim_core::__private::{Abort, Record, source_line};
 use sim_core::Peer;
 
 use crate::format::escape::{panic_message, shortened};
@@ -66,11 +65,13 @@ pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Result<T, Panic> {
     })
 }
 
-/// Runs `work` through a model's `isolate`, if it has one. A panic on another thread counts as one on this.
-pub(crate) fn isolated(isolate: Option<Isolate>, is_observed: bool, work: &mut dyn FnMut()) {
-    let Some(isolate) = isolate else { return work() };
+/// A function that calls its argument once, perhaps on another thread.
+type Isolate<'a> = &'a dyn Fn(&mut dyn FnMut());
+
+/// Runs `work` through `isolate`. A panic on another thread counts as one on this.
+pub(crate) fn isolated(isolate: Isolate<'_>, work: &mut dyn FnMut()) {
     let (is_catching, mut ended) = (IS_CATCHING.get(), (Ok(()), None));
-    isolate(is_observed, &mut || {
+    isolate(&mut || {
         IS_CATCHING.set(is_catching);
         ended = (panic::catch_unwind(AssertUnwindSafe(&mut *work)), LINE.take());
     });
@@ -93,7 +94,7 @@ pub fn install_hook() {
         let previous = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
             if IS_CATCHING.get() {
-                LINE.set(info.location().map(|at| format!("{}:{}", portable(at.file()), at.line())));
+                LINE.set(info.location().map(source_line));
             } else if QUIET.load(Ordering::Relaxed) == 0 {
                 previous(info);
             }
@@ -101,11 +102,14 @@ pub fn install_hook() {
     });
 }
 
-/// Returns the path of a dependency's file from its package on, such as `raft-0.7.0/src/raft.rs`. The folders above
-/// differ between machines, and the path identifies a failure in capsules and shards.
-fn portable(file: &str) -> &str {
-    let below = |cache: &str| Some(file.rsplit_once(cache)?.1.split_once(['/', '\\'])?.1);
-    ["/registry/src/", "\\registry\\src\\"].into_iter().find_map(below).unwrap_or(file)
+/// Continues on this thread a panic that another thread has had at `line`, without a hook.
+pub fn resume(line: String, message: String) -> ! {
+    if IS_CATCHING.get() {
+        LINE.set(Some(line));
+    } else if QUIET.load(Ordering::Relaxed) == 0 {
+        eprintln!("a task panicked at {line}:\n{message}");
+    }
+    panic::resume_unwind(Box::new(message))
 }
 
 impl Panic {

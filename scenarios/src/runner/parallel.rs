@@ -38,7 +38,7 @@ pub(crate) fn par_filter<T: Sync>(items: Vec<T>, passes: impl Fn(&T) -> bool + S
 }
 
 /// Maps `items` in parallel, preserving their order.
-pub(crate) fn par_map<T: Sync, R: Send + Sync>(items: &[T], change: impl Fn(&T) -> R + Sync) -> Vec<R> {
+pub fn par_map<T: Sync, R: Send + Sync>(items: &[T], change: impl Fn(&T) -> R + Sync) -> Vec<R> {
     let made: Vec<OnceLock<R>> = items.iter().map(|_| OnceLock::new()).collect();
     // No index comes twice, so this finds nothing and visits all.
     first_index(items.len(), &|index| made[index].set(change(&items[index])).is_err());

@@ -56,7 +56,7 @@ pub fn write_trace(
     };
     // A process or a runtime has timers of its own and of its host. Text shows only those that have a visible effect.
     let model = &loaded.scenario.model;
-    let has_runtime = model.external().is_some() || model.get().constants().isolate.is_some();
+    let has_runtime = model.external().is_some() || model.runtime().is_some();
     let is_terse = options.form == TraceFormat::Text && has_runtime;
     let mut timer: Option<TraceLine> = None;
     let record = for_each_line(loaded, seed, (options.from, options.until), |line| {

@@ -16,6 +16,7 @@ mod space;
 mod sync;
 #[cfg(test)]
 mod tests;
+mod words;
 
 pub use bytes::{Bytes, FileId, Target, scan};
 pub use damage::{Damage, Damaged};

@@ -33,6 +33,8 @@ pub struct WorldConfig<C> {
     /// Seed that shuffles the order of simultaneous events. With `None`, they are ordered by the node or client that
     /// scheduled them.
     pub tie_break: Option<u64>,
+    /// Whether each node has its group's name, without a number.
+    pub has_plain_names: bool,
 }
 
 /// A group of identically configured nodes.
@@ -98,6 +100,7 @@ impl<C> WorldConfig<C> {
                 end_at: SimDuration::secs(10),
             },
             tie_break: None,
+            has_plain_names: false,
         }
     }
 
@@ -122,8 +125,9 @@ impl<C> WorldConfig<C> {
     #[doc(hidden)]
     #[must_use]
     pub fn with_groups<D>(self, groups: Vec<NodeGroup<D>>) -> WorldConfig<D> {
-        let WorldConfig { seed, groups: _, network, clients, faults, schedule, tie_break } = self;
-        WorldConfig { seed, groups, network, clients, faults, schedule, tie_break }
+        let WorldConfig { seed, groups: _, network, clients, faults, schedule, tie_break, has_plain_names } =
+            self;
+        WorldConfig { seed, groups, network, clients, faults, schedule, tie_break, has_plain_names }
     }
 
     /// Separates the nodes' own configuration, by group, from the rest.
@@ -150,6 +154,7 @@ impl<C> WorldConfig<C> {
             network: &self.network,
             clients: &self.clients,
             schedule: self.schedule,
+            has_plain_names: self.has_plain_names,
         }
     }
 

@@ -4,6 +4,7 @@ use std::hint::cold_path;
 use std::ops::ControlFlow;
 
 use crate::engine::erased::{Adapter, AnyObserver};
+use crate::engine::event_encoding::FaultEvent;
 use crate::engine::injection::plan::TriggerEvent;
 use crate::engine::nodes::dispatch::EngineNode;
 use crate::engine::observer::Observer;
@@ -213,11 +214,7 @@ impl<N: EngineNode> World<N> {
             Some(Effect::Span(span)) => self.core.record.spans.push(*span),
             Some(Effect::Audit(fact)) => self.core.record.add_fact(fact, self.core.now, node),
             Some(Effect::Log(line)) => self.core.check_triggers(TriggerEvent::Logs(&line), node),
-            Some(Effect::Machine(event)) => {
-                if let MachineEvent::Answered(server) = *event {
-                    self.core.plan.answerer = Some(server);
-                }
-            }
+            Some(Effect::Machine(event)) => self.core.machine_event(node, *event),
             _ => {}
         }
     }
@@ -257,6 +254,23 @@ impl<N: EngineNode> World<N> {
 }
 
 impl Core {
+    #[inline(never)]
+    fn machine_event(&mut self, node: Peer, event: MachineEvent) {
+        match event {
+            MachineEvent::Answered(server) => self.plan.answerer = Some(server),
+            MachineEvent::Escaped(escape, stops) => {
+                self.record.escapes.push(escape);
+                if stops {
+                    self.schedule_engine(self.now, FaultEvent::Escape { node });
+                }
+            }
+            MachineEvent::Command(node, command) => {
+                self.schedule_engine(self.now, FaultEvent::Command { node, command })
+            }
+            MachineEvent::Lost(_) | MachineEvent::Task(..) => {}
+        }
+    }
+
     #[inline(never)]
     fn mark(&mut self, node: Peer, name: &'static str) {
         self.counts.mark_at(name, (self.now, node));

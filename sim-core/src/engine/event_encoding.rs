@@ -22,6 +22,7 @@ use crate::engine::{Core, World, clients};
 use crate::env::disk::{SyncId, SyncResult};
 use crate::env::random::{mix, unmix};
 use crate::nodes::Effect;
+use crate::nodes::tasks::Command;
 use crate::types::peer::Peer;
 use crate::types::time::Time;
 
@@ -129,6 +130,14 @@ pub(super) enum FaultEvent {
         boot: u32,
     },
     Heal,
+    /// The record's last escape stops the run.
+    Escape {
+        node: Peer,
+    },
+    Command {
+        node: Peer,
+        command: Command,
+    },
     Reseed {
         index: u32,
     },

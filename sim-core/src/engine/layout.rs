@@ -26,6 +26,7 @@ pub(super) struct Layout<'a> {
     pub(super) network: &'a NetworkConfig,
     pub(super) clients: &'a [ClientConfig],
     pub(super) schedule: Schedule,
+    pub(super) has_plain_names: bool,
 }
 
 /// A view of a `NodeGroup` without the nodes' own configuration.
@@ -67,7 +68,8 @@ impl Layout<'_> {
         for group in &self.groups {
             let number = numbers.entry(group.name).or_insert(0);
             for _ in 0..group.count {
-                names.nodes.push(format!("{}{number}", group.name));
+                let name = group.name;
+                names.nodes.push(if self.has_plain_names { name.into() } else { format!("{name}{number}") });
                 names.groups.push(group.name.to_string());
                 *number += 1;
             }

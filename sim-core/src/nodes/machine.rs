@@ -6,6 +6,7 @@ use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::faults::Fault;
+use crate::nodes::tasks::{Command, Escape, TaskEvent, TaskName};
 use crate::nodes::{Context, Effect};
 use crate::types::peer::Peer;
 use crate::types::time::Time;
@@ -29,6 +30,11 @@ pub enum MachineEvent {
     Answered(Peer),
     /// The last power loss has taken back a change.
     Lost(LostChange),
+    Task(TaskName, TaskEvent),
+    /// The node's code has left the simulation. With `true`, the run stops without a verdict.
+    Escaped(Escape, bool),
+    /// A test acts on this node, right after the present handler.
+    Command(Peer, Command),
 }
 
 /// A change to a file or a folder that a power loss has taken back.
@@ -40,9 +46,28 @@ pub struct LostChange {
     pub description: String,
 }
 
-impl fmt::Display for LostChange {
+impl fmt::Display for MachineEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the power loss took {}", self.description)
+        match self {
+            MachineEvent::Answered(_) => f.write_str("squall: the answer is from this peer"),
+            MachineEvent::Lost(change) => write!(f, "the power loss took {}", change.description),
+            MachineEvent::Task(task, event) => write!(f, "squall: {task} {event}"),
+            MachineEvent::Escaped(escape, _) => write!(f, "squall: {escape}"),
+            MachineEvent::Command(_, Command::Crash(_)) => f.write_str("squall: the test crashes this peer"),
+            MachineEvent::Command(_, Command::Boot) => f.write_str("squall: the test starts this peer"),
+            MachineEvent::Command(_, Command::Wake) => f.write_str("squall: this peer has work"),
+        }
+    }
+}
+
+impl MachineEvent {
+    /// Returns the other node that the event is about.
+    pub(crate) fn peer(&self) -> Option<Peer> {
+        if let MachineEvent::Answered(peer) | MachineEvent::Command(peer, _) = self {
+            Some(*peer)
+        } else {
+            None
+        }
     }
 }
 

@@ -12,6 +12,7 @@ pub(crate) mod machine;
 pub(crate) mod node_enum;
 pub(crate) mod payload;
 mod request;
+pub(crate) mod tasks;
 pub(crate) mod test_harness;
 mod users;
 
@@ -129,6 +130,13 @@ pub trait Node: Sized {
     /// partition cuts them off, and no client contacts them.
     #[doc(hidden)]
     fn managed_nodes(config: &Self::Config) -> u32 {
+        let _ = config;
+        0
+    }
+
+    /// Returns the number of nodes at the end of the cluster that no fault crashes or restarts.
+    #[doc(hidden)]
+    fn lasting_nodes(config: &Self::Config) -> u32 {
         let _ = config;
         0
     }

@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::env::fingerprint::Fingerprint;
 use crate::env::network::counts::NetworkCounts;
+use crate::nodes::tasks::Escape;
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
 use crate::types::value::{Key, Value};
@@ -79,6 +80,8 @@ pub struct Record {
     pub deadlock: Option<DeadlockReport>,
     /// A process that is not ready at the end of the run, if any. A stored run has only the resulting verdict.
     pub unready: Option<Unready>,
+    /// The actions of async code that the simulation does not cover. A stored run has only the resulting caveats.
+    pub escapes: Vec<Escape>,
     /// The cost of the run in the currency of the scenario's prices. `None` if the scenario has no prices.
     pub cost: Option<f64>,
     /// The facts that the nodes recorded, in order. Empty unless a check needed them.
@@ -113,6 +116,8 @@ pub enum Abort {
     Limit(Limit),
     /// A panic, with its file and line.
     Panic(String),
+    /// The last of [`Record::escapes`].
+    Escape,
 }
 
 /// The explanation of a deadlock.

@@ -43,6 +43,8 @@ pub(crate) struct Connection {
     last_heard: Duration,
     /// The number of probes since then.
     probes: u32,
+    /// Whether the stack counts the connection among those with a deadline.
+    pub(crate) is_timed: bool,
 }
 
 impl Connection {
@@ -67,6 +69,7 @@ impl Connection {
             waiting: Some((now, now + SYN_TIMEOUT)),
             last_heard: now,
             probes: 0,
+            is_timed: false,
         }
     }
 

@@ -84,6 +84,12 @@ impl Packet {
             + if matches!(self.body, Body::Tcp(..)) { HEADER_BYTES } else { UDP_HEADER_BYTES }
     }
 
+    /// Returns whether this is a segment without data, which a closed socket still accepts.
+    #[must_use]
+    pub fn is_acknowledgement(&self) -> bool {
+        matches!(&self.body, Body::Tcp(_, Segment::Stream(stream)) if stream.data.is_empty())
+    }
+
     /// Returns the reply of a host that has no socket for this packet.
     #[must_use]
     pub fn refusal(&self) -> Option<Packet> {

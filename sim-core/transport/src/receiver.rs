@@ -25,7 +25,10 @@ impl Receiver {
         if segment.is_fin {
             self.fin = Some(end);
         }
-        if end > self.next
+        if segment.sequence == self.next {
+            self.unread.extend(&*segment.data);
+            self.next = end;
+        } else if end > self.next
             && self.early.get(&segment.sequence).is_none_or(|known| known.len() < segment.data.len())
         {
             self.early.insert(segment.sequence, Arc::clone(&segment.data));

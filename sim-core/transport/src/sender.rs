@@ -120,6 +120,12 @@ impl Sender {
         true
     }
 
+    /// Lets all bytes in the buffer go at once.
+    pub(crate) fn lift_windows(&mut self) {
+        self.window = self.window.max(self.end());
+        self.congestion_window += self.buffer.len() as u64;
+    }
+
     /// Goes back to the first byte that is not acknowledged.
     pub(crate) fn time_out(&mut self) {
         (self.next, self.congestion_window) = (self.acked, self.segment_bytes);

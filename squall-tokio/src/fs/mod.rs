@@ -1,288 +1,177 @@
-//! Files on the node's simulated disk, in place of `tokio::fs`.
+//! Files on the node's simulated disk, in place of `tokio::fs`. Calls fail as they do on Linux.
 //!
-//! Only a sync takes time. It makes all earlier changes on the node durable, including those of names. A power loss
-//! takes back the others, or with `Crash(Torn)` some of their sectors. Folders are only parts of names.
+//! Every call lets the other tasks run, and only a sync takes time. A sync covers its own file or folder, by the rules of
+//! the scenario's `runtime.file_system`. A new disk has the folders `/` and `/tmp`, and relative paths begin at `/`.
 
+mod calls;
+mod entries;
+mod file;
+mod inode;
+mod names;
 pub(crate) mod store;
 
-use std::fmt;
-use std::io::{self, ErrorKind, SeekFrom};
+use std::io::{self, ErrorKind};
 use std::path::{Component, Path, PathBuf};
-use std::pin::Pin;
-use std::task::{Context, Poll};
 
-use sim_core::FileId;
-use tokio::io::{AsyncRead, AsyncSeek, AsyncWrite, ReadBuf};
+use sim_core::__private::TaskEvent::{Reads, Writes};
+use sim_core::Rng;
 
-use crate::kernel::{Kernel, Shared};
-
-/// An open file.
-pub struct File {
-    kernel: Shared<Kernel>,
-    id: FileId,
-    position: usize,
-    options: OpenOptions,
-}
-
-/// The ways to open a file, as in [`std::fs::OpenOptions`].
-#[derive(Clone, Copy, Debug, Default)]
-pub struct OpenOptions {
-    read: bool,
-    write: bool,
-    append: bool,
-    truncate: bool,
-    create: bool,
-    create_new: bool,
-}
-
-macro_rules! setters {
-    ($($name:ident)+) => {$(
-        #[doc = concat!("See [`std::fs::OpenOptions::", stringify!($name), "`].")]
-        pub fn $name(&mut self, $name: bool) -> &mut OpenOptions {
-            self.$name = $name;
-            self
-        }
-    )+};
-}
-
-impl OpenOptions {
-    /// Returns options that permit nothing.
-    #[must_use]
-    pub fn new() -> OpenOptions {
-        OpenOptions::default()
-    }
-
-    setters!(read write append truncate create create_new);
-
-    /// Opens a file.
-    ///
-    /// # Errors
-    /// If it does not exist, or with `create_new` if it does.
-    pub async fn open(&self, path: impl AsRef<Path>) -> io::Result<File> {
-        let (kernel, path) = (Shared::<Kernel>::current(), normal(path));
-        let id = {
-            let store = &mut kernel.lock().store;
-            let id = match store.names.get(&path) {
-                Some(_) if self.create_new => return Err(ErrorKind::AlreadyExists.into()),
-                Some(id) => *id,
-                None if self.create || self.create_new => store.create(&path),
-                None => return Err(ErrorKind::NotFound.into()),
-            };
-            if self.truncate {
-                store.resize(id, 0);
-            }
-            id
-        };
-        Ok(File { kernel, id, position: 0, options: *self })
-    }
-}
-
-impl File {
-    /// Opens a file for reading.
-    ///
-    /// # Errors
-    /// If it does not exist.
-    pub async fn open(path: impl AsRef<Path>) -> io::Result<File> {
-        OpenOptions::new().read(true).open(path).await
-    }
-
-    /// Creates a file for writing, or empties it.
-    ///
-    /// # Errors
-    /// Never; the result matches tokio's.
-    pub async fn create(path: impl AsRef<Path>) -> io::Result<File> {
-        OpenOptions::new().write(true).create(true).truncate(true).open(path).await
-    }
-
-    /// Returns [`OpenOptions::new`].
-    #[must_use]
-    pub fn options() -> OpenOptions {
-        OpenOptions::new()
-    }
-
-    /// Waits until all earlier changes are durable.
-    ///
-    /// # Errors
-    /// Under the fault `SyncFails`.
-    pub async fn sync_all(&self) -> io::Result<()> {
-        let is_durable = self.kernel.lock().store.sync();
-        if is_durable.await == Ok(true) {
-            Ok(())
-        } else {
-            Err(io::Error::other("the disk has failed a sync"))
-        }
-    }
-
-    /// Does the same as [`File::sync_all`].
-    ///
-    /// # Errors
-    /// Under the fault `SyncFails`.
-    pub async fn sync_data(&self) -> io::Result<()> {
-        self.sync_all().await
-    }
-
-    /// Cuts the file short, or extends it with zeros.
-    ///
-    /// # Errors
-    /// If it is not open for writing.
-    pub async fn set_len(&self, length: u64) -> io::Result<()> {
-        self.permit_writing()?;
-        self.kernel.lock().store.resize(self.id, length as usize);
-        Ok(())
-    }
-
-    fn len(&self) -> usize {
-        self.kernel.lock().store.bytes(self.id).len()
-    }
-
-    fn permit_writing(&self) -> io::Result<()> {
-        permit(self.options.write || self.options.append, "writing")
-    }
-}
-
-impl AsyncRead for File {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        _: &mut Context<'_>,
-        buffer: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
-        permit(self.options.read, "reading")?;
-        let length = self.len().saturating_sub(self.position).min(buffer.remaining());
-        buffer.put_slice(
-            self.kernel
-                .lock()
-                .store
-                .bytes(self.id)
-                .get(self.position..self.position + length)
-                .unwrap_or_default(),
-        );
-        self.position += length;
-        Poll::Ready(Ok(()))
-    }
-}
-
-impl AsyncWrite for File {
-    fn poll_write(mut self: Pin<&mut Self>, _: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        self.permit_writing()?;
-        let offset = if self.options.append { self.len() } else { self.position };
-        self.kernel.lock().store.write(self.id, offset, bytes);
-        self.position = offset + bytes.len();
-        Poll::Ready(Ok(bytes.len()))
-    }
-
-    fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Poll::Ready(Ok(()))
-    }
-
-    fn poll_shutdown(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Poll::Ready(Ok(()))
-    }
-}
-
-impl AsyncSeek for File {
-    fn start_seek(mut self: Pin<&mut Self>, to: SeekFrom) -> io::Result<()> {
-        let position = match to {
-            SeekFrom::Start(offset) => Some(offset as usize),
-            SeekFrom::End(offset) => self.len().checked_add_signed(offset as isize),
-            SeekFrom::Current(offset) => self.position.checked_add_signed(offset as isize),
-        };
-        self.position = position.ok_or(ErrorKind::InvalidInput)?;
-        Ok(())
-    }
-
-    fn poll_complete(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<u64>> {
-        Poll::Ready(Ok(self.position as u64))
-    }
-}
-
-impl fmt::Debug for File {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("File").field("position", &self.position).finish_non_exhaustive()
-    }
-}
+use crate::runtime::ambient;
+use crate::runtime::process::Process;
+use calls::{call, call_at, with_store};
+pub use entries::{DirEntry, FileType, Metadata, ReadDir};
+pub use file::{File, OpenOptions};
+use store::Store;
 
 /// Returns the contents of a file.
-///
-/// # Errors
-/// If it does not exist.
 pub async fn read(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
-    let file = File::open(path).await?;
-    Ok(file.kernel.lock().store.bytes(file.id).to_vec())
+    call_at(path, Some(Reads), |store, path| Ok(store.names.file(path)?.contents.lock().bytes.clone())).await
 }
 
 /// Returns the contents of a file as text.
-///
-/// # Errors
-/// If it does not exist, or is not UTF-8.
 pub async fn read_to_string(path: impl AsRef<Path>) -> io::Result<String> {
     String::from_utf8(read(path).await?).map_err(|error| io::Error::new(ErrorKind::InvalidData, error))
 }
 
-/// Replaces the contents of a file, without a sync.
-///
-/// # Errors
-/// Never; the result matches tokio's.
+/// Replaces the contents of a file, without a sync. Another task may find the file empty meanwhile.
 pub async fn write(path: impl AsRef<Path>, contents: impl AsRef<[u8]>) -> io::Result<()> {
-    let file = File::create(path).await?;
-    file.kernel.lock().store.write(file.id, 0, contents.as_ref());
-    Ok(())
+    let (bytes, mut options) = (contents.as_ref(), File::options());
+    options.write(true).create(true).truncate(true);
+    let created =
+        call_at(path, Some(Writes), |store, path| Ok(Filling(Some(options.open_at(store, path)?), bytes)));
+    let mut filling = created.await?;
+    call(|| filling.finish()).await
 }
 
-/// Renames a file atomically. It replaces any file with the new name.
-///
-/// # Errors
-/// If it does not exist.
+/// An emptied file and its new contents. tokio's thread writes them even if the task is cancelled.
+struct Filling<'a>(Option<File>, &'a [u8]);
+
+impl Filling<'_> {
+    fn finish(&mut self) -> io::Result<()> {
+        self.0.take().map_or(Ok(()), |file| file.write_now(self.1))
+    }
+}
+
+impl Drop for Filling<'_> {
+    fn drop(&mut self) {
+        let _ = self.finish();
+    }
+}
+
+/// Copies the contents of a file, without a sync. Returns their length.
+pub async fn copy(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<u64> {
+    let bytes = read(from).await.map_err(|error| match error.kind() {
+        ErrorKind::IsADirectory => ErrorKind::InvalidInput.into(),
+        _ => error,
+    })?;
+    write(to, &bytes).await.map(|()| bytes.len() as u64)
+}
+
+/// Renames a file or a folder atomically. It replaces a file or an empty folder with the new name.
 pub async fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<()> {
-    let file = File::open(from).await?;
-    file.kernel.lock().store.name(Some(file.id), &normal(to));
-    Ok(())
+    let from = from.as_ref();
+    call_at(to, Some(Writes), |store, to| store.change(|names| names.rename(&names.resolve(from)?, to))).await
 }
 
-/// Deletes a file.
-///
-/// # Errors
-/// If it does not exist.
+/// Gives a file another name.
+pub async fn hard_link(original: impl AsRef<Path>, link: impl AsRef<Path>) -> io::Result<()> {
+    let from = original.as_ref();
+    call_at(link, Some(Writes), |store, to| store.change(|names| names.link(&names.resolve(from)?, to))).await
+}
+
+/// Deletes a file's name. Open handles keep the file.
 pub async fn remove_file(path: impl AsRef<Path>) -> io::Result<()> {
-    let path = normal(path);
-    File::open(&path).await?.kernel.lock().store.name(None, &path);
-    Ok(())
+    call_at(path, Some(Writes), |store, path| store.change(|names| names.delete(path, false))).await
 }
 
-/// Returns whether a file exists.
-///
-/// # Errors
-/// Never; the result matches tokio's.
+/// Returns a file's length, type and times.
+pub async fn metadata(path: impl AsRef<Path>) -> io::Result<Metadata> {
+    call_at(path, Some(Reads), |store, path| store.names.get(path).map(Metadata::of)).await
+}
+
+/// Does the same as [`metadata`], because there are no symbolic links.
+pub async fn symlink_metadata(path: impl AsRef<Path>) -> io::Result<Metadata> {
+    metadata(path).await
+}
+
+/// Returns whether a file or a folder exists.
 pub async fn try_exists(path: impl AsRef<Path>) -> io::Result<bool> {
-    Ok(File::open(path).await.is_ok())
+    match metadata(path).await {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
+        result => result.map(|_| true),
+    }
 }
 
-/// Does nothing, because a file needs no folder.
-///
-/// # Errors
-/// Never; the result matches tokio's.
-pub async fn create_dir_all(_: impl AsRef<Path>) -> io::Result<()> {
-    Ok(())
+/// Returns the absolute form of a path that exists.
+pub async fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
+    call_at(path, None, |store, path| store.names.get(path).map(|_| Path::new("/").join(path))).await
 }
 
-/// Returns the paths of all files below a folder, in order.
+/// Creates a folder.
+pub async fn create_dir(path: impl AsRef<Path>) -> io::Result<()> {
+    call_at(path, Some(Writes), |store, path| store.change(|names| names.create(path, true))).await
+}
+
+/// Creates a folder and those above it, unless they exist.
+pub async fn create_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
+    fn create(store: &mut Store, path: &Path) -> io::Result<()> {
+        let Some(parent) = path.parent() else { return Ok(()) };
+        if store.names.resolve(path).is_err_and(|error| error.kind() == ErrorKind::NotFound) {
+            create(store, parent)?;
+        }
+        let path = store.names.resolve(path)?;
+        if store.names.folder(&path).is_ok() {
+            Ok(())
+        } else {
+            store.change(|names| names.create(&path, true))
+        }
+    }
+    call(move || with_store(&Process::current(), |store| create(store, path.as_ref()))).await
+}
+
+/// Deletes an empty folder.
+pub async fn remove_dir(path: impl AsRef<Path>) -> io::Result<()> {
+    call_at(path, Some(Writes), |store, path| store.change(|names| names.delete(path, true))).await
+}
+
+/// Deletes a folder with all its contents.
+pub async fn remove_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
+    let removal = call_at(path, Some(Writes), |store, path| {
+        store.names.folder(path)?;
+        let all = Vec::from_iter(store.names.tree(path).map(|(path, inode)| (path.clone(), inode.is_folder)));
+        all.iter()
+            .rev()
+            .try_for_each(|(path, is_folder)| store.change(|names| names.delete(path, *is_folder)))
+    });
+    removal.await
+}
+
+/// Returns the entries of a folder. No file system promises an order, so the seed chooses it.
+pub async fn read_dir(path: impl AsRef<Path>) -> io::Result<ReadDir> {
+    let given = path.as_ref();
+    let listing = call_at(given, Some(Reads), |store, folder| {
+        store.names.folder(folder)?;
+        let children = store.names.tree(folder).filter(|(path, _)| path.parent() == Some(folder));
+        let entries = children.filter_map(|(path, inode)| {
+            Some(DirEntry(given.join(path.file_name()?), FileType { is_folder: inode.is_folder }))
+        });
+        let mut entries = Vec::from_iter(entries);
+        Rng::from_key(ambient::draw()).shuffle(&mut entries);
+        Ok(ReadDir(entries))
+    });
+    listing.await
+}
+
+/// Returns the paths of all files below a folder, in order. tokio has no such function.
 pub async fn list(folder: impl AsRef<Path>) -> Vec<PathBuf> {
-    let folder = normal(folder);
-    Shared::<Kernel>::current()
-        .lock()
-        .store
-        .names
-        .keys()
-        .filter(|path| path.starts_with(&folder))
-        .cloned()
-        .collect()
-}
-
-fn normal(path: impl AsRef<Path>) -> PathBuf {
-    path.as_ref().components().filter(|part| *part != Component::CurDir).collect()
-}
-
-fn permit(is_open: bool, purpose: &str) -> io::Result<()> {
-    let refusal =
-        || io::Error::new(ErrorKind::PermissionDenied, format!("the file is not open for {purpose}"));
-    if is_open { Ok(()) } else { Err(refusal()) }
+    let root = PathBuf::from_iter(folder.as_ref().components().filter(|part| *part == Component::RootDir));
+    let listing = call_at(Path::new(".").join(folder), Some(Reads), |store, folder| {
+        Ok(store
+            .names
+            .tree(folder)
+            .filter(|(_, inode)| !inode.is_folder)
+            .map(|(path, _)| root.join(path))
+            .collect())
+    });
+    listing.await.unwrap_or_default()
 }

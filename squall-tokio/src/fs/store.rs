@@ -1,134 +1,203 @@
-//! A node's files, as its tasks see them. Each change also goes to the engine's disk, which decides what a crash keeps.
-//!
-//! The engine's files have numbers. Number 0 is a journal of their names.
+//! A node's disk. The model of real servers decides what a power loss keeps, and the engine how each sync ends and when.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::io::{self, ErrorKind};
+use std::path::Path;
+use std::task::{self, Poll, Waker, ready};
+use std::time::Duration;
 
-use sim_core::__private::content_hash;
-use sim_core::{Context, FileId, SyncId};
-use tokio::sync::oneshot;
+use disk::{Bytes as _, Damage, Disk, Handle, PowerLoss, Scope, SyncOutcome, Target, Ticket};
+use models::__private::FileSystem;
+use sim_core::__private::{DelegatedFault, Fault, LostChange, MachineEvent};
+use sim_core::{Context, Crash, SyncId, SyncResult, Time};
 
-const JOURNAL: FileId = 0;
-/// A record of the journal has a checksum, a file and the length of its name, and then the name.
-const HEADER_BYTES: usize = 12;
-/// Each life of a node numbers its files from a multiple of this, so that none inherits the data of a lost one.
-const FILES_PER_LIFE: FileId = 1 << 20;
+use super::inode::Inode;
+use super::names::{Change, Names, Undo, shown};
+use crate::kernel::nanoseconds;
+use crate::shared::Slot;
 
-#[derive(Default)]
+/// Files are in memory, holes included.
+const LENGTH_MAX: u64 = 4 << 30;
+const IN_MEMORY: &str = "a file in memory has no errors";
+
 pub(crate) struct Store {
-    pub(super) names: BTreeMap<PathBuf, FileId>,
-    contents: BTreeMap<FileId, Vec<u8>>,
-    last_id: FileId,
-    changes: Vec<Change>,
-    /// The files that have lost their name since the last sync began.
-    deleted: Vec<FileId>,
-    /// The task that waits for each sync, and the files that are gone for good after it.
-    syncs: BTreeMap<SyncId, (oneshot::Sender<bool>, Vec<FileId>)>,
+    pub(super) names: Names,
+    disk: Disk<Inode, Undo>,
+    handles: u128,
+    /// The bytes written since the last sync began. They decide the time of the next.
+    dirty_bytes: usize,
+    /// The engine reports a crash only for a disk that it has seen in use.
+    is_known: bool,
+    requested: Vec<Ticket>,
+    begun: BTreeMap<SyncId, Ticket>,
+    results: BTreeMap<Ticket, Slot<bool>>,
+    /// Whether a sync has failed in this life of the node.
     pub(crate) has_failed: bool,
 }
 
-enum Change {
-    Name(Vec<u8>),
-    Write(FileId, u64, Vec<u8>),
-    Truncate(FileId, u64),
-    Sync(oneshot::Sender<bool>, Vec<FileId>),
-}
-
 impl Store {
-    /// Reads what has survived. The journal ends before its first damaged record.
-    pub(crate) fn mount<M>(ctx: &mut Context<'_, M, ()>) -> Store {
-        let mut store = Store { last_id: ctx.life().wrapping_mul(FILES_PER_LIFE), ..Store::default() };
-        let mut rest = ctx.read(JOURNAL);
-        while let Some((file, name)) = decode(rest) {
-            store.apply(file, Path::new(name));
-            rest = &rest[HEADER_BYTES + name.len()..];
-        }
-        if !rest.is_empty() {
-            store.changes.push(Change::Truncate(JOURNAL, (ctx.len(JOURNAL) - rest.len()) as u64));
-        }
-        store.contents = store.names.values().map(|file| (*file, ctx.read(*file).to_vec())).collect();
-        store.deleted.clear();
-        store
-    }
-
-    pub(super) fn create(&mut self, path: &Path) -> FileId {
-        self.last_id += 1;
-        self.name(Some(self.last_id), path);
-        self.last_id
-    }
-
-    /// Gives `path` to a file, which loses its old name, or to none.
-    pub(super) fn name(&mut self, file: Option<FileId>, path: &Path) {
-        let (file, name) = (file.unwrap_or(JOURNAL), path.to_string_lossy());
-        self.apply(file, path);
-        let header = [checksum(file, &name), file, name.len() as u32].map(u32::to_le_bytes).concat();
-        self.changes.push(Change::Name([&header, name.as_bytes()].concat()));
-    }
-
-    pub(super) fn bytes(&self, file: FileId) -> &[u8] {
-        self.contents.get(&file).map_or(&[], Vec::as_slice)
-    }
-
-    pub(super) fn write(&mut self, file: FileId, offset: usize, bytes: &[u8]) {
-        let contents = self.contents.entry(file).or_default();
-        contents.resize(contents.len().max(offset + bytes.len()), 0);
-        contents[offset..offset + bytes.len()].copy_from_slice(bytes);
-        self.changes.push(Change::Write(file, offset as u64, bytes.into()));
-    }
-
-    pub(super) fn resize(&mut self, file: FileId, length: usize) {
-        let old = self.bytes(file).len();
-        if length > old {
-            self.write(file, old, &vec![0; length - old]);
-        } else if length < old {
-            self.contents.entry(file).or_default().truncate(length);
-            self.changes.push(Change::Truncate(file, length as u64));
+    pub(super) fn new(file_system: FileSystem) -> Store {
+        let (mut disk, requested, begun, results): (Disk<_, _>, _, _, _) = Default::default();
+        disk.file_system = match file_system {
+            FileSystem::Ext4 => disk::FileSystem::Ext4,
+            FileSystem::Xfs => disk::FileSystem::Xfs,
+            FileSystem::Posix => disk::FileSystem::Posix,
+        };
+        Store {
+            names: Names::new(),
+            disk,
+            handles: 0,
+            dirty_bytes: 0,
+            is_known: false,
+            requested,
+            begun,
+            results,
+            has_failed: false,
         }
     }
 
-    /// Begins a sync, and returns whether it succeeds.
-    pub(super) fn sync(&mut self) -> oneshot::Receiver<bool> {
-        let (sender, result) = oneshot::channel();
-        self.changes.push(Change::Sync(sender, std::mem::take(&mut self.deleted)));
-        result
+    /// Returns what the node's last crash has left.
+    pub(crate) fn after_crash<M>(
+        mut self: Box<Store>,
+        seed: u64,
+        ctx: &mut Context<'_, M, ()>,
+    ) -> Option<Box<Store>> {
+        self.disk.abandon_syncs();
+        (self.requested, self.begun, self.results, self.has_failed) = Default::default();
+        let loss = match ctx.last_crash()? {
+            Crash::KeepAll => return Some(self),
+            Crash::Wipe => return None,
+            Crash::LoseUnsynced => PowerLoss::Clean,
+            Crash::Torn => PowerLoss::Torn(seed),
+        };
+        let paths = || self.names.tree(Path::new("")).map(|(path, inode)| (inode.id, path.clone())).collect();
+        let (losses, changes) = self.disk.lose_power(loss, paths).expect(IN_MEMORY);
+        changes.into_iter().for_each(|undo| self.names.undo(undo));
+        for loss in losses {
+            let written_at = Time(nanoseconds(loss.written_at));
+            ctx.report(MachineEvent::Lost(LostChange { written_at, description: loss.describe(shown) }));
+        }
+        Some(self)
     }
 
-    /// Hands the changes since the last call to the engine.
-    pub(crate) fn flush<M>(&mut self, ctx: &mut Context<'_, M, ()>) {
-        for change in self.changes.drain(..) {
-            match change {
-                Change::Name(record) => ctx.append(JOURNAL, &record),
-                Change::Write(file, offset, bytes) => ctx.write(file, offset, &bytes),
-                Change::Truncate(file, length) => ctx.truncate(file, length),
-                Change::Sync(sender, deleted) => drop(self.syncs.insert(ctx.sync(), (sender, deleted))),
-            }
+    pub(crate) fn damage<M>(&mut self, injection: &DelegatedFault, ctx: &mut Context<'_, M, ()>) {
+        let damage = match injection.fault {
+            Fault::BitFlips(bits) => Damage::FlipBits(bits),
+            Fault::Truncate(bytes) => Damage::Truncate(bytes.0),
+            Fault::Misdirect(sectors) => Damage::Misdirect(sectors),
+            _ => return,
+        };
+        let files = self.names.tree(Path::new("")).filter(|(_, inode)| !inode.is_folder);
+        let files = Vec::from_iter(files.map(|(path, inode)| (inode.id, path.clone())));
+        let open = |index: usize| self.names.get(&files[index].1).cloned();
+        for damaged in self.disk.damage(damage, injection.seed, &files, open).expect(IN_MEMORY) {
+            injection.note_effect();
+            ctx.log(format!("squall: the fault {}", damaged.describe(damage, shown)));
         }
     }
 
-    pub(crate) fn finish_sync(&mut self, sync: SyncId, is_durable: bool) {
-        let Some((sender, deleted)) = self.syncs.remove(&sync) else { return };
-        self.has_failed |= !is_durable;
-        let _ = sender.send(is_durable);
-        if is_durable {
-            self.changes.extend(deleted.into_iter().map(|file| Change::Truncate(file, 0)));
+    /// Does the kernel's own writing, and returns the time of the next.
+    pub(crate) fn advance(&mut self, now: u64) -> u64 {
+        self.disk.advance(Duration::from_nanos(now)).expect(IN_MEMORY);
+        self.disk.deadline().map_or(u64::MAX, nanoseconds)
+    }
+
+    pub(crate) fn needs_disk(&self) -> bool {
+        !self.is_known || !self.requested.is_empty()
+    }
+
+    /// The engine's one file stands for the dirty bytes.
+    pub(crate) fn begin_syncs<M>(&mut self, ctx: &mut Context<'_, M, ()>) {
+        self.is_known = true;
+        ctx.truncate(0, 0);
+        for ticket in self.requested.drain(..) {
+            ctx.append(0, &vec![0; std::mem::take(&mut self.dirty_bytes).max(1)]);
+            self.begun.insert(ctx.sync(), ticket);
         }
     }
 
-    fn apply(&mut self, file: FileId, path: &Path) {
-        self.names.retain(|_, other| *other != file);
-        let replaced =
-            if file == JOURNAL { self.names.remove(path) } else { self.names.insert(path.into(), file) };
-        self.deleted.extend(replaced);
+    pub(crate) fn finish_sync(
+        &mut self,
+        sync: SyncId,
+        (result, is_false): (SyncResult, bool),
+        woken: &mut Vec<Waker>,
+    ) {
+        let Some(ticket) = self.begun.remove(&sync) else { return };
+        let outcome = match result {
+            SyncResult::Failed => SyncOutcome::Failed,
+            SyncResult::Durable if is_false => SyncOutcome::Pretended,
+            SyncResult::Durable => SyncOutcome::Durable,
+        };
+        let has_succeeded = self.disk.finish_sync(ticket, outcome) == Some(true);
+        self.has_failed |= !has_succeeded;
+        self.results.entry(ticket).or_insert(Slot::Empty(None)).fill(has_succeeded, woken);
+    }
+
+    pub(super) fn new_handle(&mut self) -> Handle {
+        self.handles += 1;
+        Handle(self.handles)
+    }
+
+    pub(super) fn change<C: Into<Option<Change>>>(
+        &mut self,
+        make: impl FnOnce(&mut Names) -> io::Result<C>,
+    ) -> io::Result<()> {
+        make(&mut self.names)?.into().map_or(Ok(()), |change| self.disk.record(change))
+    }
+
+    pub(super) fn write(
+        &mut self,
+        file: &Inode,
+        handle: Handle,
+        offset: u64,
+        bytes: &[u8],
+    ) -> io::Result<()> {
+        if bytes.is_empty() {
+            return Ok(());
+        }
+        let range = offset..limited(offset.saturating_add(bytes.len() as u64))?;
+        self.disk.write(
+            &Target { id: file.id, length: file.len(), open: &|| Ok(file.clone()) },
+            range,
+            handle,
+        )?;
+        self.dirty_bytes += bytes.len();
+        file.touch();
+        file.write(offset, bytes)
+    }
+
+    pub(super) fn resize(&mut self, file: &Inode, length: u64) -> io::Result<()> {
+        self.disk.resize(
+            &Target { id: file.id, length: file.len(), open: &|| Ok(file.clone()) },
+            limited(length)?,
+        )?;
+        file.touch();
+        file.set_length(length)
+    }
+
+    /// Returns `None` if there is nothing to write.
+    pub(super) fn sync(
+        &mut self,
+        Inode { id, is_folder, .. }: &Inode,
+        handle: Handle,
+        is_data_only: bool,
+    ) -> io::Result<Option<Ticket>> {
+        let scope = if *is_folder {
+            Scope::Folder(*id)
+        } else {
+            Scope::File { id: *id, range: 0..u64::MAX, is_data_only }
+        };
+        self.disk.begin_sync(scope, handle).inspect(|ticket| self.requested.extend(ticket))
+    }
+
+    pub(super) fn poll_sync(&mut self, ticket: Ticket, context: &task::Context<'_>) -> Poll<io::Result<()>> {
+        let has_succeeded = ready!(self.results.entry(ticket).or_insert(Slot::Empty(None)).poll(context));
+        self.results.remove(&ticket);
+        Poll::Ready(if has_succeeded { Ok(()) } else { Err(io::Error::other("the disk has failed a sync")) })
     }
 }
 
-fn checksum(file: FileId, name: &str) -> u32 {
-    content_hash(&(file, name)) as u32
-}
-
-fn decode(record: &[u8]) -> Option<(FileId, &str)> {
-    let [sum, file, length] = record.as_chunks().0.first_chunk()?.map(u32::from_le_bytes);
-    let name = str::from_utf8(record[HEADER_BYTES..].get(..length as usize)?).ok()?;
-    (sum == checksum(file, name)).then_some((file, name))
+fn limited(length: u64) -> io::Result<u64> {
+    let error = || io::Error::new(ErrorKind::FileTooLarge, "a simulated file has at most 4 GiB");
+    if length <= LENGTH_MAX { Ok(length) } else { Err(error()) }
 }

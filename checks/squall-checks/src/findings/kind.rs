@@ -46,4 +46,6 @@ pub enum Kind {
     State,
     Measure,
     Setting,
+    /// The order of the tasks within a node.
+    Race,
 }

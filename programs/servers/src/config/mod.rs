@@ -2,7 +2,6 @@
 
 mod antithesis;
 mod client;
-mod file_system;
 
 use std::collections::BTreeMap;
 
@@ -11,7 +10,7 @@ use sim_core::{Bytes, ConfigError, Describe, SimDuration};
 
 pub use antithesis::{Antithesis, ServerMount, SetupSign};
 pub use client::{Exchange, Exchanges, ServerClient};
-pub use file_system::FileSystem;
+pub use models::__private::FileSystem;
 
 /// Maximum number of nodes, and of the CPUs that a server sees.
 const COUNT_MAX: u32 = 64;

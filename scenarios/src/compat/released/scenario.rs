@@ -122,7 +122,6 @@ impl Frozen for Scenario {
         for (group, known) in clients.iter_mut().zip(&origin.clients) {
             group.failures.clone_from(&known.failures);
         }
-        #[allow(clippy::needless_update, clippy::allow_attributes, reason = "the living type may grow")]
         living::Scenario {
             model,
             clients,

@@ -1,4 +1,4 @@
-//! The changes that a power loss took from a real server's files, and the file systems on which that does harm.
+//! The changes that a power loss took from the files of a server or an async node, and the file systems on which that does harm.
 
 use checks::__private::findings::Kind;
 use sim_core::__private::Fault;
@@ -6,6 +6,7 @@ use sim_core::{Crash, Time};
 
 use super::index::{Event, Line, grouped};
 use super::story::{Rank, Story};
+use super::trials::Tested;
 use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;
 
@@ -30,12 +31,14 @@ impl<'a> Story<'a> {
         let with_crash = |lines: Vec<&'a Line>| {
             let crash =
                 self.run.before(lines[0]).iter().rfind(|line| line.is_down() && line.who == lines[0].who)?;
-            Some((*self.faults_behind(crash).first()?, crash, lines))
+            // A test's own code can cut the power too.
+            Some((self.faults_behind(crash).first().copied(), crash, lines))
         };
         let losses = Vec::from_iter(losses.into_iter().filter_map(with_crash).take(TESTED_MAX));
         let keeping =
             |injection, crash: &Line| self.instead(injection, crash.at, &Fault::Crash(Crash::KeepAll));
-        let mut alone = losses.iter().map(|loss| (loss, keeping(Some(loss.0), loss.1)));
+        let mut alone =
+            losses.iter().map(|loss| (loss, loss.0.map_or(Tested::NOT, |_| keeping(loss.0, loss.1))));
         let together = || losses.first().map(|loss| (loss, keeping(None, loss.1)));
         let ((injection, crash, lines), tested) =
             alone.find(|(_, tested)| tested.cures()).or_else(together)?;
@@ -45,8 +48,9 @@ impl<'a> Story<'a> {
         let named = Vec::from_iter(lines.iter().take(NAMED_MAX).map(|line| &*line.text));
         let mut text = format!("{}, and {}", self.goes_down(crash), named.join(". Also, "));
         text.extend((lines.len() > NAMED_MAX).then(|| format!(". It took {} more", lines.len() - NAMED_MAX)));
-        let rank = if tested.cures() || write.is_some() { Rank::Cause } else { Rank::Key };
-        self.told_faults.push(*injection);
+        let rank =
+            if tested.cures() || write.is_some() || injection.is_none() { Rank::Cause } else { Rank::Key };
+        self.told_faults.extend(*injection);
         self.add(rank, Kind::UnsyncedWrite, text, &[crash]).citing(lines).proven(&tested);
         tested.cures().then(|| self.add_file_systems(crash))?
     }
@@ -54,12 +58,16 @@ impl<'a> Story<'a> {
     /// Adds whether the failure also occurs on the other file systems.
     fn add_file_systems(&mut self, crash: &Line) -> Option<()> {
         let (base, trials) = (&self.trials.base, self.trials);
-        let all = base.model.external()?.file_systems();
+        let all = match base.model.external() {
+            Some(model) => model.file_systems(),
+            None => base.runtime.file_system.alternatives("runtime.file_system"),
+        };
         let ((own, _), others) = all.split_first()?;
         let test = |(name, setting): &(&str, String)| {
             let changed =
                 ValidScenario::parse("a trial", &base.to_brief_text(), std::slice::from_ref(setting)).ok()?;
-            let scenario = Scenario { model: changed.scenario.model, ..base.clone() };
+            let Scenario { model, runtime, .. } = changed.scenario;
+            let scenario = Scenario { model, runtime, ..base.clone() };
             Some(
                 trials.with(&format!("If the disk follows {name}"), Time::ZERO, &|own| {
                     own.clone_from(&scenario)

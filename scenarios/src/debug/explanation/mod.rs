@@ -3,7 +3,7 @@
 //! `subject` says what the failure is about, `index` indexes the run's trace, and `trail` follows one operation through
 //! it. `trials` repeats the run with one change, and `failure` decides whether this very failure is gone. The folders
 //! `safety`, `values` and `outages` add their findings to the `story`, as do `faults`, `settings`,
-//! `exchanges`, `lost_changes` and `reports`.
+//! `exchanges`, `lost_changes`, `races` and `reports`.
 
 mod exchanges;
 mod failure;
@@ -12,6 +12,7 @@ mod index;
 mod lost_changes;
 mod outages;
 mod phrases;
+mod races;
 mod reports;
 mod safety;
 mod settings;
@@ -147,6 +148,7 @@ pub fn narrate(
         Symptom::Metric(sample) => story.add_metric(sample.as_ref(), unhealthy),
     }
     story.add_faults();
+    story.add_races();
     story.add_actions();
     story.add_settings();
     story.finish()

@@ -224,6 +224,11 @@ impl<'a> Trials<'a> {
         })
     }
 
+    /// Returns whether a scenario still has this very failure.
+    pub fn keeps_failure(&self, scenario: &Scenario) -> bool {
+        self.fate(scenario, Time::ZERO, 0) == Some(TrialResult::Remains)
+    }
+
     pub fn has_budget(&self) -> bool {
         !self.is_exhausted.get() && self.budget.trials > 0
     }

@@ -16,6 +16,7 @@ mod reseed;
 mod robustness;
 mod smallest;
 mod stages;
+pub(crate) mod task_order;
 mod timeline;
 mod trigger_log;
 mod walk;

@@ -8,6 +8,7 @@ use super::ddmin::{CHUNKS_MAX, ddmin};
 use super::found::Found;
 use super::materialize;
 use super::numbers::smaller_numbers;
+use super::task_order::{fewer_delays, no_delays};
 use crate::format::schema::{CheckSpec, Expect, RunSpec, Scenario};
 use crate::format::syntax::write::{at, at_mut, fields, tree, without};
 use crate::format::syntax::{Kind, Node, read_node};
@@ -18,7 +19,10 @@ use crate::runner::{panics, parallel};
 pub(super) type Pass = fn(&FailureOracle<'_>, &Scenario) -> Option<Scenario>;
 
 /// Passes to run first, because they make all later runs faster.
-pub(super) const FIRST: &[Pass] = &[only_check, shorter];
+pub(super) const FIRST: &[Pass] = &[only_check, shorter, no_delays];
+
+/// Passes to run last, because the numbers in a list of delays change with almost any other edit.
+pub(super) const LAST: &[Pass] = &[fewer_delays];
 
 /// Passes that remove whole entries (faults, operations or lost messages). Those that save the most work for later
 /// passes come first.
@@ -301,7 +305,7 @@ fn fewer_settings(judge: &FailureOracle<'_>, scenario: &Scenario) -> Option<Scen
         if top == "model" && !at(root, path).is_some_and(is_time) {
             return true;
         }
-        if ["description", "checks", "expect", "network"].contains(&top)
+        if ["description", "checks", "expect", "network", "runtime"].contains(&top)
             || (judge.is_aggregate && ["clients", "run"].contains(&top))
         {
             return true;

@@ -3,7 +3,7 @@
 use super::ShrinkProgress;
 use super::causes::with_event_triggers;
 use super::found::{Found, Weight, effort};
-use super::passes::{COARSE, FINE, FIRST, FRUGAL, Pass, SETTINGS};
+use super::passes::{COARSE, FINE, FIRST, FRUGAL, LAST, Pass, SETTINGS};
 use super::reseed::{fewer_nodes, rehunt};
 use super::robustness::{finalize_faults, most_robust_seed, robustness, with_slack};
 use super::walk::{Form, Walker};
@@ -70,6 +70,9 @@ impl<'s, 'a> Shrinker<'s, 'a> {
             best = self.start_again(start, best);
         }
         best = self.simplified(best);
+        if self.apply(LAST, &mut best) {
+            best = self.simplified(best);
+        }
         self.begin_step(4)?;
         self.made_robust(best)
     }

@@ -48,6 +48,7 @@ impl Scenario {
             expect: Expect::Holds,
             seed: None,
             tie_break: None,
+            runtime: Default::default(),
         }
     }
 }

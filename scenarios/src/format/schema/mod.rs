@@ -16,6 +16,7 @@ pub(crate) mod registry;
 mod scenario_text;
 pub(crate) mod teaching;
 
+use models::__private::RuntimeSpec;
 use models::Cluster;
 use serde::{Deserialize, Serialize};
 use sim_core::__private::{Change, ClientConfig, LinkRngScope, PlannedFault, WorldConfig, identities};
@@ -62,6 +63,9 @@ pub struct Scenario {
     #[serde(default, skip_serializing_if = "Vec::is_empty", alias = "interventions")]
     #[describe(prefer_alias)]
     pub changes: Vec<Change>,
+    /// Settings for nodes of async Rust: strictness, the file system and the order of tasks. Default: those of each field.
+    #[serde(default, skip_serializing_if = "RuntimeSpec::is_default")]
+    pub runtime: RuntimeSpec,
     /// Length of the run and its phases.
     pub run: RunSpec,
     /// Checks to evaluate. Default: none.
@@ -461,6 +465,7 @@ impl Scenario {
             faults: self.fault_specs(),
             schedule: self.run.schedule(),
             tie_break: self.tie_break,
+            has_plain_names: self.model.runtime().is_some_and(|runtime| runtime.has_plain_names()),
         }
     }
 }

@@ -7,7 +7,7 @@ use std::fmt;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::{Arc, OnceLock};
 
-use models::__private::{Capabilities, External, Runnable, SpanKind};
+use models::__private::{Capabilities, External, Runnable, Runtime, SpanKind};
 use models::{Cluster, Delays, Knob, Model};
 use sim_core::__private::{ClientConfig, Contract, MethodNames};
 use sim_core::{
@@ -87,7 +87,6 @@ pub(crate) struct ModelConstants {
     pub(crate) values: bool,
     pub(crate) replicated: bool,
     pub(crate) has_invariants: bool,
-    pub(crate) isolate: Option<models::__private::Isolate>,
     pub(crate) message_kinds: &'static [&'static str],
     /// The role, mark and message names declared by `[the model, its node type]`. The engine validates faults against
     /// the node type's.
@@ -129,6 +128,11 @@ impl ModelSpec {
     #[must_use]
     pub fn external(&self) -> Option<&dyn External> {
         self.model.capabilities().external
+    }
+
+    /// Returns the model if its nodes host async runtimes.
+    pub(crate) fn runtime(&self) -> Option<&dyn Runtime> {
+        self.model.capabilities().runtime
     }
 
     /// See [`External::faults_from`].

@@ -20,6 +20,7 @@ use crate::format::validated::ValidScenario;
 use crate::runner::attempt;
 use crate::runner::driver::drive_until_panic;
 use crate::runner::panics::catch;
+use crate::runner::runtime::warmed;
 pub use events::Difference;
 use events::{Comparer, Recorder};
 use handlers::{DivergentCall, HandlerLog};
@@ -45,6 +46,13 @@ usual causes, in a handler or in state that an earlier handler stored:
   system randomness (thread_rng, rand::rng, random UUIDs): use ctx.rng()
   statics, thread-locals and global counters: keep the state in the node
   addresses, thread IDs and process IDs, also as sort keys: use ctx.me() or a counter";
+
+const RUNTIME_CAUSES: &str = "\
+usual causes in async code:
+  a static that changes, such as a counter or a cache: keep the state in the node's tasks
+  a real thread, file or socket: use spawn_blocking, squall_tokio::fs and squall_tokio::net
+  addresses, thread IDs, task IDs, and generators seeded from them, as in ahash and fastrand: use node.rng()
+  outside Linux, also std's clocks, rand::rng and HashMap: use tokio::time, node.rng() and BTreeMap";
 
 const EXTERNAL_CAUSES: &str = "\
 the program is not deterministic. Squall controls its clocks, threads and the system's random numbers, but not:
@@ -164,7 +172,11 @@ pub fn confirm(capsule: &Capsule) -> Result<(), Nondeterminism> {
 
 fn conclude(loaded: &ValidScenario, seed: u64, evidence: Option<Evidence>) -> Result<(), Nondeterminism> {
     let Some(evidence) = evidence else { return Ok(()) };
-    let causes = if loaded.scenario.model.external().is_some() { EXTERNAL_CAUSES } else { CAUSES };
+    let causes = match &loaded.scenario.model {
+        model if model.external().is_some() => EXTERNAL_CAUSES,
+        model if model.runtime().is_some() => RUNTIME_CAUSES,
+        _ => CAUSES,
+    };
     Err(Nondeterminism { scenario: loaded.name.clone(), seed, evidence: Box::new(evidence), causes })
 }
 
@@ -202,9 +214,10 @@ struct Baseline<'a> {
 
 impl<'a> Baseline<'a> {
     fn new(scenario: &'a Scenario, model: &'a dyn AnyModel, seed: u64, window: Range<usize>) -> Baseline<'a> {
-        let mut both = (Recorder::default(), HandlerLog::new(window.clone()));
-        let record = drive_until_panic(scenario, model, seed, Time::NEVER, Some(&mut both));
-        let (events, mut handlers) = both;
+        let (record, (events, mut handlers)) = warmed(scenario, &mut || {
+            let mut both = (Recorder::default(), HandlerLog::new(window.clone()));
+            (drive_until_panic(scenario, model, seed, Time::NEVER, Some(&mut both)), both)
+        });
         handlers.finish(&record);
         Baseline { scenario, model, seed, window, events, handlers, record }
     }

@@ -11,7 +11,7 @@ use super::load::{LoadCutter, move_end};
 use super::settings::{Fixed, turned};
 use super::states::Watcher;
 use super::trial::Trial;
-use super::variation::{turn_knobs, vary_clients, vary_environment};
+use super::variation::{turn_knobs, vary_clients, vary_environment, vary_task_delays};
 use super::{Hunt, HuntOptions, ROUND, Strategy, patience, pct, processes, with_checks};
 use crate::format::limits;
 use crate::format::schema::{CheckSpec, Scenario};
@@ -133,6 +133,7 @@ impl<'a> Hunter<'a> {
         if number >= ROUND || number.is_multiple_of(2) {
             self.load.cut(scenario, stall.unwrap_or_default().times(1.5), &self.fixed, rng);
         }
+        vary_task_delays(scenario, &self.fixed, rng);
         let faults = if strategy == Strategy::Order {
             pct::plan(&self.nodes, scenario.run.duration, rng)
         } else {

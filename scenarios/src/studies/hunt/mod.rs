@@ -250,7 +250,8 @@ fn with_checks(loaded: &ValidScenario, is_judged: fn(&CheckSpec) -> bool) -> Res
     base.checks.retain(is_judged);
     base.shows.clear();
     base.expect = Expect::Holds;
-    if base.checks.is_empty() {
+    // Async code may have only its own assertions.
+    if base.checks.is_empty() && base.model.runtime().is_none() {
         let advice = missing_checks::advice(&base, loaded.seed());
         return Err(format!("this scenario has no check that must hold under any faults: {advice}"));
     }

@@ -13,6 +13,7 @@ use crate::runner::knobs::{Knobs, interned, is_set};
 pub(super) const NODES: &str = "cluster.nodes";
 pub(super) const LATENCY: &str = "network.link.latency";
 pub(super) const SYNC: &str = "cluster.disk.sync";
+pub(super) const MAX_DELAY: &str = "runtime.max_delay";
 const DURATION: &str = "run.duration";
 const FAULTS: &str = "faults";
 const CHANGES: &str = "changes";
@@ -114,6 +115,7 @@ fn differences<'a>(
         compare!(path("start"), base, run, start);
         compare!(path("stop"), base, run, stop);
     }
+    compare!(MAX_DELAY, base, run, runtime.max_delay);
     compare!(DURATION, base, run, run.duration);
     compare!("run.recovery", base, run, run.settle);
     compare!("run.quiet_period", base, run, run.calm);

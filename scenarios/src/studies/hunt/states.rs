@@ -7,6 +7,7 @@
 //! - The step, with the node's standing: whether others are behind it, level or ahead, in epoch and in progress.
 //! - For a step that changes a role or records a mark: the step, with the roles of the others and whether they are up.
 //! - For a mark: its count so far, at each power of two.
+//! - For async code: each pair of a delayed task and one that runs ahead of it, by the places that spawn them.
 //!
 //! A real server declares no marks, and its steps are all alike. The templates of its log's lines count as its marks.
 
@@ -14,7 +15,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
 use sim_core::__private::{
-    AnyNode, Effect, EngineNode, NodeInput, ProcessEvent, SimEvent, Step, content_hash,
+    AnyNode, Effect, EngineNode, MachineEvent, NodeInput, ProcessEvent, SimEvent, Step, TaskEvent, TaskName,
+    content_hash,
 };
 use sim_core::{Fingerprint, Observer, Peer, Reply, SimDuration, Time, Violation};
 
@@ -208,6 +210,13 @@ impl Watcher {
                     let Some(&Tally { hash, count, .. }) = self.count(Event::Mark(name)) else { continue };
                     (kinds, is_notable) = (kinds ^ hash, true);
                     self.add((0, hash, count.ilog2().into()), moment);
+                }
+                Effect::Machine(event) => {
+                    if let MachineEvent::Task(task, TaskEvent::Overtakes(delayed)) = &**event {
+                        let [first, second] = [task, delayed]
+                            .map(|task| content_hash(&TaskName { number: 0, ..*task }.to_string()));
+                        self.add((5, first, second), moment);
+                    }
                 }
                 Effect::Status(status) => {
                     let role = content_hash(status.role);

@@ -11,6 +11,7 @@ use crate::format::schema::{Expect, Scenario};
 use crate::format::validated::ValidScenario;
 use crate::runner::deadlines::count_from_last_fault;
 use crate::runner::failure_predicate::{failure_title, validation_error};
+use crate::runner::runtime::warmed;
 use crate::runner::{CheckResult, Outcome, interrupt, panics};
 
 /// A scenario and seed to run.
@@ -64,8 +65,11 @@ impl Trial {
 
     /// Like `run_judged`, but also collects the run's features and events.
     pub(super) fn run_watched(&self) -> Result<(Outcome, Watcher), String> {
-        let mut watcher = Watcher::of(&self.scenario, self.repeats);
-        let outcome = interrupt::attempt(&self.loaded()?, self.seed, Some(&mut watcher));
+        let loaded = self.loaded()?;
+        let (outcome, watcher) = warmed(&self.scenario, &mut || {
+            let mut watcher = Watcher::of(&self.scenario, self.repeats);
+            (interrupt::attempt(&loaded, self.seed, Some(&mut watcher)), watcher)
+        });
         Ok((without_bulk(self.allow_for_faults(outcome)), watcher))
     }
 

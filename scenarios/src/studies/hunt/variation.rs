@@ -7,7 +7,7 @@ use sim_core::{Distribution, Rng, Routing, SimDuration};
 
 use super::draws::{duration, rounded};
 use super::load::{has_deadline, is_timed};
-use super::settings::{Fixed, LATENCY, NODES, SYNC};
+use super::settings::{Fixed, LATENCY, MAX_DELAY, NODES, SYNC};
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::runner::knobs::Knobs;
 
@@ -40,6 +40,14 @@ pub(super) fn vary_environment(scenario: &mut Scenario, knobs: &Knobs, fixed: &F
         if scenario.model.get().validate(&smaller).is_ok() {
             scenario.cluster.nodes = smaller.nodes;
         }
+    }
+}
+
+/// Lets the delays of async tasks take time, so that the work on one input overlaps with the work on the next.
+pub(super) fn vary_task_delays(scenario: &mut Scenario, fixed: &Fixed, rng: &mut Rng) {
+    let is_free = scenario.runtime.delays.is_none() && !fixed.has(MAX_DELAY);
+    if scenario.model.runtime().is_some() && is_free && rng.chance(0.6) {
+        scenario.runtime.max_delay = duration(SimDuration::us(200), SimDuration::ms(20), rng);
     }
 }
 

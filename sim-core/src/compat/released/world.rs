@@ -126,6 +126,7 @@ impl<C> WorldConfig<C> {
             faults: own.chain(more.iter().cloned()).map(|fault| fault.thaw()).collect(),
             schedule: self.schedule,
             tie_break: self.tie_break,
+            has_plain_names: false,
         }
     }
 }

@@ -23,7 +23,7 @@ use crate::engine::{Core, Flow, Kind};
 use crate::env::fingerprint::content_hash;
 use crate::env::random::{Purpose, Rng};
 use crate::faults::{Fault, FaultSpec, PartitionShape, Trigger, WITHOUT_TARGET};
-use crate::records::{FaultParameters, Injection, PartitionGroups, Violation};
+use crate::records::{Abort, FaultParameters, Injection, PartitionGroups, Violation};
 use crate::types::peer::Peer;
 use crate::types::time::SimDuration;
 use plan::ActiveFault;
@@ -56,6 +56,12 @@ impl dyn AnyWorld + '_ {
             }
             FaultEvent::GraceEnds { id, node } => self.end_grace(id, node),
             FaultEvent::Disconnect { node, boot } => self.disconnect(tie, node, boot),
+            FaultEvent::Escape { node } => {
+                let Core { record, now, .. } = self.core();
+                let detail = record.escapes.last().map(ToString::to_string).unwrap_or_default();
+                ControlFlow::Break(record.set_abort(Abort::Escape, *now, node, detail))
+            }
+            FaultEvent::Command { node, command } => self.obey(node, command),
             FaultEvent::Heal => self.heal(tie),
             FaultEvent::Timeout { index } => self.injector().fire_timer_early(tie, index),
             FaultEvent::Reseed { index } => self.injector().reseed(tie, index),
@@ -106,7 +112,7 @@ impl dyn AnyWorld + '_ {
         ControlFlow::Continue(())
     }
 
-    /// Ends all faults, prevents further injections, and boots every node that is down.
+    /// Ends all faults, prevents further injections, and boots every node that is down unless a test keeps it so.
     fn heal(&mut self, tie: u64) -> Flow {
         let core = self.core();
         core.hash_event(tie, Kind::Fault, Peer::ENGINE, content_hash("heal"));
@@ -121,7 +127,8 @@ impl dyn AnyWorld + '_ {
         let Injector { core, slots, .. } = self.injector();
         core.plan.healed = true;
         core.record.healed = Some(core.now);
-        let down: Vec<Peer> = core.nodes().filter(|node| !slots.is_up(*node)).collect();
+        let may_boot = |node: &Peer| !slots.is_up(*node) && core.cold_slots[node.index()].down == 0;
+        let down: Vec<Peer> = core.nodes().filter(may_boot).collect();
         down.into_iter().try_for_each(|node| self.boot(node))
     }
 }
@@ -172,6 +179,9 @@ impl Injector<'_> {
         let exposed = core.exposed_nodes();
         let mut targets = spec.target.resolve(&core.plan.names, exposed.clone(), role, progress, cause, rng);
         targets.retain(|peer| peer.is_client() || peer.raw() < exposed.end);
+        if matches!(spec.fault, Fault::Crash(_) | Fault::Restart) {
+            targets.retain(|node| node.raw() < exposed.end - core.node_traits.lasting_nodes);
+        }
         if matches!(spec.fault, Fault::Crash(_) | Fault::Restart | Fault::Pause) {
             targets.retain(|node| !node.is_client() && self.is_running(*node));
             targets.retain(|node| spec.fault != Fault::Restart || !core.is_stopping(*node));

@@ -71,6 +71,9 @@ impl Injector<'_> {
             self.core.record.faults[injection].targets.iter().map(|node| &self.core.cold_slots[node.index()]);
         match fault {
             Fault::Crash(_) => None,
+            Fault::Stale(_) if self.core.node_traits.has_machine => {
+                Some("it does not reach these nodes' files")
+            }
             _ if duration == Some(SimDuration::ZERO) && !fault.is_momentary() => Some("it lasts no time"),
             Fault::Partition { .. }
                 if fault.no_op_reason().is_none()

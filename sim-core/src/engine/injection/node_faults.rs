@@ -11,6 +11,7 @@ use crate::env::error_replies::ErrorReplies;
 use crate::env::random::Purpose;
 use crate::faults::{Crash, Fault};
 use crate::nodes::machine::DelegatedFault;
+use crate::nodes::tasks::Command;
 use crate::records::ProcessEvent;
 use crate::types::peer::Peer;
 use crate::types::time::SimDuration;
@@ -168,6 +169,18 @@ impl dyn AnyWorld + '_ {
             | Fault::Mtu(_) => {}
         }
         ControlFlow::Continue(())
+    }
+
+    /// Executes a test's command. It is no fault of the plan, so the record has only its effects.
+    pub(super) fn obey(&mut self, node: Peer, command: Command) -> Flow {
+        match command {
+            Command::Crash(how) => self.apply_node_fault((0, 0), &Fault::Crash(how), node),
+            Command::Boot => self.release(node),
+            Command::Wake => {
+                self.call_on_delegated_fault(node);
+                ControlFlow::Continue(())
+            }
+        }
     }
 
     /// Boots a node that an ending fault kept down, unless another fault does too.

@@ -170,6 +170,8 @@ pub struct NodeTraits {
     pub(crate) first_contact: u32,
     /// See [`Node::managed_nodes`].
     pub(crate) managed_nodes: u32,
+    /// See [`Node::lasting_nodes`].
+    pub(crate) lasting_nodes: u32,
     /// See [`Node::user_nodes`].
     pub(crate) users: UserNodes,
     /// Whether the engine asks for [`Node::transit`].
@@ -203,6 +205,7 @@ impl<N: Node> EngineNode for N {
             connected: drops_duplicates,
             first_contact: N::first_contact(config),
             managed_nodes: N::managed_nodes(config),
+            lasting_nodes: N::lasting_nodes(config),
             users: N::user_nodes(config),
             has_transit: keeps_order,
             connections: reports_resets,

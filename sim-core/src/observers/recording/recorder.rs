@@ -15,7 +15,6 @@ use crate::engine::nodes::dispatch::{EngineNode, NodeInput};
 use crate::engine::observer::{self, CausalLink, DynObserver, Observer, SimEvent, Step};
 use crate::env::clock::Clock;
 use crate::env::fingerprint::Fingerprint;
-use crate::nodes::machine::MachineEvent;
 use crate::nodes::{Effect, Reply, RequestId};
 use crate::observers::trace::causality::CauseTracker;
 use crate::observers::trace::{EXIT, LineIds, process_event_name};
@@ -328,9 +327,9 @@ impl<L> Recorder<L> {
             Effect::Log(line) => {
                 Row { what: "log", who, text: describe(&format_args!("{line}")), ..Row::default() }
             }
+            Effect::Machine(event) if event.peer().is_some() => return None,
             Effect::Machine(event) => {
-                let MachineEvent::Lost(change) = &**event else { return None };
-                Row { what: "log", who, text: describe(&format_args!("{change}")), ..Row::default() }
+                Row { what: "log", who, text: describe(&format_args!("{event}")), ..Row::default() }
             }
             Effect::Arm { .. }
             | Effect::Disarm { .. }

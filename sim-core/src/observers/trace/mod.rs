@@ -12,7 +12,6 @@ use serde::Serialize;
 
 use crate::engine::nodes::dispatch::{EngineNode, NodeInput};
 use crate::engine::observer::{CausalLink, Observer, SimEvent, Step};
-use crate::nodes::machine::MachineEvent;
 use crate::nodes::{Effect, Reply};
 use crate::records::debug_format::humanize;
 use crate::records::history::{Entry, Outcome};
@@ -161,12 +160,7 @@ impl<F: FnMut(TraceLine)> Trace<F> {
             }
             Effect::Measure(name, value) => self.line(at, me, "measure", None, format!("{name} {value}")),
             Effect::Log(line) => self.line(at, me, "log", None, line.clone()),
-            Effect::Machine(event) => match &**event {
-                MachineEvent::Answered(server) => {
-                    self.line(at, me, "log", Some(*server), "squall: the answer is from this peer".into())
-                }
-                MachineEvent::Lost(change) => self.line(at, me, "log", None, change.to_string()),
-            },
+            Effect::Machine(event) => self.line(at, me, "log", event.peer(), event.to_string()),
             Effect::Audit(fact) => {
                 self.line(at, me, "measure", None, format!("audit_trail {}", humanize(fact)))
             }

@@ -24,6 +24,8 @@ pub struct Stack {
     now: Duration,
     /// No timeout is due before this time.
     quiet_until: Duration,
+    /// The number of connections that have a deadline.
+    timed: usize,
     sockets: BTreeMap<SocketId, Socket>,
     /// The connections by their number and both their addresses.
     connections: BTreeMap<(u64, SocketAddrV4, SocketAddrV4), SocketId>,
@@ -44,6 +46,7 @@ impl Stack {
             hosts,
             now: Duration::ZERO,
             quiet_until: Duration::MAX,
+            timed: 0,
             sockets: BTreeMap::new(),
             connections: BTreeMap::new(),
             last_id: u64::from(boots) << 32,
@@ -66,9 +69,11 @@ impl Stack {
             return;
         }
         for (id, Socket { state, options, .. }) in &mut self.sockets {
-            if let State::Connected(connection) = state
-                && connection.deadline(options).is_some_and(|deadline| deadline <= now)
-            {
+            let State::Connected(connection) = state else { continue };
+            let Some(deadline) = connection.deadline(options) else { continue };
+            // A changed option may have given it this deadline.
+            self.timed += usize::from(!std::mem::replace(&mut connection.is_timed, true));
+            if deadline <= now {
                 connection.time_out(options, now);
                 self.unsent.insert(*id);
                 self.changed.extend((connection.phase == Phase::Failed).then_some(*id));
@@ -126,6 +131,17 @@ impl Stack {
         })
     }
 
+    /// Closes all sockets, as the exit of a program does. A host that is down cannot act on acknowledgements, so
+    /// [`Stack::send_packets`] then returns all that was written. A later program on this stack repeats what is lost.
+    pub fn close_all(&mut self) {
+        for id in Vec::from_iter(self.sockets.keys().copied()) {
+            if let Some(Socket { state: State::Connected(connection), .. }) = self.sockets.get_mut(&id) {
+                connection.sender.lift_windows();
+            }
+            self.close(id);
+        }
+    }
+
     /// Returns whether a TCP socket listens on `port`.
     #[must_use]
     pub fn is_listening(&self, port: u16) -> bool {
@@ -173,7 +189,14 @@ impl Stack {
                 body: Body::Tcp(connection.number, segment),
             });
         }
-        self.quiet_until = self.quiet_until.min(connection.deadline(options).unwrap_or(Duration::MAX));
+        let deadline = connection.deadline(options).filter(|_| !connection.is_over());
+        self.timed += usize::from(deadline.is_some());
+        self.timed -= usize::from(std::mem::replace(&mut connection.is_timed, deadline.is_some()));
+        match deadline {
+            Some(deadline) => self.quiet_until = self.quiet_until.min(deadline),
+            None if self.timed == 0 && self.quiet_until > self.now => self.quiet_until = Duration::MAX,
+            None => {}
+        }
         if connection.is_over() {
             self.connections.remove(&(connection.number, *local, connection.peer));
             self.sockets.remove(&id);

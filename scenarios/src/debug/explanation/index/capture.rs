@@ -87,6 +87,7 @@ impl<'r> Index<'r> {
             values: FxIndexMap::default(),
             stored: BTreeMap::new(),
             ranges: Vec::new(),
+            tasks: Vec::new(),
             loaded: Vec::new(),
             operations: vec![Vec::new(); record.history.entries.len()],
             replies: BTreeMap::new(),
@@ -261,6 +262,10 @@ impl Capture<'_, '_> {
             Effect::Log(_) => (Event::Log, ""),
             Effect::Machine(event) if let MachineEvent::Lost(change) = &**event => {
                 (Event::LostChange(change.written_at), "")
+            }
+            Effect::Machine(event) if let MachineEvent::Task(task, event) = &**event => {
+                self.index.tasks.push((self.seen.lines, *task, event.clone()));
+                (Event::Other, "")
             }
             Effect::Measure(name, value) => (Event::Measure(*value), *name),
             _ => (Event::Other, ""),

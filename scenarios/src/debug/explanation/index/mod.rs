@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::rc::Rc;
 
-use sim_core::__private::{FxIndexMap, ProcessEvent, Record, Status, TraceLine};
+use sim_core::__private::{FxIndexMap, ProcessEvent, Record, Status, TaskEvent, TaskName, TraceLine};
 use sim_core::{Terminology, Time, Value};
 
 use crate::format::schema::Scenario;
@@ -34,6 +34,8 @@ pub struct Index<'a> {
     pub stored: BTreeMap<u64, (u32, u64)>,
     /// The sends that pass on a range of a log.
     pub ranges: Vec<(u64, u32, Range<u64>)>,
+    /// The lines about async tasks.
+    pub tasks: Vec<(u64, TaskName, TaskEvent)>,
     /// The sends that carry any value, in order.
     loaded: Vec<u64>,
     /// The lines of each operation, by its index in the history.

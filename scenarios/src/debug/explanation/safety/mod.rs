@@ -27,9 +27,9 @@ const EVENTS_PER_RARE_MARK: u64 = 50;
 
 impl<'a> Story<'a> {
     pub fn add_safety(&mut self) {
-        // A server's files are outside the engine, and `lost_changes` follows them.
+        // The files of a server or an async node are outside the engine, and `lost_changes` follows them.
         let has_servers = self.run.scenario.model.external().is_some_and(|model| model.has_servers());
-        if !has_servers {
+        if !has_servers && self.run.scenario.model.runtime().is_none() {
             self.add_unsynced_answer();
         }
         self.add_forgotten_state();
@@ -94,7 +94,11 @@ impl<'a> Story<'a> {
     fn add_last_handlers(&mut self) -> Option<()> {
         let (run, violation) = (self.run, self.record.violation.as_ref()?);
         let is_handler = |line: &&Line| !run.on(line).is_empty();
-        let last = run.lines.iter().rfind(is_handler).filter(|_| !run.is_cut)?;
+        let mut last = run.lines.iter().rfind(is_handler).filter(|_| !run.is_cut)?;
+        // An async node first emits its log, and panics in a timer of its own.
+        if run.scenario.model.runtime().is_some() {
+            last = run.causes(run.last()).skip(1).find(is_handler)?;
+        }
         let handlers = run.causes(last).filter(is_handler).take(HANDLERS_MAX - 1);
         let sends =
             Vec::from_iter(handlers.map_while(|handler| run.cause(handler).filter(|sent| sent.is_send())));

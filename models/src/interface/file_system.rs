@@ -1,4 +1,4 @@
-//! The setting that selects the rules of the servers' disks.
+//! The setting that selects the rules of the disks of servers and async nodes.
 
 use serde::{Deserialize, Serialize};
 use sim_core::Describe;
@@ -16,14 +16,26 @@ pub enum FileSystem {
 }
 
 impl FileSystem {
-    pub(crate) const ALL: [FileSystem; 3] = [FileSystem::Ext4, FileSystem::Xfs, FileSystem::Posix];
+    /// Returns the title of each file system, and the override of `setting` that selects it. This one is first.
+    #[must_use]
+    pub fn alternatives(self, setting: &str) -> Vec<(&'static str, String)> {
+        let others =
+            [FileSystem::Ext4, FileSystem::Xfs, FileSystem::Posix].into_iter().filter(|other| *other != self);
+        [self]
+            .into_iter()
+            .chain(others)
+            .map(|system| (system.title(), format!("{setting}={system:?}")))
+            .collect()
+    }
 
-    pub(super) fn is_default(&self) -> bool {
+    #[must_use]
+    pub fn is_default(&self) -> bool {
         *self == FileSystem::default()
     }
 
     /// Completes "the disk follows …".
-    pub(crate) fn title(self) -> &'static str {
+    #[must_use]
+    pub fn title(self) -> &'static str {
         match self {
             FileSystem::Ext4 => "ext4",
             FileSystem::Xfs => "XFS",

@@ -1,17 +1,20 @@
 //! Collects the output of `tracing` and `log` for the run's trace. `RUST_LOG` selects it; the default level is `info`.
 
-use std::cell::{Cell, RefCell};
+use std::cell::Cell;
 use std::io;
 use std::sync::LazyLock;
 
+use sim_core::__private::Effect;
+use tracing::dispatcher::DefaultGuard;
 use tracing::{Dispatch, Level};
 use tracing_subscriber::filter::{Targets, dynamic_filter_fn};
 use tracing_subscriber::layer::SubscriberExt as _;
 
+use super::process::Process;
+
 thread_local! {
     /// Whether the run has a trace. Without one, no event is formatted.
     static IS_OBSERVED: Cell<bool> = const { Cell::new(false) };
-    static LINES: RefCell<Vec<String>> = const { RefCell::new(Vec::new()) };
 }
 
 /// All runs use this one, because `tracing` caches for the whole process whether a subscriber wants an event.
@@ -30,9 +33,12 @@ struct Lines;
 
 impl io::Write for Lines {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        LINES.with_borrow_mut(|lines| {
-            lines.extend(String::from_utf8_lossy(bytes).trim().lines().map(String::from))
-        });
+        if let Some(process) =
+            Process::try_current().filter(|process| !process.is_dead() && !process.run.has_ended())
+        {
+            let text = String::from_utf8_lossy(bytes);
+            process.run.notes.lock().extend(text.trim().lines().map(|line| Effect::Log(line.into())));
+        }
         Ok(bytes.len())
     }
 
@@ -41,13 +47,8 @@ impl io::Write for Lines {
     }
 }
 
-pub(crate) fn collecting(is_observed: bool, run: &mut dyn FnMut()) {
+/// Collects the output of this thread until the result is dropped.
+pub(super) fn collect(is_observed: bool) -> DefaultGuard {
     IS_OBSERVED.set(is_observed);
-    LINES.take();
-    tracing::dispatcher::with_default(&DISPATCH, run);
-}
-
-/// Hands over the lines since the last call.
-pub(crate) fn drain(emit: impl FnMut(String)) {
-    LINES.with_borrow_mut(|lines| lines.drain(..).for_each(emit));
+    tracing::dispatcher::set_default(&DISPATCH)
 }

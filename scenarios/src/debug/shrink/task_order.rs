@@ -1,0 +1,39 @@
+//! Shrinks the order of async tasks to the few delays that a failure needs.
+
+use sim_core::__private::TaskDelay;
+use sim_core::{SimDuration, Time};
+
+use super::ddmin::{CHUNKS_MAX, ddmin};
+use crate::format::schema::Scenario;
+use crate::runner::driver::drive_until_panic;
+use crate::runner::failure_predicate::FailureOracle;
+use crate::runner::runtime::DelayLog;
+
+/// Returns the scenario with exactly these delays.
+pub(crate) fn with_delays(scenario: &Scenario, delays: &[TaskDelay]) -> Scenario {
+    let mut scenario = scenario.clone();
+    (scenario.runtime.delays, scenario.runtime.max_delay) = (Some(delays.to_vec()), SimDuration::ZERO);
+    scenario
+}
+
+/// Removes all delays, if the failure needs none. Later passes then have less chance to contend with.
+pub(super) fn no_delays(judge: &FailureOracle<'_>, scenario: &Scenario) -> Option<Scenario> {
+    scenario.model.runtime()?;
+    Some(with_delays(scenario, &[])).filter(|smaller| smaller != scenario && judge.fails(smaller))
+}
+
+/// Lists the delays that the seed has chosen, removes the needless ones, and lets the others take no time if they can.
+pub(super) fn fewer_delays(judge: &FailureOracle<'_>, scenario: &Scenario) -> Option<Scenario> {
+    scenario.model.runtime()?;
+    let mut log = DelayLog::default();
+    drive_until_panic(scenario, scenario.model.get(), judge.seed, Time::NEVER, Some(&mut log));
+    let fails = |delays: &[TaskDelay]| judge.fails(&with_delays(scenario, delays));
+    let mut delays = ddmin(log.0, judge.run_budget(CHUNKS_MAX), &fails);
+    for index in 0..delays.len().min(CHUNKS_MAX as usize) {
+        let by = std::mem::replace(&mut delays[index].by, SimDuration(1));
+        if !fails(&delays) {
+            delays[index].by = by;
+        }
+    }
+    Some(with_delays(scenario, &delays)).filter(|smaller| smaller != scenario)
+}

@@ -1,0 +1,80 @@
+//! Runs of a model whose nodes host async runtimes.
+
+use std::ops::ControlFlow;
+use std::panic::{self, AssertUnwindSafe};
+
+use models::__private::{FaultReach, Hosting};
+use sim_core::__private::{
+    AnyNode, Effect, Fault, MachineEvent, PlannedFault, Step, TaskDelay, TaskEvent, Trigger, TriggerCondition,
+};
+use sim_core::{Crash, LinkConfig, Observer, Ratio, Violation};
+
+use crate::format::schema::{AnyModel, Scenario};
+use crate::runner::panics;
+
+/// An observer that lists the delays of tasks.
+#[derive(Default)]
+pub(crate) struct DelayLog(pub(crate) Vec<TaskDelay>);
+
+/// Calls `work`, which advances a run from its start, in the surroundings that the model needs.
+pub(super) fn host(
+    (scenario, model): (&Scenario, &dyn AnyModel),
+    seed: u64,
+    is_observed: bool,
+    work: &mut dyn FnMut(),
+) {
+    let Some(runtime) = model.capabilities().runtime else { return work() };
+    // The nodes format their logs only for an observer.
+    let is_observed = is_observed || scenario.faults.iter().any(waits_for_log);
+    let hosting = Hosting { settings: &scenario.runtime, seed, is_observed, faults: reach(scenario) };
+    panics::isolated(&|run| runtime.host(&hosting, run), &mut || {
+        work();
+        runtime.raise_panic();
+    });
+}
+
+/// Makes a run. Makes it again if the first use of a static may have changed it.
+pub(crate) fn warmed<T>(scenario: &Scenario, run: &mut dyn FnMut() -> T) -> T {
+    let Some(runtime) = scenario.model.runtime() else { return run() };
+    let mut result = None;
+    runtime.repeat_if_cold(&mut || result = Some(panic::catch_unwind(AssertUnwindSafe(&mut *run))));
+    result.expect("there is at least one run").unwrap_or_else(|payload| panic::resume_unwind(payload))
+}
+
+fn waits_for_log(fault: &PlannedFault) -> bool {
+    let events = match &fault.when {
+        Trigger::On { event, .. } => std::slice::from_ref(event),
+        Trigger::InOrder { events, .. } => events,
+        _ => &[],
+    };
+    events.iter().chain(&fault.until).any(|event| matches!(event, TriggerCondition::Logs(_)))
+}
+
+fn reach(scenario: &Scenario) -> FaultReach {
+    let has = |is_meant: fn(&Fault) -> bool| scenario.faults.iter().any(|line| is_meant(&line.fault));
+    let LinkConfig { loss, duplicate, corrupt, reorder, burst, .. } = &scenario.network.link;
+    let is_lossy = burst.is_some() || [loss, duplicate, corrupt, reorder] != [&Ratio::ZERO; 4];
+    let process = has(|fault| matches!(fault, Fault::Crash(_) | Fault::Restart | Fault::Pause));
+    FaultReach { disk: has(acts_on_disk), network: process || is_lossy || has(Fault::affects_links), process }
+}
+
+fn acts_on_disk(fault: &Fault) -> bool {
+    match fault {
+        Fault::Crash(how) => *how != Crash::KeepAll,
+        Fault::SlowDisk { .. } | Fault::SyncFails(_) | Fault::SyncLies(_) => true,
+        _ => fault.destroys_data(),
+    }
+}
+
+impl Observer<AnyNode> for DelayLog {
+    fn on_engine_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+        for effect in step.effects {
+            if let Effect::Machine(event) = effect
+                && let MachineEvent::Task(_, TaskEvent::Delayed(delay)) = &**event
+            {
+                self.0.push(delay.clone());
+            }
+        }
+        ControlFlow::Continue(())
+    }
+}

@@ -1,0 +1,42 @@
+//! The links that a test's own code has cut or holds. A scenario's faults act in the engine instead.
+
+use std::collections::BTreeSet;
+
+use sim_core::Peer;
+use transport::Packet;
+
+use crate::kernel::Directory;
+
+/// A sender and a receiver.
+pub(crate) type Link = (Peer, Peer);
+
+#[derive(Default)]
+pub(crate) struct Links {
+    pub(crate) cut: BTreeSet<Link>,
+    pub(crate) held: BTreeSet<Link>,
+    /// The packets that have reached the end of a held link, in order.
+    waiting: Vec<Packet>,
+}
+
+impl Links {
+    pub(crate) fn drop_blocked(&self, sent: &mut Vec<Packet>) {
+        sent.retain(|packet| !self.cut.contains(&link_of(packet)));
+    }
+
+    /// Returns whether an arriving packet reaches its node now.
+    pub(crate) fn admits(&mut self, packet: &Packet) -> bool {
+        let [is_cut, is_held] = [&self.cut, &self.held].map(|links| links.contains(&link_of(packet)));
+        self.waiting.extend((is_held && !is_cut).then(|| packet.clone()));
+        !is_cut && !is_held
+    }
+
+    pub(crate) fn take_released(&mut self, to: Peer) -> Vec<Packet> {
+        let is_released =
+            |packet: &mut Packet| link_of(packet).1 == to && !self.held.contains(&link_of(packet));
+        self.waiting.extract_if(.., is_released).collect()
+    }
+}
+
+fn link_of(packet: &Packet) -> Link {
+    (Directory::node_at(*packet.from().ip()), Directory::node_at(*packet.to().ip()))
+}

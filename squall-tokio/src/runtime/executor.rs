@@ -1,0 +1,203 @@
+//! A node's tokio runtime, which runs in steps: at one instant, until every task waits.
+
+use std::cell::RefCell;
+use std::panic::Location;
+use std::pin::Pin;
+use std::rc::{Rc, Weak};
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
+
+use tokio::runtime::event_loop::LocalEventLoop;
+use tokio::runtime::{Builder, RngSeed};
+
+use super::ambient::{self, TICK_NS};
+use super::escapes::Kind;
+use super::process::Process;
+use super::scheduler::{self, Scheduler};
+use super::{panics, threads};
+use crate::kernel::{Output, nanoseconds};
+use crate::platform::{self, RunQueue};
+
+/// tokio's own number of polls between two looks at its timers.
+const POLLS_PER_TICK: usize = 61;
+/// After this many polls at one instant, a step ends and time passes, so that a task may wait by yielding.
+const POLLS_MAX: usize = 10_000;
+const BUSY_NS: u64 = 1_000_000;
+/// This many such steps in a row are a busy loop. Its further steps are short, so that the run reaches its end.
+const BUSY_STEPS_MAX: u32 = 10;
+/// After this many polls in a step, brief delays end although other tasks are ready.
+const FAIR_POLLS: usize = 1000;
+
+pub(crate) type Main = Pin<Box<dyn Future<Output = ()>>>;
+
+/// Tasks need not be `Send`, so the run's thread empties this before it ends.
+pub(crate) struct Executor(Rc<RefCell<Option<Running>>>);
+
+/// The occasion of a step.
+pub(crate) struct Step {
+    pub(crate) now: u64,
+    pub(crate) wall: u64,
+    /// The key of the scheduler's draws.
+    pub(crate) key: u64,
+    /// Whether something has arrived from outside the node.
+    pub(crate) is_input: bool,
+}
+
+/// The times that a step ends with.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Due {
+    pub(crate) next_step: u64,
+    /// The node's clock. It is ahead of the engine's if a task has blocked the runtime's thread.
+    pub(crate) clock: u64,
+}
+
+struct Running {
+    process: Arc<Process>,
+    /// These move to the thread's storage for each step.
+    lent: (Option<Arc<Process>>, Option<Box<Scheduler>>),
+    event_loop: LocalEventLoop,
+    main: Option<Main>,
+    clocks: (u64, u64),
+    next_timer: u64,
+    busy_steps: u32,
+}
+
+thread_local! {
+    static ALL: RefCell<Vec<Weak<RefCell<Option<Running>>>>> = const { RefCell::new(Vec::new()) };
+    static AT_END: RefCell<Vec<Box<dyn FnOnce()>>> = const { RefCell::new(Vec::new()) };
+}
+
+/// Spawns a task that stories attribute to the caller of one of this crate's functions.
+pub(crate) fn spawn_at(caller: &'static Location<'static>, task: impl Future<Output = ()> + 'static) {
+    scheduler::SPAWNED_AT.set(Some(caller));
+    tokio::task::spawn_local(task);
+}
+
+/// Has `work` called after the end of all async tasks of this thread's run.
+pub(crate) fn at_end(work: impl FnOnce() + 'static) {
+    AT_END.with_borrow_mut(|all| all.push(Box::new(work)));
+}
+
+/// Ends the tasks of all nodes on this thread.
+pub(super) fn end_all() {
+    ALL.take().iter().filter_map(Weak::upgrade).for_each(|running| drop(Executor(running)));
+    AT_END.take().into_iter().for_each(|work| work());
+}
+
+impl Executor {
+    /// Creates a runtime whose first step polls `main`.
+    pub(crate) fn start(process: &Arc<Process>, now: u64, main: Main) -> Executor {
+        panics::install_hook();
+        let (mut builder, weak) = (Builder::new_current_thread(), Arc::downgrade(process));
+        builder.enable_time().rng_seed(RngSeed::from_bytes(&process.seed.to_le_bytes()));
+        scheduler::install(&mut builder);
+        threads::install(&mut builder, weak.clone());
+        builder.on_work_available(move || weak.upgrade().iter().for_each(|process| process.on_wake()));
+        let now = now - now % TICK_NS;
+        ambient::set_clocks(now, now);
+        // The standard library must draw this thread's keys from the real source.
+        platform::swap_keys([0; 2]);
+        Process::set_current(Some(process.clone()));
+        let event_loop = platform::build(&mut builder).expect("a runtime without I/O needs no resources");
+        let scheduler = Box::new(Scheduler::new(process.clone(), RunQueue::of(&event_loop)));
+        let running = Rc::new(RefCell::new(Some(Running {
+            process: process.clone(),
+            lent: (Process::set_current(None), Some(scheduler)),
+            event_loop,
+            main: Some(main),
+            clocks: (now, now),
+            next_timer: u64::MAX,
+            busy_steps: 0,
+        })));
+        ALL.with_borrow_mut(|all| all.push(Rc::downgrade(&running)));
+        Executor(running)
+    }
+
+    /// Wakes the tasks in `output`, and runs all until they wait.
+    pub(crate) fn step(&self, step: &Step, output: &mut Output) -> Due {
+        let mut running = self.0.borrow_mut();
+        let running = running.as_mut().expect("no step follows the end of a run");
+        let now = step.now - step.now % TICK_NS;
+        ambient::set_clocks(now, step.wall - step.wall % TICK_NS);
+        running
+            .lent
+            .1
+            .iter_mut()
+            .for_each(|scheduler| scheduler.begin_step(step.now, step.key, step.is_input));
+        running.process.run.pulse.set_running(true);
+        Process::set_current(running.lent.0.take());
+        scheduler::CURRENT.set(running.lent.1.take());
+        platform::catch_up(&running.event_loop, Duration::from_nanos(now - running.clocks.0));
+        let next_step = running.run_tasks(step.now, output);
+        running.lent = (Process::set_current(None), scheduler::CURRENT.take());
+        running.process.run.pulse.set_running(false);
+        running.clocks = (ambient::now(), ambient::wall());
+        Due { next_step, clock: ambient::now() }
+    }
+}
+
+impl Running {
+    /// Returns the time of the next step.
+    fn run_tasks(&mut self, now: u64, output: &mut Output) -> u64 {
+        let Running { process, event_loop, main, next_timer, busy_steps, .. } = self;
+        let (mut polls, busy_before) = (0, std::mem::take(busy_steps));
+        let polls_max = if busy_before < BUSY_STEPS_MAX { POLLS_MAX } else { POLLS_PER_TICK };
+        // A tick runs the tasks of due timers before the scheduler can see them, unless it runs none.
+        let mut limit = if *next_timer <= now { 0 } else { POLLS_PER_TICK };
+        while polls < polls_max {
+            polls += usize::from(process.threads.run_next(now));
+            let begin = || {
+                drop(main.take().map(tokio::task::spawn_local));
+                output.woken.drain(..).for_each(|waker| waker.wake());
+                scheduler::with(Scheduler::begin_tick);
+            };
+            polls += event_loop.tick_with(std::mem::replace(&mut limit, POLLS_PER_TICK), begin).0;
+            process.threads.await_real_ones();
+            if process.run.has_ended() || ambient::now() > now {
+                *next_timer = ambient::now();
+                return ambient::now();
+            }
+            let sleep = event_loop.next_sleep();
+            let is_idle = sleep != Some(Duration::ZERO);
+            if !is_idle && polls < FAIR_POLLS {
+                continue;
+            }
+            // A packet within the node may wake a task.
+            output.collect(&process.kernel, now);
+            let is_idle = is_idle && output.woken.is_empty() && process.threads.deadline() > now;
+            let has_released =
+                (is_idle || polls >= FAIR_POLLS) && scheduler::with(Scheduler::end_brief_delay) == Some(true);
+            if is_idle && !has_released {
+                *next_timer =
+                    sleep.map_or(u64::MAX, |sleep| ambient::now().saturating_add(nanoseconds(sleep)));
+                let delays = scheduler::with(|scheduler| scheduler.deadline()).unwrap_or(u64::MAX);
+                // A busy loop goes on after its task's delay.
+                *busy_steps = if delays < u64::MAX { busy_before } else { 0 };
+                return delays.min(*next_timer).min(process.threads.deadline());
+            }
+        }
+        (*busy_steps, *next_timer) = (busy_before + 1, now);
+        if *busy_steps == BUSY_STEPS_MAX {
+            process.escape(Kind::BusyLoop, format!("never lets time pass in {}", ambient::task()));
+        }
+        ambient::now() + BUSY_NS
+    }
+}
+
+impl Drop for Executor {
+    fn drop(&mut self) {
+        let Some(Running { process, lent, event_loop, main, clocks, .. }) = self.0.take() else { return };
+        process.is_dead.store(true, Relaxed);
+        ambient::set_clocks(clocks.0, clocks.1);
+        process.run.pulse.set_running(true);
+        Process::set_current(lent.0);
+        drop((main, lent.1));
+        event_loop.shutdown_background();
+        Process::set_current(None);
+        process.run.pulse.set_running(false);
+        if process.threads.are_running() {
+            at_end(move || process.threads.dismiss());
+        }
+    }
+}

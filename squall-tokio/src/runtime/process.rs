@@ -1,0 +1,134 @@
+//! One life of a node, as its tasks and their threads see it.
+
+use std::cell::RefCell;
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU32};
+
+use sim_core::__private::{Command, MachineEvent, TaskEvent, TaskName, TaskOrigin, content_hash};
+use sim_core::Peer;
+
+use super::ambient;
+use super::escapes::Kind;
+use super::run::Run;
+use super::threads::Threads;
+use crate::kernel::{Directory, Kernel};
+use crate::shared::Shared;
+
+pub(crate) struct Process {
+    pub(crate) me: Peer,
+    pub(crate) life: u32,
+    pub(crate) run: Arc<Run>,
+    pub(crate) directory: Arc<Directory>,
+    pub(crate) kernel: Shared<Kernel>,
+    pub(crate) threads: Threads,
+    pub(super) seed: u64,
+    pub(super) is_dead: AtomicBool,
+    tasks: AtomicU32,
+}
+
+/// A task, with its entry in the watchdog's table.
+#[derive(Clone, Copy)]
+pub(super) struct Task {
+    pub(super) name: TaskName,
+    site: usize,
+}
+
+thread_local! {
+    static CURRENT: RefCell<Option<Arc<Process>>> = const { RefCell::new(None) };
+}
+
+impl Process {
+    pub(crate) fn new(
+        (me, life): (Peer, u32),
+        run: Arc<Run>,
+        directory: Arc<Directory>,
+        kernel: Kernel,
+        seed: u64,
+    ) -> Process {
+        let (threads, is_dead, tasks) = Default::default();
+        Process { me, life, run, directory, kernel: Shared::new(kernel), threads, seed, is_dead, tasks }
+    }
+
+    /// Returns the process whose task is running.
+    #[track_caller]
+    pub(crate) fn current() -> Arc<Process> {
+        Process::try_current()
+            .expect("squall-tokio works only in the tasks of a node, and not on a real thread")
+    }
+
+    pub(super) fn try_current() -> Option<Arc<Process>> {
+        CURRENT.try_with(|current| current.borrow().clone()).ok()?
+    }
+
+    /// Sets the process whose code this thread runs, and returns the one before.
+    pub(super) fn set_current(process: Option<Arc<Process>>) -> Option<Arc<Process>> {
+        ambient::set_inside(process.is_some());
+        CURRENT.replace(process)
+    }
+
+    pub(crate) fn name(&self) -> &str {
+        &self.directory.names[self.me.index()]
+    }
+
+    pub(crate) fn is_dead(&self) -> bool {
+        self.is_dead.load(Relaxed)
+    }
+
+    /// Reports the first escape of each kind. Returns whether the action must fail, because it stops the run.
+    pub(crate) fn escape(&self, kind: Kind, action: String) -> bool {
+        let run = &self.run;
+        let stops = kind.stops(run.settings.strict, run.faults);
+        // The destructors of a dead process may clean up.
+        if self.is_dead() {
+            return stops && ambient::task().origin == TaskOrigin::Blocking;
+        }
+        if !run.has_ended() && run.escapes.lock().insert((self.me, kind)) {
+            run.report(MachineEvent::Escaped(kind.escape(self.name(), &action), stops && run.end()));
+        }
+        stops
+    }
+
+    /// Adds an event of the running task to the trace, if there is one.
+    pub(crate) fn trace(&self, event: impl FnOnce() -> TaskEvent) {
+        self.trace_of(ambient::task(), event);
+    }
+
+    pub(super) fn trace_of(&self, task: TaskName, event: impl FnOnce() -> TaskEvent) {
+        if self.run.is_observed && !self.run.has_ended() {
+            self.run.report(MachineEvent::Task(task, event()));
+        }
+    }
+
+    pub(super) fn new_task(&self, origin: TaskOrigin) -> Task {
+        let number = self.tasks.fetch_add(1, Relaxed);
+        let origin = if number == 0 { TaskOrigin::Main } else { origin };
+        Task { name: TaskName { number, origin }, site: self.run.pulse.site(self, origin) }
+    }
+
+    /// `position` differs between the turns of one task.
+    pub(super) fn begin_turn(&self, task: Task, position: (u64, u32)) {
+        self.run.pulse.beat(task.site);
+        ambient::begin_turn(task.name, content_hash(&(self.seed, task.name.number, position)));
+    }
+
+    pub(super) fn end_turn(&self) {
+        let maps = ambient::end_turn();
+        if maps > 1 {
+            self.run.signatures.lock().insert((ambient::task().origin, maps));
+        }
+    }
+
+    /// Handles the waking of a task while tokio is idle. A test's hosts may share a channel.
+    pub(super) fn on_wake(&self) {
+        match Process::try_current().filter(|waker| Arc::ptr_eq(&waker.run, &self.run)) {
+            Some(waker) if waker.me == self.me => {}
+            Some(_) => self.run.report(MachineEvent::Command(self.me, Command::Wake)),
+            // The engine has dropped a message with a channel in it.
+            None if Run::current().is_some_and(|run| Arc::ptr_eq(&run, &self.run)) => {
+                self.run.report(MachineEvent::Command(self.me, Command::Wake))
+            }
+            None => _ = self.escape(Kind::Thread, "waits for a real thread".into()),
+        }
+    }
+}

@@ -1,0 +1,138 @@
+//! Turns a test into a scenario, searches it, and words a failure.
+
+use std::io::Write as _;
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
+
+use scenarios::__private::{
+    self as private, Budget, Caveat, CaveatTally, Outcome, ReplayOptions, SEED_VARIABLE, TraceFormat,
+    ValidScenario, attempt, determinism, narrate, only_seed, par_map, shrink, write_trace,
+};
+use sim_core::{SimDuration, Time};
+
+use super::Test;
+use super::script::{FINISHED, HEAD_START, TestHosts};
+use crate::kernel::nanoseconds;
+
+/// The time that a hunt adds to a client's limit. TCP waits up to two minutes between two attempts.
+const RECOVERY: Duration = Duration::from_secs(300);
+const EVENTS_SHOWN: usize = 30;
+
+static NEVER: AtomicBool = AtomicBool::new(false);
+
+pub(super) fn explore(test: Test) -> Result<(), String> {
+    let seeds = only_seed().map_or(1..test.seeds.saturating_add(1), |seed| seed..seed.saturating_add(1));
+    let loaded = load(&test, SimDuration(nanoseconds(test.time_limit.saturating_add(HEAD_START))), &[])?;
+    only_seed().inspect(|seed| println!("{}", trace(&loaded, *seed)));
+    let runs = par_map(&Vec::from_iter(seeds), |seed| {
+        let Outcome { as_expected, caveats, .. } = attempt(&loaded, *seed);
+        (*seed, as_expected, caveats)
+    });
+    let failing = Vec::from_iter(runs.iter().filter(|(_, passes, _)| !passes));
+    let Some(&&(seed, ..)) = failing.first() else {
+        let mut tally = CaveatTally::default();
+        runs.iter().for_each(|(seed, _, caveats)| tally.add(*seed, None, caveats));
+        warn(&tally);
+        return Ok(());
+    };
+    Err(format!(
+        "{} of {} seeds do not pass, first seed {seed}\n{}\nall its events: {SEED_VARIABLE}={seed} cargo test {}",
+        failing.len(),
+        runs.len(),
+        explain(&loaded, seed)?,
+        loaded.name,
+    ))
+}
+
+pub(super) fn hunt(test: Test) -> Result<(), String> {
+    let plain = load(&test, SimDuration(nanoseconds(test.time_limit.saturating_add(HEAD_START))), &[])?;
+    let first = attempt(&plain, 1);
+    if !first.as_expected {
+        return Err(format!("seed 1 does not pass, even without faults\n{}", explain(&plain, 1)?));
+    }
+    // Faults belong in the time in which the clients work.
+    let duration = SimDuration(first.record.ended.0).times(1.5);
+    let time_limit = test.time_limit.saturating_add(RECOVERY + duration.into());
+    let patient = Test { time_limit, ..test };
+    let loaded = load(&patient, duration, &[format!("run.duration={duration}")])?;
+    let goes_on = &mut |found: &private::Hunt| found.runs < patient.seeds && found.bugs.is_empty();
+    let found = private::hunt(&loaded, None, only_seed().unwrap_or(1), &NEVER, goes_on)?;
+    if let Some(bug) = found.bugs.first() {
+        let report = explain(&bug.capsule.loaded, bug.capsule.seed)?;
+        return Err(format!("run {} of the hunt fails\n{report}", bug.first));
+    }
+    warn(&found.caveats);
+    match found.unjudged.get(&private::hunt::Cause::Limit) {
+        Some(cut) => Err(format!("{} of {} runs have no verdict: {}", cut.runs, found.runs, cut.detail)),
+        None => Ok(()),
+    }
+}
+
+/// Faults end after `duration`. The run goes on for longer than a client may take, so that its timeout fires.
+fn load(test: &Test, duration: SimDuration, fixed: &[String]) -> Result<ValidScenario, String> {
+    if test.seeds == 0 {
+        return Err("a test requires at least one seed".into());
+    }
+    let model = TestHosts::register(test.clone())?;
+    let (key, nodes, clients) = (&model.test, model.script().names.len(), model.script().clients);
+    let text = format!(
+        r#"(
+    model: TestHosts(test: "{key}"),
+    cluster: (nodes: {nodes}, disk: (sync: Uniform(min: "1ms", max: "5ms"))),
+    network: (link: (latency: Uniform(min: "5ms", max: "6ms"))),
+    runtime: (strict: true, max_delay: "1ms"),
+    run: (duration: "{duration}", stop: Times("{FINISHED}", {clients}), limits: (events: 10000000)),
+    checks: [Count("{FINISHED}", {clients}, {clients})],
+)"#
+    );
+    let recovery =
+        format!("run.recovery={}", SimDuration(nanoseconds(test.time_limit.saturating_add(RECOVERY))));
+    // The standard harness names each test's thread after the test.
+    let name = std::thread::current().name().unwrap_or("test").to_string();
+    let loaded = ValidScenario::parse(&name, &text, &[fixed, &[recovery], &test.overrides].concat());
+    let loaded = loaded.map_err(|error| error.to_string())?;
+    determinism::sample(&loaded, only_seed().unwrap_or(1)).map_err(|error| error.to_string())?;
+    Ok(loaded)
+}
+
+/// Returns the failure of a run, and the story and the last events of its shrunk form.
+fn explain(loaded: &ValidScenario, seed: u64) -> Result<String, String> {
+    determinism::sample(loaded, seed).map_err(|error| error.to_string())?;
+    let mut lines = verdict(&attempt(loaded, seed));
+    let Ok(small) = shrink(loaded, seed, Some(private::panics::CHECK), &|_| {}, &NEVER) else {
+        return Ok(lines.join("\n"));
+    };
+    let (capsule, failed) = (&small.capsule, small.outcome.checks.last().expect("a panic is the last check"));
+    let story = narrate(&capsule.loaded, &small.outcome, failed, Budget::of(&loaded.scenario), &|_| true);
+    lines.push(format!("\nshrunk from {} to {} events:", small.before.events, small.after.events));
+    lines.extend(story.causes.iter().map(|cause| format!("  {}", cause.text)));
+    lines.extend(story.causes.is_empty().then(|| "  The story has found no cause; see the events.".into()));
+    let trace = trace(&capsule.loaded, capsule.seed);
+    let hidden = trace.lines().count().saturating_sub(EVENTS_SHOWN);
+    lines.push("\nthe end of the shrunk run:".into());
+    lines.extend(trace.lines().skip(hidden).map(String::from));
+    Ok(lines.join("\n") + &format!("\n  panic at {}\n", failed.detail))
+}
+
+fn verdict(outcome: &Outcome) -> Vec<String> {
+    let reason = outcome.checks.iter().rfind(|check| check.verdict.word() != "pass");
+    let reason = reason
+        .map_or("the failure does not repeat".into(), |check| format!("{}: {}", check.name, check.detail));
+    let caveats = outcome.caveats.iter().filter(|_| outcome.verdict() == "fail");
+    [format!("  {reason}")].into_iter().chain(caveats.map(|caveat| format!("  caveat: {caveat}"))).collect()
+}
+
+fn trace(loaded: &ValidScenario, seed: u64) -> String {
+    let (options, mut text) =
+        (ReplayOptions { form: TraceFormat::Text, from: Time::ZERO, until: Time::NEVER }, Vec::new());
+    // With a seed of its own, a scenario's panic is a result.
+    let _ = write_trace(&ValidScenario { seed: Some(seed), ..loaded.clone() }, seed, &options, &mut text);
+    String::from_utf8_lossy(&text).into()
+}
+
+/// A passing test's `eprintln!` is hidden.
+fn warn(caveats: &CaveatTally) {
+    for line in caveats.sentences().into_iter().filter(|line| *line != Caveat::OnlyAssertions.to_string()) {
+        let _ = writeln!(std::io::stderr(), "caveat: {line}");
+    }
+}

@@ -1,0 +1,185 @@
+//! The model of a test. Searches copy a scenario as text, so the model names its test, and a table has the closures.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::pin::Pin;
+use std::sync::{Arc, LazyLock};
+use std::time::Duration;
+
+use models::__private::Capabilities;
+use models::{Cluster, Knob, Model};
+use serde::{Deserialize, Serialize};
+use sim_core::__private::Shape;
+use sim_core::{ConfigError, Describe, NodeGroup, Peer};
+
+use super::{Result, Test};
+use crate::host::{Host, Setup};
+use crate::runtime::executor;
+use crate::runtime::hosting::TokioRuntime;
+use crate::shared::Shared;
+use crate::{Node, Service};
+
+/// The mark of a client that has returned.
+pub(super) const FINISHED: &str = "client finished";
+/// Hosts have this long to listen before the clients start.
+pub(super) const HEAD_START: Duration = Duration::from_millis(100);
+
+type Main = Pin<Box<dyn Future<Output = Result>>>;
+type Start = Box<dyn FnMut() -> Main>;
+
+/// The hosts and clients of one run.
+pub struct Sim {
+    /// The hosts come first.
+    nodes: Vec<(String, Option<Start>)>,
+    hosts: usize,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct TestHosts {
+    pub(super) test: String,
+}
+
+pub(super) struct Script {
+    pub(super) test: Test,
+    pub(super) names: Vec<String>,
+    pub(super) clients: usize,
+}
+
+static SCRIPTS: LazyLock<Shared<BTreeMap<String, Arc<Script>>>> = LazyLock::new(Shared::default);
+
+thread_local! {
+    /// The nodes of this thread's run.
+    static SIM: RefCell<Option<Sim>> = const { RefCell::new(None) };
+}
+
+impl Sim {
+    /// Adds a host, which calls `main` at its start and after each crash. Its tasks go on after `main` returns.
+    pub fn host<F: Future<Output = Result> + 'static>(
+        &mut self,
+        name: impl Into<String>,
+        mut main: impl FnMut() -> F + 'static,
+    ) {
+        self.nodes.insert(self.hosts, (name.into(), Some(Box::new(move || Box::pin(main())))));
+        self.hosts += 1;
+    }
+
+    /// Adds a client, which starts 100 ms after the hosts. A run ends when all clients have returned.
+    pub fn client(&mut self, name: impl Into<String>, main: impl Future<Output = Result> + 'static) {
+        let mut main = Some(main);
+        self.nodes.push((
+            name.into(),
+            Some(Box::new(move || Box::pin(main.take().expect("a client starts once")))),
+        ));
+    }
+
+    fn of(test: &Test) -> Sim {
+        let mut sim = Sim { nodes: Vec::new(), hosts: 0 };
+        (test.setup)(&mut sim);
+        sim
+    }
+
+    fn names(&self) -> Vec<String> {
+        self.nodes.iter().map(|(name, _)| name.clone()).collect()
+    }
+}
+
+pub(super) fn is_running() -> bool {
+    SIM.with_borrow(Option::is_some)
+}
+
+pub(super) fn is_host(node: Peer) -> bool {
+    SIM.with_borrow(|sim| sim.as_ref().is_some_and(|sim| node.index() < sim.hosts))
+}
+
+impl TestHosts {
+    pub(super) fn register(test: Test) -> std::result::Result<TestHosts, String> {
+        scenarios::register::<TestHosts, _>();
+        let sim = Sim::of(&test);
+        let (names, clients) = (sim.names(), sim.nodes.len() - sim.hosts);
+        if let Some(name) = names.iter().find(|name| names.iter().filter(|other| other == name).count() > 1) {
+            return Err(format!("two nodes are called {name:?}"));
+        } else if clients == 0 {
+            return Err("a test ends when its clients have returned; add one with `sim.client`".into());
+        }
+        let mut scripts = SCRIPTS.lock();
+        let key = format!("test {}", scripts.len());
+        scripts.insert(key.clone(), Arc::new(Script { test, names, clients }));
+        Ok(TestHosts { test: key })
+    }
+
+    pub(super) fn script(&self) -> Arc<Script> {
+        SCRIPTS.lock()[&self.test].clone()
+    }
+}
+
+impl Service for TestHosts {
+    const NAME: &'static str = "TestHosts";
+    type Message = ();
+    type Response = ();
+
+    async fn run(self, node: Node<TestHosts>) -> crate::Result {
+        let (script, me) = (self.script(), node.me());
+        if !is_running() {
+            let sim = Sim::of(&script.test);
+            assert!(sim.names() == script.names, "a test must add the same hosts and clients in every run");
+            SIM.set(Some(sim));
+            executor::at_end(|| drop(SIM.take()));
+        }
+        let swap = |start| {
+            SIM.with_borrow_mut(|sim| std::mem::replace(&mut sim.as_mut()?.nodes[me.index()].1, start))
+        };
+        let mut start = swap(None).expect("the run has this node");
+        let main = start();
+        swap(Some(start));
+        if is_host(me) {
+            return main.await.map_err(|error| error.to_string().into());
+        }
+        tokio::time::sleep_until(tokio::time::Instant::now() + HEAD_START.saturating_sub(super::elapsed()))
+            .await;
+        let limit = script.test.time_limit;
+        match tokio::time::timeout(limit, main).await {
+            Ok(Ok(())) => node.mark(FINISHED),
+            Ok(Err(error)) => panic!("the client returned an error: {error}"),
+            Err(_) => panic!("the client has not finished within the test's `time_limit` ({limit:?})"),
+        }
+        Ok(())
+    }
+}
+
+impl Describe for TestHosts {
+    const SHAPE: Shape = Shape::UNDESCRIBED;
+}
+
+impl Model for TestHosts {
+    type Node = Host<TestHosts>;
+    type Invariants = ();
+
+    const NAME: &'static str = <TestHosts as Service>::NAME;
+    const SUMMARY: &'static str = "the hosts and clients of a test";
+    const TYPED_LOOP: bool = false;
+
+    fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Setup<TestHosts>>> {
+        let Script { names, clients, .. } = &*self.script();
+        let setup = Setup::new(self.clone(), names.clone(), *clients as u32);
+        names.iter().map(|name| cluster.group(name, 1, setup.clone())).collect()
+    }
+
+    fn capabilities(&self) -> Capabilities<'_> {
+        Capabilities { runtime: Some(&TokioRuntime { has_plain_names: true }), ..Capabilities::default() }
+    }
+
+    fn check_settings(&self, cluster: &Cluster) -> std::result::Result<(), ConfigError> {
+        let nodes = self.script().names.len();
+        let error =
+            ConfigError { path: "cluster.nodes".into(), message: format!("the test has {nodes} nodes") };
+        if nodes == cluster.nodes as usize { Ok(()) } else { Err(error) }
+    }
+
+    fn has_planned_stops(&self) -> bool {
+        true
+    }
+
+    fn knobs(&self, _: &Cluster) -> Vec<Knob> {
+        vec![Knob::nodes([])]
+    }
+}

@@ -1,0 +1,161 @@
+//! Tests whose hosts are closures.
+
+use std::cell::Cell;
+use std::io::ErrorKind;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::rc::Rc;
+use std::time::Duration;
+
+use squall_tokio::fs;
+use squall_tokio::net::{TcpListener, TcpStream, UdpSocket};
+use squall_tokio::sim::{self, Sim, Test};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::sync::Notify;
+use tokio::time::timeout;
+
+use crate::harness::sleep_ms;
+
+const SECOND: Duration = Duration::from_secs(1);
+
+/// Asserts that a test fails with a report that has these words.
+fn assert_fails(test: impl FnOnce(), words: &[&str]) {
+    let report =
+        catch_unwind(AssertUnwindSafe(test)).expect_err("a failure").downcast::<String>().expect("text");
+    assert!(words.iter().all(|word| report.contains(word)), "{report}");
+}
+
+/// Answers each connection with the next number.
+async fn counter(syncs: bool) -> sim::Result {
+    let mut log = fs::File::options().create(true).append(true).open("log").await?;
+    let listener = TcpListener::bind("0.0.0.0:80").await?;
+    loop {
+        let (mut stream, _) = listener.accept().await?;
+        log.write_u8(1).await?;
+        if syncs {
+            log.sync_all().await?;
+        }
+        let _ = stream.write_u64(log.metadata().await?.len()).await;
+    }
+}
+
+async fn next_number() -> u64 {
+    loop {
+        match timeout(SECOND, async { TcpStream::connect("server:80").await?.read_u64().await }).await {
+            Ok(Ok(number)) => return number,
+            _ => sleep_ms(100).await,
+        }
+    }
+}
+
+#[test]
+fn a_partition_drops_and_a_hold_keeps() {
+    let setup = |sim: &mut Sim| {
+        sim.host("server", || async {
+            let (socket, mut byte) = (UdpSocket::bind("0.0.0.0:7").await?, [0]);
+            loop {
+                let (_, from) = socket.recv_from(&mut byte).await?;
+                socket.send_to(&byte, from).await?;
+            }
+        });
+        sim.client("client", async {
+            let (socket, mut byte) = (UdpSocket::bind("0.0.0.0:0").await?, [0]);
+            socket.connect((sim::lookup("server"), 7)).await?;
+            sim::partition("client", "server");
+            socket.send(&[1]).await?;
+            sim::repair("client", "server");
+            sim::hold("client", "server");
+            socket.send(&[2]).await?;
+            assert!(timeout(SECOND, socket.recv(&mut byte)).await.is_err());
+            sim::release("client", "server");
+            assert_eq!((socket.recv(&mut byte).await?, byte), (1, [2]));
+            sim::partition_oneway("server", "client");
+            socket.send(&[3]).await?;
+            assert!(timeout(SECOND, socket.recv(&mut byte)).await.is_err());
+            Ok(())
+        });
+    };
+    Test::new(setup).seeds(30).run();
+}
+
+#[test]
+fn a_crash_keeps_files_and_a_power_loss_names_the_missing_sync() {
+    let test = |syncs| {
+        Test::new(move |sim| {
+            sim.host("server", move || counter(syncs));
+            sim.client("client", async {
+                assert_eq!(next_number().await, 1);
+                sim::crash("server");
+                assert_eq!(
+                    TcpStream::connect("server:80").await.unwrap_err().kind(),
+                    ErrorKind::ConnectionRefused
+                );
+                sim::bounce("server");
+                assert_eq!(next_number().await, 2);
+                sim::power_off("server");
+                sim::bounce("server");
+                assert_eq!(next_number().await, 3, "a number repeats");
+                Ok(())
+            });
+        })
+        .seeds(20)
+    };
+    test(true).run();
+    assert_fails(
+        || test(false).run(),
+        &["20 of 20 seeds", "a number repeats", "no sync of that file followed", "SQUALL_SEED=1"],
+    );
+}
+
+#[test]
+fn a_hunt_adds_the_faults() {
+    let test = |syncs| {
+        Test::new(move |sim| {
+            sim.host("server", move || counter(syncs));
+            sim.client("client", async {
+                let numbers = [next_number().await, next_number().await, next_number().await];
+                assert!(numbers.is_sorted_by(|a, b| a < b), "{numbers:?}");
+                Ok(())
+            });
+        })
+    };
+    test(false).seeds(20).run();
+    test(true).hunt();
+    assert_fails(
+        || test(false).hunt(),
+        &["of the hunt fails", "server loses power", "no sync of that file followed"],
+    );
+}
+
+#[test]
+fn hosts_share_state_that_is_not_send() {
+    sim::test(|sim| {
+        let shared = Rc::new((Notify::new(), Cell::new(0)));
+        let own = shared.clone();
+        sim.client("waiter", async move {
+            tokio::task::spawn_local(async move { assert_eq!((own.0.notified().await, own.1.get()).1, 7) })
+                .await?;
+            assert!(sim::elapsed() < SECOND);
+            Ok(())
+        });
+        sim.client("notifier", async move {
+            sleep_ms(10).await;
+            shared.1.set(7);
+            shared.0.notify_one();
+            Ok(())
+        });
+    });
+}
+
+#[test]
+fn no_test_passes_without_its_clients() {
+    let run = |setup: fn(&mut Sim)| move || Test::new(setup).seeds(2).run();
+    assert_fails(run(|sim| sim.client("c", std::future::pending())), &["has not finished", "(60s)"]);
+    assert_fails(
+        run(|sim| sim.client("c", async { Err("no reply".into()) })),
+        &["returned an error: no reply"],
+    );
+    assert_fails(run(|sim| sim.host("h", || async { Ok(()) })), &["add one with `sim.client`"]);
+    let typo = |sim: &mut Sim| sim.client("c", async { Ok(sim::lookup("d")).map(drop) });
+    assert_fails(run(typo), &["tests/sim.rs:", "there is no host \"d\"; the nodes are c"]);
+    assert_fails(|| Test::new(typo).set("network.link.los=1%").run(), &["loss"]);
+}
