@@ -16,7 +16,7 @@ use crate::runtime::executor::{Due, Executor, Step};
 use crate::runtime::process::Process;
 use crate::runtime::run::Run;
 use crate::service::Service;
-use crate::shared::Shared;
+use crate::shared::{Shared, drain};
 use crate::wire::{CallError, Wire};
 
 type Ctx<'a, 'b, S> = &'a mut Context<'b, Wire<S>, ()>;
@@ -109,11 +109,11 @@ impl<S: Service> Host<S> {
         if run.links.has_changed() {
             run.links.lock().drop_blocked(&mut self.output.packets);
         }
-        self.output.packets.drain(..).for_each(|packet| ctx.send(receiver(&packet), Wire::Packet(packet)));
+        drain(&mut self.output.packets, |packet| ctx.send(receiver(&packet), Wire::Packet(packet)));
         if let Some(mut mailbox) = self.mailbox.lock_if_changed() {
-            mailbox.outbox.drain(..).for_each(|(to, wire)| ctx.send(to, wire));
+            drain(&mut mailbox.outbox, |(to, wire)| ctx.send(to, wire));
         }
-        self.output.reports.drain(..).for_each(|report| emit_report(report, ctx));
+        drain(&mut self.output.reports, |report| emit_report(report, ctx));
     }
 
     fn conclude(&mut self, ctx: Ctx<'_, '_, S>) {
@@ -121,6 +121,7 @@ impl<S: Service> Host<S> {
             Main::DiskError => ctx.halt("disk error"),
             Main::Returned if self.is_stopping => {
                 let Process { me, kernel, run, .. } = &*self.process;
+                kernel.lock().store.iter_mut().for_each(|store| store.fill_all());
                 let stack = kernel.lock().sockets.close_all(self.now, &mut self.output.packets);
                 run.machines.lock().entry(*me).or_default().closing = Some(stack);
                 self.emit(ctx);
@@ -224,7 +225,8 @@ impl<S: Service> sim_core::Node for Host<S> {
         self.now = self.now.max(std::mem::replace(&mut self.armed, u64::MAX)).max(ctx.now().0);
         if run.links.has_changed() {
             let released = run.links.lock().take_released(self.process.me);
-            released.into_iter().for_each(|packet| self.receive(packet));
+            let sockets = &mut self.process.kernel.lock().sockets;
+            released.iter().for_each(|packet| sockets.receive(packet, self.now, &mut self.output.woken));
         }
         self.apply_damage(ctx);
         self.settle(false, ctx);

@@ -15,6 +15,7 @@ use crate::runtime::executor::spawn_at;
 use crate::runtime::process::Process;
 use crate::service::Service;
 use crate::shared::{Shared, cooperate};
+use crate::signal::Listener;
 use crate::wire::CallError;
 
 /// One life of a node, from its start to its crash. Clones are cheap, and refer to the same node.
@@ -152,12 +153,9 @@ impl<S: Service> Node<S> {
     /// Waits for a planned stop, as for SIGTERM. The fault `Restart` then gives [`Service::run`] the time `grace` to
     /// return. A node that has not called this stops at once.
     pub fn stopping(&self, grace: Duration) -> impl Future<Output = ()> + Send + use<S> {
-        let process = self.process.clone();
-        process.kernel.lock().stop.grace = Some(grace);
-        poll_fn(move |context| {
-            let stop = &mut process.kernel.lock().stop;
-            stop.waiters.poll(stop.signal.map(drop), context)
-        })
+        self.process.kernel.lock().stop.grace = Some(grace);
+        let listener = Listener::new(&self.process);
+        poll_fn(move |context| listener.poll(context).map(drop))
     }
 
     /// Sets the node's role and epoch, such as `leader` and its term. Faults can target a role. Only a change is recorded.

@@ -100,7 +100,10 @@ impl<S: Service> Model for Tokio<S> {
     }
 
     fn capabilities(&self) -> Capabilities<'_> {
-        Capabilities { runtime: Some(&TokioRuntime { has_plain_names: false }), ..Capabilities::default() }
+        Capabilities {
+            runtime: Some(&const { TokioRuntime { model: S::NAME, has_plain_names: false } }),
+            ..Capabilities::default()
+        }
     }
 
     fn inspect(state: NodeState<'_, Self>, view: &mut StateView<'_>) {

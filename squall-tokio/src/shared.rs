@@ -1,16 +1,20 @@
 //! The means by which a node's tasks share state with its host, and wait for it.
 
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker, ready};
 
+use spin::Yield;
+use spin::mutex::{SpinMutex, SpinMutexGuard};
 use tokio::task::coop;
 
-/// A lock that ignores poisoning, and notes its use. The host then skips the parts that no task has touched.
+/// A lock that notes its use. The host then skips the parts that no task has touched.
+///
+/// The threads of a run take turns, so they never wait here. A spin lock then needs half the atomic operations of a mutex.
 #[derive(Default)]
 pub(crate) struct Shared<T> {
-    value: Mutex<T>,
+    value: SpinMutex<T, Yield>,
     has_changed: AtomicBool,
 }
 
@@ -24,19 +28,23 @@ pub(crate) enum Slot<T> {
     Full(T),
 }
 
+// Released types are unwind safe. A panic ends the run, so nothing sees a broken value.
+impl<T> UnwindSafe for Shared<T> {}
+impl<T> RefUnwindSafe for Shared<T> {}
+
 impl<T> Shared<T> {
     pub(crate) fn new(value: T) -> Shared<T> {
-        Shared { value: Mutex::new(value), has_changed: AtomicBool::new(true) }
+        Shared { value: SpinMutex::new(value), has_changed: AtomicBool::new(true) }
     }
 
-    pub(crate) fn lock(&self) -> MutexGuard<'_, T> {
-        let guard = self.value.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(crate) fn lock(&self) -> SpinMutexGuard<'_, T, Yield> {
+        let guard = self.value.lock();
         self.has_changed.store(true, Relaxed);
         guard
     }
 
     pub(crate) fn into_inner(self) -> T {
-        self.value.into_inner().unwrap_or_else(PoisonError::into_inner)
+        self.value.into_inner()
     }
 
     pub(crate) fn has_changed(&self) -> bool {
@@ -44,7 +52,7 @@ impl<T> Shared<T> {
     }
 
     /// Returns `None` if [`Shared::lock`] has not been called since the last call of this.
-    pub(crate) fn lock_if_changed(&self) -> Option<MutexGuard<'_, T>> {
+    pub(crate) fn lock_if_changed(&self) -> Option<SpinMutexGuard<'_, T, Yield>> {
         let guard = self.has_changed().then(|| self.lock())?;
         self.has_changed.store(false, Relaxed);
         Some(guard)
@@ -63,7 +71,7 @@ impl Waiters {
     /// The executor wakes the tasks within its next tick, where the scheduler sees them.
     #[inline]
     pub(crate) fn move_to(&mut self, woken: &mut Vec<Waker>) {
-        woken.append(&mut self.0);
+        drain(&mut self.0, |waker| woken.push(waker));
     }
 }
 
@@ -90,4 +98,15 @@ pub(crate) fn cooperate<T>(context: &mut Context<'_>, poll: impl FnOnce(&Context
     let value = ready!(poll(context));
     unit.made_progress();
     Poll::Ready(value)
+}
+
+/// Like [`Vec::drain`], but faster for one item or none, which most steps have.
+#[inline]
+pub(crate) fn drain<T>(items: &mut Vec<T>, mut take: impl FnMut(T)) {
+    if items.len() > 1 {
+        items.reverse();
+    }
+    while let Some(item) = items.pop() {
+        take(item);
+    }
 }

@@ -3,11 +3,13 @@
 //! The fault `Restart` sends SIGTERM, or SIGINT to a node that listens only for that. [`Service::run`](crate::Service::run)
 //! then has 30 s to return, unless [`Node::stopping`](crate::Node::stopping) has set another time. No other signal arrives.
 
+use std::collections::BTreeMap;
 use std::io;
-use std::task::Waker;
+use std::sync::Arc;
+use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-use crate::shared::Waiters;
+use crate::runtime::process::Process;
 use unix::SignalKind;
 
 /// The default of Kubernetes' `terminationGracePeriodSeconds`.
@@ -19,15 +21,44 @@ pub(crate) struct Stop {
     /// The time that the node needs, if it handles the stop.
     pub(crate) grace: Option<Duration>,
     handles_terminate: bool,
-    pub(crate) signal: Option<SignalKind>,
-    pub(crate) waiters: Waiters,
+    signal: Option<SignalKind>,
+    waiters: BTreeMap<u64, Waker>,
+    listeners: u64,
+}
+
+/// One wait for the stop. Each request's task may have its own, so dropping it removes the task from the waiters.
+pub(crate) struct Listener(Arc<Process>, u64);
+
+impl Listener {
+    pub(crate) fn new(process: &Arc<Process>) -> Listener {
+        let stop = &mut process.kernel.lock().stop;
+        stop.listeners += 1;
+        Listener(process.clone(), stop.listeners)
+    }
+
+    pub(crate) fn poll(&self, context: &Context<'_>) -> Poll<SignalKind> {
+        let mut kernel = self.0.kernel.lock();
+        if let Some(signal) = kernel.stop.signal {
+            return Poll::Ready(signal);
+        }
+        let replaced = kernel.stop.waiters.insert(self.1, context.waker().clone());
+        // A waker may own a socket, so it must outlive the lock.
+        drop((kernel, replaced));
+        Poll::Pending
+    }
+}
+
+impl Drop for Listener {
+    fn drop(&mut self) {
+        let _waker = self.0.kernel.lock().stop.waiters.remove(&self.1);
+    }
 }
 
 impl Stop {
     pub(crate) fn begin(&mut self, woken: &mut Vec<Waker>) -> Option<Duration> {
         self.signal =
             Some(if self.handles_terminate { SignalKind::terminate() } else { SignalKind::interrupt() });
-        self.waiters.move_to(woken);
+        woken.extend(std::mem::take(&mut self.waiters).into_values());
         self.grace
     }
 }
@@ -41,8 +72,7 @@ pub async fn ctrl_c() -> io::Result<()> {
 /// Signals by their kind, on every platform.
 pub mod unix {
     use std::future::poll_fn;
-    use std::sync::Arc;
-    use std::task::{Context, Poll};
+    use std::task::{Context, Poll, ready};
     use std::{fmt, io};
 
     use crate::runtime::process::Process;
@@ -54,7 +84,7 @@ pub mod unix {
 
     /// A listener for one kind of signal.
     pub struct Signal {
-        process: Arc<Process>,
+        listener: super::Listener,
         /// `None` once the signal has been sent.
         awaited: Option<SignalKind>,
     }
@@ -92,12 +122,13 @@ pub mod unix {
     /// Listens for the signals of a kind that arrive from now on.
     pub fn signal(kind: SignalKind) -> io::Result<Signal> {
         let process = Process::current();
+        let listener = super::Listener::new(&process);
         let stop = &mut process.kernel.lock().stop;
         stop.handles_terminate |= kind == SignalKind::terminate();
         if [SignalKind::terminate(), SignalKind::interrupt()].contains(&kind) {
             stop.grace.get_or_insert(super::GRACE);
         }
-        Ok(Signal { process: process.clone(), awaited: stop.signal.is_none().then_some(kind) })
+        Ok(Signal { listener, awaited: stop.signal.is_none().then_some(kind) })
     }
 
     impl Signal {
@@ -109,9 +140,8 @@ pub mod unix {
         /// Like [`Signal::recv`], for a hand-written future.
         pub fn poll_recv(&mut self, context: &mut Context<'_>) -> Poll<Option<()>> {
             cooperate(context, |context| {
-                let stop = &mut self.process.kernel.lock().stop;
-                let received = self.awaited.take_if(|kind| Some(*kind) == stop.signal);
-                stop.waiters.poll(received.map(|_| Some(())), context)
+                let sent = ready!(self.listener.poll(context));
+                self.awaited.take_if(|kind| *kind == sent).map_or(Poll::Pending, |_| Poll::Ready(Some(())))
             })
         }
     }

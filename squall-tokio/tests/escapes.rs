@@ -36,7 +36,11 @@ fn a_busy_loop_is_named() {
         });
         Ok(())
     });
-    assert_named(run.with("run.duration=50ms"), None, ["n0 never lets time pass in task 1 (", "escapes.rs:"]);
+    assert_named(
+        run.with("run.duration=100ms"),
+        None,
+        ["n0 never lets time pass in task 1 (", "escapes.rs:"],
+    );
 }
 
 #[test]

@@ -133,3 +133,27 @@ fn the_seed_orders_a_folder_and_a_cancelled_write_ends() {
     });
     assert_eq!(run.with("cluster.nodes=1").all_notes(), [r#""1""#, r#""2""#]);
 }
+
+#[test]
+fn a_stale_disk_loses_the_synced_writes_of_its_time() {
+    let run = Run::new(&fault("1s", "n0", r#"Stale("100%")"#), |_, notes| async move {
+        let mut file = File::create("f").await?;
+        for text in ["old", "new"] {
+            file.write_all(text.as_bytes()).await?;
+            file.sync_all().await?;
+            sleep_ms(1500).await;
+        }
+        notes.add(fs::read_to_string("f").await?.replace('\0', "_"));
+        Ok(())
+    });
+    let run = run.with("cluster.nodes=1");
+    assert_eq!(run.notes(1), [r#""old___""#]);
+    assert_eq!(run.outcome(1).record.faults[0].no_effect, None);
+}
+
+#[test]
+fn released_types_are_unwind_safe() {
+    use squall_tokio::net::{TcpListener, TcpStream};
+    fn require<T: std::panic::UnwindSafe + std::panic::RefUnwindSafe + Send + Sync>() {}
+    require::<(File, TcpListener, TcpStream)>();
+}

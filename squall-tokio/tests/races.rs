@@ -254,3 +254,16 @@ fn three_tasks_run_in_every_order_after_a_spawn_and_after_a_timer() {
         assert_eq!(run.with("runtime.delays=[]").all_notes(), ["1 2 3"]);
     }
 }
+
+#[test]
+fn invalid_settings_of_the_runtime_are_named() {
+    let text = scenario(Race::StartOrder, false, &[]).text;
+    for (setting, words) in [
+        ("(poll_timeout: 1ms)", "the minimum is 1s"),
+        ("(max_delay: 1ms, delays: [])", "remove one of the two"),
+        (r#"(delays: [(node: "n7", task: 1, by: 1ns)])"#, "there is no node \"n7\""),
+    ] {
+        let error = ValidScenario::parse("race", &text, &[format!("runtime={setting}")]).expect_err(setting);
+        assert!(error.to_string().contains(words), "{error}");
+    }
+}

@@ -4,6 +4,7 @@ use std::cell::Cell;
 use std::io::ErrorKind;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
+use std::task::{Context, Waker};
 use std::time::Duration;
 
 use squall_tokio::fs;
@@ -66,8 +67,14 @@ fn a_partition_drops_and_a_hold_keeps() {
             sim::hold("client", "server");
             socket.send(&[2]).await?;
             assert!(timeout(SECOND, socket.recv(&mut byte)).await.is_err());
+            // Each release delivers one hop.
             sim::release("client", "server");
+            sim::hold("client", "server");
+            assert!(timeout(SECOND, socket.recv(&mut byte)).await.is_err());
+            sim::release("client", "server");
+            sim::hold("client", "server");
             assert_eq!((socket.recv(&mut byte).await?, byte), (1, [2]));
+            sim::release("client", "server");
             sim::partition_oneway("server", "client");
             socket.send(&[3]).await?;
             assert!(timeout(SECOND, socket.recv(&mut byte)).await.is_err());
@@ -155,7 +162,113 @@ fn no_test_passes_without_its_clients() {
         &["returned an error: no reply"],
     );
     assert_fails(run(|sim| sim.host("h", || async { Ok(()) })), &["add one with `sim.client`"]);
-    let typo = |sim: &mut Sim| sim.client("c", async { Ok(sim::lookup("d")).map(drop) });
+    let typo = |sim: &mut Sim| {
+        sim.client("c", async {
+            sim::lookup("d");
+            Ok(())
+        })
+    };
     assert_fails(run(typo), &["tests/sim.rs:", "there is no host \"d\"; the nodes are c"]);
     assert_fails(|| Test::new(typo).set("network.link.los=1%").run(), &["loss"]);
+}
+
+#[test]
+fn a_busy_loop_is_named_although_delays_interrupt_it() {
+    let setup = |sim: &mut Sim| {
+        sim.client("c", async {
+            loop {
+                tokio::task::yield_now().await;
+            }
+        })
+    };
+    assert_fails(|| Test::new(setup).seeds(1).run(), &["c never lets time pass"]);
+}
+
+#[test]
+fn without_preemption_a_free_lock_is_always_ready() {
+    let test = Test::new(|sim| {
+        sim.client("c", async {
+            let lock = tokio::sync::Mutex::new(());
+            let first = std::pin::pin!(lock.lock()).poll(&mut Context::from_waker(Waker::noop()));
+            assert!(first.is_ready(), "preempted");
+            Ok(())
+        })
+    });
+    test.clone().set("runtime.preempts=false").run();
+    assert_fails(|| test.run(), &["preempted"]);
+}
+
+#[cfg(all(target_os = "linux", target_env = "gnu", not(feature = "portable")))]
+#[expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "they are what is tested")]
+mod linux {
+    use std::collections::HashSet;
+    use std::process::Command;
+    use std::sync::{LazyLock, Once};
+
+    use squall_tokio::sim::{self, Sim, Test};
+
+    use super::{assert_fails, sleep_ms};
+
+    #[test]
+    fn a_host_wakes_the_blocking_task_of_another() {
+        let setup = |sim: &mut Sim| {
+            let (sender, receiver) = std::sync::mpsc::channel();
+            sim.client("waiter", async {
+                tokio::task::spawn_blocking(move || receiver.recv()).await??;
+                assert!(sim::elapsed().as_millis() < 200);
+                Ok(())
+            });
+            sim.client("sender", async move {
+                sleep_ms(20).await;
+                Ok(sender.send(())?)
+            });
+        };
+        Test::new(setup).seeds(20).run();
+    }
+
+    #[test]
+    fn a_thread_that_only_the_first_run_starts_is_named() {
+        static POOL: Once = Once::new();
+        let setup = |sim: &mut Sim| {
+            sim.client("c", async {
+                POOL.call_once(|| drop(std::thread::spawn(|| {})));
+                Ok(())
+            })
+        };
+        assert_fails(|| sim::test(setup), &["c starts a real thread that a static keeps"]);
+    }
+
+    #[test]
+    fn a_real_write_stops_a_lenient_test_of_power_loss() {
+        let test = |cuts_power: bool| {
+            let test = Test::new(move |sim| {
+                sim.host("server", || async { Ok(tempfile::tempfile().map(drop)?) });
+                sim.client("c", async move {
+                    if cuts_power {
+                        sim::power_off("server")
+                    } else {
+                        sim::crash("server")
+                    }
+                    Ok(())
+                })
+            });
+            test.seeds(1).set("runtime.strict=false").run()
+        };
+        test(false);
+        assert_fails(|| test(true), &["server escapes the test's fault", "`squall_tokio::fs`"]);
+    }
+
+    #[test]
+    fn a_static_set_has_one_order_whichever_seed_builds_it() {
+        static SET: LazyLock<HashSet<u8>> = LazyLock::new(|| HashSet::from_iter(0..20));
+        if std::env::var_os("SQUALL_SEED").is_some() {
+            sim::test(|sim| sim.client("c", async { Ok(SET.get(&1).map(drop).ok_or("missing")?) }));
+            return eprintln!("{:?}", *SET);
+        }
+        let [first, second] = ["1", "2"].map(|seed| {
+            let mut child = Command::new(std::env::current_exe().unwrap());
+            child.args(["a_static_set_has", "--nocapture"]).env("SQUALL_SEED", seed).output().unwrap().stderr
+        });
+        assert!(first.starts_with(b"{") && first == second);
+    }
 }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use squall_tokio::fs;
 use squall_tokio::net::{TcpListener, TcpStream};
 use squall_tokio::signal::ctrl_c;
 use squall_tokio::signal::unix::{SignalKind, signal};
@@ -57,4 +58,20 @@ fn an_exit_delivers_what_was_written_even_through_loss() {
         .with("faults[0].duration=1s")
         .with(&format!("faults+={}", fault("900ms", "n0", r#"Loss("30%")"#)));
     assert_eq!(run.all_notes(), ["30000"]);
+}
+
+#[test]
+fn an_exit_finishes_a_write_that_has_emptied_its_file() {
+    let run = Run::new(&fault("1s", "n0", "Restart"), |node, notes| async move {
+        if node.life() == 2 {
+            notes.add(fs::read_to_string("f").await?);
+            return Ok(());
+        }
+        let stopping = node.stopping(Duration::from_secs(5));
+        fs::write("f", "text").await?;
+        stopping.await;
+        tokio::spawn(fs::write("f", "text"));
+        Ok(())
+    });
+    assert_eq!(run.with("runtime.max_delay=1ms").all_notes(), [r#""text""#]);
 }

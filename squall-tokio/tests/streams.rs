@@ -72,3 +72,13 @@ fn an_acknowledged_write_leaves_no_timer() {
     });
     assert_eq!(timers, 0);
 }
+
+#[test]
+fn a_socket_on_the_loopback_interface_reaches_no_other_node() {
+    let run = Run::new("", |node, notes| async move {
+        let socket = squall_tokio::net::UdpSocket::bind("127.0.0.1:0").await?;
+        notes.add((node.me().index(), socket.send_to(&[1], "n0:7").await.map_err(|error| error.kind())));
+        Ok(())
+    });
+    assert_eq!(run.with("runtime.delays=[]").notes(1), ["(0, Ok(1))", "(1, Err(InvalidInput))"]);
+}

@@ -18,7 +18,7 @@ pub trait Runtime {
     /// Calls `run`, which makes one whole run. Calls it again if the first use of a static may have changed that run.
     fn repeat_if_cold(&self, run: &mut dyn FnMut());
 
-    /// Returns whether this process has finished a run.
+    /// Returns whether a run of this model has ended in this process, or `repeat_if_cold` is in progress.
     fn is_warm(&self) -> bool;
 
     /// Returns whether each node has its group's name, without a number.
@@ -52,6 +52,9 @@ pub struct RuntimeSpec {
     pub file_system: FileSystem,
     /// Longest delay of a task that is ready to run. Default: 0, so the seed only reorders the tasks of one instant.
     pub max_delay: SimDuration,
+    /// Whether the seed may delay a task at an await that would not wait. Turn it off for code that calls `block_on` or
+    /// `now_or_never` on tokio's locks and channels. Default: true.
+    pub preempts: bool,
     /// The only delays of tasks, as `shrink` lists them. With an empty list, tasks run in the order in which they become
     /// ready. Default: the seed chooses the delays.
     pub delays: Option<Vec<TaskDelay>>,
@@ -65,6 +68,7 @@ impl Default for RuntimeSpec {
             strict: false,
             file_system: FileSystem::default(),
             max_delay: SimDuration::ZERO,
+            preempts: true,
             delays: None,
             poll_timeout: SimDuration::secs(30),
         }

@@ -188,7 +188,7 @@ fn advance(
     if observer.is_some() {
         // An observer sees a run only once, so another run initialises the statics.
         if model.capabilities().runtime.is_some_and(|runtime| !runtime.is_warm()) {
-            let _ = catch(|| self::drive(scenario, model, seed, until, None));
+            warmed(scenario, &mut || drop(catch(|| self::drive(scenario, model, seed, until, None))));
         }
         world.enable_causal_links();
     }

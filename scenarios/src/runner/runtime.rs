@@ -7,7 +7,7 @@ use models::__private::{FaultReach, Hosting};
 use sim_core::__private::{
     AnyNode, Effect, Fault, MachineEvent, PlannedFault, Step, TaskDelay, TaskEvent, Trigger, TriggerCondition,
 };
-use sim_core::{Crash, LinkConfig, Observer, Ratio, Violation};
+use sim_core::{Crash, Observer, Ratio, Violation};
 
 use crate::format::schema::{AnyModel, Scenario};
 use crate::runner::panics;
@@ -52,8 +52,12 @@ fn waits_for_log(fault: &PlannedFault) -> bool {
 
 fn reach(scenario: &Scenario) -> FaultReach {
     let has = |is_meant: fn(&Fault) -> bool| scenario.faults.iter().any(|line| is_meant(&line.fault));
-    let LinkConfig { loss, duplicate, corrupt, reorder, burst, .. } = &scenario.network.link;
-    let is_lossy = burst.is_some() || [loss, duplicate, corrupt, reorder] != [&Ratio::ZERO; 4];
+    let regions = scenario.network.topology.iter();
+    let links = regions
+        .flat_map(|all| [&all.within_zone, &all.between_regions].into_iter().chain(&all.within_region));
+    let is_lossy = links.chain([&scenario.network.link]).any(|link| {
+        link.burst.is_some() || [link.loss, link.duplicate, link.corrupt, link.reorder] != [Ratio::ZERO; 4]
+    });
     let process = has(|fault| matches!(fault, Fault::Crash(_) | Fault::Restart | Fault::Pause));
     FaultReach { disk: has(acts_on_disk), network: process || is_lossy || has(Fault::affects_links), process }
 }

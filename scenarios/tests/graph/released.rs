@@ -58,7 +58,16 @@ fn run_plan(edit: impl FnOnce(&mut Plan)) -> (Arc<Plan>, Record) {
     }
     let (network, schedule) = (scenario.network.config(), scenario.run.schedule());
     let clients = scenario.clients.clone();
-    let config = WorldConfig { seed: 1, groups, network, clients, faults: vec![], schedule, tie_break: None };
+    let config = WorldConfig {
+        seed: 1,
+        groups,
+        network,
+        clients,
+        faults: vec![],
+        schedule,
+        tie_break: None,
+        has_plain_names: false,
+    };
     let mut world: World<ServiceNode> = World::create(config).expect("a sound world");
     assert!(world.run(Time::ZERO + scenario.run.duration, &mut ()).is_continue());
     (plan, world.into_record())

@@ -6,7 +6,7 @@ use std::ops::Range;
 /// Linux caches, writes and allocates this many bytes at a time.
 pub(crate) const PAGE_BYTES: u64 = 4096;
 /// A disk writes this many bytes atomically.
-pub(crate) const SECTOR_BYTES: u64 = 512;
+pub const SECTOR_BYTES: u64 = 512;
 pub(crate) static ZEROS: [u8; PAGE_BYTES as usize] = [0; PAGE_BYTES as usize];
 pub(crate) const WHOLE: Range<u64> = 0..u64::MAX;
 pub(crate) const ALL_FILES: Range<FileId> = FileId(0)..FileId(u64::MAX);

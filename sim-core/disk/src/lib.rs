@@ -18,7 +18,7 @@ mod sync;
 mod tests;
 mod words;
 
-pub use bytes::{Bytes, FileId, Target, scan};
+pub use bytes::{Bytes, FileId, SECTOR_BYTES, Target, scan};
 pub use damage::{Damage, Damaged};
 pub use disk::{Disk, FileSystem};
 pub use journal::{NameChange, NameKind};

@@ -98,7 +98,8 @@ impl DelegatedFault {
 }
 
 impl<'a, M, T> Context<'a, M, T> {
-    /// Returns the active faults that the node must apply, and all momentary ones so far.
+    /// Returns the active faults that the node must apply, and all momentary ones so far. `Stale` stays, and
+    /// appears a second time when it ends.
     #[doc(hidden)]
     #[must_use]
     pub fn delegated_faults(&self) -> &'a [DelegatedFault] {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::packet::{Segment, Stream};
 use crate::receiver::Receiver;
-use crate::sender::{Piece, Sender, TIMEOUT_MAX};
+use crate::sender::{Piece, Sender, TIMEOUT_MAX, discard};
 use crate::socket::{Error, Options, Readiness, SocketId};
 
 /// Linux's defaults of `tcp_syn_retries`, `tcp_retries2` and `tcp_fin_timeout`.
@@ -114,8 +114,12 @@ impl Connection {
         }
         let (length, (first, second)) = (limit.min(unread.len()), unread.as_slices());
         take(&first[..length.min(first.len())]);
-        take(&second[..length.saturating_sub(first.len())]);
-        unread.drain(..if peeks { 0 } else { length });
+        if length > first.len() {
+            take(&second[..length - first.len()]);
+        }
+        if !peeks {
+            discard(unread, length);
+        }
         Ok(())
     }
 

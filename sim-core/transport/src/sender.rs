@@ -10,7 +10,7 @@ use std::time::Duration;
 use crate::packet::Stream;
 
 /// Linux's `TCP_RTO_MIN` and `TCP_RTO_MAX`.
-const TIMEOUT_MIN: Duration = Duration::from_millis(200);
+const TIMEOUT_MIN_NS: u64 = 200_000_000;
 pub(crate) const TIMEOUT_MAX: Duration = Duration::from_secs(120);
 const INITIAL_SEGMENTS: u64 = 10;
 const DUPLICATE_ACKS: u32 = 3;
@@ -32,7 +32,7 @@ pub(crate) struct Sender {
     /// Until this is acknowledged, each acknowledgement that leaves a gap repeats the next segment.
     recover: u64,
     repeats_first: bool,
-    round_trip: Duration,
+    round_trip_ns: u64,
     /// The acknowledgement that ends a measurement of the round trip, and the time at which that began.
     measurement: Option<(u64, Duration)>,
     /// The number of consecutive timeouts.
@@ -57,7 +57,7 @@ impl Sender {
             duplicate_acks: 0,
             recover: 0,
             repeats_first: false,
-            round_trip: Duration::ZERO,
+            round_trip_ns: 0,
             measurement: None,
             timeouts: 0,
         }
@@ -65,7 +65,7 @@ impl Sender {
 
     /// Takes the peer's window and the round trip from the handshake.
     pub(crate) fn open(&mut self, window: u64, round_trip: Duration) {
-        (self.window, self.round_trip, self.timeouts) = (window, round_trip, 0);
+        (self.window, self.round_trip_ns, self.timeouts) = (window, nanoseconds(round_trip), 0);
     }
 
     /// Returns the sequence number after the last byte that the program has written.
@@ -82,9 +82,8 @@ impl Sender {
     }
 
     pub(crate) fn timeout(&self) -> Duration {
-        (self.round_trip + TIMEOUT_MIN.max(self.round_trip / 2))
-            .saturating_mul(1 << self.timeouts.min(16))
-            .min(TIMEOUT_MAX)
+        let first = self.round_trip_ns + TIMEOUT_MIN_NS.max(self.round_trip_ns / 2);
+        Duration::from_nanos(first.saturating_mul(1 << self.timeouts.min(16))).min(TIMEOUT_MAX)
     }
 
     /// Applies a segment's acknowledgement and window. Returns whether either has moved.
@@ -106,7 +105,7 @@ impl Sender {
             }
             return was_blocked && has_grown;
         }
-        self.buffer.drain(..new as usize);
+        discard(&mut self.buffer, new as usize);
         self.acked += new;
         self.next = self.next.max(self.acked);
         self.is_fin_acked |= acks_fin;
@@ -114,7 +113,7 @@ impl Sender {
         self.repeats_first = self.acked < self.recover;
         (self.duplicate_acks, self.timeouts) = (0, 0);
         if let Some((_, began)) = self.measurement.take_if(|(ack, _)| *ack <= self.acked) {
-            self.round_trip = (self.round_trip * 7 + now.saturating_sub(began)) / 8;
+            self.round_trip_ns = (self.round_trip_ns * 7 + nanoseconds(now.saturating_sub(began))) / 8;
         }
         self.assert_invariants();
         true
@@ -173,4 +172,15 @@ impl Sender {
         let data = contiguous.map_or_else(|| self.buffer.range(range).copied().collect(), Arc::from);
         (sequence, data, self.is_shut && end == self.end())
     }
+}
+
+/// Removes the first `length` bytes. An emptied ring starts over, so its next bytes are contiguous.
+#[inline]
+pub(crate) fn discard(bytes: &mut VecDeque<u8>, length: usize) {
+    if length == bytes.len() { bytes.clear() } else { drop(bytes.drain(..length)) }
+}
+
+/// The limit leaves room for the sum in the average.
+fn nanoseconds(round_trip: Duration) -> u64 {
+    round_trip.as_nanos().min((u64::MAX / 8).into()) as u64
 }

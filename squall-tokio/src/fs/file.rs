@@ -156,7 +156,7 @@ impl File {
         call(|| Ok(File { open: self.open.clone(), owes_yield: false })).await
     }
 
-    pub(super) fn write_now(&self, bytes: &[u8]) -> io::Result<()> {
+    fn write_now(&self, bytes: &[u8]) -> io::Result<()> {
         let Open { process, inode, handle, options, position, .. } = &*self.open;
         // A destructor must not reach the files of the node's next life.
         if process.is_dead() {
@@ -187,7 +187,11 @@ impl File {
 
     fn begin_writing(&self, refusal: ErrorKind) -> io::Result<()> {
         let Open { process, name, options, .. } = &*self.open;
-        let permitted = (options.write || options.append).then(|| process.trace(|| Writes(name.clone())));
+        // An append overwrites no other task's update, so stories omit it.
+        if options.append {
+            return Ok(());
+        }
+        let permitted = options.write.then(|| process.trace(|| Writes(name.clone())));
         permitted.ok_or_else(|| io::Error::new(refusal, "the file is not open for writing"))
     }
 

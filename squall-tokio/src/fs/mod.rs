@@ -4,6 +4,7 @@
 //! the scenario's `runtime.file_system`. A new disk has the folders `/` and `/tmp`, and relative paths begin at `/`.
 
 mod calls;
+mod damage;
 mod entries;
 mod file;
 mod inode;
@@ -12,6 +13,7 @@ pub(crate) mod store;
 
 use std::io::{self, ErrorKind};
 use std::path::{Component, Path, PathBuf};
+use std::sync::Arc;
 
 use sim_core::__private::TaskEvent::{Reads, Writes};
 use sim_core::Rng;
@@ -37,24 +39,20 @@ pub async fn read_to_string(path: impl AsRef<Path>) -> io::Result<String> {
 pub async fn write(path: impl AsRef<Path>, contents: impl AsRef<[u8]>) -> io::Result<()> {
     let (bytes, mut options) = (contents.as_ref(), File::options());
     options.write(true).create(true).truncate(true);
-    let created =
-        call_at(path, Some(Writes), |store, path| Ok(Filling(Some(options.open_at(store, path)?), bytes)));
-    let mut filling = created.await?;
-    call(|| filling.finish()).await
+    let created = call_at(path, Some(Writes), |store, path| {
+        options.open_at(store, path)?;
+        Ok(Filling(Process::current(), store.plan_filling(path, bytes)?))
+    });
+    let filling = created.await?;
+    call(|| with_store(&filling.0, |store| store.fill(filling.1))).await
 }
 
-/// An emptied file and its new contents. tokio's thread writes them even if the task is cancelled.
-struct Filling<'a>(Option<File>, &'a [u8]);
+/// The new contents of an emptied file. tokio's thread writes them even if the task is cancelled.
+struct Filling(Arc<Process>, disk::Handle);
 
-impl Filling<'_> {
-    fn finish(&mut self) -> io::Result<()> {
-        self.0.take().map_or(Ok(()), |file| file.write_now(self.1))
-    }
-}
-
-impl Drop for Filling<'_> {
+impl Drop for Filling {
     fn drop(&mut self) {
-        let _ = self.finish();
+        let _ = with_store(&self.0, |store| store.fill(self.1));
     }
 }
 
@@ -127,6 +125,36 @@ pub async fn create_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
         }
     }
     call(move || with_store(&Process::current(), |store| create(store, path.as_ref()))).await
+}
+
+/// The ways to create a folder, as in [`std::fs::DirBuilder`].
+#[derive(Debug, Default)]
+pub struct DirBuilder {
+    is_recursive: bool,
+}
+
+impl DirBuilder {
+    /// Returns a builder that acts as [`create_dir`].
+    #[must_use]
+    pub fn new() -> DirBuilder {
+        DirBuilder::default()
+    }
+
+    /// Sets whether it acts as [`create_dir_all`].
+    pub fn recursive(&mut self, is_recursive: bool) -> &mut DirBuilder {
+        self.is_recursive = is_recursive;
+        self
+    }
+
+    /// Has no effect, because folders have no permissions.
+    pub fn mode(&mut self, _: u32) -> &mut DirBuilder {
+        self
+    }
+
+    /// Creates a folder.
+    pub async fn create(&self, path: impl AsRef<Path>) -> io::Result<()> {
+        if self.is_recursive { create_dir_all(path).await } else { create_dir(path).await }
+    }
 }
 
 /// Deletes an empty folder.

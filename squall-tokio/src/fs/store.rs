@@ -6,9 +6,9 @@ use std::path::Path;
 use std::task::{self, Poll, Waker, ready};
 use std::time::Duration;
 
-use disk::{Bytes as _, Damage, Disk, Handle, PowerLoss, Scope, SyncOutcome, Target, Ticket};
+use disk::{Bytes as _, Disk, FileId, Handle, PowerLoss, Scope, SyncOutcome, Target, Ticket};
 use models::__private::FileSystem;
-use sim_core::__private::{DelegatedFault, Fault, LostChange, MachineEvent};
+use sim_core::__private::{LostChange, MachineEvent};
 use sim_core::{Context, Crash, SyncId, SyncResult, Time};
 
 use super::inode::Inode;
@@ -18,17 +18,21 @@ use crate::shared::Slot;
 
 /// Files are in memory, holes included.
 const LENGTH_MAX: u64 = 4 << 30;
-const IN_MEMORY: &str = "a file in memory has no errors";
+pub(super) const IN_MEMORY: &str = "a file in memory has no errors";
 
 pub(crate) struct Store {
     pub(super) names: Names,
-    disk: Disk<Inode, Undo>,
+    pub(super) disk: Disk<Inode, Undo>,
     handles: u128,
-    /// The bytes written since the last sync began. They decide the time of the next.
-    dirty_bytes: usize,
+    /// The bytes written to each file since its last sync began. They decide the time of its next.
+    dirty_bytes: BTreeMap<FileId, u64>,
+    /// The new contents of the files that `fs::write` has emptied.
+    fillings: BTreeMap<Handle, (Inode, Vec<u8>)>,
+    /// The files at the start of each active fault `Stale`.
+    pub(super) snapshots: BTreeMap<u32, BTreeMap<FileId, Vec<u8>>>,
     /// The engine reports a crash only for a disk that it has seen in use.
     is_known: bool,
-    requested: Vec<Ticket>,
+    requested: Vec<(Ticket, u64)>,
     begun: BTreeMap<SyncId, Ticket>,
     results: BTreeMap<Ticket, Slot<bool>>,
     /// Whether a sync has failed in this life of the node.
@@ -47,7 +51,9 @@ impl Store {
             names: Names::new(),
             disk,
             handles: 0,
-            dirty_bytes: 0,
+            dirty_bytes: BTreeMap::new(),
+            fillings: BTreeMap::new(),
+            snapshots: BTreeMap::new(),
             is_known: false,
             requested,
             begun,
@@ -63,13 +69,14 @@ impl Store {
         ctx: &mut Context<'_, M, ()>,
     ) -> Option<Box<Store>> {
         self.disk.abandon_syncs();
-        (self.requested, self.begun, self.results, self.has_failed) = Default::default();
+        (self.requested, self.begun, self.results, self.fillings, self.has_failed) = Default::default();
         let loss = match ctx.last_crash()? {
             Crash::KeepAll => return Some(self),
             Crash::Wipe => return None,
             Crash::LoseUnsynced => PowerLoss::Clean,
             Crash::Torn => PowerLoss::Torn(seed),
         };
+        self.dirty_bytes.clear();
         let paths = || self.names.tree(Path::new("")).map(|(path, inode)| (inode.id, path.clone())).collect();
         let (losses, changes) = self.disk.lose_power(loss, paths).expect(IN_MEMORY);
         changes.into_iter().for_each(|undo| self.names.undo(undo));
@@ -78,22 +85,6 @@ impl Store {
             ctx.report(MachineEvent::Lost(LostChange { written_at, description: loss.describe(shown) }));
         }
         Some(self)
-    }
-
-    pub(crate) fn damage<M>(&mut self, injection: &DelegatedFault, ctx: &mut Context<'_, M, ()>) {
-        let damage = match injection.fault {
-            Fault::BitFlips(bits) => Damage::FlipBits(bits),
-            Fault::Truncate(bytes) => Damage::Truncate(bytes.0),
-            Fault::Misdirect(sectors) => Damage::Misdirect(sectors),
-            _ => return,
-        };
-        let files = self.names.tree(Path::new("")).filter(|(_, inode)| !inode.is_folder);
-        let files = Vec::from_iter(files.map(|(path, inode)| (inode.id, path.clone())));
-        let open = |index: usize| self.names.get(&files[index].1).cloned();
-        for damaged in self.disk.damage(damage, injection.seed, &files, open).expect(IN_MEMORY) {
-            injection.note_effect();
-            ctx.log(format!("squall: the fault {}", damaged.describe(damage, shown)));
-        }
     }
 
     /// Does the kernel's own writing, and returns the time of the next.
@@ -110,8 +101,8 @@ impl Store {
     pub(crate) fn begin_syncs<M>(&mut self, ctx: &mut Context<'_, M, ()>) {
         self.is_known = true;
         ctx.truncate(0, 0);
-        for ticket in self.requested.drain(..) {
-            ctx.append(0, &vec![0; std::mem::take(&mut self.dirty_bytes).max(1)]);
+        for (ticket, bytes) in self.requested.drain(..) {
+            ctx.append(0, &vec![0; bytes.max(1) as usize]);
             self.begun.insert(ctx.sync(), ticket);
         }
     }
@@ -161,9 +152,27 @@ impl Store {
             range,
             handle,
         )?;
-        self.dirty_bytes += bytes.len();
+        *self.dirty_bytes.entry(file.id).or_default() += bytes.len() as u64;
         file.touch();
         file.write(offset, bytes)
+    }
+
+    /// Keeps a file's new contents until [`Store::fill`].
+    pub(super) fn plan_filling(&mut self, path: &Path, bytes: &[u8]) -> io::Result<Handle> {
+        let handle = self.new_handle();
+        self.fillings.insert(handle, (self.names.file(path)?.clone(), bytes.into()));
+        Ok(handle)
+    }
+
+    pub(super) fn fill(&mut self, handle: Handle) -> io::Result<()> {
+        self.fillings.remove(&handle).map_or(Ok(()), |(file, bytes)| self.write(&file, handle, 0, &bytes))
+    }
+
+    /// A runtime that shuts down waits for the calls that have begun.
+    pub(crate) fn fill_all(&mut self) {
+        while let Some(&handle) = self.fillings.keys().next() {
+            let _ = self.fill(handle);
+        }
     }
 
     pub(super) fn resize(&mut self, file: &Inode, length: u64) -> io::Result<()> {
@@ -178,7 +187,7 @@ impl Store {
     /// Returns `None` if there is nothing to write.
     pub(super) fn sync(
         &mut self,
-        Inode { id, is_folder, .. }: &Inode,
+        file @ Inode { id, is_folder, .. }: &Inode,
         handle: Handle,
         is_data_only: bool,
     ) -> io::Result<Option<Ticket>> {
@@ -187,7 +196,8 @@ impl Store {
         } else {
             Scope::File { id: *id, range: 0..u64::MAX, is_data_only }
         };
-        self.disk.begin_sync(scope, handle).inspect(|ticket| self.requested.extend(ticket))
+        let bytes = self.dirty_bytes.remove(id).unwrap_or(0).min(file.len());
+        self.disk.begin_sync(scope, handle).inspect(|ticket| self.requested.extend(ticket.zip(Some(bytes))))
     }
 
     pub(super) fn poll_sync(&mut self, ticket: Ticket, context: &task::Context<'_>) -> Poll<io::Result<()>> {

@@ -16,6 +16,7 @@ pub(crate) struct Links {
     pub(crate) held: BTreeSet<Link>,
     /// The packets that have reached the end of a held link, in order.
     waiting: Vec<Packet>,
+    released: Vec<Packet>,
 }
 
 impl Links {
@@ -30,10 +31,14 @@ impl Links {
         !is_cut && !is_held
     }
 
+    /// Returns whether the link was held.
+    pub(crate) fn release(&mut self, link: Link) -> bool {
+        self.released.extend(self.waiting.extract_if(.., |packet| link_of(packet) == link));
+        self.held.remove(&link)
+    }
+
     pub(crate) fn take_released(&mut self, to: Peer) -> Vec<Packet> {
-        let is_released =
-            |packet: &mut Packet| link_of(packet).1 == to && !self.held.contains(&link_of(packet));
-        self.waiting.extract_if(.., is_released).collect()
+        self.released.extract_if(.., |packet| link_of(packet).1 == to).collect()
     }
 }
 

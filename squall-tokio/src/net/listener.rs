@@ -110,5 +110,25 @@ impl TcpSocket {
         Ok(())
     }
 
+    /// Returns the value of [`TcpSocket::set_nodelay`].
+    pub fn nodelay(&self) -> io::Result<bool> {
+        Ok(self.0.nodelay.load(Relaxed))
+    }
+
+    /// Returns the value of [`TcpSocket::set_keepalive`].
+    pub fn keepalive(&self) -> io::Result<bool> {
+        self.0.options(|options| options.keeps_alive)
+    }
+
+    /// Returns the value of [`TcpSocket::set_send_buffer_size`].
+    pub fn send_buffer_size(&self) -> io::Result<u32> {
+        self.0.options(|options| options.send_buffer as u32)
+    }
+
+    /// Returns the value of [`TcpSocket::set_recv_buffer_size`].
+    pub fn recv_buffer_size(&self) -> io::Result<u32> {
+        self.0.options(|options| options.receive_buffer as u32)
+    }
+
     socket_methods!();
 }

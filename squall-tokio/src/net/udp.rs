@@ -120,6 +120,16 @@ impl UdpSocket {
         Ok(self.peek_from(&mut []).await?.1)
     }
 
+    /// Like [`UdpSocket::peek_sender`], but fails with `WouldBlock` instead of waiting.
+    pub fn try_peek_sender(&self) -> io::Result<SocketAddr> {
+        Ok(self.try_peek_from(&mut [])?.1)
+    }
+
+    /// Like [`UdpSocket::peek_sender`], for a hand-written future.
+    pub fn poll_peek_sender(&self, context: &mut Context<'_>) -> Poll<io::Result<SocketAddr>> {
+        self.poll_peek_from(context, &mut ReadBuf::new(&mut []))
+    }
+
     /// Like [`UdpSocket::recv_from`], and advances the buffer.
     pub async fn recv_buf_from<B: BufMut>(&self, buffer: &mut B) -> io::Result<(usize, SocketAddr)> {
         self.0.wait(|stack, id| receive_buf(stack, id, buffer)).await

@@ -54,12 +54,8 @@ fn find_offsets() -> Option<(usize, usize)> {
         Builder::new_current_thread().build_local_event_loop(LocalOptions::default()).ok()?;
     let place = std::hint::black_box(&raw mut event_loop);
     // SAFETY: The indexes are within the event loop.
-    let words = move || {
-        Vec::from_iter(
-            (0..size_of::<LocalEventLoop>() / size_of::<usize>())
-                .map(move |index| unsafe { word(place, index) }),
-        )
-    };
+    let read = move |index| unsafe { word(place, index) };
+    let words = move || Vec::from_iter((0..size_of::<LocalEventLoop>() / size_of::<usize>()).map(read));
     let before = words();
     let spawn = || (words(), [(); TASKS].map(|()| tokio::spawn(async {}).abort_handle()));
     // SAFETY: Nothing else changes the event loop.

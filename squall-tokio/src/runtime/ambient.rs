@@ -60,9 +60,9 @@ pub(super) fn task() -> TaskName {
 
 /// Each turn of a task has its own random stream and keys of hash maps. The first use of a static may consume some of
 /// both, which then changes no other turn.
-pub(super) fn begin_turn(task: TaskName, key: u64) {
+pub(super) fn begin_turn(task: TaskName, key: u64, maps_key: u64) {
     // A thread's first call draws random keys.
-    outside(|| platform::swap_keys([0, key]));
+    outside(|| platform::swap_keys([0, maps_key]));
     TASK.set(task);
     ENTROPY.set(key);
     SPINS.set(0);

@@ -33,9 +33,13 @@ pub(super) struct Delay {
     pub(super) by: u64,
 }
 
+/// The numbers of a task, of its waits and of an await.
+type Place = (u32, u64, u32);
+
 pub(super) struct Delays {
     /// This life's part of the scenario's list, in order.
-    listed: Option<Vec<((u32, u64, u32), u64)>>,
+    listed: Option<Vec<(Place, u64)>>,
+    preempts: bool,
     /// The key of the draws. It changes when the engine reseeds the node.
     pub(super) key: u64,
 }
@@ -50,7 +54,7 @@ impl Delays {
             own.sort_unstable();
             own
         });
-        Delays { listed, key: 0 }
+        Delays { listed, preempts: process.run.settings.preempts, key: 0 }
     }
 
     /// Returns a task's next delay in this turn. The seed gives none that is longer than `max`, unless it is brief.
@@ -79,7 +83,7 @@ impl Delays {
         } else {
             1 + rng.below(BRIEF_NS_MAX)
         };
-        Some(Delay { at_await, by })
+        (self.preempts || at_await == 0).then_some(Delay { at_await, by })
     }
 }
 

@@ -10,6 +10,8 @@ pub(crate) enum Kind {
     Thread,
     Process,
     BusyLoop,
+    /// Too many blocking tasks that have outlived their runs.
+    EndlessTask,
     /// A second copy of a typed message, which need not be `Clone`.
     Duplicate,
 }
@@ -18,6 +20,7 @@ impl Kind {
     pub(super) fn stops(self, is_strict: bool, faults: FaultReach) -> bool {
         match self {
             Kind::Duplicate => false,
+            Kind::EndlessTask => true,
             _ if is_strict => true,
             Kind::Write => faults.disk,
             Kind::Socket => faults.network,
@@ -46,6 +49,10 @@ impl Kind {
             Kind::BusyLoop => {
                 ("busy loop", "Squall has to force time forward; wait on a channel or `tokio::time::sleep`")
             }
+            Kind::EndlessTask => (
+                "endless blocking task",
+                "blocking tasks of earlier runs never end, and hold too many threads; end each when its channel closes",
+            ),
             Kind::Duplicate => (
                 "duplicate",
                 "the fault `Duplicate` cannot reach `node.send` and `node.call`; send twice, or use `UdpSocket`",

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
+use sim_core::__private::{Command, MachineEvent, TaskOrigin};
 use tokio::runtime::event_loop::LocalEventLoop;
 use tokio::runtime::{Builder, RngSeed};
 
@@ -18,14 +19,15 @@ use super::scheduler::{self, Scheduler};
 use super::{panics, threads};
 use crate::kernel::{Output, nanoseconds};
 use crate::platform::{self, RunQueue};
+use crate::shared::drain;
 
 /// tokio's own number of polls between two looks at its timers.
 const POLLS_PER_TICK: usize = 61;
 /// After this many polls at one instant, a step ends and time passes, so that a task may wait by yielding.
 const POLLS_MAX: usize = 10_000;
 const BUSY_NS: u64 = 1_000_000;
-/// This many such steps in a row are a busy loop. Its further steps are short, so that the run reaches its end.
-const BUSY_STEPS_MAX: u32 = 10;
+/// This many polls without a rest are a busy loop. Its further steps are short, so that the run reaches its end.
+const BUSY_POLLS: usize = 500_000;
 /// After this many polls in a step, brief delays end although other tasks are ready.
 const FAIR_POLLS: usize = 1000;
 
@@ -60,7 +62,8 @@ struct Running {
     main: Option<Main>,
     clocks: (u64, u64),
     next_timer: u64,
-    busy_steps: u32,
+    /// The polls of the long steps since all tasks last waited.
+    busy_polls: usize,
 }
 
 thread_local! {
@@ -85,10 +88,23 @@ pub(super) fn end_all() {
     AT_END.take().into_iter().for_each(|work| work());
 }
 
+/// A test's hosts may share a channel, on which one's blocking task waits for another.
+#[cold]
+fn wake_other_nodes() {
+    for other in ALL.with_borrow(|all| Vec::from_iter(all.iter().filter_map(Weak::upgrade))) {
+        if let Ok(Some(Running { process, .. })) = other.try_borrow().as_deref()
+            && process.threads.has_woken()
+        {
+            process.run.report(MachineEvent::Command(process.me, Command::Wake));
+        }
+    }
+}
+
 impl Executor {
     /// Creates a runtime whose first step polls `main`.
     pub(crate) fn start(process: &Arc<Process>, now: u64, main: Main) -> Executor {
         panics::install_hook();
+        process.inherit_threads();
         let (mut builder, weak) = (Builder::new_current_thread(), Arc::downgrade(process));
         builder.enable_time().rng_seed(RngSeed::from_bytes(&process.seed.to_le_bytes()));
         scheduler::install(&mut builder);
@@ -108,7 +124,7 @@ impl Executor {
             main: Some(main),
             clocks: (now, now),
             next_timer: u64::MAX,
-            busy_steps: 0,
+            busy_polls: 0,
         })));
         ALL.with_borrow_mut(|all| all.push(Rc::downgrade(&running)));
         Executor(running)
@@ -133,6 +149,9 @@ impl Executor {
         running.lent = (Process::set_current(None), scheduler::CURRENT.take());
         running.process.run.pulse.set_running(false);
         running.clocks = (ambient::now(), ambient::wall());
+        if running.process.run.has_blocking_tasks.load(Relaxed) {
+            wake_other_nodes();
+        }
         Due { next_step, clock: ambient::now() }
     }
 }
@@ -140,16 +159,17 @@ impl Executor {
 impl Running {
     /// Returns the time of the next step.
     fn run_tasks(&mut self, now: u64, output: &mut Output) -> u64 {
-        let Running { process, event_loop, main, next_timer, busy_steps, .. } = self;
-        let (mut polls, busy_before) = (0, std::mem::take(busy_steps));
-        let polls_max = if busy_before < BUSY_STEPS_MAX { POLLS_MAX } else { POLLS_PER_TICK };
+        let Running { process, event_loop, main, next_timer, busy_polls, .. } = self;
+        let mut polls = 0;
+        let polls_max = if *busy_polls < BUSY_POLLS { POLLS_MAX } else { POLLS_PER_TICK };
         // A tick runs the tasks of due timers before the scheduler can see them, unless it runs none.
-        let mut limit = if *next_timer <= now { 0 } else { POLLS_PER_TICK };
+        let must_look = *next_timer <= now && scheduler::with(Scheduler::may_delay_next) == Some(true);
+        let mut limit = if must_look { 0 } else { POLLS_PER_TICK };
         while polls < polls_max {
             polls += usize::from(process.threads.run_next(now));
             let begin = || {
                 drop(main.take().map(tokio::task::spawn_local));
-                output.woken.drain(..).for_each(|waker| waker.wake());
+                drain(&mut output.woken, |waker| waker.wake());
                 scheduler::with(Scheduler::begin_tick);
             };
             polls += event_loop.tick_with(std::mem::replace(&mut limit, POLLS_PER_TICK), begin).0;
@@ -173,16 +193,25 @@ impl Running {
                     sleep.map_or(u64::MAX, |sleep| ambient::now().saturating_add(nanoseconds(sleep)));
                 let delays = scheduler::with(|scheduler| scheduler.deadline()).unwrap_or(u64::MAX);
                 // A busy loop goes on after its task's delay.
-                *busy_steps = if delays < u64::MAX { busy_before } else { 0 };
+                if delays == u64::MAX {
+                    *busy_polls = 0;
+                } else if polls >= POLLS_PER_TICK {
+                    count_busy(process, busy_polls, polls);
+                }
                 return delays.min(*next_timer).min(process.threads.deadline());
             }
         }
-        (*busy_steps, *next_timer) = (busy_before + 1, now);
-        if *busy_steps == BUSY_STEPS_MAX {
-            process.escape(Kind::BusyLoop, format!("never lets time pass in {}", ambient::task()));
-        }
+        *next_timer = now;
+        count_busy(process, busy_polls, polls);
         ambient::now() + BUSY_NS
     }
+}
+
+fn count_busy(process: &Process, total: &mut usize, polls: usize) {
+    if *total < BUSY_POLLS && *total + polls >= BUSY_POLLS {
+        process.escape(Kind::BusyLoop, format!("never lets time pass in {}", ambient::task()));
+    }
+    *total += polls;
 }
 
 impl Drop for Executor {
@@ -191,6 +220,8 @@ impl Drop for Executor {
         process.is_dead.store(true, Relaxed);
         ambient::set_clocks(clocks.0, clocks.1);
         process.run.pulse.set_running(true);
+        // A destructor may block.
+        process.run.pulse.beat(process.run.pulse.site(&process, TaskOrigin::Main));
         Process::set_current(lent.0);
         drop((main, lent.1));
         event_loop.shutdown_background();

@@ -9,13 +9,15 @@ use super::{executor, logs, self_check, statics, watchdog};
 use crate::platform;
 
 pub(crate) struct TokioRuntime {
+    /// Differs between models that run different code.
+    pub(crate) model: &'static str,
     pub(crate) has_plain_names: bool,
 }
 
 impl Runtime for TokioRuntime {
     fn host(&self, hosting: &Hosting<'_>, work: &mut dyn FnMut()) {
         self_check::require();
-        let run = Arc::new(Run::new(hosting));
+        let run = Arc::new(Run::new(hosting, statics::of(self.model)));
         isolate(&run, work);
         statics::note_end(std::mem::take(&mut run.signatures.lock()));
     }
@@ -27,11 +29,11 @@ impl Runtime for TokioRuntime {
     }
 
     fn repeat_if_cold(&self, run: &mut dyn FnMut()) {
-        statics::repeat_if_cold(run);
+        statics::repeat_if_cold(self.model, run);
     }
 
     fn is_warm(&self) -> bool {
-        statics::is_warm()
+        statics::is_warm(self.model)
     }
 
     fn has_plain_names(&self) -> bool {

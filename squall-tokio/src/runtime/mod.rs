@@ -11,6 +11,7 @@
 )]
 
 pub(crate) mod ambient;
+mod budget;
 mod delays;
 pub(crate) mod escapes;
 pub(crate) mod executor;

@@ -5,13 +5,15 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU32};
 
+use models::__private::FaultReach;
 use sim_core::__private::{Command, MachineEvent, TaskEvent, TaskName, TaskOrigin, content_hash};
 use sim_core::Peer;
 
 use super::ambient;
 use super::escapes::Kind;
 use super::run::Run;
-use super::threads::Threads;
+use super::statics::Signature;
+use super::threads::{self, Threads};
 use crate::kernel::{Directory, Kernel};
 use crate::shared::Shared;
 
@@ -78,7 +80,7 @@ impl Process {
     /// Reports the first escape of each kind. Returns whether the action must fail, because it stops the run.
     pub(crate) fn escape(&self, kind: Kind, action: String) -> bool {
         let run = &self.run;
-        let stops = kind.stops(run.settings.strict, run.faults);
+        let stops = kind.stops(run.settings.strict, *run.faults.lock());
         // The destructors of a dead process may clean up.
         if self.is_dead() {
             return stops && ambient::task().origin == TaskOrigin::Blocking;
@@ -87,6 +89,33 @@ impl Process {
             run.report(MachineEvent::Escaped(kind.escape(self.name(), &action), stops && run.end()));
         }
         stops
+    }
+
+    /// Reports a new real thread. It must hold the result until it returns.
+    pub(crate) fn start_real_thread(&self) -> Arc<()> {
+        self.escape(Kind::Thread, "starts a real thread".into());
+        self.run.signatures.lock().insert(Signature::RealThread(self.me));
+        self.threads.add_real_one()
+    }
+
+    /// Reports the threads that earlier runs have left behind.
+    pub(super) fn inherit_threads(&self) {
+        if self.run.statics.thread_owner == Some(self.me) {
+            self.escape(Kind::Thread, "starts a real thread that a static keeps".into());
+        }
+        if threads::are_exhausted() {
+            self.escape(Kind::EndlessTask, "cannot start".into());
+        }
+    }
+
+    /// Notes a fault that a test's own code causes, and stops the run if a node has already escaped it.
+    pub(crate) fn add_fault(&self, widen: impl FnOnce(&mut FaultReach)) {
+        let (run, faults) = (&self.run, &mut *self.run.faults.lock());
+        widen(faults);
+        if let Some((node, kind)) = run.escapes.lock().iter().find(|(_, kind)| kind.stops(false, *faults)) {
+            let escape = kind.escape(&self.directory.names[node.index()], "escapes the test's fault");
+            run.report(MachineEvent::Escaped(escape, run.end()));
+        }
     }
 
     /// Adds an event of the running task to the trace, if there is one.
@@ -109,13 +138,15 @@ impl Process {
     /// `position` differs between the turns of one task.
     pub(super) fn begin_turn(&self, task: Task, position: (u64, u32)) {
         self.run.pulse.beat(task.site);
-        ambient::begin_turn(task.name, content_hash(&(self.seed, task.name.number, position)));
+        let key = content_hash(&(self.seed, task.name.number, position));
+        ambient::begin_turn(task.name, key, if self.run.statics.has_constant_keys { 0 } else { key });
     }
 
     pub(super) fn end_turn(&self) {
         let maps = ambient::end_turn();
-        if maps > 1 {
-            self.run.signatures.lock().insert((ambient::task().origin, maps));
+        // A single map shifts the keys of no other.
+        if maps > u64::from(!self.run.statics.has_constant_keys) {
+            self.run.signatures.lock().insert(Signature::Maps(ambient::task().origin, maps));
         }
     }
 

@@ -12,7 +12,7 @@ use sim_core::Peer;
 
 use super::escapes::Kind;
 use super::panics::Panic;
-use super::statics::Signature;
+use super::statics::{Signature, Statics};
 use super::watchdog::Pulse;
 use crate::kernel::Machine;
 use crate::net::links::Links;
@@ -23,7 +23,9 @@ pub(crate) struct Run {
     pub(crate) settings: RuntimeSpec,
     pub(crate) is_observed: bool,
     pub(super) seed: u64,
-    pub(super) faults: FaultReach,
+    pub(super) faults: Shared<FaultReach>,
+    pub(super) statics: Statics,
+    pub(super) has_blocking_tasks: AtomicBool,
     pub(super) pulse: Pulse,
     /// The lines of the trace and the requests to the engine, until a node's handler emits them.
     pub(crate) notes: Shared<Vec<Effect<(), ()>>>,
@@ -42,9 +44,16 @@ thread_local! {
 }
 
 impl Run {
-    pub(super) fn new(hosting: &Hosting<'_>) -> Run {
+    pub(super) fn new(hosting: &Hosting<'_>, statics: Statics) -> Run {
         let &Hosting { settings, seed, is_observed, faults } = hosting;
-        Run { settings: settings.clone(), seed, is_observed, faults, ..Run::default() }
+        Run {
+            settings: settings.clone(),
+            seed,
+            is_observed,
+            faults: Shared::new(faults),
+            statics,
+            ..Run::default()
+        }
     }
 
     pub(crate) fn current() -> Option<Arc<Run>> {

@@ -1,12 +1,11 @@
 //! Delays tasks, from within tokio's hooks.
 //!
 //! To delay a ready task, it takes the task out of tokio's queue. To stop a task at an await that would not wait, it
-//! spends the task's budget of cooperative scheduling up to that await.
+//! reduces the task's budget of cooperative scheduling.
 
 use std::cell::{Cell, RefCell};
 use std::panic::Location;
 use std::sync::Arc;
-use std::task::{Context, Poll, Waker};
 
 use sim_core::__private::{FxIndexMap, TaskEvent, TaskName, TaskOrigin};
 use tokio::runtime::{Builder, TaskMeta};
@@ -15,11 +14,9 @@ use tokio::task::{AbortHandle, Id, coop};
 use super::ambient::TICK_NS;
 use super::delays::{BRIEF_NS_MAX, Delay, Delays, Position};
 use super::process::{Process, Task};
-use super::threads;
+use super::{budget, threads};
 use crate::platform::RunQueue;
 
-/// The number of operations that tokio allows a task in one poll.
-const BUDGET: u32 = 128;
 /// A node's only task has no delays after this many waits. Until then, it may spawn others.
 const LONE_WAITS_MAX: u64 = 4;
 /// Delays can be this long while a node has a blocking task, so that either side can come first.
@@ -34,6 +31,8 @@ pub(super) struct Scheduler {
     tasks: FxIndexMap<Id, State>,
     /// In the order of their ends.
     delayed: Vec<Delayed>,
+    /// The index of the task that runs, or is expected to run next.
+    front: usize,
     now: u64,
     /// Whether a brief delay lasts until the other inputs of this instant have arrived.
     spans_inputs: bool,
@@ -81,7 +80,7 @@ pub(super) fn install(builder: &mut Builder) {
 impl Scheduler {
     pub(super) fn new(process: Arc<Process>, queue: RunQueue) -> Scheduler {
         let (delays, tasks, delayed) = (Delays::of(&process), FxIndexMap::default(), Vec::new());
-        Scheduler { process, queue, delays, tasks, delayed, now: 0, spans_inputs: false }
+        Scheduler { process, queue, delays, tasks, delayed, front: 0, now: 0, spans_inputs: false }
     }
 
     pub(super) fn begin_step(&mut self, now: u64, key: u64, is_input: bool) {
@@ -97,6 +96,15 @@ impl Scheduler {
             self.queue.tasks().extend(over.filter_map(|delayed| delayed.handle));
         }
         self.choose_next();
+    }
+
+    /// Returns whether the next task that a timer wakes may have to wait.
+    pub(super) fn may_delay_next(&mut self) -> bool {
+        let is_delayed = |State { task, position, .. }: &State| {
+            let delay = self.delays.next(task.name.number, *position, self.max_delay(position.waits));
+            delay.is_some_and(|delay| delay.at_await == 0)
+        };
+        self.tasks.len() > 1 || !self.delayed.is_empty() || self.tasks.values().any(is_delayed)
     }
 
     /// Returns whether there was one.
@@ -123,8 +131,17 @@ impl Scheduler {
         Some(self.now.saturating_add(delay.by))
     }
 
+    #[inline]
+    fn find(&mut self, id: Id) -> Option<usize> {
+        if self.tasks.get_index(self.front).is_none_or(|(front, _)| *front != id) {
+            self.front = self.tasks.get_index_of(&id)?;
+        }
+        Some(self.front)
+    }
+
+    #[inline]
     fn index_of(&mut self, meta: &TaskMeta<'_>) -> usize {
-        self.tasks.get_index_of(&meta.id()).unwrap_or_else(|| {
+        self.find(meta.id()).unwrap_or_else(|| {
             let task =
                 self.process.new_task(TaskOrigin::Spawned(SPAWNED_AT.take().unwrap_or(meta.spawned_at())));
             self.tasks.insert_full(meta.id(), State { task, position: Position::default(), planned: None }).0
@@ -148,9 +165,7 @@ impl Scheduler {
 
     /// Takes tasks from the front of the queue until one may run.
     fn choose_next(&mut self) {
-        while let Some(index) =
-            self.queue.tasks().front().and_then(|front| self.tasks.get_index_of(&front.id()))
-        {
+        while let Some(index) = self.queue.tasks().front().map(AbortHandle::id).and_then(|id| self.find(id)) {
             let number = self.tasks[index].task.name.number;
             if let Some(delayed) = self.delayed.iter_mut().find(|delayed| delayed.name.number == number) {
                 delayed.handle = self.queue.tasks().pop_front();
@@ -183,10 +198,10 @@ impl Scheduler {
         let State { task, position, .. } = self.tasks[index];
         // Each await before the last delay's has used one unit of an earlier budget.
         let allowed = |delay: &Delay| {
-            delay.at_await.checked_sub(position.next_await.max(2) - 1).filter(|units| *units < BUDGET)
+            delay.at_await.checked_sub(position.next_await.max(2) - 1).filter(|units| *units < budget::FULL)
         };
         match self.plan(index).as_ref().and_then(allowed) {
-            Some(units) => (units..BUDGET).for_each(|_| spend_unit()),
+            Some(units) => budget::reduce_to(units),
             None => self.tasks[index].planned = None,
         }
         self.trace_overtaking(task.name);
@@ -195,13 +210,16 @@ impl Scheduler {
 
     fn after_poll(&mut self, id: Id) {
         self.process.end_turn();
-        if let Some((index, _, state)) = self.tasks.get_full_mut(&id) {
+        if let Some(index) = self.find(id) {
+            let state = &mut self.tasks[index];
             match state.planned.take().flatten().filter(|_| !coop::has_budget_remaining()) {
                 Some(delay) => self.begin_delay(index, delay),
                 None => state.position = Position { waits: state.position.waits + 1, next_await: 0 },
             }
         }
-        self.choose_next();
+        if !self.queue.tasks().is_empty() {
+            self.choose_next();
+        }
     }
 
     fn trace_overtaking(&mut self, task: TaskName) {
@@ -214,11 +232,5 @@ impl Scheduler {
                 self.process.trace_of(task, || TaskEvent::Overtakes(*name));
             }
         }
-    }
-}
-
-fn spend_unit() {
-    if let Poll::Ready(unit) = coop::poll_proceed(&mut Context::from_waker(Waker::noop())) {
-        unit.made_progress();
     }
 }

@@ -5,9 +5,9 @@
 //! then makes a system call, in which it pauses with its task. That lets tasks start in any order.
 
 use std::cell::{Cell, RefCell};
-use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::{Arc, Condvar, PoisonError, Weak};
+use std::sync::atomic::{AtomicBool, AtomicUsize};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
 use sim_core::__private::TaskOrigin;
@@ -27,7 +27,10 @@ pub(super) const START_NS: u64 = 50_000;
 const LAST_TURNS: usize = 100;
 /// A step waits this often and this long for the real threads that it has started.
 const REAL_WAITS: (u32, Duration) = (250, Duration::from_micros(200));
+/// A thread takes four of the 65,530 memory maps that Linux allows a process by default.
+const ABANDONED_MAX: usize = 10_000;
 
+static ABANDONED: AtomicUsize = AtomicUsize::new(0);
 /// With its feature `parking_lot`, tokio unlocks without a system call. Blocking tasks then start in order.
 pub(super) static HAS_STD_LOCKS: AtomicBool = AtomicBool::new(true);
 
@@ -62,7 +65,7 @@ enum Pause {
 
 struct Baton {
     task: Task,
-    turn: Shared<Turn>,
+    turn: Mutex<Turn>,
     passed: Condvar,
 }
 
@@ -105,14 +108,19 @@ pub(super) fn install(builder: &mut Builder, process: Weak<Process>) {
 pub(crate) fn announce() -> String {
     if let Some(process) = Process::try_current() {
         let task = process.new_task(TaskOrigin::Blocking);
-        let baton = Arc::new(Baton { task, turn: Shared::default(), passed: Condvar::new() });
+        let baton = Arc::new(Baton { task, turn: Mutex::default(), passed: Condvar::new() });
         ambient::outside(|| process.threads.unclaimed.lock().push(baton.clone()));
         let pause = Pause::New(ambient::now() + START_NS);
         process.threads.all.lock().push(Thread { baton, position: Position::default(), pause });
         process.threads.are_running.store(true, Relaxed);
+        process.run.has_blocking_tasks.store(true, Relaxed);
         IS_ANNOUNCED.set(true);
     }
     "blocking task".into()
+}
+
+pub(super) fn are_exhausted() -> bool {
+    ABANDONED.load(Relaxed) > ABANDONED_MAX
 }
 
 /// Returns whether the next new thread is tokio's.
@@ -183,7 +191,7 @@ fn pause(pause: Pause) -> bool {
     let (process, is_last) = (Process::current(), matches!(pause, Pause::Exited));
     process.end_turn();
     ambient::outside(|| {
-        baton.turn.lock().ends = Some(pause);
+        baton.lock().ends = Some(pause);
         baton.passed.notify_all();
         if !is_last {
             baton.await_turn(&process);
@@ -193,8 +201,12 @@ fn pause(pause: Pause) -> bool {
 }
 
 impl Baton {
+    fn lock(&self) -> MutexGuard<'_, Turn> {
+        self.turn.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     fn take<T>(&self, part: fn(&mut Turn) -> &mut Option<T>) -> T {
-        let turn = self.passed.wait_while(self.turn.lock(), |turn| part(turn).is_none());
+        let turn = self.passed.wait_while(self.lock(), |turn| part(turn).is_none());
         part(&mut turn.unwrap_or_else(PoisonError::into_inner)).take().expect("the wait has ended")
     }
 
@@ -249,9 +261,16 @@ impl Threads {
             skip_to(time);
             self.offer(index);
         }
+        ABANDONED.fetch_add(self.all.lock().len(), Relaxed);
     }
 
-    pub(crate) fn add_real_one(&self) -> Arc<()> {
+    /// Returns whether something has ended the wait of a thread.
+    pub(super) fn has_woken(&self) -> bool {
+        let is_woken = |thread: &Thread| matches!(&thread.pause, Pause::Waiting(_, is_over) if is_over());
+        self.are_running() && self.all.lock().iter().any(is_woken)
+    }
+
+    pub(super) fn add_real_one(&self) -> Arc<()> {
         let is_running = Arc::new(());
         self.real.lock().push(Arc::downgrade(&is_running));
         is_running
@@ -270,7 +289,11 @@ impl Threads {
 
     #[inline]
     fn first(&self) -> Option<(u64, usize)> {
-        let all = self.are_running().then(|| self.all.lock())?;
+        if self.are_running() { self.search_first() } else { None }
+    }
+
+    fn search_first(&self) -> Option<(u64, usize)> {
+        let all = self.all.lock();
         let has_new = all.iter().any(Thread::is_new);
         let time = |thread: &Thread| match &thread.pause {
             Pause::AtPoolLock => 0,
@@ -313,7 +336,7 @@ impl Threads {
             (thread.baton.clone(), thread.position.waits)
         };
         let pause = ambient::outside(|| {
-            baton.turn.lock().begins = Some((ambient::now(), ambient::wall(), waits, stage));
+            baton.lock().begins = Some((ambient::now(), ambient::wall(), waits, stage));
             baton.passed.notify_all();
             baton.take(|turn| &mut turn.ends)
         });

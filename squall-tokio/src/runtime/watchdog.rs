@@ -142,8 +142,8 @@ impl Entry {
         let _ = writeln!(
             std::io::stderr(),
             "{}: {node} never lets time pass with seed {seed}: {task} has not yielded for {} of real time. Look for a \
-             loop without `await`, or a blocking wait for an async task. For a long computation, raise \
-             runtime.poll_timeout ({})",
+             loop without `await`, or a blocking wait for an async task. If it calls `block_on` on tokio's locks or \
+             channels, set runtime.preempts=false. For a long computation, raise runtime.poll_timeout ({})",
             if is_over { "error" } else { "warning" },
             self.stalled,
             settings.poll_timeout,

@@ -51,7 +51,7 @@ pub fn hold(a: &str, b: &str) {
 #[track_caller]
 pub fn release(a: &str, b: &str) {
     for (from, to) in [(a, b), (b, a)] {
-        change(from, to, "releases", |links, link| links.held.remove(&link));
+        change(from, to, "releases", Links::release);
         command(find(to), Command::Wake);
     }
 }
@@ -114,6 +114,10 @@ fn stop(host: &str, how: Crash) -> bool {
     assert!(super::script::is_host(node), "{host} is a client, which cannot start again; make it a host");
     let was_up = DOWN.with_borrow_mut(|down| down.insert(node));
     if was_up {
+        Process::current().add_fault(|faults| {
+            (faults.process, faults.network) = (true, true);
+            faults.disk |= how != Crash::KeepAll;
+        });
         command(node, Command::Crash(how));
         // The host's destructors may wake the tasks of others.
         command(Process::current().me, Command::Wake);
@@ -128,6 +132,7 @@ fn command(node: Peer, command: Command) {
 #[track_caller]
 fn change(from: &str, to: &str, verb: &str, edit: fn(&mut Links, Link) -> bool) {
     let (link, process) = ((find(from), find(to)), Process::current());
+    process.add_fault(|faults| faults.network = true);
     let (links, sockets) = (&mut *process.run.links.lock(), &mut process.kernel.lock().sockets);
     // The caller's earlier writes meet the links as they were.
     sockets.advance(ambient::now());

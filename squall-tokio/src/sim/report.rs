@@ -64,6 +64,7 @@ pub(super) fn hunt(test: Test) -> Result<(), String> {
     warn(&found.caveats);
     match found.unjudged.get(&private::hunt::Cause::Limit) {
         Some(cut) => Err(format!("{} of {} runs have no verdict: {}", cut.runs, found.runs, cut.detail)),
+        None if found.has_judged_nothing() => Err("no run of the hunt has a verdict".into()),
         None => Ok(()),
     }
 }

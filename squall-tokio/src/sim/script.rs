@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::pin::Pin;
-use std::sync::{Arc, LazyLock};
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use models::__private::Capabilities;
@@ -14,8 +14,8 @@ use sim_core::{ConfigError, Describe, NodeGroup, Peer};
 
 use super::{Result, Test};
 use crate::host::{Host, Setup};
-use crate::runtime::executor;
 use crate::runtime::hosting::TokioRuntime;
+use crate::runtime::{ambient, executor};
 use crate::shared::Shared;
 use crate::{Node, Service};
 
@@ -43,9 +43,10 @@ pub(super) struct Script {
     pub(super) test: Test,
     pub(super) names: Vec<String>,
     pub(super) clients: usize,
+    runtime: TokioRuntime,
 }
 
-static SCRIPTS: LazyLock<Shared<BTreeMap<String, Arc<Script>>>> = LazyLock::new(Shared::default);
+static SCRIPTS: LazyLock<Shared<BTreeMap<String, &Script>>> = LazyLock::new(Shared::default);
 
 thread_local! {
     /// The nodes of this thread's run.
@@ -103,12 +104,14 @@ impl TestHosts {
         }
         let mut scripts = SCRIPTS.lock();
         let key = format!("test {}", scripts.len());
-        scripts.insert(key.clone(), Arc::new(Script { test, names, clients }));
+        let runtime = TokioRuntime { model: key.clone().leak(), has_plain_names: true };
+        scripts.insert(key.clone(), Box::leak(Box::new(Script { test, names, clients, runtime })));
         Ok(TestHosts { test: key })
     }
 
-    pub(super) fn script(&self) -> Arc<Script> {
-        SCRIPTS.lock()[&self.test].clone()
+    pub(super) fn script(&self) -> &'static Script {
+        // A wait for another run must leave no trace in this one.
+        ambient::outside(|| SCRIPTS.lock()[&self.test])
     }
 }
 
@@ -159,16 +162,22 @@ impl Model for TestHosts {
     const TYPED_LOOP: bool = false;
 
     fn groups(&self, cluster: &Cluster) -> Vec<NodeGroup<Setup<TestHosts>>> {
-        let Script { names, clients, .. } = &*self.script();
+        let Script { names, clients, .. } = self.script();
         let setup = Setup::new(self.clone(), names.clone(), *clients as u32);
         names.iter().map(|name| cluster.group(name, 1, setup.clone())).collect()
     }
 
     fn capabilities(&self) -> Capabilities<'_> {
-        Capabilities { runtime: Some(&TokioRuntime { has_plain_names: true }), ..Capabilities::default() }
+        Capabilities { runtime: Some(&self.script().runtime), ..Capabilities::default() }
     }
 
     fn check_settings(&self, cluster: &Cluster) -> std::result::Result<(), ConfigError> {
+        if !SCRIPTS.lock().contains_key(&self.test) {
+            return Err(ConfigError {
+                path: "model".into(),
+                message: "a test cannot change its model".into(),
+            });
+        }
         let nodes = self.script().names.len();
         let error =
             ConfigError { path: "cluster.nodes".into(), message: format!("the test has {nodes} nodes") };

@@ -45,7 +45,7 @@ cases! {
         let path = root.join("f");
         fs::write(&path, "1").await?;
         assert_eq!(kind(File::options().open(&path).await), Some(InvalidInput));
-        assert_eq!(kind(File::options().read(true).create(true).open(&path).await), Some(InvalidInput));
+        assert_eq!(kind(File::options().read(true).create(true).truncate(false).open(&path).await), Some(InvalidInput));
         let mut appending = File::options();
         appending.append(true);
         assert_eq!(kind(appending.truncate(true).open(&path).await), Some(InvalidInput));
@@ -95,7 +95,7 @@ cases! {
             let metadata = entry.metadata().await?;
             assert_eq!(entry.path(), root.join(entry.file_name()));
             assert!(metadata.modified()? > std::time::UNIX_EPOCH);
-            let length = metadata.is_file().then(|| metadata.len());
+            let length = metadata.is_file().then_some(metadata.len());
             found.push((entry.file_name(), entry.file_type().await?.is_dir(), length));
         }
         found.sort();

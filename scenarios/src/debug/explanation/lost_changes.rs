@@ -39,7 +39,8 @@ impl<'a> Story<'a> {
             |injection, crash: &Line| self.instead(injection, crash.at, &Fault::Crash(Crash::KeepAll));
         let mut alone =
             losses.iter().map(|loss| (loss, loss.0.map_or(Tested::NOT, |_| keeping(loss.0, loss.1))));
-        let together = || losses.first().map(|loss| (loss, keeping(None, loss.1)));
+        let together =
+            || losses.first().map(|loss| (loss, loss.0.map_or(Tested::NOT, |_| keeping(None, loss.1))));
         let ((injection, crash, lines), tested) =
             alone.find(|(_, tested)| tested.cures()).or_else(together)?;
         if tested.refutes() {

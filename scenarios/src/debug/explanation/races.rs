@@ -1,11 +1,13 @@
-//! Races among the async tasks of one node: the delays that a failure needs, and updates of a file that overlap.
+//! Races within an async node: the delays that a failure needs, updates of a file that overlap, and an early request.
 
 use checks::__private::findings::Kind;
 use sim_core::__private::{TaskDelay, TaskEvent, TaskName};
-use sim_core::Time;
+use sim_core::{Load, SimDuration, Time};
 
 use super::index::{Event, Line};
+use super::phrases::{gap, span};
 use super::story::{Rank, Story};
+use super::subject::Symptom;
 use crate::debug::shrink::task_order::with_delays;
 
 /// Maximum number of delays to name, and of runs in which to find them.
@@ -13,6 +15,8 @@ const NAMED_MAX: usize = 3;
 const RUNS_MAX: usize = 60;
 /// Number of a run's last file calls in which to look for an overlap.
 const CALLS_MAX: usize = 200;
+/// A trial gives a node this much more time to settle into its role.
+const SETTLING: SimDuration = SimDuration::ms(100);
 
 type TaskLine<'a> = (&'a Line, TaskName, &'a TaskEvent);
 
@@ -21,9 +25,9 @@ impl<'a> Story<'a> {
         let run = self.run;
         let lines = run.tasks.iter().filter_map(|(id, task, event)| Some((run.line(*id)?, *task, event)));
         let lines = Vec::from_iter(lines);
-        let rank = self.below(1);
         self.add_delays(&lines);
-        self.add_overlapping_updates(rank, &lines);
+        self.add_overlapping_updates(self.below(1), &lines);
+        self.add_early_request();
     }
 
     fn add_delays(&mut self, lines: &[TaskLine<'a>]) -> Option<()> {
@@ -37,7 +41,9 @@ impl<'a> Story<'a> {
         let in_order = trials.with(condition, Time::ZERO, &|own| *own = with_delays(own, &[]));
         // A delay also shifts the timing, which another cause may depend on.
         let is_listed = trials.base.runtime.delays.is_some();
-        if !in_order.cures() || !is_listed && self.has(&[Kind::UnsyncedWrite, Kind::Fault]) {
+        let has_proof =
+            self.drafts.iter().any(|draft| draft.rank == Rank::Cause && !draft.finding.trials.is_empty());
+        if !in_order.cures() || !is_listed && has_proof {
             return None;
         }
         let needed = self.needed(all.clone());
@@ -80,6 +86,36 @@ impl<'a> Story<'a> {
             }
         }
         delays
+    }
+
+    /// Adds a request that makes a node panic only because the node has just started, or changed its role.
+    fn add_early_request(&mut self) -> Option<()> {
+        let run = self.run;
+        run.scenario
+            .model
+            .runtime()
+            .filter(|_| self.subject.symptom == Symptom::Panic && self.below(1) == Rank::Cause)?;
+        let node = self.record.violation.as_ref()?.node;
+        let request = run.lines.iter().rfind(|line| line.is_request() && line.who.id == node)?;
+        let is_change =
+            |line: &&Line| line.who.id == node && (line.status().is_some() || line.event == Event::Boot);
+        let change = run
+            .before(request)
+            .iter()
+            .rfind(is_change)
+            .filter(|line| request.at.since(line.at) < SETTLING)?;
+        let condition = format!("If the clients' operations begin {} later", span(SETTLING));
+        let later = self.trials.with(&condition, Time::ZERO, &|own| {
+            for clients in &mut own.clients {
+                match &mut clients.load {
+                    Load::Script(steps) => steps.iter_mut().for_each(|step| step.at = step.at + SETTLING),
+                    _ => clients.start = clients.start + SETTLING,
+                }
+            }
+        });
+        let event = change.status().map_or("starts".into(), |_| format!("becomes {}", run.role(change)));
+        let text = format!("{} gets a request {} after it {event}", request.who, gap(change, request));
+        later.cures().then(|| _ = self.cause(Kind::Race, text, &[request, change]).dated().proven(&later))
     }
 
     /// Adds the last write by a task that had read its file before another task wrote it.

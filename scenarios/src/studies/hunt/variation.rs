@@ -47,7 +47,8 @@ pub(super) fn vary_environment(scenario: &mut Scenario, knobs: &Knobs, fixed: &F
 pub(super) fn vary_task_delays(scenario: &mut Scenario, fixed: &Fixed, rng: &mut Rng) {
     let is_free = scenario.runtime.delays.is_none() && !fixed.has(MAX_DELAY);
     if scenario.model.runtime().is_some() && is_free && rng.chance(0.6) {
-        scenario.runtime.max_delay = duration(SimDuration::us(200), SimDuration::ms(20), rng);
+        let drawn = duration(SimDuration::us(200), SimDuration::ms(20), rng);
+        scenario.runtime.max_delay = scenario.runtime.max_delay.max(drawn);
     }
 }
 

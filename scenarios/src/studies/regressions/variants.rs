@@ -45,9 +45,9 @@ pub(super) fn reseeded(mut scenario: Scenario, seed: u64, number: u64) -> (Scena
         }
     }
     // An edit of async code renumbers its tasks and awaits, so the seed chooses new delays like the listed ones.
-    if let Some(delays) = scenario.runtime.delays.take() {
+    if let Some(delays) = scenario.runtime.delays.take_if(|delays| !delays.is_empty()) {
         let longest = delays.iter().map(|delay| delay.by).filter(|by| *by >= SimDuration::us(1)).max();
-        scenario.runtime.max_delay = longest.unwrap_or_default().times(2.0);
+        scenario.runtime.max_delay = longest.unwrap_or_default();
     }
     (scenario, seed.wrapping_add(number))
 }

@@ -76,18 +76,16 @@ impl<B: Bytes, U> Disk<B, U> {
         let mut damaged = Vec::new();
         for (index, edit) in plan(damage, seed, files.len(), &open)? {
             let ((id, path), bytes) = (&files[index], open(index)?);
-            let unsynced = self.files.get_mut(id);
             let range = match edit {
                 Edit::Write(offset, new) => {
-                    bytes.write(offset, &new)?;
-                    unsynced.into_iter().for_each(|file| file.keep_damage(offset, &new));
+                    self.overwrite(*id, &bytes, offset, &new)?;
                     offset..offset + new.len() as u64
                 }
                 Edit::Truncate(length) => {
                     let old = bytes.length()?;
                     bytes.set_length(length)?;
                     self.space.resize(*id, old, length);
-                    if let Some(file) = unsynced {
+                    if let Some(file) = self.files.get_mut(id) {
                         file.length = file.length.min(length);
                         file.clip(u64::MAX, length);
                     }
@@ -105,6 +103,12 @@ impl<B: Bytes, U> Disk<B, U> {
         }
         self.files.values_mut().filter(|file| file.is_watched()).try_for_each(|file| file.watch())?;
         Ok(damaged)
+    }
+
+    /// Damages bytes within one sector. No power loss takes that back.
+    pub fn overwrite(&mut self, id: FileId, bytes: &B, offset: u64, new: &[u8]) -> io::Result<()> {
+        self.files.get_mut(&id).into_iter().for_each(|file| file.keep_damage(offset, new));
+        bytes.write(offset, new)
     }
 
     /// Commits a prefix of the journal. Without a journal, any changes may have reached the disk.

@@ -176,12 +176,12 @@ impl Injector<'_> {
         let core = &*self.core;
         let role = |node: Peer| self.slots.is_up(node).then(|| core.cold_slots[node.index()].role);
         let progress = |node: Peer| self.slots.progress(node);
-        let exposed = core.exposed_nodes();
+        let mut exposed = core.exposed_nodes();
+        if matches!(spec.fault, Fault::Crash(_) | Fault::Restart) {
+            exposed.end -= core.node_traits.lasting_nodes;
+        }
         let mut targets = spec.target.resolve(&core.plan.names, exposed.clone(), role, progress, cause, rng);
         targets.retain(|peer| peer.is_client() || peer.raw() < exposed.end);
-        if matches!(spec.fault, Fault::Crash(_) | Fault::Restart) {
-            targets.retain(|node| node.raw() < exposed.end - core.node_traits.lasting_nodes);
-        }
         if matches!(spec.fault, Fault::Crash(_) | Fault::Restart | Fault::Pause) {
             targets.retain(|node| !node.is_client() && self.is_running(*node));
             targets.retain(|node| spec.fault != Fault::Restart || !core.is_stopping(*node));

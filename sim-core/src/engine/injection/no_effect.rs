@@ -71,9 +71,6 @@ impl Injector<'_> {
             self.core.record.faults[injection].targets.iter().map(|node| &self.core.cold_slots[node.index()]);
         match fault {
             Fault::Crash(_) => None,
-            Fault::Stale(_) if self.core.node_traits.has_machine => {
-                Some("it does not reach these nodes' files")
-            }
             _ if duration == Some(SimDuration::ZERO) && !fault.is_momentary() => Some("it lasts no time"),
             Fault::Partition { .. }
                 if fault.no_op_reason().is_none()
@@ -156,6 +153,7 @@ impl Injector<'_> {
             Fault::Stall(_) => "no thread had to wait",
             Fault::Hold { .. } => "no such connection brought data",
             Fault::Run(_) => "these nodes did not run the command",
+            Fault::Stale(_) if self.core.delegates(fault) => "it reverted no sector",
             _ if self.core.delegates(fault) => "the disk holds nothing",
             Fault::Pause => "no work had to wait",
             Fault::Slow { .. } => "these nodes did no work that takes time",

@@ -28,7 +28,8 @@ const DELEGATED_BLOCK: u64 = 1 << 59;
 impl Core {
     /// Returns whether the nodes apply this fault themselves.
     pub(super) fn delegates(&self, fault: &Fault) -> bool {
-        let is_damage = matches!(fault, Fault::BitFlips(_) | Fault::Truncate(_) | Fault::Misdirect(_));
+        let is_damage =
+            matches!(fault, Fault::BitFlips(_) | Fault::Truncate(_) | Fault::Misdirect(_) | Fault::Stale(_));
         self.node_traits.has_machine && (is_damage || fault.needs_machine())
     }
 }
@@ -148,6 +149,10 @@ impl dyn AnyWorld + '_ {
                     injector.core.plan.unnoticed.notice([id]);
                 }
                 self.restart_if_disk_works(node)?;
+            }
+            Fault::Stale(_) if injector.core.delegates(fault) => {
+                injector.hardware(node).chances.delegated.push(DelegatedFault::new(id, fault.clone(), 0));
+                self.call_on_delegated_fault(node);
             }
             Fault::Stale(share) => injector.damage_disk(id, node, |disk| disk.restore_stale(id, share.get())),
             Fault::Unusual(_) => injector.hardware(node).chances.buggify.retain(|(of, _)| *of != id),

@@ -65,6 +65,7 @@ impl Stack {
     /// Begins to connect, or reports how an earlier call has gone: `WouldBlock` while the handshake lasts.
     pub fn connect(&mut self, id: SocketId, peer: SocketAddrV4) -> Result<(), Error> {
         let (source, peer) = self.route(peer)?;
+        self.check_reach(id, peer)?;
         let socket = self.bound(id)?;
         if socket.local.ip().is_unspecified() {
             socket.local.set_ip(source);
@@ -100,6 +101,7 @@ impl Stack {
             return Err(Error::TooLong);
         }
         let (source, to) = self.route(to)?;
+        self.check_reach(id, to)?;
         let from = SocketAddrV4::new(source, self.bound(id)?.local.port());
         self.outgoing.push_back(Packet { from, to, body: Body::Datagram(bytes.into()) });
         Ok(bytes.len())
@@ -204,6 +206,16 @@ impl Stack {
         }
     }
 
+    /// A socket on the loopback interface reaches no other host.
+    fn check_reach(&mut self, id: SocketId, to: SocketAddrV4) -> Result<(), Error> {
+        if self.get(id)?.local.ip().is_loopback() && !self.is_local(*to.ip()) {
+            Err(Error::Invalid)
+        } else {
+            Ok(())
+        }
+    }
+
+    #[inline]
     fn get(&mut self, id: SocketId) -> Result<&mut Socket, Error> {
         self.sockets.get_mut(&id).ok_or(Error::Invalid)
     }

@@ -1,20 +1,25 @@
 //! The sockets of one host. `calls` has what programs do with them, and this file what the network and the clock do.
 
 mod calls;
+mod id_set;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 
 use crate::connection::{Connection, Phase};
 use crate::packet::{Body, Packet, Segment};
 use crate::socket::{Error, Protocol, Socket, SocketId, State};
+use id_set::IdSet;
 
 /// The payload of a segment with an MTU of 1,500 bytes, and on the loopback interface.
 const SEGMENT_BYTES: u64 = 1448;
 const LOOPBACK_SEGMENT_BYTES: u64 = 65_483;
 /// Linux's default of `somaxconn`.
 const BACKLOG_MAX: usize = 4096;
+
+/// A connection's two addresses and its number, as integers, which compare faster.
+type Key = (u64, u64, u64);
 
 /// The network stack of one host. Times count from any fixed moment.
 pub struct Stack {
@@ -27,13 +32,12 @@ pub struct Stack {
     /// The number of connections that have a deadline.
     timed: usize,
     sockets: BTreeMap<SocketId, Socket>,
-    /// The connections by their number and both their addresses.
-    connections: BTreeMap<(u64, SocketAddrV4, SocketAddrV4), SocketId>,
+    connections: BTreeMap<Key, SocketId>,
     last_id: u64,
     /// The sockets that may have a segment to send.
-    unsent: BTreeSet<SocketId>,
+    unsent: IdSet,
     /// The sockets that have had an event that [`Stack::pop_changed`] has not reported.
-    changed: BTreeSet<SocketId>,
+    changed: IdSet,
     outgoing: VecDeque<Packet>,
 }
 
@@ -50,8 +54,8 @@ impl Stack {
             sockets: BTreeMap::new(),
             connections: BTreeMap::new(),
             last_id: u64::from(boots) << 32,
-            unsent: BTreeSet::new(),
-            changed: BTreeSet::new(),
+            unsent: IdSet::default(),
+            changed: IdSet::default(),
             outgoing: VecDeque::new(),
         }
     }
@@ -63,11 +67,15 @@ impl Stack {
     }
 
     /// Sets the time, and handles the timeouts that are due.
+    #[inline]
     pub fn advance(&mut self, now: Duration) {
         self.now = now;
-        if now < self.quiet_until {
-            return;
+        if now >= self.quiet_until {
+            self.time_out(now);
         }
+    }
+
+    fn time_out(&mut self, now: Duration) {
         for (id, Socket { state, options, .. }) in &mut self.sockets {
             let State::Connected(connection) = state else { continue };
             let Some(deadline) = connection.deadline(options) else { continue };
@@ -76,7 +84,9 @@ impl Stack {
             if deadline <= now {
                 connection.time_out(options, now);
                 self.unsent.insert(*id);
-                self.changed.extend((connection.phase == Phase::Failed).then_some(*id));
+                if connection.phase == Phase::Failed {
+                    self.changed.insert(*id);
+                }
             }
         }
         self.quiet_until = self.deadline().unwrap_or(Duration::MAX);
@@ -100,7 +110,9 @@ impl Stack {
             Body::Tcp(number, segment) => self.receive_segment(packet, *number, segment),
             Body::Datagram(_) | Body::Unreachable => self.receive_datagram(packet),
         };
-        self.outgoing.extend(packet.refusal().filter(|_| !is_taken));
+        if !is_taken {
+            self.outgoing.extend(packet.refusal());
+        }
     }
 
     /// Delivers the packets within the host, and appends those for other hosts to `remote`.
@@ -109,7 +121,7 @@ impl Stack {
             if let Some(packet) = self.outgoing.pop_front() {
                 if self.is_local(*packet.to.ip()) { self.receive(&packet) } else { remote.push(packet) }
             } else if let Some(id) = self.unsent.pop_first() {
-                self.send_segments(id);
+                self.send_segments(id, remote);
             } else {
                 return;
             }
@@ -119,7 +131,7 @@ impl Stack {
     /// Removes and returns one of the sockets that have become ready or have more to read.
     #[inline]
     pub fn pop_changed(&mut self) -> Option<SocketId> {
-        if self.changed.is_empty() { None } else { self.changed.pop_first() }
+        self.changed.pop_first()
     }
 
     /// Returns the packets that close all connections to other hosts when the programs are killed.
@@ -158,7 +170,7 @@ impl Stack {
     }
 
     fn is_local(&self, address: Ipv4Addr) -> bool {
-        address == self.address || address.is_loopback()
+        is_local(self.address, address)
     }
 
     fn add(&mut self, socket: Socket) -> SocketId {
@@ -173,21 +185,20 @@ impl Stack {
         let Some(socket) = self.sockets.get_mut(&id) else { return };
         socket.state =
             State::Connected(Box::new(Connection::new(number, peer, phase, segment_bytes, self.now)));
-        self.connections.insert((number, socket.local, peer), id);
+        self.connections.insert(key(number, socket.local, peer), id);
         self.unsent.insert(id);
     }
 
-    fn send_segments(&mut self, id: SocketId) {
+    fn send_segments(&mut self, id: SocketId, remote: &mut Vec<Packet>) {
         let Some(Socket { state: State::Connected(connection), options, local }) = self.sockets.get_mut(&id)
         else {
             return;
         };
+        let is_local = is_local(self.address, *connection.peer.ip());
         while let Some(segment) = connection.take(options, self.now) {
-            self.outgoing.push_back(Packet {
-                from: *local,
-                to: connection.peer,
-                body: Body::Tcp(connection.number, segment),
-            });
+            let packet =
+                Packet { from: *local, to: connection.peer, body: Body::Tcp(connection.number, segment) };
+            if is_local { self.outgoing.push_back(packet) } else { remote.push(packet) }
         }
         let deadline = connection.deadline(options).filter(|_| !connection.is_over());
         self.timed += usize::from(deadline.is_some());
@@ -198,13 +209,13 @@ impl Stack {
             None => {}
         }
         if connection.is_over() {
-            self.connections.remove(&(connection.number, *local, connection.peer));
+            self.connections.remove(&key(connection.number, *local, connection.peer));
             self.sockets.remove(&id);
         }
     }
 
     fn receive_segment(&mut self, packet: &Packet, number: u64, segment: &Segment) -> bool {
-        let Some(&id) = self.connections.get(&(number, packet.to, packet.from)) else {
+        let Some(&id) = self.connections.get(&key(number, packet.to, packet.from)) else {
             return *segment == Segment::Syn && self.receive_syn(packet, number);
         };
         let Some(Socket { state: State::Connected(connection), options, .. }) = self.sockets.get_mut(&id)
@@ -274,4 +285,13 @@ impl Stack {
         }
         self.close(id);
     }
+}
+
+fn is_local(host: Ipv4Addr, address: Ipv4Addr) -> bool {
+    address == host || address.is_loopback()
+}
+
+fn key(number: u64, local: SocketAddrV4, peer: SocketAddrV4) -> Key {
+    let bits = |address: SocketAddrV4| u64::from(address.ip().to_bits()) << 16 | u64::from(address.port());
+    (bits(peer), bits(local), number)
 }

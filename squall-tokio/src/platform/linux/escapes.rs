@@ -86,8 +86,7 @@ unsafe extern "C" fn pthread_create(id: *mut pthread_t, settings: *const pthread
         process.threads.after_creation(error == 0);
         return error;
     }
-    process.escape(Kind::Thread, "starts a real thread".into());
-    create(tracked, Box::<Start>::into_raw(Box::new((routine, data, process.threads.add_real_one()))).cast())
+    create(tracked, Box::<Start>::into_raw(Box::new((routine, data, process.start_real_thread()))).cast())
 }
 
 fn opens(path: Text, flags: c_int) -> Action {
