@@ -10,6 +10,7 @@ use crate::common::{code, folder};
 
 /// Each caveat's kind, words of its sentence, and the arguments that cause it. `tests/commands/servers.rs` has
 /// `not_ready`, and `import/advice.rs` there has `assumed`. `biting.rs` and `unfinished.rs` have the three that qualify a check.
+/// `squall-tokio/tests/escapes.rs` has `escape`.
 const CAVEATS: [(&str, &str, &str); 7] = [
     ("unfinished_work", "operations unfinished", "--set model.Service.services.api.steps=[Work(500ms)]"),
     (

@@ -12,7 +12,6 @@ use tokio_tungstenite::{accept_async, client_async};
 
 const SECOND: Duration = Duration::from_secs(1);
 
-// ANCHOR: test
 #[test]
 fn a_websocket_echo_waits_for_its_release() {
     sim::test(|sim| {
@@ -34,7 +33,6 @@ fn a_websocket_echo_waits_for_its_release() {
         });
     });
 }
-// ANCHOR_END: test
 
 /// A number, and the remote channel for its square.
 type Request = (u64, rch::oneshot::Sender<u64>);

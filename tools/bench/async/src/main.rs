@@ -1,6 +1,9 @@
 //! Builds the three programs, lets them take turns, and prints their round trips per second of CPU time.
+//!
+//! An argument is the path of the program `squall` from an earlier commit, which then takes turns too.
 
 use std::error::Error;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use async_bench::{WORKLOADS, Workload};
@@ -19,13 +22,17 @@ fn main() -> Result<(), Box<dyn Error>> {
     println!(
         "thousand round trips per second, and Squall's ratio to each peer: medians of {ROUNDS} rounds\n"
     );
-    println!("| workload | Squall | turmoil | ratio | madsim | ratio |\n|---|---|---|---|---|---|");
+    let (own, earlier) = (std::env::current_exe()?, std::env::args_os().nth(1).map(PathBuf::from));
+    let built = SIMULATORS.map(|name| (name, own.with_file_name(format!("../release/{name}"))));
+    let programs = Vec::from_iter(built.into_iter().chain(earlier.map(|path| ("earlier", path))));
+    let peers = String::from_iter(programs[1..].iter().map(|(name, _)| format!(" {name} | ratio |")));
+    println!("| workload | Squall |{peers}\n|{}", "---|---|".repeat(programs.len()));
     for (index, workload) in WORKLOADS.iter().enumerate() {
         let round =
-            |_| SIMULATORS.iter().map(|name| speed(name, index, workload)).collect::<Result<Vec<_>, _>>();
+            |_| programs.iter().map(|(_, path)| speed(path, index, workload)).collect::<Result<Vec<_>, _>>();
         let rounds = (0..ROUNDS).map(round).collect::<Result<Vec<_>, _>>()?;
         print!("| {} | {:.1} |", workload.name, median(rounds.iter().map(|round| round[0] / 1e3)));
-        for peer in 1..SIMULATORS.len() {
+        for peer in 1..programs.len() {
             let ratio = median(rounds.iter().map(|round| round[0] / round[peer]));
             print!(" {:.1} | {ratio:.2} |", median(rounds.iter().map(|round| round[peer] / 1e3)));
         }
@@ -34,8 +41,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-fn speed(name: &str, index: usize, workload: &Workload) -> Result<f64, Box<dyn Error>> {
-    let program = std::env::current_exe()?.with_file_name(format!("../release/{name}"));
+fn speed(program: &Path, index: usize, workload: &Workload) -> Result<f64, Box<dyn Error>> {
+    let name = program.display();
     let output = Command::new(program).arg(index.to_string()).output()?;
     let numbers = String::from_utf8(output.stdout)?
         .split_whitespace()
