@@ -124,6 +124,7 @@ pub mod field_paths {
 
 pub mod findings {
     pub use crate::studies::findings::Cause;
+    pub use checks::__private::findings::Kind;
 }
 
 pub mod goal {

@@ -27,7 +27,7 @@ pub use crate::faults::{
 };
 pub use crate::nodes::machine::{DelegatedFault, LostChange, MachineEvent};
 pub use crate::nodes::node_enum::{are_known, count, defined, is_default, join};
-pub use crate::nodes::tasks::{Command, Escape, TaskDelay, TaskEvent, TaskName, TaskOrigin, source_line};
+pub use crate::nodes::tasks::{Command, TaskDelay, TaskEvent, TaskName, TaskOrigin, source_line};
 pub use crate::nodes::test_harness::{Effects, NodeHarness};
 pub use crate::nodes::{Effect, ScheduledWork, Status};
 pub use crate::observers::recording::{
@@ -51,6 +51,7 @@ pub use crate::records::audit::{
     Contract, Fact, FactKind, Obligations, RecordedFact, Subject, SubscriptionTerms, request_id,
 };
 pub use crate::records::debug_format::{humanize, humanize_truncated};
+pub use crate::records::escape::Escape;
 pub use crate::records::history::DEGRADED;
 pub use crate::records::series::Series;
 pub use crate::records::terminology::{MethodNames, Roles};

@@ -152,7 +152,7 @@ impl<S: Service> Host<S> {
 async fn run_main<S: Service>(service: S, node: Node<S>, state: Rc<Cell<Main>>) {
     let Err(error) = service.run(node).await else { return state.set(Main::Returned) };
     let process = Process::current();
-    let has_disk_error = process.kernel.lock().store.as_ref().is_some_and(|store| store.has_failed);
+    let has_disk_error = process.kernel.lock().has_disk_error();
     assert!(has_disk_error, "`run` returned an error: {error}");
     process.run.notes.lock().push(Effect::Log(format!("`run` returned an error: {error}")));
     state.set(Main::DiskError);

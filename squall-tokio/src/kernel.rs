@@ -74,6 +74,10 @@ impl Directory {
 }
 
 impl Kernel {
+    pub(crate) fn has_disk_error(&self) -> bool {
+        self.store.as_ref().is_some_and(|store| store.has_failed)
+    }
+
     pub(crate) fn new((me, life): (Peer, u32), directory: &Directory, machine: Machine, seed: u64) -> Kernel {
         let hosts = || (0..directory.names.len()).map(Directory::address).collect();
         let stack =

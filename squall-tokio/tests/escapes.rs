@@ -36,10 +36,13 @@ fn a_busy_loop_is_named() {
         });
         Ok(())
     });
-    assert_named(
-        run.with("run.duration=100ms"),
-        None,
-        ["n0 never lets time pass in task 1 (", "escapes.rs:"],
+    let run = run.with("cluster.nodes=1").with("run.duration=100ms");
+    let (verdict, text) = judged(&run);
+    assert!(verdict == "pass" && text.contains("n0 never lets time pass in task 1 ("), "{verdict}: {text}");
+    // A delay is no rest.
+    assert_eq!(
+        judged(&run.with("runtime=(strict: true, max_delay: 1ms)").with("run.duration=60s")).0,
+        "unknown"
     );
 }
 

@@ -93,7 +93,7 @@ fn a_rename_needs_a_sync_of_its_folder() {
         });
         let run = run.with(&format!("runtime.file_system={file_system}"));
         let (notes, loss) =
-            (run.notes(1), "took the rename of state.tmp to state, because no sync of the folder . followed");
+            (run.notes(1), "took the rename of state.tmp to state, because no sync of the folder / followed");
         assert_eq!(run.trace(1).contains(loss), !syncs_folder);
         notes.concat()
     };

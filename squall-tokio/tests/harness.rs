@@ -1,5 +1,6 @@
 //! A service whose main function a test supplies.
 
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
@@ -34,6 +35,10 @@ pub struct Run {
     notes: Notes,
 }
 
+thread_local! {
+    static HAS_BEGUN: Cell<bool> = const { Cell::new(false) };
+}
+
 impl Service for Test {
     const NAME: &'static str = "Test";
     type Message = Message;
@@ -41,6 +46,10 @@ impl Service for Test {
 
     async fn run(self, node: Node<Test>) -> squall_tokio::Result {
         let (main, notes) = self.main.expect("the test has set it");
+        // Squall may repeat a run, and each run has a new thread.
+        if !HAS_BEGUN.replace(true) {
+            notes.0.lock().unwrap().clear();
+        }
         main(node, notes).await
     }
 }

@@ -18,10 +18,13 @@ use crate::harness::sleep_ms;
 
 const SECOND: Duration = Duration::from_secs(1);
 
+fn report(test: impl FnOnce()) -> String {
+    *catch_unwind(AssertUnwindSafe(test)).expect_err("a failure").downcast().expect("text")
+}
+
 /// Asserts that a test fails with a report that has these words.
 fn assert_fails(test: impl FnOnce(), words: &[&str]) {
-    let report =
-        catch_unwind(AssertUnwindSafe(test)).expect_err("a failure").downcast::<String>().expect("text");
+    let report = report(test);
     assert!(words.iter().all(|word| report.contains(word)), "{report}");
 }
 
@@ -109,8 +112,28 @@ fn a_crash_keeps_files_and_a_power_loss_names_the_missing_sync() {
     test(true).run();
     assert_fails(
         || test(false).run(),
-        &["20 of 20 seeds", "a number repeats", "no sync of that file followed", "SQUALL_SEED=1"],
+        &[
+            "20 of 20 seeds",
+            "a number repeats",
+            "no sync of that file followed. With `crash` instead",
+            "SQUALL_SEED=1",
+        ],
     );
+}
+
+#[test]
+fn a_power_loss_that_the_failure_does_not_need_is_no_cause() {
+    let test = Test::new(|sim| {
+        sim.host("server", || async { Ok(fs::write("scratch", "text").await?) });
+        sim.client("client", async {
+            sim::power_off("server");
+            sim::bounce("server");
+            sleep_ms(10).await;
+            Err("unrelated".into())
+        });
+    });
+    let report = report(|| test.seeds(1).run());
+    assert!(report.contains("unrelated") && !report.contains("why it fails"), "{report}");
 }
 
 #[test]
@@ -159,29 +182,17 @@ fn no_test_passes_without_its_clients() {
     assert_fails(run(|sim| sim.client("c", std::future::pending())), &["has not finished", "(60s)"]);
     assert_fails(
         run(|sim| sim.client("c", async { Err("no reply".into()) })),
-        &["returned an error: no reply"],
+        &["tests/sim.rs:", "returned an error: no reply"],
     );
     assert_fails(run(|sim| sim.host("h", || async { Ok(()) })), &["add one with `sim.client`"]);
     let typo = |sim: &mut Sim| {
         sim.client("c", async {
-            sim::lookup("d");
+            let _ = sim::lookup("d");
             Ok(())
         })
     };
     assert_fails(run(typo), &["tests/sim.rs:", "there is no host \"d\"; the nodes are c"]);
     assert_fails(|| Test::new(typo).set("network.link.los=1%").run(), &["loss"]);
-}
-
-#[test]
-fn a_busy_loop_is_named_although_delays_interrupt_it() {
-    let setup = |sim: &mut Sim| {
-        sim.client("c", async {
-            loop {
-                tokio::task::yield_now().await;
-            }
-        })
-    };
-    assert_fails(|| Test::new(setup).seeds(1).run(), &["c never lets time pass"]);
 }
 
 #[test]

@@ -5,9 +5,10 @@
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use crate::faults::Fault;
-use crate::nodes::tasks::{Command, Escape, TaskEvent, TaskName};
+use crate::faults::{Crash, Fault};
+use crate::nodes::tasks::{Command, TaskEvent, TaskName};
 use crate::nodes::{Context, Effect};
+use crate::records::escape::Escape;
 use crate::types::peer::Peer;
 use crate::types::time::Time;
 
@@ -53,9 +54,10 @@ impl fmt::Display for MachineEvent {
             MachineEvent::Lost(change) => write!(f, "the power loss took {}", change.description),
             MachineEvent::Task(task, event) => write!(f, "squall: {task} {event}"),
             MachineEvent::Escaped(escape, _) => write!(f, "squall: {escape}"),
-            MachineEvent::Command(_, Command::Crash(_)) => f.write_str("squall: the test crashes this peer"),
-            MachineEvent::Command(_, Command::Boot) => f.write_str("squall: the test starts this peer"),
-            MachineEvent::Command(_, Command::Wake) => f.write_str("squall: this peer has work"),
+            MachineEvent::Command(_, Command::Crash(Crash::KeepAll)) => f.write_str("is killed by the test"),
+            MachineEvent::Command(_, Command::Crash(_)) => f.write_str("is powered off by the test"),
+            MachineEvent::Command(_, Command::Boot) => f.write_str("is started by the test"),
+            MachineEvent::Command(_, Command::Wake) => f.write_str("is woken"),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The reports of a node that hosts an async runtime: the order of its tasks, and their escapes from the simulation.
+//! The reports of a node that hosts an async runtime: the order of its tasks, and a test's commands.
 
 use std::fmt;
 use std::panic::Location;
@@ -57,16 +57,6 @@ pub enum TaskEvent {
     Writes(String),
 }
 
-/// An action of a node's code that the simulation does not cover.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Escape {
-    pub node: String,
-    /// The kind of escape, such as `real write`.
-    pub name: String,
-    /// The action and its replacement, in the model's words. It follows the node's name.
-    pub finding: String,
-}
-
 /// A request of a test's code to the engine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Command {
@@ -107,12 +97,6 @@ impl fmt::Display for TaskEvent {
             TaskEvent::Reads(path) => write!(f, "reads {path}"),
             TaskEvent::Writes(path) => write!(f, "writes {path}"),
         }
-    }
-}
-
-impl fmt::Display for Escape {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", self.node, self.finding)
     }
 }
 

@@ -2,6 +2,7 @@
 
 pub(crate) mod audit;
 pub(crate) mod debug_format;
+pub(crate) mod escape;
 pub(crate) mod groups;
 pub(crate) mod history;
 mod injection;
@@ -16,11 +17,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::env::fingerprint::Fingerprint;
 use crate::env::network::counts::NetworkCounts;
-use crate::nodes::tasks::Escape;
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
 use crate::types::value::{Key, Value};
 use audit::RecordedFact;
+use escape::Escape;
 use history::History;
 pub use injection::{FaultParameters, Injection};
 pub use limit::Limit;

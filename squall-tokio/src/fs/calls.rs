@@ -37,7 +37,9 @@ pub(super) async fn call_at<T>(
 ) -> io::Result<T> {
     let process = Process::current();
     let at = move |store: &mut Store| {
-        let path = store.names.resolve(path.as_ref())?;
+        let named =
+            |error: io::Error| io::Error::new(error.kind(), format!("{error}: {}", path.as_ref().display()));
+        let path = store.names.resolve(path.as_ref()).map_err(named)?;
         access.inspect(|access| Process::current().trace(|| access(shown(&path))));
         work(store, &path)
     };

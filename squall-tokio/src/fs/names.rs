@@ -145,5 +145,5 @@ impl Names {
 /// Names a normal path in a trace, alike on all platforms.
 pub(super) fn shown(path: &Path) -> String {
     let parts = Vec::from_iter(path.iter().map(|part| part.to_string_lossy().escape_debug().to_string()));
-    if parts.is_empty() { ".".into() } else { parts.join("/") }
+    if parts.is_empty() { "/".into() } else { parts.join("/") }
 }

@@ -28,6 +28,8 @@ const POLLS_MAX: usize = 10_000;
 const BUSY_NS: u64 = 1_000_000;
 /// This many polls without a rest are a busy loop. Its further steps are short, so that the run reaches its end.
 const BUSY_POLLS: usize = 500_000;
+/// Shorter steps do not count, because a node under load may always have a delayed task.
+const LONG_STEP_POLLS: usize = 20;
 /// After this many polls in a step, brief delays end although other tasks are ready.
 const FAIR_POLLS: usize = 1000;
 
@@ -195,7 +197,7 @@ impl Running {
                 // A busy loop goes on after its task's delay.
                 if delays == u64::MAX {
                     *busy_polls = 0;
-                } else if polls >= POLLS_PER_TICK {
+                } else if polls >= LONG_STEP_POLLS {
                     count_busy(process, busy_polls, polls);
                 }
                 return delays.min(*next_timer).min(process.threads.deadline());

@@ -50,6 +50,14 @@ pub(super) fn install_hook() {
     });
 }
 
+/// Fails the run as a panic at this place would.
+pub(crate) fn fail_at(place: &panic::Location<'_>, message: String) {
+    let process = Process::current();
+    if process.run.end() {
+        *process.run.panic.lock() = Some(Panic { node: process.me, line: Some(source_line(place)), message });
+    }
+}
+
 impl Panic {
     /// Continues the panic on the run's thread.
     pub(crate) fn raise(self) -> ! {

@@ -56,7 +56,8 @@ pub fn release(a: &str, b: &str) {
     }
 }
 
-/// Kills a host's process when the caller next waits. Its connections close, and its files keep all writes.
+/// Kills a host's process when the caller next waits. Its connections close, and its files keep all writes. It stays
+/// down until [`bounce`].
 #[track_caller]
 pub fn crash(host: &str) {
     stop(host, Crash::KeepAll);
@@ -65,7 +66,7 @@ pub fn crash(host: &str) {
 /// Cuts a host's power when the caller next waits. Its connections fall silent, and its files lose what is not durable.
 #[track_caller]
 pub fn power_off(host: &str) {
-    assert!(stop(host, Crash::LoseUnsynced), "{host} is down; call `power_off` instead of `crash`");
+    assert!(stop(host, super::script::power_loss()), "{host} is down; call `power_off` instead of `crash`");
 }
 
 /// Starts a host again, after a [`crash`] if it is up.

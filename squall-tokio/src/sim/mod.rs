@@ -26,6 +26,8 @@ use std::error::Error;
 use std::sync::Arc;
 use std::time::Duration;
 
+use sim_core::Crash;
+
 pub use control::{
     bounce, crash, elapsed, hold, lookup, partition, partition_oneway, power_off, release, repair,
     repair_oneway,
@@ -43,6 +45,8 @@ pub struct Test {
     seeds: u64,
     time_limit: Duration,
     overrides: Vec<String>,
+    /// The effect of [`power_off`], which a story's trial changes.
+    power_loss: Crash,
 }
 
 /// Runs a test with the default settings.
@@ -62,6 +66,7 @@ impl Test {
             seeds: 200,
             time_limit: Duration::from_secs(60),
             overrides: Vec::new(),
+            power_loss: Crash::LoseUnsynced,
         }
     }
 

@@ -5,10 +5,10 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use scenarios::__private::{
-    self as private, Budget, Caveat, CaveatTally, Outcome, ReplayOptions, SEED_VARIABLE, TraceFormat,
-    ValidScenario, attempt, determinism, narrate, only_seed, par_map, shrink, write_trace,
+    self as private, Budget, Capsule, Caveat, CaveatTally, ModelSpec, Outcome, ReplayOptions, SEED_VARIABLE,
+    TraceFormat, ValidScenario, attempt, determinism, narrate, only_seed, par_map, shrink, write_trace,
 };
-use sim_core::{SimDuration, Time};
+use sim_core::{Crash, SimDuration, Time};
 
 use super::Test;
 use super::script::{FINISHED, HEAD_START, TestHosts};
@@ -24,6 +24,11 @@ pub(super) fn explore(test: Test) -> Result<(), String> {
     let seeds = only_seed().map_or(1..test.seeds.saturating_add(1), |seed| seed..seed.saturating_add(1));
     let loaded = load(&test, SimDuration(nanoseconds(test.time_limit.saturating_add(HEAD_START))), &[])?;
     only_seed().inspect(|seed| println!("{}", trace(&loaded, *seed)));
+    // An escape would stop each seed alike, and a busy loop takes long to do so.
+    let first = attempt(&loaded, seeds.start);
+    if first.verdict() == "unknown" {
+        return Err(format!("seed {} has no verdict\n{}", seeds.start, verdict(&first).join("\n")));
+    }
     let runs = par_map(&Vec::from_iter(seeds), |seed| {
         let Outcome { as_expected, caveats, .. } = attempt(&loaded, *seed);
         (*seed, as_expected, caveats)
@@ -39,7 +44,7 @@ pub(super) fn explore(test: Test) -> Result<(), String> {
         "{} of {} seeds do not pass, first seed {seed}\n{}\nall its events: {SEED_VARIABLE}={seed} cargo test {}",
         failing.len(),
         runs.len(),
-        explain(&loaded, seed)?,
+        explain(&test, &loaded, seed)?,
         loaded.name,
     ))
 }
@@ -48,7 +53,7 @@ pub(super) fn hunt(test: Test) -> Result<(), String> {
     let plain = load(&test, SimDuration(nanoseconds(test.time_limit.saturating_add(HEAD_START))), &[])?;
     let first = attempt(&plain, 1);
     if !first.as_expected {
-        return Err(format!("seed 1 does not pass, even without faults\n{}", explain(&plain, 1)?));
+        return Err(format!("seed 1 does not pass, even without faults\n{}", explain(&test, &plain, 1)?));
     }
     // Faults belong in the time in which the clients work.
     let duration = SimDuration(first.record.ended.0).times(1.5);
@@ -56,10 +61,14 @@ pub(super) fn hunt(test: Test) -> Result<(), String> {
     let patient = Test { time_limit, ..test };
     let loaded = load(&patient, duration, &[format!("run.duration={duration}")])?;
     let goes_on = &mut |found: &private::Hunt| found.runs < patient.seeds && found.bugs.is_empty();
-    let found = private::hunt(&loaded, None, only_seed().unwrap_or(1), &NEVER, goes_on)?;
+    let seed = only_seed().unwrap_or(1);
+    let found = private::hunt(&loaded, None, seed, &NEVER, goes_on)?;
     if let Some(bug) = found.bugs.first() {
-        let report = explain(&bug.capsule.loaded, bug.capsule.seed)?;
-        return Err(format!("run {} of the hunt fails\n{report}", bug.first));
+        let report = explain(&patient, &bug.capsule.loaded, bug.capsule.seed)?;
+        return Err(format!(
+            "run {} of the hunt fails\n{report}\nrepeat it: {SEED_VARIABLE}={seed} cargo test {}",
+            bug.first, loaded.name
+        ));
     }
     warn(&found.caveats);
     match found.unjudged.get(&private::hunt::Cause::Limit) {
@@ -97,7 +106,7 @@ fn load(test: &Test, duration: SimDuration, fixed: &[String]) -> Result<ValidSce
 }
 
 /// Returns the failure of a run, and the story and the last events of its shrunk form.
-fn explain(loaded: &ValidScenario, seed: u64) -> Result<String, String> {
+fn explain(test: &Test, loaded: &ValidScenario, seed: u64) -> Result<String, String> {
     determinism::sample(loaded, seed).map_err(|error| error.to_string())?;
     let mut lines = verdict(&attempt(loaded, seed));
     let Ok(small) = shrink(loaded, seed, Some(private::panics::CHECK), &|_| {}, &NEVER) else {
@@ -105,14 +114,28 @@ fn explain(loaded: &ValidScenario, seed: u64) -> Result<String, String> {
     };
     let (capsule, failed) = (&small.capsule, small.outcome.checks.last().expect("a panic is the last check"));
     let story = narrate(&capsule.loaded, &small.outcome, failed, Budget::of(&loaded.scenario), &|_| true);
-    lines.push(format!("\nshrunk from {} to {} events:", small.before.events, small.after.events));
-    lines.extend(story.causes.iter().map(|cause| format!("  {}", cause.text)));
-    lines.extend(story.causes.is_empty().then(|| "  The story has found no cause; see the events.".into()));
+    let mut causes = Vec::new();
+    for cause in &story.causes {
+        if cause.kind != private::findings::Kind::UnsyncedWrite || !cause.trials.is_empty() {
+            causes.push(cause.text.clone());
+        } else if needs_power_loss(test, capsule)? {
+            causes
+                .push(format!("{} With `crash` instead of `power_off`, the failure disappears.", cause.text));
+        }
+    }
+    lines.extend((!causes.is_empty()).then(|| format!("\nwhy it fails:\n  {}", causes.join("\n  "))));
     let trace = trace(&capsule.loaded, capsule.seed);
-    let hidden = trace.lines().count().saturating_sub(EVENTS_SHOWN);
+    let hidden = only_seed().map_or(trace.lines().count().saturating_sub(EVENTS_SHOWN), |_| 0);
     lines.push("\nthe end of the shrunk run:".into());
     lines.extend(trace.lines().skip(hidden).map(String::from));
     Ok(lines.join("\n") + &format!("\n  panic at {}\n", failed.detail))
+}
+
+/// Returns whether a failure disappears if the test's own power losses keep all writes.
+fn needs_power_loss(test: &Test, capsule: &Capsule) -> Result<bool, String> {
+    let (mut loaded, keeping) = (capsule.loaded.clone(), Test { power_loss: Crash::KeepAll, ..test.clone() });
+    loaded.scenario.model = ModelSpec::new(TestHosts::register(keeping)?);
+    Ok(attempt(&loaded, capsule.seed).verdict() == "pass")
 }
 
 fn verdict(outcome: &Outcome) -> Vec<String> {

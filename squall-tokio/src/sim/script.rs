@@ -2,6 +2,7 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::panic::Location;
 use std::pin::Pin;
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -10,11 +11,13 @@ use models::__private::Capabilities;
 use models::{Cluster, Knob, Model};
 use serde::{Deserialize, Serialize};
 use sim_core::__private::Shape;
-use sim_core::{ConfigError, Describe, NodeGroup, Peer};
+use sim_core::{ConfigError, Crash, Describe, NodeGroup, Peer};
 
 use super::{Result, Test};
 use crate::host::{Host, Setup};
 use crate::runtime::hosting::TokioRuntime;
+use crate::runtime::panics::fail_at;
+use crate::runtime::process::Process;
 use crate::runtime::{ambient, executor};
 use crate::shared::Shared;
 use crate::{Node, Service};
@@ -25,13 +28,15 @@ pub(super) const FINISHED: &str = "client finished";
 pub(super) const HEAD_START: Duration = Duration::from_millis(100);
 
 type Main = Pin<Box<dyn Future<Output = Result>>>;
-type Start = Box<dyn FnMut() -> Main>;
+/// A node's main function, and the place that has added it.
+type Start = (Box<dyn FnMut() -> Main>, &'static Location<'static>);
 
 /// The hosts and clients of one run.
 pub struct Sim {
     /// The hosts come first.
     nodes: Vec<(String, Option<Start>)>,
     hosts: usize,
+    power_loss: Crash,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -54,27 +59,35 @@ thread_local! {
 }
 
 impl Sim {
-    /// Adds a host, which calls `main` at its start and after each crash. Its tasks go on after `main` returns.
+    /// Adds a host, which calls `main` at each start. Its tasks go on after `main` returns.
+    #[track_caller]
     pub fn host<F: Future<Output = Result> + 'static>(
         &mut self,
         name: impl Into<String>,
         mut main: impl FnMut() -> F + 'static,
     ) {
-        self.nodes.insert(self.hosts, (name.into(), Some(Box::new(move || Box::pin(main())))));
+        self.nodes.insert(
+            self.hosts,
+            (name.into(), Some((Box::new(move || Box::pin(main())), Location::caller()))),
+        );
         self.hosts += 1;
     }
 
     /// Adds a client, which starts 100 ms after the hosts. A run ends when all clients have returned.
+    #[track_caller]
     pub fn client(&mut self, name: impl Into<String>, main: impl Future<Output = Result> + 'static) {
         let mut main = Some(main);
         self.nodes.push((
             name.into(),
-            Some(Box::new(move || Box::pin(main.take().expect("a client starts once")))),
+            Some((
+                Box::new(move || Box::pin(main.take().expect("a client starts once"))),
+                Location::caller(),
+            )),
         ));
     }
 
     fn of(test: &Test) -> Sim {
-        let mut sim = Sim { nodes: Vec::new(), hosts: 0 };
+        let mut sim = Sim { nodes: Vec::new(), hosts: 0, power_loss: test.power_loss };
         (test.setup)(&mut sim);
         sim
     }
@@ -90,6 +103,10 @@ pub(super) fn is_running() -> bool {
 
 pub(super) fn is_host(node: Peer) -> bool {
     SIM.with_borrow(|sim| sim.as_ref().is_some_and(|sim| node.index() < sim.hosts))
+}
+
+pub(super) fn power_loss() -> Crash {
+    SIM.with_borrow(|sim| sim.as_ref().map_or(Crash::LoseUnsynced, |sim| sim.power_loss))
 }
 
 impl TestHosts {
@@ -132,18 +149,28 @@ impl Service for TestHosts {
             SIM.with_borrow_mut(|sim| std::mem::replace(&mut sim.as_mut()?.nodes[me.index()].1, start))
         };
         let mut start = swap(None).expect("the run has this node");
-        let main = start();
+        let (main, place) = (start.0(), start.1);
         swap(Some(start));
         if is_host(me) {
-            return main.await.map_err(|error| error.to_string().into());
+            match main.await {
+                Ok(()) => {}
+                Err(error) if Process::current().kernel.lock().has_disk_error() => {
+                    return Err(error.to_string().into());
+                }
+                Err(error) => fail_at(place, format!("the host returned an error: {error}")),
+            }
+            return Ok(());
         }
         tokio::time::sleep_until(tokio::time::Instant::now() + HEAD_START.saturating_sub(super::elapsed()))
             .await;
         let limit = script.test.time_limit;
         match tokio::time::timeout(limit, main).await {
             Ok(Ok(())) => node.mark(FINISHED),
-            Ok(Err(error)) => panic!("the client returned an error: {error}"),
-            Err(_) => panic!("the client has not finished within the test's `time_limit` ({limit:?})"),
+            Ok(Err(error)) => fail_at(place, format!("the client returned an error: {error}")),
+            Err(_) => fail_at(
+                place,
+                format!("the client has not finished within the test's `time_limit` ({limit:?})"),
+            ),
         }
         Ok(())
     }

@@ -22,8 +22,9 @@ const YIELDS_MAX: u32 = 1000;
 const READS_PER_YIELD: u32 = 1000;
 const SPIN_NS: u64 = 1_000_000;
 
-/// The number of `FUTEX_WAKE` calls, by a hash of their address.
-static WAKES: [AtomicU64; 61] = [const { AtomicU64::new(0) }; 61];
+/// The numbers of `FUTEX_WAKE` calls so far, and of futex calls in progress, by a hash of their address.
+static WAKES: [AtomicU64; 61] = [const { AtomicU64::new(0) }; _];
+static IN_PROGRESS: [AtomicU32; 61] = [const { AtomicU32::new(0) }; _];
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn clock_gettime(clock: clockid_t, time: *mut timespec) -> c_int {
@@ -73,12 +74,20 @@ unsafe extern "C" fn getrandom(buffer: *mut u8, length: usize, flags: c_uint) ->
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn syscall(number: c_long, a: c_long, b: c_long, c: c_long, d: c_long, e: c_long, f: c_long) -> c_long {
-    let real = || real!(syscall(number: c_long, a: c_long, b: c_long, c: c_long, d: c_long, e: c_long, f: c_long) -> c_long);
+    let (in_progress, weight) = (&IN_PROGRESS[a as usize % IN_PROGRESS.len()], u32::from(number == libc::SYS_futex));
+    let real = || {
+        in_progress.fetch_add(weight, SeqCst);
+        let result = real!(syscall(number: c_long, a: c_long, b: c_long, c: c_long, d: c_long, e: c_long, f: c_long) -> c_long);
+        in_progress.fetch_sub(weight, SeqCst);
+        result
+    };
     match (number, b as c_int & libc::FUTEX_CMD_MASK) {
         (libc::SYS_futex, libc::FUTEX_WAKE) => {
             WAKES[a as usize % WAKES.len()].fetch_add(1, SeqCst);
             threads::after_unlock();
-            real()
+            // Each runtime that ends wakes two futexes without a waiter, which slows short runs.
+            let is_own = ambient::is_inside() && b as c_int & libc::FUTEX_PRIVATE_FLAG != 0;
+            if is_own && in_progress.load(SeqCst) == 0 { 0 } else { real() }
         }
         _ if !ambient::is_inside() => real(),
         (libc::SYS_getrandom, _) => {
