@@ -5,25 +5,13 @@ use std::process::Command;
 use scenarios::__private::{Caveat, Outcome};
 use sim_core::Peer;
 
-use crate::harness::{Message, Run, fault};
+use crate::harness::{Message, Run};
 
 /// Returns the verdict of seed 1, and its escapes.
 fn judged(run: &Run) -> (&'static str, String) {
     let outcome: Outcome = run.outcome(1);
     let escapes = outcome.caveats.iter().filter(|caveat| matches!(caveat, Caveat::Escape(_)));
     (outcome.verdict(), escapes.map(|caveat| format!("{caveat}\n")).collect())
-}
-
-/// Asserts that a run has a caveat, which stops it only under strictness or under `fault`.
-fn assert_named(run: Run, stopping_fault: Option<&str>, words: [&str; 2]) {
-    let check = |run: Run, expected| {
-        let (verdict, text) = judged(&run);
-        assert!(verdict == expected && words.iter().all(|word| text.contains(word)), "{verdict}: {text}");
-        run
-    };
-    let run = check(run.with("cluster.nodes=1"), "pass");
-    let run = check(run.with("runtime.strict=true"), "unknown").with("runtime.strict=false");
-    stopping_fault.map(|name| check(run.with(&format!("faults+={}", fault("1s", "n0", name))), "unknown"));
 }
 
 #[test]
@@ -82,10 +70,23 @@ mod linux {
     use std::sync::Arc;
     use std::time::{Duration, Instant};
 
-    use super::{assert_named, judged};
+    use super::judged;
     use crate::harness::{Run, fault};
 
     const POWER_LOSS: &str = "Crash(LoseUnsynced)";
+
+    /// Asserts that a run has a caveat, which stops it only under strictness or under `fault`.
+    fn assert_named(run: Run, stopping_fault: Option<&str>, words: [&str; 2]) {
+        let check = |run: Run, expected| {
+            let (verdict, text) = judged(&run);
+            assert!(verdict == expected && words.iter().all(|word| text.contains(word)), "{verdict}: {text}");
+            run
+        };
+        let run = check(run.with("cluster.nodes=1"), "pass");
+        let run = check(run.with("runtime.strict=true"), "unknown").with("runtime.strict=false");
+        stopping_fault
+            .map(|name| check(run.with(&format!("faults+={}", fault("1s", "n0", name))), "unknown"));
+    }
 
     #[test]
     fn a_real_write_is_named_and_a_stopped_one_changes_nothing() {

@@ -24,9 +24,21 @@ thread_local! {
 pub(crate) fn build(builder: &mut Builder) -> io::Result<LocalEventLoop> {
     let name = || if REFUSES_THREAD.take() { panic::resume_unwind(Box::new(())) } else { threads::announce() };
     let event_loop = builder.start_paused(true).thread_name_fn(name).build_local_event_loop(LocalOptions::default())?;
-    REFUSES_THREAD.set(true);
-    let _ = panic::catch_unwind(AssertUnwindSafe(|| drop(event_loop.handle().spawn_blocking(|| ()))));
+    let _ = panic::catch_unwind(AssertUnwindSafe(|| {
+        let _task = RefusedTask(&event_loop);
+        panic::resume_unwind(Box::new(()));
+    }));
     Ok(event_loop)
+}
+
+/// Spawns that task when dropped. The refusal would poison the pool's lock, unless the thread is already unwinding.
+struct RefusedTask<'a>(&'a LocalEventLoop);
+
+impl Drop for RefusedTask<'_> {
+    fn drop(&mut self) {
+        REFUSES_THREAD.set(true);
+        let _ = panic::catch_unwind(AssertUnwindSafe(|| drop(self.0.handle().spawn_blocking(|| ()))));
+    }
 }
 
 /// `advance` moves the clock in its first poll.
