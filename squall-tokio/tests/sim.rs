@@ -137,6 +137,28 @@ fn a_power_loss_that_the_failure_does_not_need_is_no_cause() {
 }
 
 #[test]
+fn a_cause_without_a_trial_says_so() {
+    let test = Test::new(|sim| {
+        sim.client("client", async {
+            fs::try_exists("f").await?;
+            tokio::spawn(fs::write("f", "1")).await??;
+            fs::write("f", "2").await?;
+            Err("unrelated".into())
+        })
+    });
+    assert_fails(|| test.seeds(1).run(), &["in between. No trial has tested this alone."]);
+}
+
+#[test]
+fn the_largest_seed_can_fail() {
+    let mut child = std::process::Command::new(std::env::current_exe().unwrap());
+    let output =
+        child.arg("a_cause_without_a_trial").env("SQUALL_SEED", u64::MAX.to_string()).output().unwrap();
+    let text = String::from_utf8_lossy(&output.stdout);
+    assert!(text.contains("ok. 1 passed"), "{text}");
+}
+
+#[test]
 fn a_hunt_adds_the_faults() {
     let test = |syncs| {
         Test::new(move |sim| {

@@ -21,13 +21,13 @@ const EVENTS_SHOWN: usize = 30;
 static NEVER: AtomicBool = AtomicBool::new(false);
 
 pub(super) fn explore(test: Test) -> Result<(), String> {
-    let seeds = only_seed().map_or(1..test.seeds.saturating_add(1), |seed| seed..seed.saturating_add(1));
-    let loaded = load(&test, SimDuration(nanoseconds(test.time_limit.saturating_add(HEAD_START))), &[])?;
+    let seeds = only_seed().map_or(1..=test.seeds, |seed| seed..=seed);
+    let loaded = load_plain(&test)?;
     only_seed().inspect(|seed| println!("{}", trace(&loaded, *seed)));
     // An escape would stop each seed alike, and a busy loop takes long to do so.
-    let first = attempt(&loaded, seeds.start);
+    let first = attempt(&loaded, *seeds.start());
     if first.verdict() == "unknown" {
-        return Err(format!("seed {} has no verdict\n{}", seeds.start, verdict(&first).join("\n")));
+        return Err(format!("seed {} has no verdict\n{}", seeds.start(), verdict(&first).join("\n")));
     }
     let runs = par_map(&Vec::from_iter(seeds), |seed| {
         let Outcome { as_expected, caveats, .. } = attempt(&loaded, *seed);
@@ -50,7 +50,7 @@ pub(super) fn explore(test: Test) -> Result<(), String> {
 }
 
 pub(super) fn hunt(test: Test) -> Result<(), String> {
-    let plain = load(&test, SimDuration(nanoseconds(test.time_limit.saturating_add(HEAD_START))), &[])?;
+    let plain = load_plain(&test)?;
     let first = attempt(&plain, 1);
     if !first.as_expected {
         return Err(format!("seed 1 does not pass, even without faults\n{}", explain(&test, &plain, 1)?));
@@ -76,6 +76,10 @@ pub(super) fn hunt(test: Test) -> Result<(), String> {
         None if found.has_judged_nothing() => Err("no run of the hunt has a verdict".into()),
         None => Ok(()),
     }
+}
+
+fn load_plain(test: &Test) -> Result<ValidScenario, String> {
+    load(test, SimDuration(nanoseconds(test.time_limit.saturating_add(HEAD_START))), &[])
 }
 
 /// Faults end after `duration`. The run goes on for longer than a client may take, so that its timeout fires.
@@ -116,8 +120,10 @@ fn explain(test: &Test, loaded: &ValidScenario, seed: u64) -> Result<String, Str
     let story = narrate(&capsule.loaded, &small.outcome, failed, Budget::of(&loaded.scenario), &|_| true);
     let mut causes = Vec::new();
     for cause in &story.causes {
-        if cause.kind != private::findings::Kind::UnsyncedWrite || !cause.trials.is_empty() {
+        if !cause.trials.is_empty() {
             causes.push(cause.text.clone());
+        } else if cause.kind != private::findings::Kind::UnsyncedWrite {
+            causes.push(format!("{} No trial has tested this alone.", cause.text));
         } else if needs_power_loss(test, capsule)? {
             causes
                 .push(format!("{} With `crash` instead of `power_off`, the failure disappears.", cause.text));
