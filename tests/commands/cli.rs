@@ -55,6 +55,7 @@ fn the_summary_names_seed_verdict_and_the_way_back() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
 fn out_holds_the_record_and_the_pictures_whole() {
     let dir = folder("run-out");
     let run = squall(&["run", "raft/leader-crash", "--out", dir.to_str().expect("a path")]);

@@ -180,6 +180,7 @@ fn a_file_of_links_is_read_as_people_save_it() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
 fn the_variants_of_the_library_need_different_moves() {
     use scenarios::__private::library;
     let has_variants = |name: &&str| library::text(name).is_some_and(|text| text.contains(" variants: ("));

@@ -84,6 +84,7 @@ const METASTABLE: &[&str] = &[
 /// Resuming from a log that was cut off in its third line, as after a kill, gives the same files as an uninterrupted
 /// command. So does running with `--jobs 1`.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
 fn what_was_interrupted_gives_the_same_bytes() {
     for (name, log, arguments) in [
         ("explore", "runs.jsonl", EXPLORE),

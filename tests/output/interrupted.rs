@@ -76,6 +76,7 @@ fn completes(stopped: &std::process::Output, dir: &Path) {
 
 #[cfg(unix)]
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
 fn ctrl_c_keeps_what_the_run_has() {
     let dir = folder("cut-by-hand");
     let stopped = interrupt(&dir);
@@ -86,6 +87,7 @@ fn ctrl_c_keeps_what_the_run_has() {
 /// Nobody reads the pipe that stands in for the record, so writing it never ends.
 #[cfg(unix)]
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
 fn ctrl_c_does_not_wait_for_files_that_the_capsule_can_restore() {
     let dir = folder("cut-while-writing");
     let pipe = dir.join(".record.json.part");

@@ -10,7 +10,7 @@ use crate::common::{code, folder};
 
 /// Each caveat's kind, words of its sentence, and the arguments that cause it. `tests/commands/servers.rs` has
 /// `not_ready`, and `import/advice.rs` there has `assumed`. `biting.rs` and `unfinished.rs` have the three that qualify a check.
-/// `squall-tokio/tests/escapes.rs` has `escape`.
+/// `squall-tokio/tests/escapes.rs` has `escape`, and `races.rs` there has `delay_never_applied`.
 const CAVEATS: [(&str, &str, &str); 7] = [
     ("unfinished_work", "operations unfinished", "--set model.Service.services.api.steps=[Work(500ms)]"),
     (
@@ -106,6 +106,7 @@ fn kinds(document: &Value) -> Vec<&str> {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
 fn every_command_shows_every_caveat_in_its_text_its_json_and_its_page() {
     let complaints: Vec<String> =
         (0..CAVEATS.len() * COMMANDS.len()).into_par_iter().filter_map(complaint).collect();

@@ -128,6 +128,7 @@ fn failing(shape: u32, percent: u32) -> (Value, f64) {
 
 /// Of 300 intervals, 285 should cover, with a standard deviation of 3.8.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
 fn intervals_cover_a_closed_formula_in_95_of_100_campaigns() {
     let runner = &mut TestRunner::new(config(1));
     let mut draw = || (0..4_u32, 25..60_u32).new_tree(runner).expect("a value").current();

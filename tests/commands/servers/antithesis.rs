@@ -162,6 +162,7 @@ fn a_campaign_must_satisfy_each_sometimes() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
 fn a_failure_is_hunted_shrunk_and_replayed() {
     let Some(project) = Project::new("hunt") else { return };
     project

@@ -205,6 +205,7 @@ fn mistakes_in_the_settings_name_their_remedy() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
 fn the_example_survives_one_power_loss_and_with_syncs_all() {
     if !has_virtual_time() {
         return;
