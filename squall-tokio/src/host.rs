@@ -79,6 +79,9 @@ impl<S: Service> Host<S> {
                 self.due = self.executor.step(&step, &mut self.output);
             }
             self.is_blocked = now < self.due.clock;
+            if self.is_blocked {
+                self.finish_writes(ctx);
+            }
         }
         if let Some(mut notes) = self.process.run.notes.lock_if_changed() {
             notes.drain(..).for_each(|note| emit_report(note, ctx));
@@ -118,10 +121,13 @@ impl<S: Service> Host<S> {
 
     fn conclude(&mut self, ctx: Ctx<'_, '_, S>) {
         match self.main.get() {
-            Main::DiskError => ctx.halt("disk error"),
+            Main::DiskError => {
+                self.finish_writes(ctx);
+                ctx.halt("disk error");
+            }
             Main::Returned if self.is_stopping => {
                 let Process { me, kernel, run, .. } = &*self.process;
-                kernel.lock().store.iter_mut().for_each(|store| store.fill_all());
+                self.finish_writes(ctx);
                 let stack = kernel.lock().sockets.close_all(self.now, &mut self.output.packets);
                 run.machines.lock().entry(*me).or_default().closing = Some(stack);
                 self.emit(ctx);
@@ -129,6 +135,11 @@ impl<S: Service> Host<S> {
             }
             Main::Running | Main::Returned => {}
         }
+    }
+
+    /// tokio's pool goes on while the runtime's thread is blocked, and a runtime that shuts down waits for it.
+    fn finish_writes(&self, ctx: Ctx<'_, '_, S>) {
+        self.process.kernel.lock().store.iter_mut().for_each(|store| store.flush_all(self.now, ctx));
     }
 
     fn has_panicked(&self) -> bool {
@@ -150,7 +161,7 @@ impl<S: Service> Host<S> {
 }
 
 async fn run_main<S: Service>(service: S, node: Node<S>, state: Rc<Cell<Main>>) {
-    let Err(error) = service.run(node).await else { return state.set(Main::Returned) };
+    let Err(error) = service.run_local(node).await else { return state.set(Main::Returned) };
     let process = Process::current();
     let has_disk_error = process.kernel.lock().has_disk_error();
     assert!(has_disk_error, "`run` returned an error: {error}");

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use sim_core::__private::{Effect, Status};
 use sim_core::{Peer, Reply, Request, RequestId, Rng};
+use tokio::task::spawn_local;
 
 use crate::mailbox::Mailbox;
 use crate::runtime::executor::spawn_at;
@@ -110,18 +111,20 @@ impl<S: Service> Node<S> {
 
     /// From now on, runs `handler` in a new task for each message, and responds with its result.
     #[track_caller]
-    pub fn serve<F>(&self, mut handler: impl FnMut(Peer, S::Message) -> F + 'static)
+    pub fn serve<F>(&self, handler: impl FnMut(Peer, S::Message) -> F + Send + 'static)
+    where
+        F: Future<Output = S::Response> + Send + 'static,
+    {
+        tokio::spawn(self.clone().answer_messages(handler, Location::caller()));
+    }
+
+    /// Like [`Node::serve`], for a handler that is not `Send`. Call it from an async task.
+    #[track_caller]
+    pub fn serve_local<F>(&self, handler: impl FnMut(Peer, S::Message) -> F + 'static)
     where
         F: Future<Output = S::Response> + 'static,
     {
-        let (node, caller) = (self.clone(), Location::caller());
-        spawn_at(caller, async move {
-            loop {
-                let (message, responder) = node.recv().await;
-                let response = handler(responder.from, message);
-                spawn_at(caller, async move { responder.respond(response.await) });
-            }
-        });
+        spawn_local(self.clone().answer_messages(handler, Location::caller()));
     }
 
     /// Waits for the next operation of the scenario's clients. It is cancel safe.
@@ -136,18 +139,20 @@ impl<S: Service> Node<S> {
 
     /// From now on, runs `handler` in a new task for each operation of a client, and replies with its result.
     #[track_caller]
-    pub fn serve_clients<F>(&self, mut handler: impl FnMut(Request) -> F + 'static)
+    pub fn serve_clients<F>(&self, handler: impl FnMut(Request) -> F + Send + 'static)
+    where
+        F: Future<Output = Reply> + Send + 'static,
+    {
+        tokio::spawn(self.clone().answer_clients(handler, Location::caller()));
+    }
+
+    /// Like [`Node::serve_clients`], for a handler that is not `Send`. Call it from an async task.
+    #[track_caller]
+    pub fn serve_clients_local<F>(&self, handler: impl FnMut(Request) -> F + 'static)
     where
         F: Future<Output = Reply> + 'static,
     {
-        let (node, caller) = (self.clone(), Location::caller());
-        spawn_at(caller, async move {
-            loop {
-                let request = node.next_request().await;
-                let (node, id, reply) = (node.clone(), request.id, handler(request));
-                spawn_at(caller, async move { node.reply(id, reply.await) });
-            }
-        });
+        spawn_local(self.clone().answer_clients(handler, Location::caller()));
     }
 
     /// Waits for a planned stop, as for SIGTERM. The fault `Restart` then gives [`Service::run`] the time `grace` to
@@ -179,6 +184,31 @@ impl<S: Service> Node<S> {
     pub fn show(&self, name: &'static str, value: impl Display) {
         let text = value.to_string();
         self.process.kernel.lock().shown.insert(name, text);
+    }
+
+    async fn answer_messages<F>(
+        self,
+        mut handler: impl FnMut(Peer, S::Message) -> F,
+        caller: &'static Location<'_>,
+    ) where
+        F: Future<Output = S::Response> + 'static,
+    {
+        loop {
+            let (message, responder) = self.recv().await;
+            let response = handler(responder.from, message);
+            spawn_at(caller, async move { responder.respond(response.await) });
+        }
+    }
+
+    async fn answer_clients<F>(self, mut handler: impl FnMut(Request) -> F, caller: &'static Location<'_>)
+    where
+        F: Future<Output = Reply> + 'static,
+    {
+        loop {
+            let request = self.next_request().await;
+            let (node, id, reply) = (self.clone(), request.id, handler(request));
+            spawn_at(caller, async move { node.reply(id, reply.await) });
+        }
     }
 
     fn report(&self, effect: Effect<(), ()>) {

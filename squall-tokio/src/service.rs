@@ -38,8 +38,16 @@ pub trait Service: Clone + Debug + Serialize + DeserializeOwned + Send + Sync + 
     /// The main function of each node, at its first start and after each crash. Its tasks go on after it returns. An
     /// error fails the run, unless a sync has failed; the node then stops until its disk works again.
     ///
-    /// The future need not be `Send`, and it can call `tokio::task::spawn_local`.
-    fn run(self, node: Node<Self>) -> impl Future<Output = Result>;
+    /// Implement either this or [`Service::run_local`]. Both can call `tokio::task::spawn_local`.
+    fn run(self, node: Node<Self>) -> impl Future<Output = Result> + Send {
+        let _ = node;
+        async { Err(format!("{} implements neither `run` nor `run_local`", Self::NAME).into()) }
+    }
+
+    /// Like [`Service::run`], for a future that is not `Send`.
+    fn run_local(self, node: Node<Self>) -> impl Future<Output = Result> {
+        self.run(node)
+    }
 
     /// Returns the name and the size of each group of nodes. The group `db` has the hosts `db0`, `db1` and so on.
     /// Default: all `nodes` are in the group `n`.

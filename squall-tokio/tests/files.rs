@@ -152,6 +152,64 @@ fn a_stale_disk_loses_the_synced_writes_of_its_time() {
 }
 
 #[test]
+fn a_write_without_a_flush_survives_an_exit_but_not_every_kill() {
+    let after = |at: &str, stop: &str| {
+        let run = Run::new(&fault(at, "n0", stop), |node, notes| async move {
+            let mut file = File::options().append(true).create(true).open("f").await?;
+            if node.life() == 2 {
+                notes.add(file.metadata().await?.len());
+            }
+            file.write_all(b"one").await?;
+            Ok(file.write_all(b"two").await?)
+        });
+        run.with("cluster.nodes=1").all_notes()
+    };
+    assert_eq!(after("20us", "Crash(KeepAll)"), ["3", "6"]);
+    assert_eq!([after("20us", "Restart"), after("1ms", "Crash(KeepAll)")], [["6"]; 2]);
+}
+
+#[test]
+fn a_strict_sync_misses_the_unflushed_write_of_another_handle() {
+    let run = Run::new(&fault("1s", "n0", "Crash(LoseUnsynced)"), |node, notes| async move {
+        if node.life() == 2 {
+            notes.add(fs::read("f").await?.len());
+        }
+        File::create("f").await?.write_all(b"one").await?;
+        Ok(File::open("f").await?.sync_all().await?)
+    });
+    assert_eq!(run.all_notes(), ["3"]);
+    assert_eq!(run.with("runtime.strict=true").all_notes(), ["0", "3"]);
+}
+
+#[test]
+fn a_late_append_moves_the_position_to_its_own_end() {
+    let run = Run::new("", |_, notes| async move {
+        let options = *File::options().append(true).create(true);
+        let (mut first, mut second) = (options.open("f").await?, options.open("f").await?);
+        first.write_all(b"a").await?;
+        second.write_all(b"b").await?;
+        second.flush().await?;
+        notes.add((first.stream_position().await?, fs::read_to_string("f").await?));
+        Ok(())
+    });
+    assert_eq!(run.with("cluster.nodes=1").all_notes(), [r#"(1, "ab")"#, r#"(2, "ba")"#]);
+}
+
+#[test]
+#[cfg(all(target_os = "linux", target_env = "gnu", not(feature = "portable")))]
+fn a_write_goes_on_while_its_thread_sleeps() {
+    let run = Run::new(&fault("1s", "n0", "Crash(KeepAll)"), |node, notes| async move {
+        if node.life() == 2 {
+            notes.add(fs::read("f").await?.len());
+        }
+        File::create("f").await?.write_all(b"one").await?;
+        std::thread::sleep(std::time::Duration::from_secs(2));
+        Ok(())
+    });
+    assert_eq!(run.all_notes(), ["3"]);
+}
+
+#[test]
 fn released_types_are_unwind_safe() {
     use squall_tokio::net::{TcpListener, TcpStream};
     fn require<T: std::panic::UnwindSafe + std::panic::RefUnwindSafe + Send + Sync>() {}

@@ -12,7 +12,7 @@ use squall_tokio::{Node, Service, Tokio};
 
 type Main = dyn Fn(Node<Test>, Notes) -> Pin<Box<dyn Future<Output = squall_tokio::Result>>> + Send + Sync;
 
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Test {
     #[serde(skip)]
     main: Option<(Arc<Main>, Notes)>,
@@ -44,7 +44,7 @@ impl Service for Test {
     type Message = Message;
     type Response = f64;
 
-    async fn run(self, node: Node<Test>) -> squall_tokio::Result {
+    async fn run_local(self, node: Node<Test>) -> squall_tokio::Result {
         let (main, notes) = self.main.expect("the test has set it");
         // Squall may repeat a run, and each run has a new thread.
         if !HAS_BEGUN.replace(true) {

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use scenarios::__private::{Budget, Capsule, Recheck, ValidScenario, attempt, find, narrate, shrink};
+use scenarios::__private::{Budget, Capsule, Caveat, Recheck, ValidScenario, attempt, find, narrate, shrink};
 use serde::{Deserialize, Serialize};
 use sim_core::Peer;
 use squall_tokio::net::{TcpListener, TcpStream};
@@ -191,6 +191,10 @@ fn a_task_starts_before_the_one_that_it_depends_on() {
     let mut capsule = follow(Race::StartOrder, 1, &["task 1 (", "is delayed before it starts, so task 2 ("]);
     // After an edit of the code, a kept delay misses its task.
     capsule.loaded.scenario.runtime.delays.as_mut().expect("a list")[0].task = 9;
+    let unused = Caveat::DelayNeverApplied { unused: 1, total: 1 };
+    assert!(attempt(&capsule.loaded, capsule.seed).caveats.contains(&unused));
+    let harmless = scenario(Race::StartOrder, false, &[r#"runtime.delays=[(node:"n0",task:2,by:"1ms")]"#]);
+    assert_eq!(attempt(&harmless, 1).caveats, [Caveat::OnlyAssertions]);
     assert!(matches!(capsule.recheck(), Recheck::FailsNearby(..)));
 }
 

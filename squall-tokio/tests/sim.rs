@@ -218,6 +218,30 @@ fn no_test_passes_without_its_clients() {
 }
 
 #[test]
+fn a_missing_flush_is_found_and_named() {
+    let test = |flushes: bool| {
+        Test::new(move |sim| {
+            sim.client("c", async move {
+                let mut file = fs::File::create("f").await?;
+                file.write_all(b"text").await?;
+                if flushes {
+                    file.flush().await?;
+                }
+                drop(file);
+                assert_eq!(fs::read("f").await?, b"text");
+                Ok(())
+            })
+        })
+    };
+    test(true).run();
+    test(false).set("runtime.delays=[]").run();
+    assert_fails(
+        || test(false).run(),
+        &["(a write without `flush`) of c is delayed", "so the main task runs first"],
+    );
+}
+
+#[test]
 fn without_preemption_a_free_lock_is_always_ready() {
     let test = Test::new(|sim| {
         sim.client("c", async {
@@ -236,7 +260,8 @@ fn without_preemption_a_free_lock_is_always_ready() {
 mod linux {
     use std::collections::HashSet;
     use std::process::Command;
-    use std::sync::{LazyLock, Once};
+    use std::sync::{Arc, LazyLock, Once};
+    use std::task::{Context, Wake, Waker};
 
     use squall_tokio::sim::{self, Sim, Test};
 
@@ -257,6 +282,30 @@ mod linux {
             });
         };
         Test::new(setup).seeds(20).run();
+    }
+
+    #[test]
+    fn block_on_takes_a_free_lock_under_every_seed() {
+        struct Unpark(std::thread::Thread);
+        impl Wake for Unpark {
+            fn wake(self: Arc<Unpark>) {
+                self.0.unpark();
+            }
+        }
+        sim::test(|sim| {
+            sim.client("c", async {
+                let waker = Waker::from(Arc::new(Unpark(std::thread::current())));
+                let (lock, start) = (tokio::sync::Mutex::new(()), sim::elapsed());
+                for _ in 0..40 {
+                    let mut locking = std::pin::pin!(lock.lock());
+                    while locking.as_mut().poll(&mut Context::from_waker(&waker)).is_pending() {
+                        std::thread::park_timeout(super::SECOND);
+                        assert_eq!(sim::elapsed(), start, "nothing wakes the thread");
+                    }
+                }
+                Ok(())
+            })
+        });
     }
 
     #[test]

@@ -52,8 +52,8 @@ pub struct RuntimeSpec {
     pub file_system: FileSystem,
     /// Longest delay of a task that is ready to run. Default: 0, so the seed only reorders the tasks of one instant.
     pub max_delay: SimDuration,
-    /// Whether the seed may delay a task at an await that would not wait. Turn it off for code that calls `block_on` or
-    /// `now_or_never` on tokio's locks and channels. Default: true.
+    /// Whether the seed may delay a task at an await that would not wait. Turn it off for code that relies on
+    /// `now_or_never` of tokio's locks and channels. Default: true.
     pub preempts: bool,
     /// The only delays of tasks, as `shrink` lists them. With an empty list, tasks run in the order in which they become
     /// ready. Default: the seed chooses the delays.

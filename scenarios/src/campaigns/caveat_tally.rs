@@ -57,6 +57,13 @@ impl CaveatTally {
         self
     }
 
+    /// Drops a caveat that the caller expects.
+    #[must_use]
+    pub fn without(mut self, caveat: &Caveat) -> CaveatTally {
+        self.entries.retain(|entry| entry.caveat != *caveat);
+        self
+    }
+
     /// Counts the runs of another tally, which come later.
     pub(crate) fn merge(&mut self, other: CaveatTally) {
         self.runs += other.runs;

@@ -52,6 +52,11 @@ pub enum Caveat {
     DurationIgnored {
         faults: Vec<usize>,
     },
+    /// No async task came to the places of some delays that the scenario lists.
+    DelayNeverApplied {
+        unused: u64,
+        total: u64,
+    },
     PastRecordedLoad {
         services: Vec<String>,
     },
@@ -93,6 +98,9 @@ pub(crate) fn of_run(scenario: &Scenario, record: &Record, unfinished: Vec<Unfin
             drained: work.backlog == Backlog::Drained,
         }));
         caveats.extend(of_faults(scenario, record));
+        let total = scenario.runtime.delays.as_ref().map_or(0, Vec::len) as u64;
+        let unused = total.saturating_sub(record.task_delays);
+        caveats.extend((unused > 0).then_some(Caveat::DelayNeverApplied { unused, total }));
     }
     let services = record.marks.keys().filter_map(|mark| mark.strip_prefix(PAST_RECORDED_LOAD));
     let mut services: Vec<String> = services.map(String::from).collect();
@@ -200,6 +208,7 @@ impl Caveat {
                 (&own.node, &own.name) == (&other.node, &other.name)
             }
             (ClientsBlocked { .. }, ClientsBlocked { .. })
+            | (Caveat::DelayNeverApplied { .. }, Caveat::DelayNeverApplied { .. })
             | (NotReady { .. }, NotReady { .. })
             | (Limit { .. }, Limit { .. }) => true,
             _ => self == other,
@@ -300,6 +309,9 @@ impl fmt::Display for Caveat {
                  their ranges",
                 list(numbers.iter().cloned())
             ),
+            Caveat::DelayNeverApplied { unused, total } => {
+                write!(f, "no task reached {unused} of the {total} places in `runtime.delays`; remove the list to let the seed choose")
+            }
             Caveat::Limit { reason } => write!(f, "a limit cut the run short: it {reason}"),
             Caveat::Lapse { name, finding } => write!(f, "{name}: {finding}"),
             Caveat::Escape(escape) => escape.fmt(f),

@@ -85,6 +85,8 @@ impl Outcome {
         let scenario = &loaded.scenario;
         Roles::store(&scenario.model.get().terminology(), &mut record);
         record.methods = scenario.model.get().methods();
+        // An observer must not change the record, and only it learns of the seed's delays.
+        record.task_delays = scenario.runtime.delays.as_ref().map_or(0, |_| record.task_delays);
         if let Some(panic) = Panic::of(&record) {
             return Outcome::of_panic(loaded, record, &panic);
         }

@@ -17,6 +17,7 @@ use crate::env::random::Purpose;
 use crate::env::usage::Activity;
 use crate::faults::Crash;
 use crate::nodes::machine::MachineEvent;
+use crate::nodes::tasks::TaskEvent;
 use crate::nodes::{Effect, Reply};
 use crate::policy::failures::FailureKind;
 use crate::records::history::Reason;
@@ -267,6 +268,7 @@ impl Core {
             MachineEvent::Command(node, command) => {
                 self.schedule_engine(self.now, FaultEvent::Command { node, command })
             }
+            MachineEvent::Task(_, TaskEvent::Delayed(_)) => self.record.task_delays += 1,
             MachineEvent::Lost(_) | MachineEvent::Task(..) => {}
         }
     }

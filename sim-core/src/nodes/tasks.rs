@@ -43,9 +43,11 @@ pub enum TaskOrigin {
     Main,
     Spawned(&'static Location<'static>),
     Blocking,
+    /// The write of a file that tokio makes in the background.
+    Write,
 }
 
-/// A fact about one task. Only a run with an observer reports these.
+/// A fact about one task. A run without an observer reports only the delays that its scenario lists.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TaskEvent {
     Delayed(TaskDelay),
@@ -73,6 +75,7 @@ impl fmt::Display for TaskName {
             TaskOrigin::Main => f.write_str("the main task"),
             TaskOrigin::Spawned(at) => write!(f, "task {} ({})", self.number, source_line(at)),
             TaskOrigin::Blocking => write!(f, "blocking task {}", self.number),
+            TaskOrigin::Write => write!(f, "task {} (a write without `flush`)", self.number),
         }
     }
 }

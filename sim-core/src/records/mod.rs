@@ -83,6 +83,8 @@ pub struct Record {
     pub unready: Option<Unready>,
     /// The actions of async code that the simulation does not cover. A stored run has only the resulting caveats.
     pub escapes: Vec<Escape>,
+    /// The number of delays of async tasks that nodes have reported. A stored run has only the resulting caveat.
+    pub task_delays: u64,
     /// The cost of the run in the currency of the scenario's prices. `None` if the scenario has no prices.
     pub cost: Option<f64>,
     /// The facts that the nodes recorded, in order. Empty unless a check needed them.

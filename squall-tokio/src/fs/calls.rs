@@ -8,6 +8,7 @@ use std::task::{Context, Poll};
 use sim_core::__private::TaskEvent;
 
 use super::names::shown;
+use super::pending::Write;
 use super::store::Store;
 use crate::runtime::ambient;
 use crate::runtime::process::Process;
@@ -20,6 +21,14 @@ pub(super) fn with_store<T>(process: &Process, work: impl FnOnce(&mut Store) -> 
     let store = kernel.store.get_or_insert_with(|| Box::new(Store::new(process.run.settings.file_system)));
     store.advance(ambient::now());
     work(store)
+}
+
+/// Makes some pending writes now.
+pub(super) fn flush(process: &Process, is_meant: impl Fn(&Write) -> bool) {
+    if let Some(store) = &mut process.kernel.lock().store {
+        store.pending.flush(is_meant);
+        store.advance(ambient::now());
+    }
 }
 
 pub(super) async fn call<T>(work: impl FnOnce() -> T) -> T {

@@ -15,16 +15,18 @@ use sim_core::__private::TaskEvent::{Reads, Writes};
 use tokio::io::{AsyncRead, AsyncSeek, AsyncWrite, ReadBuf};
 
 use super::Metadata;
-use super::calls::{Access, call, call_at, poll_yield, with_store};
+use super::calls::{Access, call, call_at, flush, poll_yield, with_store};
 use super::inode::Inode;
 use super::names::shown;
+use super::pending::{Due, Write, Writer};
 use super::store::Store;
 use crate::runtime::process::Process;
 use crate::shared::cooperate;
 
-/// An open file or folder. A write takes effect at once, where tokio's may wait for `flush`.
+/// An open file or folder. As in tokio, a write may still be under way until `flush` or the next call on this value.
 pub struct File {
     open: Arc<Open>,
+    writer: Writer,
     /// Whether the task must yield before its next read, write or seek.
     owes_yield: bool,
 }
@@ -36,7 +38,7 @@ struct Open {
     name: String,
     handle: Handle,
     options: OpenOptions,
-    position: AtomicU64,
+    position: Arc<AtomicU64>,
 }
 
 /// The ways to open a file, as in [`std::fs::OpenOptions`].
@@ -96,8 +98,9 @@ impl OpenOptions {
             store.resize(&inode, 0)?;
         }
         let (process, handle) = (Process::current(), store.new_handle());
-        let open = Open { process, inode, name: shown(path), handle, options: *self, position: 0.into() };
-        Ok(File { open: Arc::new(open), owes_yield: false })
+        let open =
+            Open { process, inode, name: shown(path), handle, options: *self, position: Arc::default() };
+        Ok(File { open: Arc::new(open), writer: Writer(handle), owes_yield: false })
     }
 }
 
@@ -139,8 +142,8 @@ impl File {
     /// Cuts the file short, or extends it with zeros.
     pub async fn set_len(&self, length: u64) -> io::Result<()> {
         let Open { process, inode, .. } = &*self.open;
-        call(|| {
-            self.begin_writing(ErrorKind::InvalidInput)
+        self.call(|| {
+            self.check_writable(ErrorKind::InvalidInput)
                 .and_then(|()| with_store(process, |store| store.resize(inode, length)))
         })
         .await
@@ -148,25 +151,41 @@ impl File {
 
     /// Returns the file's length, type and times.
     pub async fn metadata(&self) -> io::Result<Metadata> {
-        call(|| Ok(Metadata::of(&self.open.inode))).await
+        self.call(|| Ok(Metadata::of(&self.open.inode))).await
     }
 
     /// Returns another handle, which shares the position.
     pub async fn try_clone(&self) -> io::Result<File> {
-        call(|| Ok(File { open: self.open.clone(), owes_yield: false })).await
+        let writer = Writer(self.call(|| with_store(&self.open.process, Store::new_handle)).await);
+        Ok(File { open: self.open.clone(), writer, owes_yield: false })
     }
 
-    fn write_now(&self, bytes: &[u8]) -> io::Result<()> {
+    fn finish_write(&self) {
+        flush(&self.open.process, |write| write.writer == self.writer);
+    }
+
+    async fn call<T>(&self, work: impl FnOnce() -> T) -> T {
+        self.finish_write();
+        call(work).await
+    }
+
+    fn begin_write(&self, bytes: &[u8]) -> io::Result<()> {
         let Open { process, inode, handle, options, position, .. } = &*self.open;
         // A destructor must not reach the files of the node's next life.
         if process.is_dead() {
             return Err(ErrorKind::BrokenPipe.into());
         }
-        self.begin_writing(ErrorKind::PermissionDenied)?;
-        let offset = if options.append { inode.len() } else { position.load(Relaxed) };
-        with_store(process, |store| store.write(inode, *handle, offset, bytes))?;
-        position.store(offset + bytes.len() as u64, Relaxed);
-        Ok(())
+        self.check_writable(ErrorKind::PermissionDenied)?;
+        let write = Write {
+            writer: self.writer,
+            file: inode.clone(),
+            handle: *handle,
+            position: position.clone(),
+            appends: options.append,
+            bytes: bytes.into(),
+            due: Due::Undecided,
+        };
+        with_store(process, |store| store.submit(write))
     }
 
     fn read_now(&self, buffer: &mut ReadBuf<'_>) -> io::Result<()> {
@@ -185,7 +204,7 @@ impl File {
         Ok(())
     }
 
-    fn begin_writing(&self, refusal: ErrorKind) -> io::Result<()> {
+    fn check_writable(&self, refusal: ErrorKind) -> io::Result<()> {
         let Open { process, name, options, .. } = &*self.open;
         // An append overwrites no other task's update, so stories omit it.
         if options.append {
@@ -197,12 +216,17 @@ impl File {
 
     async fn sync(&self, is_data_only: bool) -> io::Result<()> {
         let Open { process, inode, handle, .. } = &*self.open;
-        let begun = call(|| with_store(process, |store| store.sync(inode, *handle, is_data_only)));
+        // Released programs rely on this, although tokio does not promise it.
+        if !process.run.settings.strict {
+            flush(process, |write| write.file.id == inode.id && !matches!(write.due, Due::AtFlush));
+        }
+        let begun = self.call(|| with_store(process, |store| store.sync(inode, *handle, is_data_only)));
         let Some(ticket) = begun.await? else { return Ok(()) };
         poll_fn(|context| with_store(process, |store| store.poll_sync(ticket, context))).await
     }
 
     fn poll_call<T>(&mut self, context: &mut Context<'_>, work: impl FnOnce(&File) -> T) -> Poll<T> {
+        self.finish_write();
         cooperate(context, |context| {
             ready!(poll_yield(&mut self.owes_yield, context));
             self.owes_yield = true;
@@ -227,10 +251,11 @@ impl AsyncWrite for File {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        self.poll_call(context, |file| file.write_now(bytes).map(|()| bytes.len()))
+        self.poll_call(context, |file| file.begin_write(bytes).map(|()| bytes.len()))
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.finish_write();
         poll_yield(&mut self.owes_yield, context).map(Ok)
     }
 
@@ -241,6 +266,7 @@ impl AsyncWrite for File {
 
 impl AsyncSeek for File {
     fn start_seek(mut self: Pin<&mut Self>, to: SeekFrom) -> io::Result<()> {
+        self.finish_write();
         let Open { inode, position, .. } = &*self.open;
         let new = match to {
             SeekFrom::Start(offset) => Some(offset),

@@ -9,6 +9,7 @@ mod entries;
 mod file;
 mod inode;
 mod names;
+mod pending;
 pub(crate) mod store;
 
 use std::io::{self, ErrorKind};
@@ -20,9 +21,10 @@ use sim_core::Rng;
 
 use crate::runtime::ambient;
 use crate::runtime::process::Process;
-use calls::{call, call_at, with_store};
+use calls::{call, call_at, flush, with_store};
 pub use entries::{DirEntry, FileType, Metadata, ReadDir};
 pub use file::{File, OpenOptions};
+use pending::{Due, Write, Writer};
 use store::Store;
 
 /// Returns the contents of a file.
@@ -41,18 +43,30 @@ pub async fn write(path: impl AsRef<Path>, contents: impl AsRef<[u8]>) -> io::Re
     options.write(true).create(true).truncate(true);
     let created = call_at(path, Some(Writes), |store, path| {
         options.open_at(store, path)?;
-        Ok(Filling(Process::current(), store.plan_filling(path, bytes)?))
+        let (file, handle) = (store.names.file(path)?.clone(), store.new_handle());
+        let writer = Writer(handle);
+        store.submit(Write {
+            writer,
+            file,
+            handle,
+            position: Arc::default(),
+            appends: false,
+            bytes: bytes.into(),
+            due: Due::AtFlush,
+        })?;
+        Ok(Filling(Process::current(), writer))
     });
     let filling = created.await?;
-    call(|| with_store(&filling.0, |store| store.fill(filling.1))).await
+    call(|| drop(filling)).await;
+    Ok(())
 }
 
 /// The new contents of an emptied file. tokio's thread writes them even if the task is cancelled.
-struct Filling(Arc<Process>, disk::Handle);
+struct Filling(Arc<Process>, Writer);
 
 impl Drop for Filling {
     fn drop(&mut self) {
-        let _ = with_store(&self.0, |store| store.fill(self.1));
+        flush(&self.0, |write| write.writer == self.1);
     }
 }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::path::Path;
+use std::sync::atomic::Ordering::Relaxed;
 use std::task::{self, Poll, Waker, ready};
 use std::time::Duration;
 
@@ -13,6 +14,7 @@ use sim_core::{Context, Crash, SyncId, SyncResult, Time};
 
 use super::inode::Inode;
 use super::names::{Change, Names, Undo, shown};
+use super::pending::{Pending, Write};
 use crate::kernel::nanoseconds;
 use crate::shared::Slot;
 
@@ -26,8 +28,7 @@ pub(crate) struct Store {
     handles: u128,
     /// The bytes written to each file since its last sync began. They decide the time of its next.
     dirty_bytes: BTreeMap<FileId, u64>,
-    /// The new contents of the files that `fs::write` has emptied.
-    fillings: BTreeMap<Handle, (Inode, Vec<u8>)>,
+    pub(super) pending: Pending,
     /// The files at the start of each active fault `Stale`.
     pub(super) snapshots: BTreeMap<u32, BTreeMap<FileId, Vec<u8>>>,
     /// The engine reports a crash only for a disk that it has seen in use.
@@ -52,7 +53,7 @@ impl Store {
             disk,
             handles: 0,
             dirty_bytes: BTreeMap::new(),
-            fillings: BTreeMap::new(),
+            pending: Pending::default(),
             snapshots: BTreeMap::new(),
             is_known: false,
             requested,
@@ -69,7 +70,7 @@ impl Store {
         ctx: &mut Context<'_, M, ()>,
     ) -> Option<Box<Store>> {
         self.disk.abandon_syncs();
-        (self.requested, self.begun, self.results, self.fillings, self.has_failed) = Default::default();
+        (self.requested, self.begun, self.results, self.pending, self.has_failed) = Default::default();
         let loss = match ctx.last_crash()? {
             Crash::KeepAll => return Some(self),
             Crash::Wipe => return None,
@@ -87,10 +88,13 @@ impl Store {
         Some(self)
     }
 
-    /// Does the kernel's own writing, and returns the time of the next.
+    /// Does the writing of the kernel and of tokio's pool, and returns the time of the next.
     pub(crate) fn advance(&mut self, now: u64) -> u64 {
         self.disk.advance(Duration::from_nanos(now)).expect(IN_MEMORY);
-        self.disk.deadline().map_or(u64::MAX, nanoseconds)
+        while let Some(write) = self.pending.pop_due(now) {
+            self.write(&write).expect(IN_MEMORY);
+        }
+        self.disk.deadline().map_or(u64::MAX, nanoseconds).min(self.pending.deadline())
     }
 
     pub(crate) fn needs_disk(&self) -> bool {
@@ -136,43 +140,34 @@ impl Store {
         make(&mut self.names)?.into().map_or(Ok(()), |change| self.disk.record(change))
     }
 
-    pub(super) fn write(
-        &mut self,
-        file: &Inode,
-        handle: Handle,
-        offset: u64,
-        bytes: &[u8],
-    ) -> io::Result<()> {
-        if bytes.is_empty() {
+    /// Hands a write to tokio's pool.
+    pub(super) fn submit(&mut self, write: Write) -> io::Result<()> {
+        if write.bytes.is_empty() {
             return Ok(());
         }
-        let range = offset..limited(offset.saturating_add(bytes.len() as u64))?;
-        self.disk.write(
-            &Target { id: file.id, length: file.len(), open: &|| Ok(file.clone()) },
-            range,
-            handle,
-        )?;
-        *self.dirty_bytes.entry(file.id).or_default() += bytes.len() as u64;
-        file.touch();
-        file.write(offset, bytes)
+        limited(write.offset().saturating_add(write.bytes.len() as u64))?;
+        // Only a task can read the node's wall clock.
+        write.file.touch();
+        self.pending.add(write);
+        Ok(())
     }
 
-    /// Keeps a file's new contents until [`Store::fill`].
-    pub(super) fn plan_filling(&mut self, path: &Path, bytes: &[u8]) -> io::Result<Handle> {
-        let handle = self.new_handle();
-        self.fillings.insert(handle, (self.names.file(path)?.clone(), bytes.into()));
-        Ok(handle)
-    }
-
-    pub(super) fn fill(&mut self, handle: Handle) -> io::Result<()> {
-        self.fillings.remove(&handle).map_or(Ok(()), |(file, bytes)| self.write(&file, handle, 0, &bytes))
-    }
-
-    /// A runtime that shuts down waits for the calls that have begun.
-    pub(crate) fn fill_all(&mut self) {
-        while let Some(&handle) = self.fillings.keys().next() {
-            let _ = self.fill(handle);
+    /// Makes all pending writes, so that a kill keeps them.
+    pub(crate) fn flush_all<M>(&mut self, now: u64, ctx: &mut Context<'_, M, ()>) {
+        if !std::mem::replace(&mut self.is_known, true) {
+            ctx.truncate(0, 0);
         }
+        self.pending.flush(|_| true);
+        self.advance(now);
+    }
+
+    fn write(&mut self, write @ Write { file, handle, position, bytes, .. }: &Write) -> io::Result<()> {
+        let (offset, length) = (write.offset(), bytes.len() as u64);
+        let target = Target { id: file.id, length: file.len(), open: &|| Ok(file.clone()) };
+        self.disk.write(&target, offset..offset + length, *handle)?;
+        *self.dirty_bytes.entry(file.id).or_default() += length;
+        position.store(offset + length, Relaxed);
+        file.write(offset, bytes)
     }
 
     pub(super) fn resize(&mut self, file: &Inode, length: u64) -> io::Result<()> {

@@ -18,8 +18,8 @@ thread_local! {
     static GUARDS: RefCell<[Guard; FULL as usize]> = const { RefCell::new([const { None }; _]) };
 }
 
-/// The budget must be full, and `units` less than that.
-pub(super) fn reduce_to(units: u32) {
+/// `units` must be less than a full budget. At a thread's first call, the budget must be full.
+pub(super) fn set(units: u32) {
     GUARDS.with_borrow_mut(|guards| {
         if guards[0].is_none() {
             guards.iter_mut().rev().for_each(|guard| *guard = take_unit());

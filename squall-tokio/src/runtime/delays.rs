@@ -3,7 +3,7 @@
 //! An order is tokio's own plus a few delays, so `shrink` can remove them one by one. A draw belongs to a position in one
 //! task, and does not depend on the other tasks.
 
-use sim_core::__private::{TaskDelay, TaskEvent, TaskName, content_hash};
+use sim_core::__private::{MachineEvent, TaskDelay, TaskEvent, TaskName, content_hash};
 use sim_core::{Rng, SimDuration};
 
 use super::ambient::TICK_NS;
@@ -91,15 +91,17 @@ impl Delay {
     /// Notes that the delay has begun.
     pub(super) fn apply(self, process: &Process, task: TaskName, position: &mut Position) {
         position.next_await = self.at_await.saturating_add(1);
-        process.trace_of(task, || {
-            TaskEvent::Delayed(TaskDelay {
+        let run = &process.run;
+        if (run.is_observed || run.settings.delays.is_some()) && !run.has_ended() {
+            let delay = TaskDelay {
                 node: process.name().into(),
                 restarts: process.life - 1,
                 task: task.number,
                 waits: position.waits,
                 at_await: self.at_await,
                 by: SimDuration(self.by),
-            })
-        });
+            };
+            run.report(MachineEvent::Task(task, TaskEvent::Delayed(delay)));
+        }
     }
 }

@@ -138,11 +138,12 @@ impl Executor {
         let running = running.as_mut().expect("no step follows the end of a run");
         let now = step.now - step.now % TICK_NS;
         ambient::set_clocks(now, step.wall - step.wall % TICK_NS);
+        let frame = std::hint::black_box(&raw const now).addr();
         running
             .lent
             .1
             .iter_mut()
-            .for_each(|scheduler| scheduler.begin_step(step.now, step.key, step.is_input));
+            .for_each(|scheduler| scheduler.begin_step(step.now, step.key, step.is_input, frame));
         running.process.run.pulse.set_running(true);
         Process::set_current(running.lent.0.take());
         scheduler::CURRENT.set(running.lent.1.take());
@@ -159,7 +160,8 @@ impl Executor {
 }
 
 impl Running {
-    /// Returns the time of the next step.
+    /// Returns the time of the next step. Its frame must be below the caller's; see [`scheduler::cancel_preemption`].
+    #[inline(never)]
     fn run_tasks(&mut self, now: u64, output: &mut Output) -> u64 {
         let Running { process, event_loop, main, next_timer, busy_polls, .. } = self;
         let mut polls = 0;

@@ -20,7 +20,7 @@ mod logs;
 pub(crate) mod panics;
 pub(crate) mod process;
 pub(crate) mod run;
-mod scheduler;
+pub(crate) mod scheduler;
 mod self_check;
 mod statics;
 pub(crate) mod threads;

@@ -11,7 +11,7 @@ use sim_core::__private::{FxIndexMap, TaskEvent, TaskName, TaskOrigin};
 use tokio::runtime::{Builder, TaskMeta};
 use tokio::task::{AbortHandle, Id, coop};
 
-use super::ambient::TICK_NS;
+use super::ambient::{self, TICK_NS};
 use super::delays::{BRIEF_NS_MAX, Delay, Delays, Position};
 use super::process::{Process, Task};
 use super::{budget, threads};
@@ -36,6 +36,8 @@ pub(super) struct Scheduler {
     now: u64,
     /// Whether a brief delay lasts until the other inputs of this instant have arrived.
     spans_inputs: bool,
+    /// An address on the stack, above the frames of this step's ticks.
+    frame: usize,
 }
 
 struct State {
@@ -67,6 +69,39 @@ pub(super) fn with<R>(work: impl FnOnce(&mut Scheduler) -> R) -> Option<R> {
     CURRENT.with_borrow_mut(|scheduler| scheduler.as_deref_mut().map(work))
 }
 
+/// Makes a task of a write that nothing waits for. Returns it with the end of its delay, if it has one.
+pub(crate) fn delay_write() -> Option<(TaskName, u64)> {
+    with(|scheduler| {
+        let (process, mut position) = (&scheduler.process, Position::default());
+        let (name, max) = (process.new_task(TaskOrigin::Write).name, process.run.settings.max_delay.0);
+        let by = scheduler.delays.next(name.number, position, Some(max.max(BESIDE_THREADS_NS)))?.by;
+        let until = scheduler.hold_thread(name, by, &mut position);
+        tokio::task::try_id().inspect(|_| scheduler.trace_overtaking(ambient::task()));
+        Some((name, until))
+    })?
+}
+
+/// Ends the delay of a write.
+pub(crate) fn end_delay(name: TaskName) {
+    with(|scheduler| scheduler.delayed.retain(|delayed| delayed.name != name));
+}
+
+/// If a delay has used up the running task's budget, calls `wake` with [`Scheduler::frame`] and refills the budget.
+pub(crate) fn cancel_preemption(wake: impl FnOnce(usize)) {
+    let cancel = |scheduler: &mut Scheduler| {
+        let index = scheduler.find(tokio::task::try_id().filter(|_| !coop::has_budget_remaining())?)?;
+        let State { task, position, planned } = &mut scheduler.tasks[index];
+        // Other tasks wake early too, so a list of this run's delays needs this one.
+        planned.take().flatten()?.apply(&scheduler.process, task.name, &mut { *position });
+        Some(scheduler.frame)
+    };
+    // A hook that has the scheduler may wait for a lock too.
+    if let Ok(Some(frame)) = CURRENT.try_with(|current| cancel(current.try_borrow_mut().ok()?.as_mut()?)) {
+        wake(frame);
+        budget::set(budget::FULL - 1);
+    }
+}
+
 pub(super) fn install(builder: &mut Builder) {
     builder
         .on_task_spawn(|meta| _ = with(|scheduler| scheduler.index_of(meta)))
@@ -80,11 +115,11 @@ pub(super) fn install(builder: &mut Builder) {
 impl Scheduler {
     pub(super) fn new(process: Arc<Process>, queue: RunQueue) -> Scheduler {
         let (delays, tasks, delayed) = (Delays::of(&process), FxIndexMap::default(), Vec::new());
-        Scheduler { process, queue, delays, tasks, delayed, front: 0, now: 0, spans_inputs: false }
+        Scheduler { process, queue, delays, tasks, delayed, front: 0, now: 0, spans_inputs: false, frame: 0 }
     }
 
-    pub(super) fn begin_step(&mut self, now: u64, key: u64, is_input: bool) {
-        (self.now, self.delays.key) = (now, key);
+    pub(super) fn begin_step(&mut self, now: u64, key: u64, is_input: bool, frame: usize) {
+        (self.now, self.delays.key, self.frame) = (now, key, frame);
         // Brief delays never add up to a tick of the clock.
         self.spans_inputs = (is_input || !self.delayed.is_empty()) && now % TICK_NS < TICK_NS - BRIEF_NS_MAX;
     }
@@ -125,10 +160,15 @@ impl Scheduler {
             self.trace_overtaking(name);
             return None;
         };
+        Some(self.hold_thread(name, by, position))
+    }
+
+    /// Returns the end of the delay.
+    fn hold_thread(&mut self, name: TaskName, by: u64, position: &mut Position) -> u64 {
         let delay = Delay { at_await: 0, by: by.max(TICK_NS) };
         delay.apply(&self.process, name, position);
         self.hold(name, delay);
-        Some(self.now.saturating_add(delay.by))
+        self.now.saturating_add(delay.by)
     }
 
     #[inline]
@@ -201,7 +241,7 @@ impl Scheduler {
             delay.at_await.checked_sub(position.next_await.max(2) - 1).filter(|units| *units < budget::FULL)
         };
         match self.plan(index).as_ref().and_then(allowed) {
-            Some(units) => budget::reduce_to(units),
+            Some(units) => budget::set(units),
             None => self.tasks[index].planned = None,
         }
         self.trace_overtaking(task.name);

@@ -5,6 +5,8 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::rc::Rc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, LazyLock, mpsc};
+use std::task::{Context, Wake, Waker};
+use std::thread::Thread;
 use std::time::{Duration, UNIX_EPOCH};
 
 use sim_core::__private::TaskDelay;
@@ -40,8 +42,12 @@ fn broken_assumption() -> Option<&'static str> {
     let delay =
         |task, at_await, by| TaskDelay { node: "n0".into(), restarts: 0, task, waits: 0, at_await, by };
     let mut run = Run::default();
-    run.settings.delays =
-        Some(vec![delay(1, 0, SimDuration(1)), delay(2, 3, SimDuration(2)), delay(3, 0, SimDuration::ms(1))]);
+    run.settings.delays = Some(vec![
+        delay(1, 0, SimDuration(1)),
+        delay(2, 3, SimDuration(2)),
+        delay(3, 0, SimDuration::ms(1)),
+        delay(5, 1, SimDuration(1)),
+    ]);
     let (run, mut broken) = (Arc::new(run), Some("tokio keeps its ready tasks in one `VecDeque`"));
     hosting::isolate(&run, &mut || {
         if RunQueue::is_reachable() {
@@ -104,6 +110,10 @@ async fn experiments(progress: Progress) {
             std::thread::park_timeout(WAIT);
             start.elapsed() == 2 * WAIT
         });
+        confirm!(
+            "tokio defers wakers in a `Vec` on the stack",
+            spawn_local(resumes()).await.unwrap_or(false)
+        );
         confirm!("`std::fs` opens files through the C library", {
             let process = Process::current();
             std::fs::write("", "").is_err() && process.run.escapes.lock().contains(&(process.me, Kind::Write))
@@ -128,4 +138,18 @@ async fn async_order() -> Vec<u32> {
         let _ = task.await;
     }
     order.try_iter().collect()
+}
+
+/// Returns whether a `block_on` that meets a delay goes on at once.
+async fn resumes() -> bool {
+    struct Unpark(Thread);
+    impl Wake for Unpark {
+        fn wake(self: Arc<Unpark>) {
+            self.0.unpark();
+        }
+    }
+    let (start, waker) = (Instant::now(), Waker::from(Arc::new(Unpark(std::thread::current()))));
+    let is_delayed = coop::poll_proceed(&mut Context::from_waker(&waker)).is_pending();
+    std::thread::park_timeout(WAIT);
+    is_delayed && start.elapsed().is_zero() && coop::has_budget_remaining()
 }

@@ -136,7 +136,7 @@ impl Entry {
         let task = match origin {
             TaskOrigin::Main => "its main task".into(),
             TaskOrigin::Spawned(at) => format!("the task from {}", source_line(at)),
-            TaskOrigin::Blocking => "a blocking task".into(),
+            TaskOrigin::Blocking | TaskOrigin::Write => "a blocking task".into(),
         };
         // Unlike `eprintln!`, this is not captured by a test that will never end.
         let _ = writeln!(

@@ -29,10 +29,11 @@ pub(super) fn explore(test: Test) -> Result<(), String> {
     if first.verdict() == "unknown" {
         return Err(format!("seed {} has no verdict\n{}", seeds.start(), verdict(&first).join("\n")));
     }
-    let runs = par_map(&Vec::from_iter(seeds), |seed| {
+    let mut runs = vec![(*seeds.start(), first.as_expected, first.caveats)];
+    runs.extend(par_map(&Vec::from_iter(seeds.skip(1)), |seed| {
         let Outcome { as_expected, caveats, .. } = attempt(&loaded, *seed);
         (*seed, as_expected, caveats)
-    });
+    }));
     let failing = Vec::from_iter(runs.iter().filter(|(_, passes, _)| !passes));
     let Some(&&(seed, ..)) = failing.first() else {
         let mut tally = CaveatTally::default();
@@ -89,12 +90,14 @@ fn load(test: &Test, duration: SimDuration, fixed: &[String]) -> Result<ValidSce
     }
     let model = TestHosts::register(test.clone())?;
     let (key, nodes, clients) = (&model.test, model.script().names.len(), model.script().clients);
+    let lists_delays = test.overrides.iter().any(|setting| setting.starts_with("runtime.delays"));
+    let max_delay = if lists_delays { "0s" } else { "1ms" };
     let text = format!(
         r#"(
     model: TestHosts(test: "{key}"),
     cluster: (nodes: {nodes}, disk: (sync: Uniform(min: "1ms", max: "5ms"))),
     network: (link: (latency: Uniform(min: "5ms", max: "6ms"))),
-    runtime: (strict: true, max_delay: "1ms"),
+    runtime: (strict: true, max_delay: "{max_delay}"),
     run: (duration: "{duration}", stop: Times("{FINISHED}", {clients}), limits: (events: 10000000)),
     checks: [Count("{FINISHED}", {clients}, {clients})],
 )"#
@@ -162,7 +165,7 @@ fn trace(loaded: &ValidScenario, seed: u64) -> String {
 
 /// A passing test's `eprintln!` is hidden.
 fn warn(caveats: &CaveatTally) {
-    for line in caveats.sentences().into_iter().filter(|line| *line != Caveat::OnlyAssertions.to_string()) {
+    for line in caveats.clone().without(&Caveat::OnlyAssertions).sentences() {
         let _ = writeln!(std::io::stderr(), "caveat: {line}");
     }
 }

@@ -137,7 +137,7 @@ impl Service for TestHosts {
     type Message = ();
     type Response = ();
 
-    async fn run(self, node: Node<TestHosts>) -> crate::Result {
+    async fn run_local(self, node: Node<TestHosts>) -> crate::Result {
         let (script, me) = (self.script(), node.me());
         if !is_running() {
             let sim = Sim::of(&script.test);

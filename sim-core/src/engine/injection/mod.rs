@@ -124,11 +124,11 @@ impl dyn AnyWorld + '_ {
         for id in ids {
             self.end_fault(tie, id)?;
         }
-        let Injector { core, slots, .. } = self.injector();
+        let core = self.core();
         core.plan.healed = true;
         core.record.healed = Some(core.now);
-        let may_boot = |node: &Peer| !slots.is_up(*node) && core.cold_slots[node.index()].down == 0;
-        let down: Vec<Peer> = core.nodes().filter(may_boot).collect();
+        let injector = self.injector();
+        let down: Vec<Peer> = injector.core.nodes().filter(|node| injector.may_boot(*node)).collect();
         down.into_iter().try_for_each(|node| self.boot(node))
     }
 }

@@ -217,7 +217,7 @@ impl Injector<'_> {
     }
 
     /// Returns whether a node is down although no fault keeps it down.
-    fn may_boot(&self, node: Peer) -> bool {
+    pub(super) fn may_boot(&self, node: Peer) -> bool {
         !self.slots.is_up(node) && self.core.cold_slots[node.index()].down == 0
     }
 

@@ -19,6 +19,7 @@ macro_rules! real {
     }};
 }
 
+mod deferred;
 mod escapes;
 mod keys;
 mod time;

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU32, AtomicU64};
 
 use libc::{clockid_t, timespec};
 
-use super::fail;
+use super::{deferred, fail};
 use crate::runtime::ambient::{self, EPOCH_NS};
 use crate::runtime::escapes::Kind;
 use crate::runtime::process::Process;
@@ -126,6 +126,9 @@ fn futex_wait(word: &'static AtomicU32, expected: u32, until: u64, real: impl Fn
             watchdog::outwait_other_runs(&process.run, &has_changed);
         }
     });
+    if expected != CONTENDED && !has_changed() {
+        deferred::resume_preempted();
+    }
     match threads::wait(until, has_changed) {
         true => 0,
         false if until < u64::MAX => fail(libc::ETIMEDOUT),
