@@ -16,6 +16,9 @@ squall = { path = \"../..\", default-features = false, features = [\"cli\"] }
 squall-tokio = { path = \"../../squall-tokio\" }
 ";
 
+/// Optimising the generic code of their libraries takes five times as long as the tests of these crates.
+const UNOPTIMISED: [&str; 4] = ["grpc", "libraries", "my-service", "notes"];
+
 /// The origin of Squall's crates.
 pub enum Source<'a> {
     Packages(&'a Packages),
@@ -84,6 +87,9 @@ impl<'a> Workspace<'a> {
             manifest += &packages::patches(packages);
         }
         manifest += &project::dev_profile(&root().join("examples/async/Cargo.toml"))?;
+        for member in self.members.iter().filter(|member| UNOPTIMISED.contains(&&*member.original)) {
+            manifest += &format!("[profile.dev.package.{}]\nopt-level = 0\n", member.name);
+        }
         sh.write_file(self.folder.join("Cargo.toml"), manifest)?;
         Ok(&self.folder)
     }
