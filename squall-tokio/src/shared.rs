@@ -43,6 +43,11 @@ impl<T> Shared<T> {
         guard
     }
 
+    /// Returns `None` if the lock is held, which may be by the caller.
+    pub(crate) fn peek<R>(&self, look: impl FnOnce(&T) -> R) -> Option<R> {
+        self.value.try_lock().map(|value| look(&value))
+    }
+
     pub(crate) fn into_inner(self) -> T {
         self.value.into_inner()
     }

@@ -137,6 +137,58 @@ fn a_power_loss_that_the_failure_does_not_need_is_no_cause() {
 }
 
 #[test]
+fn a_story_begins_with_the_lost_file_that_the_node_reads() {
+    let setup = |sim: &mut Sim| {
+        sim.host("server", || async {
+            if fs::try_exists("wal").await? {
+                assert_eq!(fs::read("wal").await?, b"x");
+            }
+            let mut wal = fs::File::create("wal").await?;
+            wal.sync_all().await?;
+            for number in 0..8 {
+                fs::write(format!("cache{number}"), "x").await?;
+            }
+            Ok(wal.write_all(b"x").await?)
+        });
+        sim.client("c", async {
+            sim::power_off("server");
+            sim::bounce("server");
+            sleep_ms(100).await;
+            Ok(())
+        });
+    };
+    let report = report(|| Test::new(setup).seeds(1).run());
+    let first = report.split("why it fails:").nth(1).and_then(|why| why.split(". Also").next()).unwrap();
+    assert!(first.trim().starts_with("server stops") && first.contains("of wal"), "{report}");
+}
+
+#[test]
+fn a_later_power_loss_of_a_bystander_is_no_cause() {
+    let setup = |sim: &mut Sim| {
+        let found = Rc::new(Cell::new(false));
+        let noted = found.clone();
+        sim.host("other", || async { Ok(fs::write("junk", "x").await?) });
+        sim.host("server", move || {
+            let noted = noted.clone();
+            async move {
+                noted.set(fs::try_exists("wal").await?);
+                Ok(fs::write("wal", "x").await?)
+            }
+        });
+        sim.client("c", async move {
+            for host in ["server", "other"] {
+                sim::power_off(host);
+                sim::bounce(host);
+                sleep_ms(50).await;
+            }
+            assert!(found.get());
+            Ok(())
+        });
+    };
+    assert_fails(|| Test::new(setup).seeds(1).run(), &["why it fails:\n  server stops", "With `crash`"]);
+}
+
+#[test]
 fn a_cause_without_a_trial_says_so() {
     let test = Test::new(|sim| {
         sim.client("client", async {
@@ -306,6 +358,28 @@ mod linux {
                 Ok(())
             })
         });
+    }
+
+    #[test]
+    fn a_real_look_for_a_simulated_file_is_named() {
+        let looks: [fn(&str) -> bool; 3] = [
+            |path| std::path::Path::new(path).exists(),
+            |path| std::fs::File::open(path).is_ok(),
+            |path| std::fs::read_dir(path).is_ok(),
+        ];
+        for look in looks {
+            let test = |path: &'static str, exists: bool| {
+                let client = move || async move {
+                    squall_tokio::fs::create_dir("simulated").await?;
+                    assert_eq!(look(path), exists);
+                    Ok(())
+                };
+                Test::new(move |sim| sim.client("c", client())).seeds(1).run()
+            };
+            test("/", true);
+            test("absent", false);
+            assert_fails(|| test("simulated", false), &["c looks for simulated on the real disk"]);
+        }
     }
 
     #[test]

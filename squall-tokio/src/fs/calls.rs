@@ -45,11 +45,15 @@ pub(super) async fn call_at<T>(
     work: impl FnOnce(&mut Store, &Path) -> io::Result<T>,
 ) -> io::Result<T> {
     let process = Process::current();
+    let is_observed = process.run.is_observed;
     let at = move |store: &mut Store| {
         let named =
             |error: io::Error| io::Error::new(error.kind(), format!("{error}: {}", path.as_ref().display()));
         let path = store.names.resolve(path.as_ref()).map_err(named)?;
-        access.inspect(|access| Process::current().trace(|| access(shown(&path))));
+        if let Some(event) = access.filter(|_| is_observed).map(|access| access(shown(&path))) {
+            store.valued.extend(matches!(event, TaskEvent::Reads(_)).then(|| shown(&path)));
+            Process::current().trace(|| event);
+        }
         work(store, &path)
     };
     call(|| with_store(&process, at)).await

@@ -89,6 +89,8 @@ impl OpenOptions {
     }
 
     pub(super) fn open_at(&self, store: &mut Store, path: &Path) -> io::Result<File> {
+        let process = Process::current();
+        store.valued.extend((self.read && process.run.is_observed).then(|| shown(path)));
         if self.create_new || self.create && store.names.get(path).is_err() {
             store.change(|names| names.create(path, false))?;
         }
@@ -97,7 +99,7 @@ impl OpenOptions {
         if self.truncate {
             store.resize(&inode, 0)?;
         }
-        let (process, handle) = (Process::current(), store.new_handle());
+        let handle = store.new_handle();
         let open =
             Open { process, inode, name: shown(path), handle, options: *self, position: Arc::default() };
         Ok(File { open: Arc::new(open), writer: Writer(handle), owes_yield: false })
@@ -215,12 +217,17 @@ impl File {
     }
 
     async fn sync(&self, is_data_only: bool) -> io::Result<()> {
-        let Open { process, inode, handle, .. } = &*self.open;
+        let Open { process, inode, name, handle, .. } = &*self.open;
         // Released programs rely on this, although tokio does not promise it.
         if !process.run.settings.strict {
             flush(process, |write| write.file.id == inode.id && !matches!(write.due, Due::AtFlush));
         }
-        let begun = self.call(|| with_store(process, |store| store.sync(inode, *handle, is_data_only)));
+        let begun = self.call(|| {
+            with_store(process, |store| {
+                store.valued.extend(process.run.is_observed.then(|| name.clone()));
+                store.sync(inode, *handle, is_data_only)
+            })
+        });
         let Some(ticket) = begun.await? else { return Ok(()) };
         poll_fn(|context| with_store(process, |store| store.poll_sync(ticket, context))).await
     }

@@ -1,6 +1,6 @@
 //! A node's disk. The model of real servers decides what a power loss keeps, and the engine how each sync ends and when.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::sync::atomic::Ordering::Relaxed;
@@ -29,6 +29,8 @@ pub(crate) struct Store {
     /// The bytes written to each file since its last sync began. They decide the time of its next.
     dirty_bytes: BTreeMap<FileId, u64>,
     pub(super) pending: Pending,
+    /// The paths that the node has read or synced, as an observed run shows them. Their losses are likeliest to matter.
+    pub(super) valued: BTreeSet<String>,
     /// The files at the start of each active fault `Stale`.
     pub(super) snapshots: BTreeMap<u32, BTreeMap<FileId, Vec<u8>>>,
     /// The engine reports a crash only for a disk that it has seen in use.
@@ -54,6 +56,7 @@ impl Store {
             handles: 0,
             dirty_bytes: BTreeMap::new(),
             pending: Pending::default(),
+            valued: BTreeSet::new(),
             snapshots: BTreeMap::new(),
             is_known: false,
             requested,
@@ -79,8 +82,11 @@ impl Store {
         };
         self.dirty_bytes.clear();
         let paths = || self.names.tree(Path::new("")).map(|(path, inode)| (inode.id, path.clone())).collect();
-        let (losses, changes) = self.disk.lose_power(loss, paths).expect(IN_MEMORY);
+        let (mut losses, changes) = self.disk.lose_power(loss, paths).expect(IN_MEMORY);
         changes.into_iter().for_each(|undo| self.names.undo(undo));
+        let distance =
+            |path: &Path| path.ancestors().take(2).position(|path| self.valued.contains(&shown(path)));
+        losses.sort_by_cached_key(|loss| distance(&loss.path).unwrap_or(2));
         for loss in losses {
             let written_at = Time(nanoseconds(loss.written_at));
             ctx.report(MachineEvent::Lost(LostChange { written_at, description: loss.describe(shown) }));
@@ -95,6 +101,10 @@ impl Store {
             self.write(&write).expect(IN_MEMORY);
         }
         self.disk.deadline().map_or(u64::MAX, nanoseconds).min(self.pending.deadline())
+    }
+
+    pub(crate) fn has(&self, path: &Path) -> bool {
+        self.names.resolve(path).is_ok_and(|path| self.names.get(&path).is_ok())
     }
 
     pub(crate) fn needs_disk(&self) -> bool {

@@ -6,6 +6,8 @@ use sim_core::__private::Escape;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Kind {
     Write,
+    /// A look at the real disk for a file of the simulated one.
+    Read,
     Socket,
     Thread,
     Process,
@@ -25,7 +27,7 @@ impl Kind {
             Kind::Write => faults.disk,
             Kind::Socket => faults.network,
             Kind::Thread | Kind::Process => faults.process,
-            Kind::BusyLoop => false,
+            Kind::Read | Kind::BusyLoop => false,
         }
     }
 
@@ -34,6 +36,10 @@ impl Kind {
             Kind::Write => (
                 "real write",
                 "`tokio::fs` and `std::fs` do not reach the simulated disk; use `squall_tokio::fs`",
+            ),
+            Kind::Read => (
+                "real read",
+                "`Path::exists`, `tokio::fs` and `std::fs` do not see the simulated disk; use `squall_tokio::fs`",
             ),
             Kind::Socket => (
                 "real socket",

@@ -1,6 +1,7 @@
 //! One life of a node, as its tasks and their threads see it.
 
 use std::cell::RefCell;
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU32};
@@ -75,6 +76,12 @@ impl Process {
 
     pub(crate) fn is_dead(&self) -> bool {
         self.is_dead.load(Relaxed)
+    }
+
+    /// Returns whether the node has created this file or folder.
+    pub(crate) fn has_file(&self, path: &Path) -> bool {
+        // A panic within a file call reads real files for its backtrace.
+        self.kernel.peek(|kernel| kernel.store.as_ref().is_some_and(|store| store.has(path))) == Some(true)
     }
 
     /// Reports the first escape of each kind. Returns whether the action must fail, because it stops the run.

@@ -19,14 +19,13 @@
 //! A failure is shrunk and explained. `SQUALL_SEED=7 cargo test` runs only that seed, and prints its events.
 
 mod control;
+mod power;
 mod report;
 mod script;
 
 use std::error::Error;
 use std::sync::Arc;
 use std::time::Duration;
-
-use sim_core::Crash;
 
 pub use control::{
     bounce, crash, elapsed, hold, lookup, partition, partition_oneway, power_off, release, repair,
@@ -45,8 +44,8 @@ pub struct Test {
     seeds: u64,
     time_limit: Duration,
     overrides: Vec<String>,
-    /// The effect of [`power_off`], which a story's trial changes.
-    power_loss: Crash,
+    /// The numbers of the calls of [`power_off`] that a story's trial turns into [`crash`].
+    spared: Vec<usize>,
 }
 
 /// Runs a test with the default settings.
@@ -66,7 +65,7 @@ impl Test {
             seeds: 200,
             time_limit: Duration::from_secs(60),
             overrides: Vec::new(),
-            power_loss: Crash::LoseUnsynced,
+            spared: Vec::new(),
         }
     }
 

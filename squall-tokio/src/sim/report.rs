@@ -5,13 +5,13 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use scenarios::__private::{
-    self as private, Budget, Capsule, Caveat, CaveatTally, ModelSpec, Outcome, ReplayOptions, SEED_VARIABLE,
-    TraceFormat, ValidScenario, attempt, determinism, narrate, only_seed, par_map, shrink, write_trace,
+    self as private, Budget, Caveat, CaveatTally, Outcome, ReplayOptions, SEED_VARIABLE, TraceFormat,
+    ValidScenario, attempt, determinism, narrate, only_seed, par_map, shrink, write_trace,
 };
-use sim_core::{Crash, SimDuration, Time};
+use sim_core::{SimDuration, Time};
 
-use super::Test;
 use super::script::{FINISHED, HEAD_START, TestHosts};
+use super::{Test, power};
 use crate::kernel::nanoseconds;
 
 /// The time that a hunt adds to a client's limit. TCP waits up to two minutes between two attempts.
@@ -120,14 +120,21 @@ fn explain(test: &Test, loaded: &ValidScenario, seed: u64) -> Result<String, Str
         return Ok(lines.join("\n"));
     };
     let (capsule, failed) = (&small.capsule, small.outcome.checks.last().expect("a panic is the last check"));
-    let story = narrate(&capsule.loaded, &small.outcome, failed, Budget::of(&loaded.scenario), &|_| true);
+    let (least, needs_power_loss) = power::reduce(test, capsule)?;
+    let story = narrate(
+        &least.loaded,
+        &least.outcome,
+        least.outcome.checks.last().unwrap_or(failed),
+        Budget::of(&loaded.scenario),
+        &|_| true,
+    );
     let mut causes = Vec::new();
     for cause in &story.causes {
         if !cause.trials.is_empty() {
             causes.push(cause.text.clone());
         } else if cause.kind != private::findings::Kind::UnsyncedWrite {
             causes.push(format!("{} No trial has tested this alone.", cause.text));
-        } else if needs_power_loss(test, capsule)? {
+        } else if needs_power_loss {
             causes
                 .push(format!("{} With `crash` instead of `power_off`, the failure disappears.", cause.text));
         }
@@ -138,13 +145,6 @@ fn explain(test: &Test, loaded: &ValidScenario, seed: u64) -> Result<String, Str
     lines.push("\nthe end of the shrunk run:".into());
     lines.extend(trace.lines().skip(hidden).map(String::from));
     Ok(lines.join("\n") + &format!("\n  panic at {}\n", failed.detail))
-}
-
-/// Returns whether a failure disappears if the test's own power losses keep all writes.
-fn needs_power_loss(test: &Test, capsule: &Capsule) -> Result<bool, String> {
-    let (mut loaded, keeping) = (capsule.loaded.clone(), Test { power_loss: Crash::KeepAll, ..test.clone() });
-    loaded.scenario.model = ModelSpec::new(TestHosts::register(keeping)?);
-    Ok(attempt(&loaded, capsule.seed).verdict() == "pass")
 }
 
 fn verdict(outcome: &Outcome) -> Vec<String> {

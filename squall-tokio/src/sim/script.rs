@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use std::panic::Location;
 use std::pin::Pin;
 use std::sync::LazyLock;
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use models::__private::Capabilities;
@@ -36,7 +38,9 @@ pub struct Sim {
     /// The hosts come first.
     nodes: Vec<(String, Option<Start>)>,
     hosts: usize,
-    power_loss: Crash,
+    /// `None` outside a run.
+    script: Option<&'static Script>,
+    power_offs: usize,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -48,6 +52,8 @@ pub(super) struct Script {
     pub(super) test: Test,
     pub(super) names: Vec<String>,
     pub(super) clients: usize,
+    /// The most calls of `power_off` in one run so far.
+    pub(super) power_offs: AtomicUsize,
     runtime: TokioRuntime,
 }
 
@@ -87,7 +93,7 @@ impl Sim {
     }
 
     fn of(test: &Test) -> Sim {
-        let mut sim = Sim { nodes: Vec::new(), hosts: 0, power_loss: test.power_loss };
+        let mut sim = Sim { nodes: Vec::new(), hosts: 0, script: None, power_offs: 0 };
         (test.setup)(&mut sim);
         sim
     }
@@ -105,8 +111,15 @@ pub(super) fn is_host(node: Peer) -> bool {
     SIM.with_borrow(|sim| sim.as_ref().is_some_and(|sim| node.index() < sim.hosts))
 }
 
+/// Counts a call of `power_off`, and returns its effect.
 pub(super) fn power_loss() -> Crash {
-    SIM.with_borrow(|sim| sim.as_ref().map_or(Crash::LoseUnsynced, |sim| sim.power_loss))
+    let is_spared = SIM.with_borrow_mut(|sim| {
+        let Some(Sim { script: Some(script), power_offs, .. }) = sim else { return false };
+        *power_offs += 1;
+        script.power_offs.fetch_max(*power_offs, Relaxed);
+        script.test.spared.contains(power_offs)
+    });
+    if is_spared { Crash::KeepAll } else { Crash::LoseUnsynced }
 }
 
 impl TestHosts {
@@ -122,7 +135,10 @@ impl TestHosts {
         let mut scripts = SCRIPTS.lock();
         let key = format!("test {}", scripts.len());
         let runtime = TokioRuntime { model: key.clone().leak(), has_plain_names: true };
-        scripts.insert(key.clone(), Box::leak(Box::new(Script { test, names, clients, runtime })));
+        scripts.insert(
+            key.clone(),
+            Box::leak(Box::new(Script { test, names, clients, power_offs: 0.into(), runtime })),
+        );
         Ok(TestHosts { test: key })
     }
 
@@ -140,7 +156,7 @@ impl Service for TestHosts {
     async fn run_local(self, node: Node<TestHosts>) -> crate::Result {
         let (script, me) = (self.script(), node.me());
         if !is_running() {
-            let sim = Sim::of(&script.test);
+            let sim = Sim { script: Some(script), ..Sim::of(&script.test) };
             assert!(sim.names() == script.names, "a test must add the same hosts and clients in every run");
             SIM.set(Some(sim));
             executor::at_end(|| drop(SIM.take()));

@@ -1,6 +1,6 @@
-//! Notices when a node's tasks change a real file, open a real socket, or start a real thread or process.
+//! Notices when a node's tasks change or miss a real file, open a real socket, or start a real thread or process.
 
-use std::ffi::{CStr, c_char, c_int, c_uint, c_void};
+use std::ffi::{CStr, c_char, c_int, c_long, c_uint, c_void};
 use std::sync::Arc;
 
 use libc::{pthread_attr_t, pthread_t};
@@ -67,6 +67,24 @@ watch! {
         Some((Kind::Socket, format!("asks the real resolver for {}", text(host))));
 }
 
+watch! {
+    std::ptr::null();
+    opendir(path: Text) -> Data = misses(path);
+}
+
+/// glibc has this function only since 2.28.
+#[unsafe(no_mangle)]
+unsafe extern "C" fn statx(folder: c_int, path: Text, flags: c_int, mask: c_uint, result: Data) -> c_int {
+    if ambient::is_inside()
+        && folder == libc::AT_FDCWD
+        && let Some((kind, action)) = misses(path)
+    {
+        Process::current().escape(kind, action);
+    }
+    // SAFETY: These are the caller's arguments.
+    unsafe { libc::syscall(libc::SYS_statx, c_long::from(folder), path, c_long::from(flags), c_long::from(mask), result) as c_int }
+}
+
 /// A real thread starts even if it stops the run, because a failure would poison a library's shared pool for all runs.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn pthread_create(id: *mut pthread_t, settings: *const pthread_attr_t, routine: Routine, data: *mut c_void) -> c_int {
@@ -92,7 +110,14 @@ unsafe extern "C" fn pthread_create(id: *mut pthread_t, settings: *const pthread
 fn opens(path: Text, flags: c_int) -> Action {
     let is_device = |path: String| path.starts_with("/dev/") && !path.starts_with("/dev/shm/");
     let is_write = flags & (libc::O_ACCMODE | libc::O_CREAT | libc::O_TRUNC) != 0 && !is_device(text(path));
-    is_write.then(|| changes("writes the real file", path))?
+    if is_write { changes("writes the real file", path) } else { misses(path) }
+}
+
+fn misses(path: Text) -> Action {
+    let name = text(path);
+    // SAFETY: No file has an empty name, so the path is a C string.
+    let is_missed = Process::current().has_file(name.as_ref()) && unsafe { libc::access(path, libc::F_OK) } != 0;
+    is_missed.then(|| (Kind::Read, format!("looks for {name} on the real disk")))
 }
 
 /// A file may have been open before the run. Standard output and standard error may be files too.
