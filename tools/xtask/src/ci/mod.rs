@@ -100,14 +100,14 @@ pub fn run(sh: &Shell, options: &Options) -> Result<()> {
         let after = selected().filter(|other| step.follows(**other)).filter_map(Step::to_possible_value);
         Some(Job { step: step.to_possible_value()?, after: after.collect() })
     };
-    let kept = project::variable(sh, "SQUALL_CI_CACHE").filter(|folder| !folder.as_os_str().is_empty());
+    let kept = cache::folder(sh);
     kept.iter().try_for_each(|folder| cache::restore(sh, folder))?;
     let result = lanes::run(
         &Vec::from_iter(selected().filter_map(job)),
         if options.quick { &["--quick"] } else { &[] },
     );
     if let Some(Err(error)) = kept.map(|folder| cache::save(sh, &folder)) {
-        println!("the compiled dependencies were not kept: {error}");
+        println!("the compiled crates were not kept: {error}");
     }
     result
 }
@@ -152,7 +152,10 @@ impl Step {
             Step::Doc => cmd!(sh, "cargo doc --workspace --no-deps --locked")
                 .env("RUSTDOCFLAGS", "-D warnings")
                 .run()?,
-            Step::Engine => engine::run(sh)?,
+            Step::Engine => match cache::folder(sh) {
+                Some(folder) => cache::engine::build(sh, &folder)?,
+                None => engine::run(sh)?,
+            },
             Step::Install => install(sh)?,
             Step::Readme => run_first_commands(sh)?,
             Step::Speed => guard_speed(sh, &squall()?)?,
