@@ -284,11 +284,7 @@ impl fmt::Display for Caveat {
             ),
             Caveat::FaultNeverInjected { faults } => {
                 let verb = if faults.len() == 1 { "was" } else { "were" };
-                write!(
-                    f,
-                    "{} {verb} never injected: no trigger fired, or no node was a target",
-                    paths(faults)
-                )
+                write!(f, "{} {verb} never injected: no trigger fired, or no node was a target", paths(faults))
             }
             Caveat::FaultWithoutEffect { faults, reason } => {
                 let first = if faults.len() == 1 { "" } else { ", the first" };
@@ -309,9 +305,10 @@ impl fmt::Display for Caveat {
                  their ranges",
                 list(numbers.iter().cloned())
             ),
-            Caveat::DelayNeverApplied { unused, total } => {
-                write!(f, "no task reached {unused} of the {total} places in `runtime.delays`; remove the list to let the seed choose")
-            }
+            Caveat::DelayNeverApplied { unused, total } => write!(
+                f,
+                "no task reached {unused} of the {total} places in `runtime.delays`; remove the list to let the seed choose"
+            ),
             Caveat::Limit { reason } => write!(f, "a limit cut the run short: it {reason}"),
             Caveat::Lapse { name, finding } => write!(f, "{name}: {finding}"),
             Caveat::Escape(escape) => escape.fmt(f),

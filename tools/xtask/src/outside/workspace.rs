@@ -16,7 +16,7 @@ squall = { path = \"../..\", default-features = false, features = [\"cli\"] }
 squall-tokio = { path = \"../../squall-tokio\" }
 ";
 
-/// Optimising the generic code of their libraries takes five times as long as the tests of these crates.
+/// Optimising the generic code of their libraries takes longer than it saves in the tests of these crates.
 const UNOPTIMISED: [&str; 4] = ["grpc", "libraries", "my-service", "notes"];
 
 /// The origin of Squall's crates.
