@@ -41,7 +41,7 @@ pub trait Service: Clone + Debug + Serialize + DeserializeOwned + Send + Sync + 
     /// Implement either this or [`Service::run_local`]. Both can call `tokio::task::spawn_local`.
     fn run(self, node: Node<Self>) -> impl Future<Output = Result> + Send {
         let _ = node;
-        async { Err(format!("{} implements neither `run` nor `run_local`", Self::NAME).into()) }
+        async { Err(format!("{} does not implement `Service::run`", Self::NAME).into()) }
     }
 
     /// Like [`Service::run`], for a future that is not `Send`.

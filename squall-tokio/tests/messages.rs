@@ -69,5 +69,5 @@ fn generic_code_spawns_a_service_and_a_blocking_task_starts_serving() {
         notes.add(spawn(Test::default(), node).await?.unwrap_err());
         Ok(())
     });
-    assert_eq!(run.notes(1), ["2.0", "1.0", r#""Test implements neither `run` nor `run_local`""#]);
+    assert_eq!(run.notes(1), ["2.0", "1.0", r#""Test does not implement `Service::run`""#]);
 }
