@@ -428,3 +428,21 @@ mod linux {
         assert!(first.starts_with(b"{") && first == second);
     }
 }
+
+#[test]
+fn a_trial_in_which_the_client_hangs_is_no_cure() {
+    let test = Test::new(|sim| {
+        sim.host("server", || async {
+            let _stream = TcpListener::bind("0.0.0.0:80").await?.accept().await?;
+            std::future::pending().await
+        });
+        sim.client("client", async {
+            let length = TcpStream::connect("server:80").await?.read(&mut [0]).await?;
+            assert_eq!(length, 1);
+            Ok(())
+        });
+    });
+    let stop = r#"faults=[(when: At("1s"), target: Nodes(["server"]), fault: Restart, duration: "1s")]"#;
+    let report = report(|| test.seeds(1).set(stop).run());
+    assert!(report.contains("left: 0") && !report.contains("disappears"), "{report}");
+}

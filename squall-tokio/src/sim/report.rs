@@ -116,9 +116,11 @@ fn load(test: &Test, duration: SimDuration, fixed: &[String]) -> Result<ValidSce
 fn explain(test: &Test, loaded: &ValidScenario, seed: u64) -> Result<String, String> {
     determinism::sample(loaded, seed).map_err(|error| error.to_string())?;
     let mut lines = verdict(&attempt(loaded, seed));
-    let Ok(small) = shrink(loaded, seed, Some(private::panics::CHECK), &|_| {}, &NEVER) else {
+    let Ok(mut small) = shrink(loaded, seed, Some(private::panics::CHECK), &|_| {}, &NEVER) else {
         return Ok(lines.join("\n"));
     };
+    // The shrunk run ends just after its failure. A trial has passed only once its clients have returned.
+    small.capsule.loaded.scenario.run.settle = loaded.scenario.run.schedule().end_at;
     let (capsule, failed) = (&small.capsule, small.outcome.checks.last().expect("a panic is the last check"));
     let (least, needs_power_loss) = power::reduce(test, capsule)?;
     let story = narrate(
