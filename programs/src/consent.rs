@@ -242,11 +242,12 @@ fn resolve(bin: &str, args: &[String], variables: Variables) -> Result<Admitted,
 
 fn find(bin: &str) -> Result<PathBuf, String> {
     let path = Path::new(bin);
-    if path.is_dir() {
+    if let Some(file) = path.is_file().then(|| path.into()).or_else(|| supervisor::program_at(path)) {
+        return Ok(file);
+    } else if path.is_dir() {
         return Err(format!("{bin} is a folder; name the program in it"));
     }
-    let command = || supervisor::in_path(bin).filter(|_| path.components().count() == 1);
-    path.is_file().then(|| path.into()).or_else(command).ok_or_else(|| {
+    supervisor::in_path(bin).filter(|_| path.components().count() == 1).ok_or_else(|| {
         let hint = if bin.contains(' ') { "; give its arguments apart from it, after --" } else { "" };
         format!("there is no program {bin}{hint}")
     })

@@ -57,6 +57,10 @@ impl Model for Program {
         }
     }
 
+    fn doubtful(&self) -> Option<(&'static str, String)> {
+        supervisor::leak().map(|warning| ("bin", warning.into()))
+    }
+
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
         self.check(cluster.nodes)?;
         consent::admit(self).map(drop).map_err(|message| ConfigError { path: "bin".into(), message })

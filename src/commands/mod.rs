@@ -43,6 +43,17 @@ use crate::terminal::dev_build;
 /// Parses this process's arguments and runs the command. Add custom models with [`add!`](crate::add) first.
 #[must_use]
 pub fn command_line() -> ExitCode {
+    if !cfg!(windows) {
+        return run_command();
+    }
+    // The main thread of Windows has a stack of 1 or 2 MB, and that of Linux and macOS 8 MB.
+    match std::thread::Builder::new().name("main".into()).stack_size(8 << 20).spawn(run_command) {
+        Ok(thread) => thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
+        Err(_) => run_command(),
+    }
+}
+
+fn run_command() -> ExitCode {
     // If a shell is requesting completions, this prints them and exits.
     clap_complete::CompleteEnv::with_factory(crate::cli::grammar).complete();
     let cli = usage_errors::parse();

@@ -1,6 +1,7 @@
 //! Terminal colours. Only verdicts are coloured.
 
 use std::io::IsTerminal;
+use std::sync::LazyLock;
 
 use anstyle::{AnsiColor, Style};
 use scenarios::__private::visible;
@@ -13,7 +14,18 @@ const VERDICTS: [(&str, Style); 3] = [
 
 /// Whether standard output is a terminal and `NO_COLOR` is unset or empty.
 pub fn is_enabled() -> bool {
-    std::io::stdout().is_terminal() && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
+    std::io::stdout().is_terminal()
+        && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
+        && has_escapes()
+}
+
+/// Whether the terminal interprets escape sequences. A console of Windows does so only on request.
+pub fn has_escapes() -> bool {
+    static RESULT: LazyLock<bool> = LazyLock::new(|| {
+        anstyle_query::windows::enable_ansi_colors().unwrap_or(true)
+            || anstyle_query::term_supports_ansi_color()
+    });
+    *RESULT
 }
 
 /// A verdict in upper case, in its colour if `is_coloured`.

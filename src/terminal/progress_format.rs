@@ -2,6 +2,7 @@
 
 use std::io::{IsTerminal as _, Write as _};
 use std::sync::LazyLock;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use scenarios::__private::escaped_json;
@@ -59,7 +60,10 @@ pub fn now() -> Instant {
 
 /// Replaces the progress line. Ignores write errors.
 fn show(line: &str) {
-    let _ = write!(std::io::stderr(), "\r\u{1b}[K{line}");
+    static WIDTH: AtomicUsize = AtomicUsize::new(0);
+    let width = WIDTH.swap(line.chars().count(), Ordering::Relaxed);
+    let erase = if super::colour::has_escapes() { "\u{1b}[K".into() } else { format!("{:width$}\r", "") };
+    let _ = write!(std::io::stderr(), "\r{erase}{line}");
 }
 
 /// Clears the progress line, if standard error is a terminal.

@@ -85,9 +85,10 @@ impl Model for Servers {
     fn doubtful(&self) -> Option<(&'static str, String)> {
         let folders = self.groups.iter().filter_map(|group| Template::all_in(group.template.as_ref()?).ok());
         let strays = folders.flatten().flat_map(|template| template.strays()).collect::<Vec<_>>().join(", ");
-        (!strays.is_empty()).then(|| {
-            ("groups", format!("these files of a template have no known prefix, so they never run: {strays}"))
-        })
+        let strays = (!strays.is_empty())
+            .then(|| format!("these files of a template have no known prefix, so they never run: {strays}"));
+        let warnings = Vec::from_iter(strays.as_deref().into_iter().chain(supervisor::leak()));
+        (!warnings.is_empty()).then(|| ("groups", warnings.join("; ")))
     }
 
     fn has_planned_stops(&self) -> bool {

@@ -35,7 +35,19 @@ const SHELL: &[&str] = &[
     "ASDF_DATA_DIR",
     "RBENV_ROOT",
     "RBENV_VERSION",
+];
+
+/// Programs on Windows find the system's and the user's libraries with these.
+const WINDOWS: &[&str] = &[
     "SYSTEMROOT",
+    "SYSTEMDRIVE",
+    "WINDIR",
+    "COMSPEC",
+    "PATHEXT",
+    "PROGRAMFILES",
+    "USERPROFILE",
+    "APPDATA",
+    "LOCALAPPDATA",
 ];
 
 const FIXED: &[(&str, &str)] = &[
@@ -73,7 +85,13 @@ pub(crate) fn variables(
 /// Returns the variables of a program that sees the real machine.
 pub(crate) fn real(command: &Command) -> Variables {
     let path = shims::interpreter_path(&command.program).map(|path| ("PATH", path));
-    variables(command, inherited(SHELL).chain(path).chain([("TMPDIR", command.folder.clone().into())]))
+    let folder = |name| (name, command.folder.clone().into());
+    let mut places = Vec::from_iter(inherited(SHELL).chain(path).chain([folder("TMPDIR")]));
+    if cfg!(windows) {
+        // Python ignores `LANG` there, and would read messages in the local code page.
+        places.extend(inherited(WINDOWS).chain([folder("TEMP"), folder("TMP"), ("PYTHONUTF8", "1".into())]));
+    }
+    variables(command, places)
 }
 
 fn inherited(names: &[&'static str]) -> impl Iterator<Item = (&'static str, OsString)> {

@@ -6,7 +6,7 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use crate::command::Command;
-use crate::environment;
+use crate::{environment, windows};
 
 /// The reason why a program did not start.
 #[derive(Debug, thiserror::Error)]
@@ -53,6 +53,7 @@ pub enum SpawnError {
 
 /// The start of a file that Linux reads to find its format.
 pub(crate) const HEAD_BYTES: u64 = 256;
+const ELF: &[u8] = b"\x7fELF";
 
 impl Command {
     /// Checks that the program can start, without starting it.
@@ -83,10 +84,11 @@ pub(crate) fn runnable(command: &Command, real: &dyn Fn(&Path) -> PathBuf) -> Re
     if !is_executable(&file) {
         return Err(SpawnError::NotExecutable(program));
     }
-    let mut head = Vec::new();
-    let read = File::open(&file).and_then(|file| file.take(HEAD_BYTES).read_to_end(&mut head));
-    if read.is_err() || !cfg!(unix) {
-        return Ok(command);
+    let Ok(head) = head_of(&file) else { return Ok(command) };
+    if cfg!(windows) {
+        let path = environment::real(&command).remove(OsStr::new("PATH")).unwrap_or_default();
+        let folders = Vec::from_iter(std::env::split_paths(&path).flat_map(std::path::absolute));
+        return windows::runnable(command, &head, &folders);
     }
     match head.strip_prefix(b"#!") {
         Some(rest) => check_script(&command, rest.split(|byte| *byte == b'\n').next().unwrap_or(rest), real)?,
@@ -97,6 +99,18 @@ pub(crate) fn runnable(command: &Command, real: &dyn Fn(&Path) -> PathBuf) -> Re
         None => check_binary(program, &head)?,
     }
     Ok(command)
+}
+
+/// Returns whether a file is meant to be started.
+#[must_use]
+pub fn is_program(path: &Path) -> bool {
+    is_executable(path)
+        && (!cfg!(windows) || head_of(path).is_ok_and(|head| windows::is_program(path, &head)))
+}
+
+fn head_of(file: &Path) -> io::Result<Vec<u8>> {
+    let mut head = Vec::new();
+    File::open(file)?.take(HEAD_BYTES).read_to_end(&mut head).map(|_| head)
 }
 
 /// Like execvp(3) and Java, Squall hands text without a `#!` line to the shell. It does not if the name shows another
@@ -146,16 +160,23 @@ fn check_script(command: &Command, line: &[u8], real: &dyn Fn(&Path) -> PathBuf)
     Err(SpawnError::MissingInterpreter { program, interpreter: name.into() })
 }
 
+pub(crate) fn is_binary(head: &[u8]) -> bool {
+    head.starts_with(ELF) || is_mach_o(head) || head.starts_with(b"MZ")
+}
+
+fn is_mach_o(head: &[u8]) -> bool {
+    head.starts_with(b"\xcf\xfa\xed\xfe") || head.starts_with(b"\xca\xfe\xba\xbe")
+}
+
 fn check_binary(program: PathBuf, head: &[u8]) -> Result<(), SpawnError> {
-    let is_elf = head.starts_with(b"\x7fELF");
-    let is_mach_o = head.starts_with(b"\xcf\xfa\xed\xfe") || head.starts_with(b"\xca\xfe\xba\xbe");
-    if !is_elf && !is_mach_o && !head.starts_with(b"MZ") {
+    let is_elf = head.starts_with(ELF);
+    if !is_binary(head) {
         return Err(SpawnError::NoInterpreterLine(program));
     }
     // ELF's field `e_machine`.
     let is_for = |machine: u16| head.get(18..20) == Some(&machine.to_le_bytes());
     let is_native = match std::env::consts::ARCH {
-        _ if cfg!(target_os = "macos") => is_mach_o,
+        _ if cfg!(target_os = "macos") => is_mach_o(head),
         "x86_64" => is_elf && is_for(62),
         "aarch64" => is_elf && is_for(183),
         _ => is_elf,

@@ -1,9 +1,10 @@
 //! Runs an unmodified program in virtual time. A [`Process`] takes input and the time, runs until every thread waits,
 //! and returns its output and its next deadline.
 //!
-//! On Linux on x86-64, the supervisor traces the program and runs one thread at a time, in an order drawn from a seed.
+//! On Linux on x86-64 or ARM64, the supervisor traces the program and runs one thread at a time, in an order drawn from a seed.
 //! Elsewhere the same interface runs on the wall clock; [`virtual_time`] says which applies. This is no sandbox.
 
+mod availability;
 mod command;
 mod environment;
 mod executable;
@@ -11,17 +12,23 @@ mod forks;
 mod process;
 mod shims;
 mod step;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[cfg_attr(not(all(target_os = "linux", target_arch = "x86_64")), path = "absent.rs")]
 mod traced;
 mod usage;
 mod wall_clock;
+mod windows;
 
+#[doc(hidden)]
+pub use availability::leak;
+pub use availability::{Unavailable, virtual_time};
 pub use command::{Command, Limits};
 pub use executable::SpawnError;
-pub use forks::forking;
-pub use process::{Process, Unavailable, virtual_time};
 #[doc(hidden)]
-pub use shims::{behind, in_path};
+pub use executable::is_program;
+pub use forks::forking;
+pub use process::Process;
+#[doc(hidden)]
+pub use shims::{behind, in_path, program_at};
 pub use step::{Clocks, End, Step};
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[doc(hidden)]

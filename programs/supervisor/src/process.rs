@@ -1,15 +1,13 @@
-//! A running program, and the choice between virtual time and the wall clock.
+//! A running program, in virtual time or on the wall clock.
 
 use std::path::Path;
-use std::sync::OnceLock;
 use std::time::Duration;
 
+use crate::availability::virtual_time;
 use crate::command::Command;
 use crate::executable::{self, SpawnError};
 use crate::step::{Clocks, Step};
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-use crate::traced;
-use crate::wall_clock;
+use crate::{traced, wall_clock};
 
 /// A running program with all its threads and children. Dropping it kills and reaps them.
 ///
@@ -17,33 +15,8 @@ use crate::wall_clock;
 pub struct Process(Mode);
 
 enum Mode {
-    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
     Traced(Box<traced::Program>),
     WallClock(Box<wall_clock::Program>),
-}
-
-/// The reason why programs run on the wall clock, as a short clause.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0}")]
-pub struct Unavailable(String);
-
-/// Reports whether programs run in virtual time. The first call finds out, and later calls repeat its result.
-///
-/// # Errors
-/// On platforms other than Linux on x86-64, where tracing is not permitted, and with `SQUALL_WALL_CLOCK=1`.
-pub fn virtual_time() -> Result<(), Unavailable> {
-    static RESULT: OnceLock<Result<(), Unavailable>> = OnceLock::new();
-    RESULT.get_or_init(|| probe().map_err(Unavailable)).clone()
-}
-
-fn probe() -> Result<(), String> {
-    if std::env::var_os("SQUALL_WALL_CLOCK").is_some_and(|value| value == "1") {
-        return Err("SQUALL_WALL_CLOCK=1 is set".into());
-    }
-    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-    return traced::probe();
-    #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
-    Err("virtual time requires Linux on x86-64".into())
 }
 
 impl Process {
@@ -54,7 +27,6 @@ impl Process {
     pub fn spawn(command: &Command, now: Clocks) -> Result<Process, SpawnError> {
         let command = &executable::runnable(command, &Path::to_owned)?;
         let failed = |cause| executable::explain(command, cause);
-        #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
         if virtual_time().is_ok() {
             return Ok(Process(Mode::Traced(Box::new(
                 traced::Program::spawn(command, now, None).map_err(failed)?,
@@ -71,7 +43,6 @@ impl Process {
     /// In virtual time, on a thread other than the one that spawned the process.
     pub fn step(&mut self, now: Clocks, input: &[u8]) -> Step {
         match &mut self.0 {
-            #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
             Mode::Traced(program) => program.step(now, input),
             Mode::WallClock(program) => program.step(now, input),
         }
@@ -80,7 +51,6 @@ impl Process {
     /// Returns the real CPU time of the program's processes. It differs between runs, so use it for benchmarks only.
     pub fn cpu_time(&self) -> Duration {
         match &self.0 {
-            #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
             Mode::Traced(program) => program.cpu_time(),
             Mode::WallClock(program) => program.cpu_time(),
         }

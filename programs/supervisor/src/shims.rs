@@ -57,8 +57,13 @@ pub(crate) fn interpreter_path(script: &Path) -> Option<OsString> {
 /// Looks a command up as a shell does.
 #[must_use]
 pub fn in_path(name: &str) -> Option<PathBuf> {
-    let file = format!("{name}{}", env::consts::EXE_SUFFIX);
-    env::split_paths(&env::var_os("PATH")?).map(|folder| folder.join(&file)).find(|path| path.is_file())
+    env::split_paths(&env::var_os("PATH")?).find_map(|folder| program_at(&folder.join(name)))
+}
+
+/// Returns the file of a command. On Windows, its path may lack an ending such as `.exe`.
+#[must_use]
+pub fn program_at(path: &Path) -> Option<PathBuf> {
+    if cfg!(windows) { crate::windows::with_ending(path) } else { path.is_file().then(|| path.into()) }
 }
 
 #[cfg(all(test, unix))]

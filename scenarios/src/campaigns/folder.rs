@@ -39,7 +39,13 @@ impl Folder {
     fn open_and_lock(path: &Path, waits: bool) -> Result<Folder, ScenarioError> {
         let unwritable = |reason| ScenarioError::Unreadable { path: path.display().to_string(), why: reason };
         std::fs::create_dir_all(path).map_err(unwritable)?;
-        let file = OpenOptions::new().create(true).append(true).open(path.join(LOCK)).map_err(unwritable)?;
+        // Windows cannot lock a file that is open only for appending.
+        let file = OpenOptions::new()
+            .create(true)
+            .read(true)
+            .append(true)
+            .open(path.join(LOCK))
+            .map_err(unwritable)?;
         let lock = match file.try_lock() {
             Ok(()) => Some(file),
             Err(TryLockError::WouldBlock) if waits => file.lock().is_ok().then_some(file),

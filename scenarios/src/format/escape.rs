@@ -55,20 +55,39 @@ fn printable(c: char) -> char {
     }
 }
 
-/// Quotes a word for a POSIX shell, if necessary.
+/// Quotes a word for a POSIX shell, or on Windows for PowerShell, if necessary.
 #[must_use]
 pub fn quoted(word: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "/._-=+:,%@".contains(c);
     if !word.is_empty() && word.chars().all(plain) {
         return word.to_string();
     }
-    if word.chars().all(|c| printable(c) == c && c != '\n' && c != '\t') {
+    if cfg!(windows) { for_powershell(word) } else { for_posix(word) }
+}
+
+fn is_literal(c: char) -> bool {
+    printable(c) == c && c != '\n' && c != '\t'
+}
+
+/// Follows about_Quoting_Rules, by which typographic quotation marks also end a string.
+fn for_powershell(word: &str) -> String {
+    if word.chars().all(is_literal) {
+        let doubled = |c: char| std::iter::repeat_n(c, if "'‘’‚‛".contains(c) { 2 } else { 1 });
+        return format!("'{}'", String::from_iter(word.chars().flat_map(doubled)));
+    }
+    let named =
+        |c: char| if c.is_alphanumeric() { c.to_string() } else { format!("`u{{{:x}}}", u32::from(c)) };
+    format!("\"{}\"", String::from_iter(word.chars().map(named)))
+}
+
+fn for_posix(word: &str) -> String {
+    if word.chars().all(is_literal) {
         return format!("'{}'", word.replace('\'', "'\\''"));
     }
     // Escape unprintable characters with `$'…'` quoting, which bash, zsh and POSIX 2024 support.
     let named = |c: char| match c {
         '\'' | '\\' => format!("\\{c}"),
-        c if printable(c) == c && c != '\n' && c != '\t' => c.to_string(),
+        c if is_literal(c) => c.to_string(),
         c => c.to_string().bytes().map(|byte| format!("\\{byte:03o}")).collect(),
     };
     format!("$'{}'", word.chars().map(named).collect::<String>())
@@ -77,6 +96,9 @@ pub fn quoted(word: &str) -> String {
 /// Quotes a file or library name as a shell argument that cannot be mistaken for an option.
 #[must_use]
 pub fn file_argument(name: &str) -> String {
+    // Windows takes slashes too, and they need no quotes in any of its shells.
+    let name =
+        &if name.starts_with(r"\\") { name.into() } else { name.replace(std::path::MAIN_SEPARATOR, "/") };
     if name.starts_with('-') && name != STDIN { quoted(&format!("./{name}")) } else { quoted(name) }
 }
 
@@ -106,6 +128,13 @@ mod tests {
     }
 
     #[test]
+    fn powershell_reads_back_the_word() {
+        assert_eq!(super::for_powershell("it's ’$HOME"), "'it''s ’’$HOME'");
+        assert_eq!(super::for_powershell("a\n$b"), "\"a`u{a}`u{24}b\"");
+    }
+
+    #[test]
+    #[cfg(unix)]
     fn a_shell_reads_back_the_word() {
         for (word, shown) in [
             ("raft/healthy", "raft/healthy"),

@@ -39,7 +39,8 @@ impl Engine {
     pub(super) fn new() -> io::Result<Engine> {
         // On Linux, this path names the running program even after a build has replaced its file.
         let running = PathBuf::from("/proc/self/exe");
-        let program = if running.exists() { running } else { std::env::current_exe()? };
+        let program =
+            if cfg!(target_os = "linux") && running.exists() { running } else { std::env::current_exe()? };
         Ok(Engine { program, jobs: Mutex::default() })
     }
 

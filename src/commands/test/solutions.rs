@@ -3,11 +3,13 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use scenarios::programs::__private::is_program;
+
 /// Returns the executable file whose path has the first of `names` that any has. It may be in a folder of its own. A file
 /// of just that name wins. A file that has one of `others`, the best names of all tests, is kept for its own test.
 pub fn find(folder: &Path, names: &[String], others: &[String]) -> Result<String, String> {
     let files = entries(folder).flat_map(|path| entries(&path).chain([path]));
-    let mut files: Vec<PathBuf> = files.filter(|file| is_executable(file)).collect();
+    let mut files: Vec<PathBuf> = files.filter(|file| is_program(file)).collect();
     files.sort();
     let words_of =
         |file: &Path| words(&file.strip_prefix(folder).unwrap_or(file).with_extension("").to_string_lossy());
@@ -35,7 +37,8 @@ pub fn find(folder: &Path, names: &[String], others: &[String]) -> Result<String
             folder.display()
         ));
     }
-    Err(format!("no executable file has {} in its name; a script needs `chmod +x`", names.join(" or ")))
+    let mark = if cfg!(windows) { "a #! line" } else { "`chmod +x`" };
+    Err(format!("no executable file has {} in its name; a script needs {mark}", names.join(" or ")))
 }
 
 fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
@@ -56,14 +59,6 @@ pub fn words(name: &str) -> String {
         );
     }
     text
-}
-
-fn is_executable(path: &Path) -> bool {
-    #[cfg(unix)]
-    let may_run = path.metadata().is_ok_and(|file| std::os::unix::fs::MetadataExt::mode(&file) & 0o111 != 0);
-    #[cfg(not(unix))]
-    let may_run = path.extension().is_some_and(|ending| ending == "exe");
-    path.is_file() && may_run
 }
 
 #[cfg(test)]

@@ -45,6 +45,8 @@ pub use stalls::Stalled;
 use state::{Id, Member, Thread, Zombie};
 use watchdog::Watch;
 
+pub(crate) const IS_SUPPORTED: bool = true;
+
 /// A traced program: its processes, its threads and the part of the kernel that the supervisor emulates.
 pub(crate) struct Program {
     command: Command,
@@ -102,6 +104,10 @@ pub(crate) fn probe() -> Result<(), String> {
     }
     let step = program.step(Clocks::default(), b"x\n");
     if step.stdout == b"x\n" { Ok(()) } else { Err(format!("a traced shell failed ({:?})", step.end)) }
+}
+
+pub(crate) fn has_real_counter() -> bool {
+    false
 }
 
 impl Program {

@@ -49,16 +49,30 @@ impl Group {
     }
 }
 
-#[cfg(not(unix))]
-pub(super) struct Group;
+/// A job object, whose processes Windows kills when its last handle closes, however Squall ends.
+#[cfg(windows)]
+pub(super) struct Group(Option<win32job::Job>);
 
-#[cfg(not(unix))]
+#[cfg(windows)]
 impl Group {
     pub(super) fn spawn(command: &mut Command) -> io::Result<(Group, Child)> {
-        Ok((Group, command.spawn()?))
+        use std::os::windows::io::AsRawHandle;
+        use std::os::windows::process::CommandExt;
+
+        use win32job::{ExtendedLimitInfo, Job};
+
+        /// A program in a console of its own, without a window, is out of reach of Ctrl-C.
+        const CREATE_NO_WINDOW: u32 = 0x0800_0000;
+
+        let job = Job::create_with_limit_info(ExtendedLimitInfo::new().limit_kill_on_job_close())?;
+        let child = command.creation_flags(CREATE_NO_WINDOW).spawn()?;
+        // This fails if the program has already ended.
+        let _ = job.assign_process(child.as_raw_handle() as isize);
+        Ok((Group(Some(job)), child))
     }
 
     pub(super) fn kill(&mut self, child: &mut Child) {
+        drop(self.0.take());
         let _ = child.kill();
         let _ = child.wait();
     }

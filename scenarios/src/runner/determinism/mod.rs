@@ -57,7 +57,7 @@ usual causes in async code:
 const EXTERNAL_CAUSES: &str = "\
 the program is not deterministic. Squall controls its clocks, threads and the system's random numbers, but not:
   files outside its own folder that change, or that it writes: use the current folder
-  the processor's own random numbers (rdrand, rdseed): ask the operating system";
+  the processor's own random numbers (rdrand, rdseed, rndr): ask the operating system";
 
 /// Evidence that runs of one scenario and seed differ. It prints as a report with the usual causes.
 #[derive(Clone, Debug)]
