@@ -1,5 +1,6 @@
 //! Stands in for `run` on platforms without the supervisor. No scenario of servers is admitted there.
 
+use sim_core::__private::Unready;
 use sim_core::{Context, Node, Peer, Time, Violation};
 
 use crate::config::Servers;
@@ -18,6 +19,10 @@ impl Session {
 
 impl Host {
     pub(crate) fn violation(&self, _: Time) -> Option<Violation> {
+        match *self {}
+    }
+
+    pub(crate) fn unready(&self, _: Time) -> Option<Unready> {
         match *self {}
     }
 

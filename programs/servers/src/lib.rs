@@ -3,8 +3,8 @@
 //! `config` has the settings, `plan` turns them into each node's commands, and `run` hosts the processes and their
 //! clients. `antithesis` has what Squall knows of that product's tests. Scenario files are the interface; this crate has no API.
 #![cfg_attr(
-    not(all(target_os = "linux", target_arch = "x86_64")),
-    expect(dead_code, reason = "this platform reads the settings, but runs no server")
+    not(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64"))),
+    expect(dead_code, unused_imports, reason = "this platform reads the settings, but runs no server")
 )]
 
 mod antithesis;
@@ -15,7 +15,10 @@ mod lookup;
 mod model;
 mod operation;
 mod plan;
-#[cfg_attr(not(all(target_os = "linux", target_arch = "x86_64")), path = "absent.rs")]
+#[cfg_attr(
+    not(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64"))),
+    path = "absent.rs"
+)]
 mod run;
 mod template;
 

@@ -28,7 +28,7 @@ pub fn forking<T>(fork: impl FnOnce() -> T) -> T {
 }
 
 /// Returns once no child holds a copy of a descriptor that Squall has closed.
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[cfg(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64")))]
 pub(crate) fn await_forks() {
     if COUNT.load(SeqCst) > 0 {
         drop(FORKS.write());

@@ -3,6 +3,7 @@
 //!
 //! On Linux on x86-64 or ARM64, the supervisor traces the program and runs one thread at a time, in an order drawn from a seed.
 //! Elsewhere the same interface runs on the wall clock; [`virtual_time`] says which applies. This is no sandbox.
+#![cfg_attr(not(target_arch = "aarch64"), forbid(unsafe_code))]
 
 mod availability;
 mod command;
@@ -12,7 +13,10 @@ mod forks;
 mod process;
 mod shims;
 mod step;
-#[cfg_attr(not(all(target_os = "linux", target_arch = "x86_64")), path = "absent.rs")]
+#[cfg_attr(
+    not(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64"))),
+    path = "absent.rs"
+)]
 mod traced;
 mod usage;
 mod wall_clock;
@@ -30,7 +34,11 @@ pub use process::Process;
 #[doc(hidden)]
 pub use shims::{behind, in_path, program_at};
 pub use step::{Clocks, End, Step};
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[cfg(all(
+    target_os = "linux",
+    target_env = "gnu",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
 #[doc(hidden)]
 pub use traced::{
     Cause, Damage, Damaged, FileSystem, Image, Input, Loss, Lost, Machine, Mount, MountSource, PowerLoss,

@@ -57,7 +57,7 @@ impl Process {
     }
 }
 
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[cfg(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64")))]
 #[doc(hidden)]
 impl Process {
     /// Starts a program in virtual time that uses the network and the disk of `machine`. With `may_detach`, it goes

@@ -17,12 +17,20 @@ fn the_seed_determines_every_source_of_randomness() {
 }
 
 #[test]
-fn rdrand_is_hidden_where_the_cpu_allows_it() {
+fn the_random_instruction_is_hidden_where_the_cpu_allows_it() {
     let Some(node) = Node::c("hardware_random") else { return };
-    if !std::fs::read_to_string("/proc/cpuinfo").unwrap().contains("cpuid_fault") {
+    if cfg!(target_arch = "x86_64")
+        && !std::fs::read_to_string("/proc/cpuinfo").unwrap().contains("cpuid_fault")
+    {
         return skip::without("cpuid_fault", "this CPU cannot trap CPUID");
     }
     assert_eq!(node.run().success(), "0 1\n");
+}
+
+#[test]
+fn the_counter_has_virtual_time_or_a_warning() {
+    let Some(node) = Node::c("time_by_counter") else { return };
+    assert_eq!(node.run().success() == "7000 ms\n", supervisor::leak().is_none());
 }
 
 #[test]

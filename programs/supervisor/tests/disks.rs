@@ -1,5 +1,5 @@
 //! Compares a machine's disk with what real file systems keep of the programs in `sim-core/disk/cases`.
-#![cfg(target_arch = "x86_64")]
+#![cfg(all(target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
 use std::collections::BTreeMap;
 use std::fs;

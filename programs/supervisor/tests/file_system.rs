@@ -1,5 +1,5 @@
 //! The files of a machine: its mounts, the real files that it must leave alone, times and inotify.
-#![cfg(target_arch = "x86_64")]
+#![cfg(all(target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
 use std::fs::{self, File};
 use std::net::Ipv4Addr;

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use supervisor::{End, forking, virtual_time};
 
-use crate::harness::{MS, Node, at, has_virtual_time};
+use crate::harness::{MS, Node, at, cases, has_virtual_time};
 
 /// A program with a child and a grandchild that never end by themselves.
 const FAMILY: &str = "(sleep 1000 & wait) & sleep 0.05; echo ready; wait";
@@ -171,4 +171,27 @@ fn host_runs_on_the_wall_clock() {
     let mut node = Node::shell("read line");
     node.command.limits.memory = 1_000;
     assert_eq!(node.run().end, Some(End::Memory));
+}
+
+#[test]
+fn a_denied_call_is_named_with_the_option_that_allows_it() {
+    let Some(wrapper) = cases().filter(|_| has_virtual_time()) else { return };
+    let mut confined = Command::new(wrapper);
+    confined
+        .arg("docker")
+        .arg(std::env::current_exe().unwrap())
+        .args(host("host_is_confined", false).get_args());
+    assert_passes(confined.env("SQUALL_TEST_HOST", "1"));
+}
+
+#[test]
+#[ignore = "a host for another test"]
+fn host_is_confined() {
+    if is_host() {
+        let reason = virtual_time().unwrap_err().to_string();
+        assert!(
+            reason.starts_with("personality is not permitted") && reason.contains("seccomp=unconfined"),
+            "{reason}"
+        );
+    }
 }

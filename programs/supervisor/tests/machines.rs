@@ -1,5 +1,5 @@
 //! Programs on machines: what a power loss keeps, and what the network does to their sockets.
-#![cfg(target_arch = "x86_64")]
+#![cfg(all(target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
 use std::collections::BTreeSet;
 use std::fs;

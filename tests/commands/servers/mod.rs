@@ -1,6 +1,6 @@
 //! Scenarios of real servers. `cargo xtask servers` runs the library's with many seeds.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#![cfg(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
 mod antithesis;
 mod faults;

@@ -13,8 +13,8 @@ use nix::unistd::Pid;
 use rustix::process::{WaitOptions, WaitStatus, waitpgid, waitpid};
 use syscalls::Sysno;
 
+use super::arch::Registers;
 use super::tracee::{CallError, Result, Tracee, gone};
-use super::x86_64::Registers;
 use crate::step::End;
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -15,12 +15,13 @@ use nix::unistd::Pid;
 use rustix::process::{Resource, Rlimit, getrlimit, prlimit, setrlimit};
 use syscalls::Sysno;
 
+use super::arch::Registers;
 use super::arguments::Address;
 use super::calls::{Execution, Pipes, variables};
 use super::events::{Event, Events};
 use super::random::Random;
+use super::tables;
 use super::tracee::{CallError, PAGE_BYTES, Result, Tracee, gone};
-use super::x86_64::{self, Registers};
 use crate::command::Command;
 use crate::forks::forking;
 
@@ -36,6 +37,11 @@ const LIMITS: [(Resource, u64, u64); 3] =
 pub(super) fn raise_descriptor_limit() {
     let limit = getrlimit(Resource::Nofile);
     let _ = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit });
+}
+
+/// Returns whether the kernel lacks the trap for the CPU's counter, as it does on ARM64 before Linux 6.12.
+pub(crate) fn has_real_counter() -> bool {
+    rustix::process::time_stamp_counter_readability() == Err(rustix::io::Errno::INVAL)
 }
 
 /// Starts the shell in a process group of its own, out of reach of Ctrl-C.
@@ -59,7 +65,7 @@ pub(super) fn execute(
     execution: &Execution,
     is_on_machine: bool,
 ) -> Result<()> {
-    let filter = x86_64::filter(is_on_machine, Random::new(!command.seed).next());
+    let filter = tables::filter(is_on_machine, Random::new(!command.seed).next());
     let instruction = attach(tracee, events)?;
     for (resource, soft, hard) in LIMITS {
         let hard = getrlimit(resource).maximum.unwrap_or(u64::MAX).min(hard);
@@ -89,7 +95,9 @@ pub(super) fn execute(
 
     call(Sysno::personality, &[libc::ADDR_NO_RANDOMIZE as u64])?;
     call(Sysno::prctl, &[libc::PR_SET_NO_NEW_PRIVS as u64, 1])?;
-    call(Sysno::prctl, &x86_64::TRAP_COUNTER)?;
+    if !has_real_counter() {
+        call(Sysno::prctl, &[libc::PR_SET_TSC as u64, libc::PR_TSC_SIGSEGV as u64])?;
+    }
     call(Sysno::seccomp, &[libc::SECCOMP_SET_MODE_FILTER.into(), 0, block.filter])?;
     call(Sysno::execve, &block.execve).map(drop)
 }

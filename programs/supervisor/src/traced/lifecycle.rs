@@ -9,7 +9,7 @@ use super::arguments::Address;
 use super::machine::Input;
 use super::state::{Id, Member, Next, Origin, State, Wait, Zombie};
 use super::tracee::{CallError, Result, Tracee};
-use super::{Program, x86_64};
+use super::{Program, vdso};
 use crate::step::End;
 
 impl Program {
@@ -40,10 +40,8 @@ impl Program {
     /// Takes the real clocks and random bytes from a program that `execve` has just loaded.
     pub(super) fn prepare_image(&mut self) -> Result<()> {
         let tracee = self.tracee();
-        let vector = std::fs::read(tracee.proc("auxv"))?;
-        let words: Vec<u64> = vector.as_chunks().0.iter().map(|word| u64::from_ne_bytes(*word)).collect();
-        let entry =
-            |key: u64| words.as_chunks().0.iter().find(|[name, _]| *name == key).map(|[_, value]| *value);
+        let vector = tracee.auxiliary_vector()?;
+        let entry = |key: u64| vector.get(&key).copied();
         let random = entry(libc::AT_RANDOM).ok_or(CallError::Unsupported("a 32-bit program".into()))?;
         tracee.write(Address(random), &self.entropy.bytes(16))?;
         if let (Some(name), Some(address)) = (self.files.executed.take(), entry(libc::AT_EXECFN)) {
@@ -62,7 +60,7 @@ impl Program {
                 self.note_input(|| Some(Input::File(file.into())));
             }
         }
-        x86_64::install_clock(tracee, &mut self.events, entry(libc::AT_SYSINFO_EHDR))?;
+        vdso::install_clock(tracee, &mut self.events, entry(libc::AT_SYSINFO_EHDR))?;
         self.guard_log()
     }
 

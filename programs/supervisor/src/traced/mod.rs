@@ -5,7 +5,11 @@
 //! descriptors, pipes and signals: the supervisor asks it about them while the program stands still.
 
 mod affinity;
+#[cfg_attr(target_arch = "aarch64", path = "aarch64/mod.rs")]
+#[cfg_attr(target_arch = "x86_64", path = "x86_64/mod.rs")]
+mod arch;
 mod arguments;
+#[cfg_attr(target_arch = "aarch64", expect(dead_code, reason = "only x86-64 has the oldest calls"))]
 mod calls;
 mod clock;
 mod descriptor;
@@ -17,10 +21,12 @@ mod preemption;
 mod random;
 mod scheduler;
 mod stalls;
+mod stat;
 mod state;
+mod tables;
 mod tracee;
+mod vdso;
 mod watchdog;
-mod x86_64;
 
 use std::collections::BTreeMap;
 use std::io;
@@ -37,6 +43,7 @@ use calls::{Files, Ipc, Streams, Timers};
 use clock::Clock;
 pub use disk::{Cause, Damage, Damaged, FileSystem, Loss, Lost, PowerLoss, SyncOutcome, Ticket};
 use events::Events;
+pub(crate) use launch::has_real_counter;
 use machine::Seat;
 pub use machine::{Image, Input, Machine, Mount, MountSource};
 use random::Random;
@@ -104,10 +111,6 @@ pub(crate) fn probe() -> Result<(), String> {
     }
     let step = program.step(Clocks::default(), b"x\n");
     if step.stdout == b"x\n" { Ok(()) } else { Err(format!("a traced shell failed ({:?})", step.end)) }
-}
-
-pub(crate) fn has_real_counter() -> bool {
-    false
 }
 
 impl Program {

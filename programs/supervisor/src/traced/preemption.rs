@@ -14,12 +14,13 @@ use nix::sys::signal::{Signal, kill};
 use syscalls::Sysno;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
+use super::arch::{self, Position, Registers};
 use super::arguments::{Address, Fd};
-use super::calls::ERESTARTSYS;
 use super::events::Event;
 use super::state::{Next, State};
-use super::tracee::{CallError, PAGE_BYTES, Result, Tracee, gone};
-use super::x86_64::{self, Position, Registers, SCRATCH};
+use super::tracee::{CallError, Result, Tracee, gone};
+use super::vdso::SCRATCH;
+use super::watchdog::Activity;
 use super::{Program, affinity};
 
 /// The CPU time before a probe, and its number of steps. Both double after each probe that finds no loop.
@@ -43,16 +44,18 @@ impl Program {
             self.watch.allow_interruption(leader, early.take().unwrap_or(patience));
             let event = ptrace::cont(tracee.0, signal.take()).map(|()| self.events.wait(tracee));
             match (self.watch.end_interruptions(), event.map_err(gone)?) {
-                (true, Event::Signal(libc::SIGSTOP)) if self.probe(steps.max(lap))? => return Ok(None),
-                (true, Event::Signal(libc::SIGSTOP)) => {
+                (Some(activity), Event::Signal(libc::SIGSTOP)) if self.probe(activity, steps.max(lap))? => {
+                    return Ok(None);
+                }
+                (Some(_), Event::Signal(libc::SIGSTOP)) => {
                     (patience, steps) = (patience.saturating_mul(2), STEPS_MAX.min(2 * steps));
                 }
                 // The interruption came too late, and is pending. It would disturb a call, so the thread takes it first.
-                (true, Event::Call) => {
+                (Some(_), Event::Call) => {
                     Registers::of(tracee)?.before_call().store(tracee)?;
                     self.discard_interruption()?;
                 }
-                (true, event @ Event::Signal(_)) => {
+                (Some(_), event @ Event::Signal(_)) => {
                     let information = ptrace::getsiginfo(tracee.0).map_err(gone)?;
                     self.discard_interruption()?;
                     return ptrace::setsiginfo(tracee.0, &information).map(|()| Some(event)).map_err(gone);
@@ -85,11 +88,11 @@ impl Program {
     }
 
     /// Examines an interrupted thread, and returns whether it has reached a scheduling point.
-    fn probe(&mut self, steps: usize) -> Result<bool> {
+    fn probe(&mut self, activity: Activity, steps: usize) -> Result<bool> {
         let registers = Registers::of(self.tracee())?;
-        if registers.is_call(Sysno::write)
+        if activity == Activity::AsleepInWrite
+            && registers.restarts(Sysno::write)
             && Fd::of(registers.args()[0]) == Fd::STDERR
-            && registers.result() == -ERESTARTSYS
         {
             self.drain_log();
             self.clock.advance(FULL_LOG_NS);
@@ -142,7 +145,7 @@ impl Program {
     /// Returns nothing if the next instruction needs the kernel. A fault happens again when the thread resumes.
     fn step_instruction(&mut self) -> Result<Option<Position>> {
         let tracee = self.tracee();
-        if !x86_64::can_step(tracee)? {
+        if !arch::can_step(tracee)? {
             return Ok(None);
         }
         ptrace::step(tracee.0, None).map_err(gone)?;
@@ -156,6 +159,9 @@ impl Program {
         let ([new, old], how) = (SCRATCH, libc::SIG_SETMASK as u64);
         self.tracee().write_words(new, &[!faults.iter().map(|signal| 1 << (signal - 1)).sum::<u64>()])?;
         self.call_aside(Sysno::rt_sigprocmask, &[how, new.0, old.0, 8])?;
+        if arch::HIDES_REGISTER_IN_CALL {
+            self.step_instruction()?;
+        }
         let result = work(self)?;
         self.call_aside(Sysno::rt_sigprocmask, &[how, old.0, 0, 8])?;
         Ok(result)
@@ -191,7 +197,8 @@ fn digest(tracee: Tracee) -> Option<u64> {
     const PAGES_AT_ONCE: u64 = 1024;
     let (maps, table) =
         (fs::read_to_string(tracee.proc("maps")).ok()?, File::open(tracee.proc("pagemap")).ok()?);
-    let mut hash = xxh3_64_with_seed(&x86_64::vector_registers(tracee).ok()?, 0);
+    let page_bytes = *tracee.auxiliary_vector().ok()?.get(&libc::AT_PAGESZ)?;
+    let mut hash = xxh3_64_with_seed(&arch::vector_registers(tracee).ok()?, 0);
     for (range, _) in
         maps.lines().filter_map(|line| line.split_once(' ')).filter(|(_, rest)| rest.starts_with("rw"))
     {
@@ -200,12 +207,12 @@ fn digest(tracee: Tracee) -> Option<u64> {
         if end - start > MAPPING_BYTES_MAX {
             continue;
         }
-        for mut address in (start..end).step_by((PAGES_AT_ONCE * PAGE_BYTES) as usize) {
-            let mut entries = vec![0; 8 * PAGES_AT_ONCE.min((end - address) / PAGE_BYTES) as usize];
-            table.read_exact_at(&mut entries, address / PAGE_BYTES * 8).ok()?;
+        for mut address in (start..end).step_by((PAGES_AT_ONCE * page_bytes) as usize) {
+            let mut entries = vec![0; 8 * PAGES_AT_ONCE.min((end - address) / page_bytes) as usize];
+            table.read_exact_at(&mut entries, address / page_bytes * 8).ok()?;
             let is_used = |entry: &[u8; 8]| u64::from_ne_bytes(*entry) >> 62 != 0;
             for pages in entries.as_chunks().0.chunk_by(|a, b| is_used(a) == is_used(b)) {
-                let length = pages.len() as u64 * PAGE_BYTES;
+                let length = pages.len() as u64 * page_bytes;
                 if is_used(&pages[0]) {
                     hash = xxh3_64_with_seed(&tracee.read(Address(address), length as usize).ok()?, hash);
                 }

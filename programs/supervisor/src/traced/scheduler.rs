@@ -8,13 +8,14 @@ use syscalls::Sysno;
 
 use super::Program;
 use super::affinity;
+use super::arch::{self, Registers};
 use super::calls::{self, Outcome};
 use super::clock::{SECOND_NS, TICK_NS};
 use super::events::Event;
 use super::machine::Seat;
-use super::state::{Call, Id, Next, State, Thread, Wait};
+use super::state::{Call, Id, Next, State, Thread, Trapped, Wait};
 use super::tracee::{CallError, Result};
-use super::x86_64::{self, Registers, Trapped};
+use super::vdso;
 use crate::command::Limits;
 use crate::step::{Clocks, End, Step};
 
@@ -202,13 +203,13 @@ impl Program {
                     next = Next::Attempt;
                 }
                 Event::Signal(libc::SIGSEGV) => {
-                    match x86_64::emulate_instruction(tracee, self.clock.monotonic())? {
+                    match arch::emulate_instruction(tracee, self.clock.monotonic())? {
                         Some(Trapped::Counter) => {
                             self.clock.tick();
                             self.thread().state = State::Ready(Next::Continue);
                             return Ok(());
                         }
-                        Some(Trapped::Cpuid) => {}
+                        Some(Trapped::Constant) => {}
                         None => signal = self.deliver(Some(Signal::SIGSEGV))?,
                     }
                 }
@@ -274,7 +275,7 @@ impl Program {
     fn publish_time(&mut self) {
         let time = (self.clock.monotonic(), self.clock.wall());
         if self.member().page.replace(time) != Some(time) {
-            x86_64::publish_time(self.tracee(), time, self.free_readings());
+            vdso::publish_time(self.tracee(), time, self.free_readings());
         }
     }
 }

@@ -6,12 +6,12 @@ use std::sync::Arc;
 
 use rustix::event::PollFlags;
 
+use super::arch::Registers;
 use super::arguments::{Address, Fd};
 use super::clock::Deadline;
 use super::descriptor::Descriptor;
 use super::machine::disk::Ticket;
 use super::tracee::Tracee;
-use super::x86_64::Registers;
 
 /// The id of a thread or process as the program sees it. Real ids differ between runs, so it never sees those.
 pub(super) type Id = i32;
@@ -83,6 +83,13 @@ pub(super) enum Wait {
         ticket: Ticket,
         result: i64,
     },
+}
+
+/// An instruction that raises SIGSEGV so that the supervisor can perform it.
+pub(super) enum Trapped {
+    Counter,
+    /// It asks for a property of the CPU.
+    Constant,
 }
 
 /// A call in progress. It survives from one attempt to the next.

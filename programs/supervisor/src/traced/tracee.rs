@@ -1,18 +1,23 @@
 //! Access to the memory of a stopped thread, and the ways in which handling its call can fail.
 
+use std::collections::BTreeMap;
 use std::io::{self, IoSlice, IoSliceMut};
 
 use nix::errno::Errno;
+use nix::sys::ptrace::{self, AddressType};
 use nix::sys::uio::{RemoteIoVec, process_vm_readv, process_vm_writev};
 use nix::unistd::Pid;
 
 use super::arguments::Address;
 use super::clock::SECOND_NS;
 
+/// The smallest size of a page.
 pub(super) const PAGE_BYTES: u64 = 4096;
 /// The units of the fraction in a `timespec` and in a `timeval`.
 pub(super) const TIMESPEC: u64 = 1;
 pub(super) const TIMEVAL: u64 = 1_000;
+/// The kernel's own result for a call that restarts if the handler has `SA_RESTART`, and otherwise fails with EINTR.
+pub(super) const ERESTARTSYS: i64 = 512;
 
 pub(super) type Result<T> = std::result::Result<T, CallError>;
 
@@ -69,6 +74,28 @@ impl Tracee {
         let remote = [RemoteIoVec { base: address.0 as usize, len: bytes.len() }];
         let written = process_vm_writev(self.0, &[IoSlice::new(bytes)], &remote);
         if written == Ok(bytes.len()) { Ok(()) } else { Err(Errno::EFAULT.into()) }
+    }
+
+    pub(super) fn read_code(self, address: u64) -> Result<[u8; 8]> {
+        ptrace::read(self.0, address as AddressType).map(i64::to_ne_bytes).map_err(gone)
+    }
+
+    /// Unlike [`Tracee::write`], this reaches read-only pages, and updates the CPU's cache of instructions.
+    pub(super) fn write_code(self, address: u64, code: &[u8]) -> Result<()> {
+        for (part, address) in code.chunks(8).zip((address..).step_by(8)) {
+            let mut word = if part.len() < 8 { self.read_code(address)? } else { [0; 8] };
+            word[..part.len()].copy_from_slice(part);
+            ptrace::write(self.0, address as AddressType, i64::from_ne_bytes(word))
+                .map_err(|_| CallError::Unsupported("patching code".into()))?;
+        }
+        Ok(())
+    }
+
+    /// Returns the entries of getauxval(3).
+    pub(super) fn auxiliary_vector(self) -> Result<BTreeMap<u64, u64>> {
+        let bytes = std::fs::read(self.proc("auxv"))?;
+        let entries = bytes.as_chunks().0.as_chunks::<2>().0.iter();
+        Ok(entries.map(|entry| entry.map(u64::from_ne_bytes).into()).collect())
     }
 
     pub(super) fn read_u32(self, address: Address) -> Result<u32> {

@@ -53,7 +53,14 @@ struct Burst {
     order: Option<(Tracee, Duration)>,
     /// The CPU time of that process when the watchdog first saw the burst.
     seen_at: Option<Duration>,
-    is_interrupted: bool,
+    interruption: Option<Activity>,
+}
+
+/// The state in which the watchdog found a thread that it interrupted.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Activity {
+    Computing,
+    AsleepInWrite,
 }
 
 #[derive(Default)]
@@ -110,9 +117,9 @@ impl Watch {
         lock(&self.burst).order = Some((process, after));
     }
 
-    /// Returns whether the watchdog has sent the signal.
-    pub(super) fn end_interruptions(&self) -> bool {
-        std::mem::take(&mut *lock(&self.burst)).is_interrupted
+    /// Returns nothing unless the watchdog has sent the signal.
+    pub(super) fn end_interruptions(&self) -> Option<Activity> {
+        std::mem::take(&mut *lock(&self.burst)).interruption
     }
 
     pub(super) fn expect_interruptions(&self) {
@@ -144,13 +151,16 @@ impl Watch {
     /// Interrupts a thread that has computed for long, or that waits for room in its log.
     fn glance(&self) {
         let mut burst = lock(&self.burst);
-        let Some((process, after)) = burst.order.filter(|_| !burst.is_interrupted) else { return };
+        let Some((process, after)) = burst.order.filter(|_| burst.interruption.is_none()) else { return };
         let now = usage::cpu_time(process.id());
         let Some(seen_at) = burst.seen_at else { return burst.seen_at = Some(now) };
-        let is_due = now.saturating_sub(seen_at) >= after
-            || sleeping_call(self.running.load(Relaxed)) == Some(Sysno::write);
-        if is_due && let Some(pidfd) = lock(&self.record).processes.get(&process) {
-            burst.is_interrupted = pidfd_send_signal(pidfd, Signal::STOP).is_ok();
+        let activity = match sleeping_call(self.running.load(Relaxed)) {
+            Some(Sysno::write) => Activity::AsleepInWrite,
+            _ if now.saturating_sub(seen_at) >= after => Activity::Computing,
+            _ => return,
+        };
+        if let Some(pidfd) = lock(&self.record).processes.get(&process) {
+            burst.interruption = pidfd_send_signal(pidfd, Signal::STOP).is_ok().then_some(activity);
         }
     }
 

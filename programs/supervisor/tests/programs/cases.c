@@ -4,6 +4,8 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
 #include <poll.h>
 #include <pthread.h>
 #include <semaphore.h>
@@ -18,6 +20,7 @@
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/random.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
@@ -38,6 +41,22 @@ static long now(void) {
     struct timespec time;
     clock_gettime(CLOCK_MONOTONIC, &time);
     return time.tv_sec * 1000 * MS + time.tv_nsec;
+}
+
+static uint64_t counter(void) {
+#ifdef __x86_64__
+    return __builtin_ia32_rdtsc();
+#else
+    uint64_t ticks, frequency;
+    __asm__ volatile("mrs %0, cntvct_el0; mrs %1, cntfrq_el0" : "=r"(ticks), "=r"(frequency));
+    return ticks * (1e9 / frequency);
+#endif
+}
+
+static void time_by_counter(void) {
+    uint64_t before = counter();
+    sleep(7);
+    printf("%lu ms\n", (counter() - before) / MS);
 }
 
 static pthread_t start(void *(*function)(void *), void *argument) {
@@ -88,7 +107,11 @@ static void machine(void) {
     printf("%p %p %p %d %d\n", (void *)folder, malloc(1), malloc(1 << 20), getppid(), gettid());
     printf("%s %s\n", realpath("/proc/self/cwd", NULL), realpath("/proc/self/exe", NULL));
 #ifdef __x86_64__
-    printf("%llu\n", __builtin_ia32_rdtsc());
+    printf("%lu\n", counter());
+#else
+    register void *signed_address __asm__("x17") = folder, *modifier __asm__("x16") = NULL;
+    __asm__("pacia1716" : "+r"(signed_address) : "r"(modifier));
+    printf("%p\n", signed_address);
 #endif
     print_file("/proc/self/stat");
     assert(open("/proc/self/schedstat", O_RDONLY) < 0 && open("/sys/kernel", O_RDONLY) < 0);
@@ -97,6 +120,8 @@ static void machine(void) {
 static void hardware_random(void) {
 #ifdef __x86_64__
     printf("%d %d\n", !!__builtin_cpu_supports("rdrnd"), !!__builtin_cpu_supports("sse2"));
+#else
+    printf("%d %d\n", !!(getauxval(AT_HWCAP2) & HWCAP2_RNG), !!(getauxval(AT_HWCAP) & HWCAP_ASIMD));
 #endif
 }
 
@@ -363,7 +388,15 @@ static void spin_until_signal(void) { for (signal(SIGALRM, on_alarm), alarm(1); 
 static void count_in_memory(void) {
     static long left = 256 * 300000000L;
     start(raise_flag_twice, NULL);
+#ifdef __x86_64__
     __asm__ volatile("1: subq $256, %0; jnz 1b" : "+m"(left));
+#else
+    left /= 10;
+    __asm__ volatile("1: ldr x9, %0; subs x9, x9, 256; str x9, %0; mov x9, 0; b.ne 1b" : "+Q"(left) :: "x9", "cc");
+    // In single steps, the store would fail forever.
+    left = 20000000;
+    __asm__ volatile("1: ldxr x9, %0; sub x9, x9, 1; stxr w10, x9, %0; cbnz w10, 1b; cbnz x9, 1b" : "+Q"(left) :: "x9", "x10");
+#endif
     assert(flag == 0);
 }
 
@@ -373,7 +406,7 @@ static void compute_between_calls(void) {
     while (flag < 2) {}
     for (int round = 0; round < 300; round++) {
         for (volatile int count = 0; count < 5000 * round; count++) {}
-        if (round % 2) __builtin_ia32_rdtsc(); else if (fork() == 0) _exit(0); else wait(NULL);
+        if (round % 2) counter(); else if (fork() == 0) _exit(0); else wait(NULL);
     }
     printf("%ld\n", now());
 }
@@ -444,10 +477,22 @@ static const struct { const char *name; void (*run)(void); } cases[] = {
     CASE(spin), CASE(spin_on_calls), CASE(ping_pong), CASE(bursts), CASE(hoard), CASE(flood), CASE(open_fifo),
     {"socket", open_socket}, {"signalfd", open_signalfd}, CASE(hardware_random), CASE(hangups),
     CASE(spin_lock), CASE(spin_until_signal), CASE(count_in_memory), CASE(compute_between_calls), CASE(calibrate),
-    CASE(long_log), CASE(polled_log), CASE(count), CASE(flood_log),
+    CASE(long_log), CASE(polled_log), CASE(count), CASE(flood_log), CASE(time_by_counter),
 };
 
+// Docker's default profile denies the `personality` that fixes addresses.
+static int run_as_in_docker(char **command) {
+    struct sock_filter code[] = {
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 0), BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_personality, 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM), BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+    };
+    assert(!prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0));
+    assert(!prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &(struct sock_fprog){4, code}));
+    return execv(*command, command);
+}
+
 int main(int count, char **args) {
+    if (count > 2 && strcmp(args[1], "docker") == 0) return run_as_in_docker(args + 2);
     for (size_t index = 0; index < sizeof cases / sizeof *cases; index++) {
         if (count == 2 && strcmp(args[1], cases[index].name) == 0) return cases[index].run(), 0;
     }

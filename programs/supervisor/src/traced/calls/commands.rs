@@ -13,7 +13,7 @@ use crate::traced::Program;
 use crate::traced::arguments::{Address, Fd};
 use crate::traced::machine::Input;
 use crate::traced::tracee::{PAGE_BYTES, Result};
-use crate::traced::x86_64::SCRATCH;
+use crate::traced::vdso::SCRATCH;
 
 /// The `PATH` of a program.
 pub(super) const COMMANDS: &str = "/squall-bin";

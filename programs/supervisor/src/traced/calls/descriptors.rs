@@ -13,8 +13,9 @@ use super::streams::Stream;
 use crate::traced::Program;
 use crate::traced::arguments::Fd;
 use crate::traced::descriptor::Descriptor;
+use crate::traced::tables::write_filter;
 use crate::traced::tracee::{CallError, Result};
-use crate::traced::x86_64::{self, SCRATCH};
+use crate::traced::vdso::SCRATCH;
 
 impl Program {
     /// Returns a copy of a descriptor of the current process. That of a pipe or socket is kept until the process closes
@@ -83,7 +84,7 @@ impl Program {
         if stream == Some(Stream::Stderr) || std::mem::replace(&mut self.member().stops_all_writes, true) {
             return Ok(());
         }
-        let (filter, [header, code]) = (x86_64::write_filter(), SCRATCH);
+        let (filter, [header, code]) = (write_filter(), SCRATCH);
         self.tracee().write_words(code, &filter)?;
         self.tracee().write_words(header, &[filter.len() as u64, code.0])?;
         let args = [libc::SECCOMP_SET_MODE_FILTER.into(), libc::SECCOMP_FILTER_FLAG_TSYNC, header.0];

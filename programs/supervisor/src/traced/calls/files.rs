@@ -15,7 +15,6 @@ use std::path::{Path, PathBuf};
 use nix::errno::Errno;
 use nix::libc;
 use rustix::fs::{FlockOperation, SeekFrom, seek};
-use syscalls::Sysno;
 
 use super::{FOLDER, Outcome};
 use crate::command::Command;
@@ -24,9 +23,9 @@ use crate::traced::Program;
 use crate::traced::arguments::{Address, Fd};
 use crate::traced::clock::{EPOCH_NS, SECOND_NS};
 use crate::traced::machine::{Input, Place, SHADOWED, is_mentioned};
+use crate::traced::stat::{self, Stat};
 use crate::traced::state::{Id, Wait};
 use crate::traced::tracee::{CallError, PAGE_BYTES, Result};
-use crate::traced::x86_64::stat;
 
 /// The kernel cannot report that a lock has become free, so a waiter tries again at this interval.
 const LOCK_RETRY_NS: u64 = 1_000_000;
@@ -135,6 +134,7 @@ impl Program {
         args: [u64; 6],
         index: Option<usize>,
         buffer: Address,
+        flags: i32,
     ) -> Result<Outcome> {
         let path = index.and_then(|index| self.path_at(Address(args[index])).ok()).unwrap_or_default();
         let real = self.real_args(args, index.as_slice())?;
@@ -142,26 +142,26 @@ impl Program {
         if result < 0 {
             return Ok(Outcome::Return(result));
         }
-        let mut words = self.tracee().read_words(buffer, stat::WORDS)?;
-        (words[stat::DEVICE], words[stat::INODE]) =
-            (1, self.note_module((words[stat::DEVICE], words[stat::INODE])));
-        let is_of_link = self.call().registers.is_call(Sysno::lstat)
-            || index == Some(1) && args[3] as i32 & libc::AT_SYMLINK_NOFOLLOW != 0;
-        if is_of_link && self.command_at(&path)?.is_some() {
-            words[stat::MODE] = words[stat::MODE] >> 32 << 32 | u64::from(libc::S_IFLNK | 0o777);
+        let mut file = Stat(self.tracee().read(buffer, stat::BYTES)?);
+        file.set(stat::INODE, self.note_module((file.get(stat::DEVICE), file.get(stat::INODE))));
+        file.set(stat::DEVICE, 1);
+        if flags & libc::AT_SYMLINK_NOFOLLOW != 0 && self.command_at(&path)?.is_some() {
+            file.set(stat::MODE, (libc::S_IFLNK | 0o777).into());
         }
-        if words[stat::MODE] as u32 & libc::S_IFMT == libc::S_IFDIR {
-            (words[stat::LINKS], words[stat::SIZE]) = (1, PAGE_BYTES);
+        if file.get(stat::MODE) as u32 & libc::S_IFMT == libc::S_IFDIR {
+            file.set(stat::LINKS, 1);
+            file.set(stat::SIZE, PAGE_BYTES);
         }
-        (words[stat::BLOCK_SIZE], words[stat::BLOCKS]) = (PAGE_BYTES, words[stat::SIZE].div_ceil(512));
+        file.set(stat::BLOCK_SIZE, PAGE_BYTES);
+        file.set(stat::BLOCKS, file.get(stat::SIZE).div_ceil(512));
         // Python would compile its whole library at each start if the times did not match those in its caches.
         let is_module =
             path.is_absolute() && !path.starts_with(FOLDER) && path.extension() == Some("py".as_ref());
         for time in [stat::ACCESSED, stat::CHANGED].into_iter().chain((!is_module).then_some(stat::MODIFIED))
         {
-            (words[time], words[time + 1]) = (EPOCH_NS / SECOND_NS, 0);
+            file.set_time(time, [EPOCH_NS / SECOND_NS, 0]);
         }
-        self.tracee().write_words(buffer, &words)?;
+        self.tracee().write(buffer, &file.0)?;
         Ok(Outcome::Return(result))
     }
 

@@ -26,18 +26,18 @@ mod view;
 use nix::errno::Errno;
 use syscalls::Sysno;
 
+use super::arch::Registers;
 use super::events::Event;
 use super::state::{Call, Wait};
 use super::tracee::Result;
-use super::x86_64::Registers;
-use super::{Program, x86_64};
+use super::{Program, tables, vdso};
 use crate::traced::arguments::Address;
 pub(super) use commands::find_command;
 pub(super) use files::Files;
 pub(super) use ipc::Ipc;
 pub(super) use paths::{FOLDER, variables};
 pub(super) use poll::{Timeout, any_ready};
-pub(super) use signals::{ERESTARTSYS, signal_set};
+pub(super) use signals::signal_set;
 pub(super) use streams::{Pipes, Streams};
 pub(super) use timers::Timers;
 pub(super) use transfer::Buffers;
@@ -58,7 +58,7 @@ impl Program {
     pub(super) fn handle_call(&mut self) -> Result<Outcome> {
         let registers = &self.call().registers;
         let (number, args) = (registers.number(), registers.args());
-        x86_64::handle(self, number, args)
+        tables::handle(self, number, args)
     }
 
     /// Makes a call a scheduling point, before its effect and after it.
@@ -80,7 +80,7 @@ impl Program {
     /// Has the current thread make a call that its program does not notice. It must not stand before a call of its own.
     pub(super) fn call_aside(&mut self, number: Sysno, args: &[u64]) -> Result<i64> {
         let (tracee, registers) = (self.tracee(), Registers::of(self.tracee())?);
-        let result = self.events.inject(tracee, x86_64::SPARE_CALL, number, args)?;
+        let result = self.events.inject(tracee, vdso::SPARE_CALL, number, args)?;
         registers.store(tracee).map(|()| result)
     }
 

@@ -16,7 +16,7 @@ use crate::traced::Program;
 use crate::traced::arguments::{Address, Fd};
 use crate::traced::machine::Input;
 use crate::traced::tracee::{PAGE_BYTES, Result};
-use crate::traced::x86_64::SCRATCH;
+use crate::traced::vdso::SCRATCH;
 
 /// The name of the program's folder, whatever its real name is.
 pub(in crate::traced) const FOLDER: &str = "/squall-node";

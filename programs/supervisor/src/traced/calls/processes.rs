@@ -8,11 +8,11 @@ use nix::unistd::Pid;
 use super::Outcome;
 use super::time::Spin;
 use crate::traced::Program;
+use crate::traced::arch::Registers;
 use crate::traced::arguments::{Address, Fd};
 use crate::traced::events::Event;
 use crate::traced::state::{Id, Next, Origin, State, Thread, Wait, Zombie};
 use crate::traced::tracee::{CallError, Result, Tracee, gone};
-use crate::traced::x86_64::Registers;
 
 /// Beyond this, creating a thread fails as it does at the system's limit.
 const THREADS_MAX: usize = 2048;

@@ -9,18 +9,16 @@ use syscalls::Sysno;
 
 use super::Outcome;
 use crate::traced::Program;
+use crate::traced::arch::Registers;
 use crate::traced::arguments::Address;
 use crate::traced::events::Event;
 use crate::traced::state::{Id, Next, Origin, State, Thread, Wait};
-use crate::traced::tracee::{CallError, Result, TIMESPEC, Tracee, gone};
-use crate::traced::x86_64::Registers;
+use crate::traced::tracee::{CallError, ERESTARTSYS, Result, TIMESPEC, Tracee, gone};
 use crate::usage;
 
 const STOPPING: [Signal; 4] = [Signal::SIGSTOP, Signal::SIGTSTP, Signal::SIGTTIN, Signal::SIGTTOU];
 const IGNORED_BY_DEFAULT: u64 =
     bit(libc::SIGCHLD) | bit(libc::SIGCONT) | bit(libc::SIGURG) | bit(libc::SIGWINCH);
-/// The kernel's own result for a call that restarts if the handler has `SA_RESTART`, and otherwise fails with EINTR.
-pub(in crate::traced) const ERESTARTSYS: i64 = 512;
 /// Java interrupts a thread that waits for a descriptor with this real-time signal, whose handler does nothing.
 const JAVA_WAKEUP: i32 = 62;
 /// .NET stops threads for its collector with this one, whose handler does nothing outside managed code.
@@ -101,11 +99,11 @@ impl Program {
         let Some(origin) = origin.filter(|_| Sets::of(tracee).caught & bit(signal as i32) != 0) else {
             return Ok(Some(signal));
         };
-        // A single step stops before the handler's first instruction, where its second argument is the `siginfo_t`.
+        // A single step stops before the handler's first instruction.
         ptrace::step(tracee.0, signal).map_err(gone)?;
         match self.events.wait(tracee) {
             Event::Signal(libc::SIGTRAP) => {
-                self.write_origin(Address(Registers::of(tracee)?.args()[1]), origin).map(|()| None)
+                self.write_origin(Registers::of(tracee)?.signal_information(), origin).map(|()| None)
             }
             Event::Signal(other) => Ok(Signal::try_from(other).ok()),
             event => {
@@ -209,7 +207,8 @@ impl Program {
     /// Ends an interrupted call as the kernel would: it restarts after the handler, or fails with EINTR.
     pub(super) fn interrupt(&mut self) -> Result<Outcome> {
         // The kernel restarts only a call that it has run, so it runs a harmless one.
-        self.execute_as(Sysno::getuid.id() as u64, [0; 6])?;
+        let args = self.call().registers.args();
+        self.execute_as(Sysno::getuid.id() as u64, args)?;
         Ok(Outcome::Return(-ERESTARTSYS))
     }
 

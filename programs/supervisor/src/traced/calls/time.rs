@@ -121,8 +121,8 @@ impl Program {
     /// Recognises Go's `sysmon` by its first sleep: `runtime·usleep` has its argument on top of the stack.
     fn is_nap(&mut self, time_ns: u64) -> bool {
         let Thread { call, is_monitor, .. } = self.thread();
-        let is_of_go =
-            call.registers.is_call(Sysno::nanosleep) && call.registers.args()[0] == call.registers.stack();
+        let is_of_go = call.registers.is_call(Sysno::nanosleep)
+            && call.registers.args()[0] == call.registers.first_local();
         *is_monitor |= is_of_go && time_ns == NAP_NS.0;
         *is_monitor && !call.is_timed && (NAP_NS.0..NAP_NS.1).contains(&time_ns)
     }

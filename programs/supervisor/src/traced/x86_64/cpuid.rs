@@ -12,16 +12,24 @@ use std::sync::{Mutex, PoisonError};
 use syscalls::Sysno;
 
 use crate::traced::Program;
-use crate::traced::tracee::Result;
+use crate::traced::events::Events;
+use crate::traced::tracee::{Result, Tracee};
+use crate::traced::vdso::SPARE_CALL;
 
 /// The arguments of the `arch_prctl` that makes `cpuid` raise SIGSEGV until the next `execve`.
-pub(super) const TRAP_CPUID: [u64; 2] = [0x1012, 0];
+const TRAP_CPUID: [u64; 2] = [0x1012, 0];
 
 const RDRAND: u32 = 1 << 30;
 const RDSEED: u32 = 1 << 18;
 
 /// Parts of the names of libraries that may ask at any time.
 const FOREIGN: [&str; 4] = ["c++.so", "libgcrypt", "site-packages/", "dist-packages/"];
+
+/// Prepares a process that has stopped at the return of `execve`. The caller restores its registers.
+pub(in crate::traced) fn hide_randomness(tracee: Tracee, events: &mut Events) -> Result<()> {
+    // This fails on CPUs that lack the feature.
+    events.inject(tracee, SPARE_CALL, Sysno::arch_prctl, &TRAP_CPUID).map(drop)
+}
 
 impl Program {
     /// Sets or lifts the current thread's trap, before its call returns.

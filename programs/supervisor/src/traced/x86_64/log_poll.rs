@@ -2,11 +2,14 @@
 //!
 //! The filter cannot see a descriptor behind a pointer, so the C library's call becomes a jump to code that can.
 
+use super::code::jump;
 use super::registers::Registers;
-use super::vdso::{SPARE_CODE, poke};
 use crate::traced::Program;
 use crate::traced::arguments::Address;
 use crate::traced::tracee::Result;
+use crate::traced::vdso::PAGE;
+
+const SPARE_CODE: u64 = PAGE + 0x800;
 
 /// `mov eax, SYS_poll; syscall`
 const CALL: &[u8] = b"\xb8\x07\x00\x00\x00\x0f\x05";
@@ -35,7 +38,7 @@ impl Program {
         if !old.starts_with(CALL) || tracee.read_u32(Address(SPARE_CODE))? != 0 {
             return Ok(());
         }
-        let (code, [a, b, c, d, ..]) = (CODE.concat(), SPARE_CODE.to_le_bytes());
+        let code = CODE.concat();
         tracee.write(Address(SPARE_CODE), &[&code, BACK, &end.to_le_bytes()].concat())?;
         // The kernel restarts an interrupted call at its instruction, so the threads within this one move too.
         for thread in self.threads.values_mut().filter(|thread| thread.process == process) {
@@ -45,7 +48,6 @@ impl Program {
                 now.at(moved).store(thread.tracee)?;
             }
         }
-        // mov eax, SPARE_CODE; jmp rax
-        poke(tracee, start, i64::from_le_bytes([0xb8, a, b, c, d, 0xff, 0xe0, old[7]]))
+        tracee.write_code(start, &jump(SPARE_CODE as u32))
     }
 }

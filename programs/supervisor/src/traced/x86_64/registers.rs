@@ -1,23 +1,23 @@
 //! The calling convention of system calls, and the instructions that the supervisor performs for a program.
 
-use nix::libc::{self, user_regs_struct};
+use nix::libc::user_regs_struct;
 use nix::sys::ptrace;
 use syscalls::Sysno;
 
+use super::code::SYSCALL;
 use super::cpuid::cpuid;
 use crate::traced::arguments::Address;
-use crate::traced::tracee::{Result, Tracee, gone};
+use crate::traced::state::Trapped;
+use crate::traced::tracee::{ERESTARTSYS, Result, Tracee, gone};
 
-pub(super) const SYSCALL: [u8; 2] = [0x0f, 0x05];
+pub(in crate::traced) const HIDES_REGISTER_IN_CALL: bool = false;
+
 const CPUID: &[u8] = &[0x0f, 0xa2];
 const RDTSC: &[u8] = &[0x0f, 0x31];
 const RDTSCP: &[u8] = &[0x0f, 0x01, 0xf9];
 
 /// The trap flag and the resume flag.
 const DEBUG_FLAGS: u64 = 0x1_0100;
-
-/// The arguments of the `prctl` that makes reading the time stamp counter raise SIGSEGV.
-pub(in crate::traced) const TRAP_COUNTER: [u64; 2] = [libc::PR_SET_TSC as u64, libc::PR_TSC_SIGSEGV as u64];
 
 /// A thread's registers. The default stands for a thread that has made no call yet.
 #[derive(Clone, Copy, Default)]
@@ -47,7 +47,18 @@ impl Registers {
         self.number().cast_signed() >= 0
     }
 
-    pub(in crate::traced) fn stack(&self) -> u64 {
+    /// Returns whether a signal has interrupted `call` while it slept.
+    pub(in crate::traced) fn restarts(&self, call: Sysno) -> bool {
+        self.is_call(call) && self.result() == -ERESTARTSYS
+    }
+
+    /// Returns the `siginfo_t` of a handler that is about to begin.
+    pub(in crate::traced) fn signal_information(&self) -> Address {
+        Address(self.raw().rsi)
+    }
+
+    /// Returns the first local variable of a function in Go's assembly.
+    pub(in crate::traced) fn first_local(&self) -> u64 {
         self.raw().rsp
     }
 
@@ -69,7 +80,6 @@ impl Registers {
         Registers(Some(user_regs_struct { rip, ..*self.raw() }))
     }
 
-    /// Returns the arguments of a system call, whose first three are also those of a signal handler.
     pub(in crate::traced) fn args(&self) -> [u64; 6] {
         let raw = self.raw();
         [raw.rdi, raw.rsi, raw.rdx, raw.r10, raw.r8, raw.r9]
@@ -79,7 +89,7 @@ impl Registers {
         self.raw().rax.cast_signed()
     }
 
-    pub(super) fn next_instruction(&self) -> u64 {
+    pub(in crate::traced) fn next_instruction(&self) -> u64 {
         self.raw().rip
     }
 
@@ -136,12 +146,6 @@ pub(in crate::traced) fn vector_registers(tracee: Tracee) -> Result<Vec<u8>> {
     Ok(all.st_space.iter().chain(&all.xmm_space).flat_map(|word| word.to_ne_bytes()).collect())
 }
 
-/// An instruction that raises SIGSEGV so that the supervisor can perform it.
-pub(in crate::traced) enum Trapped {
-    Counter,
-    Cpuid,
-}
-
 /// Performs the instruction that raised SIGSEGV, unless the fault is the program's own.
 pub(in crate::traced) fn emulate_instruction(tracee: Tracee, counter: u64) -> Result<Option<Trapped>> {
     let mut raw = *Registers::of(tracee)?.raw();
@@ -152,7 +156,7 @@ pub(in crate::traced) fn emulate_instruction(tracee: Tracee, counter: u64) -> Re
         let result = cpuid(raw.rax as u32, raw.rcx as u32);
         [raw.rax, raw.rbx, raw.rcx, raw.rdx] =
             [result.eax, result.ebx, result.ecx, result.edx].map(u64::from);
-        Trapped::Cpuid
+        Trapped::Constant
     } else {
         (raw.rax, raw.rdx) = (counter & 0xffff_ffff, counter >> 32);
         if code == RDTSCP {

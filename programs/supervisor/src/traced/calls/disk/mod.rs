@@ -10,12 +10,12 @@ use disk::{FileId, Handle, Scope};
 use nix::errno::Errno;
 use nix::libc;
 use rustix::fs::{FileType, OFlags, SeekFrom, Stat, fcntl_getfl, seek};
-use syscalls::Sysno;
 
 use super::futex::locate;
 use super::transfer::total;
 use super::{Buffers, Outcome};
 use crate::traced::Program;
+use crate::traced::arch::calls::MAKE_FOLDER;
 use crate::traced::arguments::{Address, Fd};
 use crate::traced::descriptor::Descriptor;
 use crate::traced::machine::Place;
@@ -190,10 +190,7 @@ impl Program {
 
     /// Precedes a call that creates a name in `place`.
     fn admit_name(&mut self, place: Place) -> Result<()> {
-        let is_folder = matches!(
-            Sysno::new(self.call().registers.number() as usize),
-            Some(Sysno::mkdir | Sysno::mkdirat)
-        );
+        let is_folder = MAKE_FOLDER.iter().any(|call| self.call().registers.is_call(*call));
         if place == Place::Disk {
             self.machine().lock().disk.admit_name(is_folder)?;
         }

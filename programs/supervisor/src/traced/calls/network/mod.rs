@@ -22,7 +22,7 @@ use crate::traced::descriptor::Descriptor;
 use crate::traced::machine::interfaces;
 use crate::traced::machine::network::{Connect, Kind, Network};
 use crate::traced::tracee::{CallError, Result};
-use crate::traced::x86_64::SCRATCH;
+use crate::traced::vdso::SCRATCH;
 
 const SOCKET_FLAGS: i32 = libc::SOCK_CLOEXEC | libc::SOCK_NONBLOCK;
 

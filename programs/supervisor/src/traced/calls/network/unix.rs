@@ -14,7 +14,7 @@ use crate::traced::calls::view::{Found, Last};
 use crate::traced::calls::{Outcome, any_ready};
 use crate::traced::machine::Place;
 use crate::traced::tracee::{CallError, Result};
-use crate::traced::x86_64::SCRATCH;
+use crate::traced::vdso::SCRATCH;
 
 const FAMILY_BYTES: usize = size_of::<libc::sa_family_t>();
 const ADDRESS_BYTES_MAX: usize = size_of::<libc::sockaddr_un>();

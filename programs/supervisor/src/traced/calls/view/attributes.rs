@@ -15,8 +15,8 @@ use crate::traced::calls::Outcome;
 use crate::traced::calls::files::Entry;
 use crate::traced::clock::SECOND_NS;
 use crate::traced::machine::{Inode, Key, Place, Time, USER_ID};
+use crate::traced::stat::{self, Stat};
 use crate::traced::tracee::{PAGE_BYTES, Result, TIMEVAL};
-use crate::traced::x86_64::stat;
 
 /// The form in which a call takes the times of access and modification.
 #[derive(Clone, Copy)]
@@ -43,21 +43,29 @@ impl Program {
         let (user, group) = if is_own { (USER_ID, USER_ID) } else { (metadata.uid(), metadata.gid()) };
         let (links, size) =
             if metadata.is_dir() { (1, PAGE_BYTES) } else { (self.links(&found, metadata), metadata.len()) };
-        let mut words = [0; stat::WORDS];
-        (words[stat::DEVICE], words[stat::INODE], words[stat::LINKS]) = (device, inode.number, links);
-        (words[stat::MODE], words[stat::GROUP]) = (u64::from(user) << 32 | u64::from(mode), group.into());
-        (words[stat::SPECIAL], words[stat::SIZE]) = (metadata.rdev(), size);
-        (words[stat::BLOCK_SIZE], words[stat::BLOCKS]) = (PAGE_BYTES, size.div_ceil(512));
+        let mut file = Stat(vec![0; stat::BYTES]);
+        for (field, value) in [
+            (stat::DEVICE, device),
+            (stat::INODE, inode.number),
+            (stat::LINKS, links),
+            (stat::MODE, mode.into()),
+            (stat::USER, user.into()),
+            (stat::GROUP, group.into()),
+            (stat::SPECIAL, metadata.rdev()),
+            (stat::SIZE, size),
+            (stat::BLOCK_SIZE, PAGE_BYTES),
+            (stat::BLOCKS, size.div_ceil(512)),
+        ] {
+            file.set(field, value);
+        }
         // Python would compile its whole library at each start if the times did not match those in its caches.
         let is_module =
             path.extension() == Some("py".as_ref()) && self.machine().layout.keeper(&found.real).is_none();
         let modified = if is_module { [metadata.mtime().cast_unsigned(), 0] } else { inode.modified };
-        for (index, time) in
-            [(stat::ACCESSED, inode.accessed), (stat::MODIFIED, modified), (stat::CHANGED, inode.changed)]
-        {
-            words[index..index + 2].copy_from_slice(&time);
-        }
-        self.tracee().write_words(buffer, &words).map(|()| Outcome::Return(0))
+        file.set_time(stat::ACCESSED, inode.accessed);
+        file.set_time(stat::MODIFIED, modified);
+        file.set_time(stat::CHANGED, inode.changed);
+        self.tracee().write(buffer, &file.0).map(|()| Outcome::Return(0))
     }
 
     pub(in crate::traced) fn stat_file_system_on_machine(&mut self, args: [u64; 6]) -> Result<Outcome> {

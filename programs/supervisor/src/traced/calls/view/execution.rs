@@ -16,7 +16,7 @@ use crate::traced::arguments::{Address, Fd};
 use crate::traced::calls::commands::COMMANDS;
 use crate::traced::machine::Place;
 use crate::traced::tracee::{PAGE_BYTES, Result};
-use crate::traced::x86_64::SCRATCH;
+use crate::traced::vdso::SCRATCH;
 
 /// A script's interpreter may be a script, up to four times.
 const SCRIPTS_MAX: usize = 5;

@@ -16,7 +16,7 @@ use crate::traced::calls::{Buffers, Outcome};
 use crate::traced::descriptor::Descriptor;
 use crate::traced::machine::Watcher;
 use crate::traced::tracee::Result;
-use crate::traced::x86_64::SCRATCH;
+use crate::traced::vdso::SCRATCH;
 
 impl Program {
     pub(in crate::traced) fn create_watcher(&mut self, flags: i32) -> Result<Outcome> {
@@ -28,7 +28,8 @@ impl Program {
         let name = format!("/proc/{}/fd/{}\0", std::process::id(), reader.as_raw_fd());
         self.tracee().write(SCRATCH[0], name.as_bytes())?;
         // The two flags have the values of `O_NONBLOCK` and `O_CLOEXEC`.
-        let result = self.execute_as(Sysno::open.id() as u64, [SCRATCH[0].0, flags as u64, 0, 0, 0, 0])?;
+        let args = [Fd::CWD.register(), SCRATCH[0].0, flags as u64, 0, 0, 0];
+        let result = self.execute_as(Sysno::openat.id() as u64, args)?;
         let stat = fstat(reader)?;
         self.machine().lock().add_watcher(Watcher::new((stat.st_dev, stat.st_ino), bell, self.seat().number));
         Ok(Outcome::Return(result))

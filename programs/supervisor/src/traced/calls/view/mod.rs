@@ -21,7 +21,7 @@ use crate::traced::Program;
 use crate::traced::arguments::{Address, Fd};
 use crate::traced::machine::{Input, Key, Place, Walk};
 use crate::traced::tracee::{PAGE_BYTES, Result};
-use crate::traced::x86_64::SCRATCH;
+use crate::traced::vdso::SCRATCH;
 pub(in crate::traced) use attributes::TimeFormat;
 pub(in crate::traced) use execution::Execution;
 

@@ -4,15 +4,16 @@ use nix::errno::Errno;
 use nix::libc;
 use syscalls::Sysno;
 
-use super::contents_table::contents;
-use super::table::Table;
+use super::Table;
+use super::contents::contents;
 use crate::traced::Program;
+use crate::traced::arch::calls::{MACHINE_TABLE, STAT_AT};
 use crate::traced::arguments::{Address, Fd};
 use crate::traced::calls::{Buffers, Outcome, TimeFormat};
 use crate::traced::machine::USER_ID;
 use crate::traced::tracee::Result;
 
-pub(super) const TABLES: [Table; 5] = [network, contents, names, attributes, system];
+pub(super) const TABLES: [Table; 6] = [network, contents, names, attributes, system, MACHINE_TABLE];
 
 fn network(program: &mut Program, call: Sysno, args: [u64; 6]) -> Option<Result<Outcome>> {
     let [a, b, c, d, e, f] = args;
@@ -49,23 +50,14 @@ fn network(program: &mut Program, call: Sysno, args: [u64; 6]) -> Option<Result<
 fn names(program: &mut Program, call: Sysno, args: [u64; 6]) -> Option<Result<Outcome>> {
     let [a, b, c, _, e, _] = args;
     Some(match call {
-        Sysno::open => program.open_on_machine(args, (Fd::CWD, 0), Some(1)),
         Sysno::openat => program.open_on_machine(args, (Fd::of(a), 1), Some(2)),
-        Sysno::creat => program.open_on_machine(args, (Fd::CWD, 0), None),
-        Sysno::mkdir => program.create(args, (Fd::CWD, 0)),
         Sysno::mkdirat => program.create(args, (Fd::of(a), 1)),
-        Sysno::mknod => program.create_node(args, (Fd::CWD, 0)),
         Sysno::mknodat => program.create_node(args, (Fd::of(a), 1)),
-        Sysno::symlink => program.create(args, (Fd::CWD, 1)),
         Sysno::symlinkat => program.create(args, (Fd::of(b), 2)),
-        Sysno::link => program.link(args, [(Fd::CWD, 0), (Fd::CWD, 1)], 0),
         Sysno::linkat => program.link(args, [(Fd::of(a), 1), (Fd::of(c), 3)], e as i32),
-        Sysno::readlink => program.read_link_on_machine(args, (Fd::CWD, 0)),
         Sysno::readlinkat => program.read_link_on_machine(args, (Fd::of(a), 1)),
         Sysno::chdir => program.change_folder(args),
-        Sysno::unlink | Sysno::rmdir => program.delete(args, (Fd::CWD, 0)),
         Sysno::unlinkat => program.delete(args, (Fd::of(a), 1)),
-        Sysno::rename => program.rename(args, [(Fd::CWD, 0), (Fd::CWD, 1)], 0),
         Sysno::renameat => program.rename(args, [(Fd::of(a), 1), (Fd::of(c), 3)], 0),
         Sysno::renameat2 => program.rename(args, [(Fd::of(a), 1), (Fd::of(c), 3)], e as u32),
         _ => return None,
@@ -74,26 +66,18 @@ fn names(program: &mut Program, call: Sysno, args: [u64; 6]) -> Option<Result<Ou
 
 fn attributes(program: &mut Program, call: Sysno, args: [u64; 6]) -> Option<Result<Outcome>> {
     let [a, b, c, d, ..] = args;
-    let (path, path_at) = ((Fd::CWD, Address(a)), (Fd::of(a), Address(b)));
+    let path_at = (Fd::of(a), Address(b));
     Some(match call {
-        Sysno::stat => program.stat_on_machine(path, 0, Address(b)),
-        Sysno::lstat => program.stat_on_machine(path, libc::AT_SYMLINK_NOFOLLOW as u64, Address(b)),
         Sysno::fstat => {
             program.stat_on_machine((Fd::of(a), Address::NULL), libc::AT_EMPTY_PATH as u64, Address(b))
         }
-        Sysno::newfstatat => program.stat_on_machine(path_at, d, Address(c)),
+        STAT_AT => program.stat_on_machine(path_at, d, Address(c)),
         Sysno::statfs => program.stat_file_system_on_machine(args),
-        Sysno::access => program.access(args, (Fd::CWD, 0), 0),
         Sysno::faccessat => program.access(args, (Fd::of(a), 1), 0),
         Sysno::faccessat2 => program.access(args, (Fd::of(a), 1), d),
-        Sysno::chmod => program.change_mode(args, Fd::CWD, Some(0)),
         Sysno::fchmod => program.change_mode(args, Fd::of(a), None),
         Sysno::fchmodat => program.change_mode(args, Fd::of(a), Some(1)),
-        Sysno::utime => program.set_times(path, Address(b), TimeFormat::Seconds, 0),
-        Sysno::utimes => program.set_times(path, Address(b), TimeFormat::Timeval, 0),
-        Sysno::futimesat => program.set_times(path_at, Address(c), TimeFormat::Timeval, 0),
         Sysno::utimensat => program.set_times(path_at, Address(c), TimeFormat::Timespec, d),
-        Sysno::inotify_init => program.create_watcher(0),
         Sysno::inotify_init1 => program.create_watcher(a as i32),
         Sysno::inotify_add_watch => program.add_watch(Fd::of(a), Address(b), c as u32),
         Sysno::inotify_rm_watch => program.remove_watch(Fd::of(a), b as i32),
@@ -115,11 +99,10 @@ fn system(program: &mut Program, call: Sysno, args: [u64; 6]) -> Option<Result<O
                 .try_for_each(|address| tracee.write_i32(address, USER_ID as i32));
             written.map(|()| Outcome::Return(0))
         }
-        Sysno::chown | Sysno::lchown | Sysno::fchown | Sysno::fchownat => Ok(Outcome::Return(0)),
+        Sysno::fchown | Sysno::fchownat => Ok(Outcome::Return(0)),
         Sysno::setuid | Sysno::setgid | Sysno::setresuid | Sysno::setresgid => Ok(Outcome::Return(0)),
         Sysno::setreuid | Sysno::setregid | Sysno::setgroups | Sysno::getgroups => Ok(Outcome::Return(0)),
         Sysno::uname => program.system_name(args),
-        Sysno::signalfd => program.signal_descriptor(Fd::of(a), Address(b), 0),
         Sysno::signalfd4 => program.signal_descriptor(Fd::of(a), Address(b), d as i32),
         Sysno::shmget => program.get_segment(a as i32, b, c as i32),
         Sysno::shmat => program.attach_segment(a as i32, Address(b)),

@@ -1,13 +1,19 @@
 //! Maps each system call that the filter stops to its handler. A call that is missing here is refused.
 
+mod contents;
+mod filter;
+mod machine;
+
 use nix::errno::Errno;
 use nix::libc;
 use syscalls::Sysno;
 
 use crate::traced::Program;
+use crate::traced::arch::calls::{CLONE_CHILD_ID, STAT_AT, TABLE};
 use crate::traced::arguments::{Address, Fd};
 use crate::traced::calls::{Buffers, Outcome, Timeout};
 use crate::traced::tracee::{Result, TIMESPEC, TIMEVAL};
+pub(super) use filter::{filter, write_filter};
 
 pub(super) type Table = fn(&mut Program, Sysno, [u64; 6]) -> Option<Result<Outcome>>;
 
@@ -15,8 +21,8 @@ pub(in crate::traced) fn handle(program: &mut Program, number: u64, args: [u64; 
     let Some(call) = Sysno::new(number as usize) else {
         return program.refuse(&format!("system call {number}"), Errno::ENOSYS);
     };
-    let tables: [Table; 7] = [waits, descriptors, paths, processes, signals, system, refusals];
-    let first = if program.seat.is_some() { &super::machine_table::TABLES[..] } else { &[] };
+    let tables: [Table; 8] = [waits, descriptors, TABLE, paths, processes, signals, system, refusals];
+    let first = if program.seat.is_some() { &machine::TABLES[..] } else { &[] };
     let outcome = first.iter().chain(&tables).find_map(|table| table(program, call, args));
     outcome.unwrap_or_else(|| program.refuse(call.name(), Errno::ENOSYS))
 }
@@ -30,23 +36,15 @@ fn waits(program: &mut Program, call: Sysno, args: [u64; 6]) -> Option<Result<Ou
         Sysno::sched_yield => program.scheduled(Program::yield_now),
         Sysno::clock_gettime => program.scheduled(|p| p.read_clock(a as i32, Address(b), TIMESPEC)),
         Sysno::gettimeofday => program.scheduled(|p| p.read_clock(libc::CLOCK_REALTIME, Address(a), TIMEVAL)),
-        Sysno::time => program.scheduled(|p| p.time(Address(a))),
-        Sysno::epoll_wait => {
-            program.scheduled(|p| p.epoll_wait(Fd::of(a), Timeout::Milliseconds(d), Address::NULL))
-        }
         Sysno::epoll_pwait => {
             program.scheduled(|p| p.epoll_wait(Fd::of(a), Timeout::Milliseconds(d), Address(e)))
         }
         Sysno::epoll_pwait2 => {
             program.scheduled(|p| p.epoll_wait(Fd::of(a), Timeout::At(Address(d), TIMESPEC), Address(e)))
         }
-        Sysno::poll => program.scheduled(|p| p.poll(Address(a), b, Timeout::Milliseconds(c), Address::NULL)),
         Sysno::ppoll => {
             program.scheduled(|p| p.poll(Address(a), b, Timeout::At(Address(c), TIMESPEC), Address(d)))
         }
-        Sysno::select => program.scheduled(|p| {
-            p.select(a, [b, c, d].map(Address), Timeout::At(Address(e), TIMEVAL), Address::NULL)
-        }),
         Sysno::pselect6 => program.scheduled(|p| {
             p.select(a, [b, c, d].map(Address), Timeout::At(Address(e), TIMESPEC), Address(f))
         }),
@@ -72,7 +70,7 @@ fn descriptors(program: &mut Program, call: Sysno, args: [u64; 6]) -> Option<Res
         Sysno::connect => program.connect_nowhere(Address(b)),
         Sysno::getsockopt => program.socket_option(args),
         Sysno::close => program.close(Fd::of(a)..=Fd::of(a)),
-        Sysno::dup2 | Sysno::dup3 => program.close(Fd::of(b)..=Fd::of(b)),
+        Sysno::dup3 => program.close(Fd::of(b)..=Fd::of(b)),
         Sysno::close_range => program.close(Fd::of(a)..=Fd(i32::try_from(b as u32).unwrap_or(i32::MAX))),
         Sysno::fcntl => program.fcntl(Fd::of(a), b as i32, Address(c)),
         // The filter stops only `FIONBIO`.
@@ -81,7 +79,7 @@ fn descriptors(program: &mut Program, call: Sysno, args: [u64; 6]) -> Option<Res
         Sysno::copy_file_range => program.copy(call, [a, c].map(Fd::of)),
         Sysno::flock => program.scheduled(|p| p.flock(Fd::of(a), b as i32)),
         Sysno::getdents64 => program.list_folder(Fd::of(a), Address(b), c),
-        Sysno::fstat => program.stat(args, None, Address(b)),
+        Sysno::fstat => program.stat(args, None, Address(b), 0),
         Sysno::fstatfs => program.stat_file_system(args, &[]),
         _ => return None,
     })
@@ -91,27 +89,17 @@ fn descriptors(program: &mut Program, call: Sysno, args: [u64; 6]) -> Option<Res
 fn paths(program: &mut Program, call: Sysno, args: [u64; 6]) -> Option<Result<Outcome>> {
     let [a, b, c, ..] = args;
     Some(match call {
-        Sysno::open => program.open(args, Fd::CWD, 0, b as i32),
         Sysno::openat => program.open(args, Fd::of(a), 1, c as i32),
-        Sysno::creat | Sysno::mkdir | Sysno::mknod => program.open(args, Fd::CWD, 0, libc::O_CREAT),
         Sysno::mkdirat | Sysno::mknodat => program.open(args, Fd::of(a), 1, libc::O_CREAT),
-        Sysno::stat | Sysno::lstat => program.stat(args, Some(0), Address(b)),
-        Sysno::newfstatat => program.stat(args, Some(1), Address(c)),
+        STAT_AT => program.stat(args, Some(1), Address(c), args[3] as i32),
         Sysno::statfs => program.stat_file_system(args, &[0]),
-        Sysno::readlink => program.read_link(args, 0),
         Sysno::readlinkat => program.read_link(args, 1),
         Sysno::getcwd => program.working_folder(Address(a), b),
-        Sysno::access | Sysno::chdir | Sysno::chmod | Sysno::chown | Sysno::lchown => {
-            program.with_paths(args, &[0])
-        }
-        Sysno::rmdir | Sysno::truncate | Sysno::unlink | Sysno::utime | Sysno::utimes => {
-            program.with_paths(args, &[0])
-        }
+        Sysno::chdir | Sysno::truncate => program.with_paths(args, &[0]),
         Sysno::faccessat | Sysno::faccessat2 | Sysno::fchmodat | Sysno::fchownat => {
             program.with_paths(args, &[1])
         }
         Sysno::unlinkat | Sysno::utimensat => program.with_paths(args, &[1]),
-        Sysno::link | Sysno::rename | Sysno::symlink => program.with_paths(args, &[0, 1]),
         Sysno::linkat | Sysno::renameat | Sysno::renameat2 => program.with_paths(args, &[1, 3]),
         Sysno::symlinkat => program.with_paths(args, &[0, 2]),
         _ => return None,
@@ -121,10 +109,8 @@ fn paths(program: &mut Program, call: Sysno, args: [u64; 6]) -> Option<Result<Ou
 fn processes(program: &mut Program, call: Sysno, args: [u64; 6]) -> Option<Result<Outcome>> {
     let [a, b, c, d, ..] = args;
     Some(match call {
-        Sysno::clone => program.scheduled(|p| p.clone_thread(a as i32, Address(c), Address(d))),
-        Sysno::fork => program.scheduled(|p| p.clone_thread(0, Address::NULL, Address::NULL)),
-        Sysno::vfork => {
-            program.scheduled(|p| p.clone_thread(libc::CLONE_VFORK, Address::NULL, Address::NULL))
+        Sysno::clone => {
+            program.scheduled(|p| p.clone_thread(a as i32, Address(c), Address(args[CLONE_CHILD_ID])))
         }
         Sysno::execve => program.scheduled(|p| p.execute_program(args, 0)),
         Sysno::execveat => program.scheduled(|p| p.execute_program(args, 1)),
@@ -136,7 +122,6 @@ fn processes(program: &mut Program, call: Sysno, args: [u64; 6]) -> Option<Resul
         Sysno::gettid => Ok(Outcome::Return(program.current.into())),
         Sysno::getpid => Ok(Outcome::Return(program.process_id().into())),
         Sysno::getppid => Ok(Outcome::Return(program.member().parent.into())),
-        Sysno::getpgrp => program.group_of(0),
         Sysno::getpgid | Sysno::getsid => program.group_of(a as i32),
         Sysno::setpgid => program.set_group(a as i32, b as i32).map(|_| Outcome::Return(0)),
         Sysno::setsid => program.set_group(0, 0).map(|group| Outcome::Return(group.into())),
@@ -151,10 +136,8 @@ fn signals(program: &mut Program, call: Sysno, args: [u64; 6]) -> Option<Result<
         Sysno::kill => program.scheduled(|p| p.kill(a as i32, b as i32)),
         Sysno::tkill => program.kill_thread(a as i32, b as i32),
         Sysno::tgkill => program.kill_thread(b as i32, c as i32),
-        Sysno::pause => program.scheduled(|p| p.suspend(Address::NULL)),
         Sysno::rt_sigsuspend => program.scheduled(|p| p.suspend(Address(a))),
         Sysno::rt_sigtimedwait => program.scheduled(|p| p.accept_signal(args)),
-        Sysno::alarm => program.alarm(a as u32),
         Sysno::setitimer => program.interval_timer(a as i32, Some(Address(b)), Address(c)),
         Sysno::getitimer => program.interval_timer(a as i32, None, Address(b)),
         Sysno::timer_create => program.create_timer(a as i32, Address(b), Address(c)),

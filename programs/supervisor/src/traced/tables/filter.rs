@@ -4,7 +4,8 @@
 use nix::libc::{self, BPF_ABS, BPF_JEQ, BPF_JGT, BPF_JMP, BPF_JSET, BPF_K, BPF_LD, BPF_RET, BPF_W};
 use syscalls::Sysno;
 
-const AUDIT_ARCH_X86_64: u32 = 0xc000_003e;
+use crate::traced::arch;
+
 /// Offsets in `struct seccomp_data`.
 const NUMBER: u32 = 0;
 const ARCHITECTURE: u32 = 4;
@@ -40,7 +41,6 @@ const UNTRACED: &[Sysno] = &[
     Sysno::set_mempolicy,
     Sysno::mbind,
     // Threads and signals.
-    Sysno::arch_prctl,
     Sysno::set_robust_list,
     Sysno::rt_sigaction,
     Sysno::rt_sigprocmask,
@@ -49,12 +49,9 @@ const UNTRACED: &[Sysno] = &[
     Sysno::sigaltstack,
     // Descriptors.
     Sysno::dup,
-    Sysno::pipe,
     Sysno::pipe2,
     Sysno::socketpair,
-    Sysno::eventfd,
     Sysno::eventfd2,
-    Sysno::epoll_create,
     Sysno::epoll_create1,
     Sysno::epoll_ctl,
     // Open files.
@@ -104,7 +101,7 @@ pub(in crate::traced) fn filter(is_on_machine: bool, draw: u64) -> Vec<u64> {
         |bit: i32, skip| instruction(BPF_JMP | BPF_JSET | BPF_K, [0, skip], bit.cast_unsigned());
     let mut filter = vec![
         load(ARCHITECTURE),
-        skip_if(AUDIT_ARCH_X86_64, [1, 0]),
+        skip_if(arch::calls::AUDIT_ARCH, [1, 0]),
         decide(libc::SECCOMP_RET_KILL_PROCESS),
         load(NUMBER),
         // A short write to the log passes. The kernel writes it whole or not at all.
@@ -124,7 +121,7 @@ pub(in crate::traced) fn filter(is_on_machine: bool, draw: u64) -> Vec<u64> {
         decide(libc::SECCOMP_RET_TRACE),
         load(NUMBER),
     ];
-    let untraced = [UNTRACED, if is_on_machine { &[] } else { OF_MACHINE }].concat();
+    let untraced = [UNTRACED, arch::calls::UNTRACED, if is_on_machine { &[] } else { OF_MACHINE }].concat();
     // Each jump leads to one of the last two instructions. Of the mappings, only shared and writable ones stop.
     let mappings = [
         skip_if(Sysno::mmap.id().cast_unsigned(), [0, 4]),

@@ -1,0 +1,27 @@
+//! Everything specific to ARM64. It has the same items as `x86_64`.
+
+pub(super) mod calls;
+pub(super) mod code;
+mod features;
+mod registers;
+
+pub(super) use features::hide_randomness;
+pub(super) use registers::{
+    HIDES_REGISTER_IN_CALL, Position, Registers, can_step, emulate_instruction, vector_registers,
+};
+
+use super::Program;
+use super::tracee::Result;
+
+/// ARM64 has neither `cpuid` nor `poll`.
+impl Program {
+    pub(super) fn adjust_cpuid_trap(&mut self) -> Result<()> {
+        Ok(())
+    }
+
+    pub(super) fn note_library(&mut self, _: &std::path::Path) {}
+
+    pub(super) fn divert_log_polls(&mut self) -> Result<()> {
+        Ok(())
+    }
+}
