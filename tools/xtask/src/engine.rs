@@ -27,17 +27,12 @@ pub fn run(sh: &Shell) -> Result<()> {
         .arg(player.join("engine/Cargo.toml"))
         .env("CARGO_INCREMENTAL", "0")
         .env("CARGO_ENCODED_RUSTFLAGS", flags);
-    if !has_target(sh) && cmd!(sh, "rustup target add {WASM}").ignore_stderr().run().is_err() {
+    if !project::add_target(sh, WASM) {
         build = with_debian_compiler(sh, build, &target.join("debian"))?;
     }
     build.run()?;
     let module = target.join(WASM).join("release/squall_engine.wasm");
     Ok(cmd!(sh, "node {player}/pack.mjs {module} {player}/built/engine.txt").run()?)
-}
-
-fn has_target(sh: &Shell) -> bool {
-    let folder = cmd!(sh, "rustc --print target-libdir --target {WASM}").ignore_stderr().read();
-    folder.is_ok_and(|folder| Path::new(&folder).is_dir())
 }
 
 /// Debian's compiler comes with the source of its library. It conflicts with rustup, so it is unpacked, not installed.

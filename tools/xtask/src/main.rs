@@ -16,21 +16,24 @@ mod mutants;
 mod nodes;
 mod old_paths;
 mod outside;
+mod platforms;
 mod project;
 mod readers;
+mod release;
 mod scripts;
 mod semver;
 mod servers;
-mod site;
 mod soak;
 mod testbed;
-mod wheel;
 
 use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::{Args, Parser};
 use xshell::Shell;
+
+use platforms::target::Target;
+use release::{site, wheel};
 
 /// Builds and checks Squall.
 #[derive(Parser)]
@@ -46,6 +49,22 @@ enum Task {
     ///
     /// Requires python3 with pip, and what `engine` requires.
     Wheel,
+    /// Build the archive and the wheel of a release into target/distrib, and try both outside the checkout
+    ///
+    /// Requires git, and what `wheel` requires. Linux on x86-64 also builds for ARM Linux and Windows, with the tools of `emulate`.
+    Dist(release::Options),
+    /// Test the build for another platform in an emulator
+    ///
+    /// Requires Debian 12 on x86-64, and micromamba for Windows. The task names any missing package. SQUALL names this
+    /// machine's binary of the same sources, to use instead of building one.
+    Emulate(platforms::Options),
+    /// Type-check and lint the code for other platforms
+    ///
+    /// Without rustup's standard library for a target, the task builds it from its source, and requires micromamba.
+    Platforms {
+        #[arg(value_enum, default_values_t = [Target::LinuxArm, Target::Windows, Target::MacArm, Target::Mac])]
+        targets: Vec<Target>,
+    },
     /// Build the book, with a page and charts for each scenario of the library
     ///
     /// SQUALL names a binary to use instead of building one. Without mdbook, the pages stay in book/pages.
@@ -205,6 +224,9 @@ fn main() -> Result<()> {
         Task::Ci(options) => ci::run(sh, &options),
         Task::Engine => engine::run(sh),
         Task::Wheel => wheel::run(sh),
+        Task::Dist(options) => release::run(sh, &options),
+        Task::Emulate(options) => platforms::emulate(sh, &options),
+        Task::Platforms { targets } => platforms::lint(sh, &targets),
         Task::Book { scenarios } => book::run(sh, &scenarios),
         Task::Site(options) => site::run(sh, &options),
         Task::Animation => animation::run(sh),

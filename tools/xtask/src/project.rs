@@ -10,6 +10,8 @@ use xshell::{Cmd, Shell, cmd};
 /// The prefix of the README's command that writes a report.
 pub const RUN_COMMAND: &str = "cargo run -- run";
 
+pub const RUFF: &str = "ruff==0.17.8";
+
 pub fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("xtask is in the repository")
 }
@@ -47,6 +49,19 @@ pub fn given_or_built_binary(sh: &Shell) -> Result<PathBuf> {
 /// Finds a program on the `PATH`.
 pub fn which(program: &str) -> Option<PathBuf> {
     env::split_paths(&env::var_os("PATH")?).map(|folder| folder.join(program)).find(|path| path.is_file())
+}
+
+pub fn require(program: &str, packages: &str) -> Result<()> {
+    which(program)
+        .map(drop)
+        .with_context(|| format!("{program} is missing; on Debian, run: apt install {packages}"))
+}
+
+/// Returns whether the compiler has the standard library of a target, if need be from rustup.
+pub fn add_target(sh: &Shell, tuple: &str) -> bool {
+    let folder = cmd!(sh, "rustc --print target-libdir --target {tuple}").ignore_stderr().read();
+    folder.is_ok_and(|folder| Path::new(&folder).is_dir())
+        || cmd!(sh, "rustup target add {tuple}").ignore_stderr().run().is_ok()
 }
 
 /// The first line of the README that begins with `start`.
@@ -122,7 +137,7 @@ pub fn pip_install<'a>(sh: &'a Shell, programs: &Path) -> Cmd<'a> {
 pub fn lint_python(sh: &Shell, folders: &[&str], packages: &[&str]) -> Result<()> {
     let work = tempfile::tempdir()?;
     let work = work.path();
-    let programs = python_environment(sh, work, &[&["ruff==0.17.8", "mypy==2.5.0"], packages].concat())?;
+    let programs = python_environment(sh, work, &[&[RUFF, "mypy==2.5.0"], packages].concat())?;
     for folder in folders {
         let _folder = sh.push_dir(folder);
         cmd!(sh, "{programs}/ruff format --no-cache --check").run()?;

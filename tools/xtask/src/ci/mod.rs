@@ -10,8 +10,10 @@ use xshell::{Cmd, Shell, cmd};
 
 use crate::lanes::{self, Job};
 use crate::outside::packages;
+use crate::platforms::{self, target::Target};
 use crate::project::{self, RUN_COMMAND, root};
-use crate::{browser, cluster, compat, editor, engine, nodes, outside, readers, scripts, servers, wheel};
+use crate::release::{self, wheel};
+use crate::{browser, cluster, compat, editor, engine, nodes, outside, readers, scripts, servers};
 
 #[derive(Args)]
 pub struct Options {
@@ -70,6 +72,8 @@ enum Step {
     Commands,
     /// Packages, examples, new crates, released programs and paths, and a dependency by git
     Outside,
+    /// Types and lints for ARM Linux and Windows, and lints of the release workflow and the container
+    Platforms,
     /// Formatting, lints and tests of the benchmarks
     Bench,
     /// Code size, instructions and peak memory against their baseline, and the answers of the peers
@@ -116,7 +120,7 @@ impl Step {
     /// The steps that must end first, because this one uses their result or their target folder.
     fn needs(self) -> &'static [Step] {
         match self {
-            Step::Engine | Step::Fmt | Step::Scripts | Step::Clippy | Step::Bench => &[],
+            Step::Engine | Step::Fmt | Step::Scripts | Step::Clippy | Step::Platforms | Step::Bench => &[],
             Step::Features => &[Step::Clippy],
             Step::Doc => &[Step::Features],
             Step::Readme => &[Step::Engine, Step::Doc],
@@ -147,6 +151,10 @@ impl Step {
             Step::Test => project::bash(sh, &project::readme_command("cargo test")?).run()?,
             Step::Figures => {
                 cmd!(sh, "cargo test --release --locked --test all figures:: -- --ignored").run()?
+            }
+            Step::Platforms => {
+                release::lint(sh)?;
+                platforms::lint(sh, &[Target::LinuxArm, Target::Windows])?;
             }
             Step::Bench => check_benchmarks(sh)?,
             Step::Doc => cmd!(sh, "cargo doc --workspace --no-deps --locked")

@@ -6,11 +6,16 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 use xshell::{Shell, cmd};
 
+use super::{archive, trial};
 use crate::engine;
 use crate::outside::packages;
+use crate::platforms::runner::Runner;
+use crate::platforms::target::Target;
 use crate::project::{self, root};
 
 const MATURIN: &str = "maturin==1.17.1";
+/// Its linker can target an older glibc than the machine's.
+const ZIG: &str = "ziglang==0.15.2";
 
 /// The packages that the tests and the example notebook import.
 const TEST_PACKAGES: &[&str] =
@@ -28,14 +33,33 @@ pub fn run(sh: &Shell) -> Result<()> {
     Ok(())
 }
 
+/// Builds the wheel of a release. On Linux, maturin verifies that it needs only glibc 2.17.
+pub fn build_for(sh: &Shell, target: Target, profile: &str, work: &Path) -> Result<PathBuf> {
+    let (sh, mut packages) = (&target.shell(sh)?, vec![MATURIN]);
+    let mut options = vec!["--target", target.tuple(), "--profile", profile];
+    if target.is_linux() {
+        packages.push(ZIG);
+        options.extend(["--zig", "--compatibility", "manylinux2014"]);
+    }
+    // With the linker in another folder, Cargo would compile everything again.
+    let programs =
+        project::python_environment(sh, &project::target_dir(sh, "target").join("maturin"), &packages)?;
+    sh.set_var("CARGO_ZIGBUILD_PYTHON_PATH", programs.join("python"));
+    // The binary is stripped anyway.
+    sh.set_var("CARGO_PROFILE_DIST_DEBUG", "0");
+    maturin(sh, &programs, work, &options)
+}
+
 /// Packs the release build into a wheel, installs it, and runs the Python tests of today and of each release. They
-/// execute the notebook.
+/// execute the notebook. Also tries an archive of that build.
 pub fn check(sh: &Shell) -> Result<()> {
     let temporary = tempfile::tempdir()?;
     let work = temporary.path();
     let programs = project::python_environment(sh, work, &[MATURIN])?;
     // Stripping is a flag of the compiler, with which Cargo would build the binary again.
     let wheel = build(sh, &programs, work, &["--profile", "release", "--strip", "false"])?;
+    let runner = Runner::new(sh, Target::host()?)?;
+    trial::archive(&runner, &archive::pack(sh, &runner, &wheel, work)?, trial::Examples::First)?;
     let install = || project::pip_install(sh, &programs);
     install().arg("--no-index").arg(&wheel).run()?;
     packages::run_first_scenario(sh, &programs.join("squall"), work, "wheel")?;
@@ -79,12 +103,16 @@ fn changed_tests(release: &Path, today: &Path) -> Result<Vec<PathBuf>> {
 
 /// Builds a wheel in `work`, and returns its path. Fails if its pages lack the engine.
 fn build(sh: &Shell, programs: &Path, work: &Path, options: &[&str]) -> Result<PathBuf> {
+    let wheel = maturin(sh, programs, work, options)?;
+    cmd!(sh, "{programs}/python python/backend/engine_check.py {wheel}").run()?;
+    Ok(wheel)
+}
+
+fn maturin(sh: &Shell, programs: &Path, work: &Path, options: &[&str]) -> Result<PathBuf> {
     cmd!(sh, "{programs}/maturin build --locked --out {work}/wheels {options...}")
         .env("MATURIN_NO_MISSING_BUILD_BACKEND_WARNING", "1")
         .run()?;
-    let wheel = project::files_below(&work.join("wheels"), "whl")?.pop().context("maturin wrote no wheel")?;
-    cmd!(sh, "{programs}/python python/backend/engine_check.py {wheel}").run()?;
-    Ok(wheel)
+    project::files_below(&work.join("wheels"), "whl")?.pop().context("maturin wrote no wheel")
 }
 
 #[cfg(test)]

@@ -15,9 +15,12 @@ use xshell::{Shell, cmd};
 use crate::project;
 
 /// The folder of each build, and its lock file.
-const BUILDS: [(&str, &str); 6] = [
+const BUILDS: [(&str, &str); 9] = [
     ("target/debug", "Cargo.lock"),
     ("target/release", "Cargo.lock"),
+    ("target/platforms/debug", "Cargo.lock"),
+    ("target/platforms/aarch64-unknown-linux-gnu/debug", "Cargo.lock"),
+    ("target/platforms/x86_64-pc-windows-gnu/debug", "Cargo.lock"),
     ("target/antithesis/debug", "tools/xtask/antithesis/Cargo.lock"),
     ("target/outside/target/debug", "target/outside/workspace/Cargo.lock"),
     ("tools/bench/target/debug", "tools/bench/Cargo.lock"),

@@ -1,0 +1,18 @@
+# Squall for Linux, with the runtimes of its tutorials. compose.yaml has the permission that the supervisor needs.
+# Debian removes old versions of its packages, so none is pinned.
+# hadolint global ignore=DL3008
+FROM rust:1.95-bookworm AS build
+RUN apt-get update && apt-get install --yes --no-install-recommends nodejs python3-pip python3-venv xz-utils
+WORKDIR /source
+COPY . .
+RUN cargo xtask wheel
+
+FROM python:3.13-slim-bookworm
+ARG PACKAGES="gcc golang-go libc6-dev nodejs redis-server"
+# hadolint ignore=SC2086
+RUN apt-get update && apt-get install --yes --no-install-recommends $PACKAGES && rm -rf /var/lib/apt/lists/*
+RUN --mount=from=build,source=/source/target/wheels,target=/wheels pip install --no-cache-dir --no-index /wheels/*.whl
+ENV HOME=/tmp
+USER 1000
+WORKDIR /work
+CMD ["bash"]
