@@ -224,7 +224,11 @@ impl State {
 fn resolve(bin: &str, args: &[String], variables: Variables) -> Result<Admitted, String> {
     let program = path::absolute(find(bin)?).map_err(|error| format!("{bin}: {error}"))?;
     let program = supervisor::behind(&program).unwrap_or(program);
-    let contents = fs::read(&program).map_err(|error| format!("{bin}: {error}"))?;
+    let contents = match fs::read(&program) {
+        // ERROR_CANT_ACCESS_FILE: a command of the Microsoft Store starts, but has no contents.
+        Err(error) if cfg!(windows) && error.raw_os_error() == Some(1920) => bin.into(),
+        result => result.map_err(|error| format!("{bin}: {error}"))?,
+    };
     let mut command = Command::new(program, env::temp_dir(), 0);
     let mut hashes = vec![content_hash(&contents), content_hash(&args)];
     hashes.extend(variables.iter().map(|variable| content_hash(&variable)));
@@ -242,7 +246,7 @@ fn resolve(bin: &str, args: &[String], variables: Variables) -> Result<Admitted,
 
 fn find(bin: &str) -> Result<PathBuf, String> {
     let path = Path::new(bin);
-    if let Some(file) = path.is_file().then(|| path.into()).or_else(|| supervisor::program_at(path)) {
+    if let Some(file) = supervisor::program_at(path) {
         return Ok(file);
     } else if path.is_dir() {
         return Err(format!("{bin} is a folder; name the program in it"));

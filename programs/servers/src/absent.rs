@@ -57,10 +57,12 @@ impl Node for Host {
 pub struct Keeper;
 
 impl Servers {
+    /// Returns the same settings.
     pub fn keeping_evidence(&self) -> Servers {
         self.clone()
     }
 
+    /// Writes nothing.
     pub fn write_evidence(&self, _: u32, _: &str, _: &std::path::Path) -> std::io::Result<()> {
         Ok(())
     }

@@ -33,6 +33,8 @@ pub fn leak() -> Option<&'static str> {
 }
 
 fn probe() -> Result<(), String> {
+    #[cfg(unix)]
+    usage::raise_descriptor_limit();
     if traced::IS_SUPPORTED && env::var_os("SQUALL_WALL_CLOCK").is_some_and(|value| value == "1") {
         return Err("SQUALL_WALL_CLOCK=1 is set".into());
     }
@@ -50,14 +52,14 @@ fn remedy(system: &str, read: &dyn Fn(&str) -> String) -> &'static str {
     match read("sys/kernel/yama/ptrace_scope").trim() {
         _ if system == "windows" => "use Squall for Linux in WSL 2, which `wsl --install` sets up",
         _ if system != "linux" || !traced::IS_SUPPORTED => {
-            "use Squall's container, as the manual's page \"Platforms\" describes"
+            "use Squall's container on x86-64 or ARM64, as the manual's page \"Platforms\" describes"
         }
         _ if is_old && release.to_lowercase().contains("microsoft") => {
             "use a current WSL 2: run `wsl --update` and `wsl --set-version DISTRIBUTION 2` in Windows"
         }
-        _ if is_old => "use Linux 5.9 or later; a container has the kernel of its host",
+        _ if is_old => "use Linux 5.9 or later; a container has the kernel of its host or its sandbox",
         _ if has("TracerPid:") => "run Squall without the debugger or strace",
-        "2" => "run `sudo sysctl kernel.yama.ptrace_scope=1`",
+        "2" => "run `sudo sysctl kernel.yama.ptrace_scope=1`, outside any container",
         "3" => "set kernel.yama.ptrace_scope=1 in /etc/sysctl.d, and reboot",
         _ if has("Seccomp:") => {
             "lift the seccomp filter: in Docker with `--security-opt seccomp=unconfined`, \

@@ -57,13 +57,18 @@ pub(crate) fn interpreter_path(script: &Path) -> Option<OsString> {
 /// Looks a command up as a shell does.
 #[must_use]
 pub fn in_path(name: &str) -> Option<PathBuf> {
-    env::split_paths(&env::var_os("PATH")?).find_map(|folder| program_at(&folder.join(name)))
+    let folders = Vec::from_iter(env::split_paths(&env::var_os("PATH")?));
+    if cfg!(windows) {
+        return crate::windows::find(name, &folders);
+    }
+    folders.iter().find_map(|folder| program_at(&folder.join(name)))
 }
 
 /// Returns the file of a command. On Windows, its path may lack an ending such as `.exe`.
 #[must_use]
 pub fn program_at(path: &Path) -> Option<PathBuf> {
-    if cfg!(windows) { crate::windows::with_ending(path) } else { path.is_file().then(|| path.into()) }
+    let with_ending = if cfg!(windows) { crate::windows::with_ending(path) } else { None };
+    with_ending.or_else(|| path.is_file().then(|| path.into()))
 }
 
 #[cfg(all(test, unix))]

@@ -1,4 +1,4 @@
-//! The real CPU time and memory of processes. Only Linux reports them; elsewhere they read as zero.
+//! The real resources of processes. Only Linux reports CPU time and memory; elsewhere they read as zero.
 
 use std::fs;
 use std::time::Duration;
@@ -19,6 +19,19 @@ pub(crate) fn resident_bytes(pid: i32) -> u64 {
     let status = fs::read_to_string(format!("/proc/{pid}/status")).unwrap_or_default();
     let kibibytes = field(&status, "VmRSS:").and_then(|text| text.parse::<u64>().ok());
     kibibytes.unwrap_or(0) * 1024
+}
+
+/// Each program takes up to ten of Squall's descriptors, so many nodes on many threads exceed the usual soft limit.
+#[cfg(unix)]
+pub(crate) fn raise_descriptor_limit() {
+    use nix::sys::resource::{Resource, getrlimit, setrlimit};
+
+    /// macOS may reject more, although its hard limit is infinite; see its setrlimit(2).
+    const OPEN_MAX: nix::libc::rlim_t = 10_240;
+    if let Ok((soft, hard)) = getrlimit(Resource::RLIMIT_NOFILE) {
+        let raise = |limit| setrlimit(Resource::RLIMIT_NOFILE, limit, hard);
+        let _ = raise(hard).or_else(|_| raise(soft.max(OPEN_MAX)));
+    }
 }
 
 /// Returns the first word after `name` in a file of `/proc` that has one field a line.

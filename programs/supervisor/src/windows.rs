@@ -65,7 +65,8 @@ fn interpreter(head: &[u8]) -> Option<(String, Vec<String>)> {
     Some((name.into(), words.map(String::from).collect()))
 }
 
-fn find(name: &str, folders: &[PathBuf]) -> Option<PathBuf> {
+/// Looks for a command by the name that it has on Unix.
+pub(crate) fn find(name: &str, folders: &[PathBuf]) -> Option<PathBuf> {
     // Python's installer and its virtual environments have no `python3`. The launcher `py` reads a version in the `#!` line.
     let names = if name == "python3" { &[name, "python"][..] } else { &[name] };
     let launcher = name.starts_with("python").then_some("py");
@@ -73,6 +74,13 @@ fn find(name: &str, folders: &[PathBuf]) -> Option<PathBuf> {
         let mut paths = folders.iter().flat_map(|folder| names.iter().map(|name| folder.join(name)));
         paths.find_map(|path| with_ending(&path))
     };
+    // Git has a shell beside its folder in `PATH`. The `bash` of Windows itself starts WSL, which has other paths.
+    if matches!(name, "sh" | "bash")
+        && let Some(shell) =
+            find("git", folders).and_then(|git| with_ending(&git.parent()?.with_file_name("bin").join(name)))
+    {
+        return Some(shell);
+    }
     // A command in this folder may only advertise the Microsoft Store.
     let (store, others): (Vec<_>, Vec<_>) =
         folders.iter().partition(|folder| folder.ends_with("WindowsApps"));
@@ -125,6 +133,12 @@ mod tests {
             (&["WindowsApps/python3.exe"], "a", python, "WindowsApps/python3.exe a x"),
             (&["b/python.exe", "b/py.exe"], "a", "#!/usr/bin/python3.12", "b/py.exe a x"),
             (&["b/tsx", "b/tsx.cmd"], "a.js", "\u{feff}#!/usr/bin/env -S tsx -q\n", "b/tsx.cmd -q a.js x"),
+            (
+                &["System32/bash.exe", "G/cmd/git.exe", "G/bin/bash.exe"],
+                "a",
+                "#!/bin/bash",
+                "G/bin/bash.exe a x",
+            ),
             (&[], "a.BAT", "@echo off", "a.BAT x"),
             (&[], "a.exe", "MZ", "a.exe x"),
             (&[], "a.rb", "puts 1", "a.rb requires the interpreter ruby,"),

@@ -7,6 +7,7 @@ use std::os::unix::process::CommandExt;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
+use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use supervisor::{End, forking, virtual_time};
 
 use crate::harness::{MS, Node, at, cases, has_virtual_time};
@@ -156,7 +157,17 @@ fn host_runs_on_the_wall_clock() {
     if !is_host() {
         return;
     }
+    let (_, hard) = getrlimit(Resource::RLIMIT_NOFILE).unwrap();
+    setrlimit(Resource::RLIMIT_NOFILE, 32, hard).unwrap();
     assert_eq!(virtual_time().unwrap_err().to_string(), "SQUALL_WALL_CLOCK=1 is set");
+    let node = Node::shell("read line; echo $line");
+    let mut processes = [(); 10].map(|()| node.spawn());
+    // After a stall, a program still has real time to answer.
+    std::thread::sleep(Duration::from_secs(2));
+    let mut output = processes[0].step(at(0), b"late\n").stdout;
+    output.extend(processes[0].step(at(2000 * MS), b"").stdout);
+    assert_eq!(output, b"late\n");
+
     let run = Node::shell("read line; sleep 0.1; echo $line; echo log >&2").run_with(&[(50 * MS, "hello\n")]);
     assert_eq!((run.success(), run.stderr.as_str()), ("hello\n", "log\n"));
     assert!(run.duration() >= 100 * MS);

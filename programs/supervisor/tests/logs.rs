@@ -4,7 +4,9 @@ use crate::harness::{MS, Node, has_virtual_time};
 
 #[test]
 fn a_log_may_be_longer_than_its_pipe() {
-    let Some(node) = Node::c("long_log") else { return };
+    let Some(mut node) = Node::c("long_log") else { return };
+    // An emulator needs more than the usual limit.
+    node.command.limits.cpu *= 30;
     let run = node.run();
     run.success();
     assert!(run.stderr.lines().map(|line| line.parse()).eq((0..30_000).map(Ok::<u32, _>)));

@@ -12,7 +12,7 @@ use nix::errno::Errno;
 use nix::libc;
 use nix::sys::ptrace::{self, Options};
 use nix::unistd::Pid;
-use rustix::process::{Resource, Rlimit, getrlimit, prlimit, setrlimit};
+use rustix::process::{Resource, Rlimit, getrlimit, prlimit};
 use syscalls::Sysno;
 
 use super::arch::Registers;
@@ -28,16 +28,13 @@ use crate::forks::forking;
 /// The value of `PTRACE_GETEVENTMSG` at the beginning of a call.
 const CALL_ENTRY: i64 = 1;
 
+/// The arguments of the `prctl` that makes reading the CPU's counter raise SIGSEGV.
+pub(super) const TRAP_COUNTER: [u64; 2] = [libc::PR_SET_TSC as u64, libc::PR_TSC_SIGSEGV as u64];
+
 /// The stack size determines the layout of memory, and runtimes size tables by the number of descriptors. A core
 /// size of 1 also stops the kernel from piping a core to a crash reporter.
 const LIMITS: [(Resource, u64, u64); 3] =
     [(Resource::Stack, 8 << 20, u64::MAX), (Resource::Nofile, 1024, 4096), (Resource::Core, 1, 1)];
-
-/// Each program takes about ten of Squall's descriptors, so many nodes on many threads exceed the usual soft limit.
-pub(super) fn raise_descriptor_limit() {
-    let limit = getrlimit(Resource::Nofile);
-    let _ = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit });
-}
 
 /// Returns whether the kernel lacks the trap for the CPU's counter, as it does on ARM64 before Linux 6.12.
 pub(crate) fn has_real_counter() -> bool {
@@ -96,7 +93,7 @@ pub(super) fn execute(
     call(Sysno::personality, &[libc::ADDR_NO_RANDOMIZE as u64])?;
     call(Sysno::prctl, &[libc::PR_SET_NO_NEW_PRIVS as u64, 1])?;
     if !has_real_counter() {
-        call(Sysno::prctl, &[libc::PR_SET_TSC as u64, libc::PR_TSC_SIGSEGV as u64])?;
+        call(Sysno::prctl, &TRAP_COUNTER)?;
     }
     call(Sysno::seccomp, &[libc::SECCOMP_SET_MODE_FILTER.into(), 0, block.filter])?;
     call(Sysno::execve, &block.execve).map(drop)

@@ -102,7 +102,6 @@ pub(crate) struct Program {
 
 /// Starts a shell to find out whether this machine permits every call that the supervisor relies on.
 pub(crate) fn probe() -> Result<(), String> {
-    launch::raise_descriptor_limit();
     let mut command = Command::new("/bin/sh".into(), "/".into(), 0);
     command.args = vec!["-c".into(), "read line; echo $line".into()];
     let mut program = Program::spawn(&command, Clocks::default(), None).map_err(|error| error.to_string())?;

@@ -19,7 +19,6 @@ use super::arguments::{Address, Fd};
 use super::events::Event;
 use super::state::{Next, State};
 use super::tracee::{CallError, Result, Tracee, gone};
-use super::vdso::SCRATCH;
 use super::watchdog::Activity;
 use super::{Program, affinity};
 
@@ -156,15 +155,9 @@ impl Program {
     /// must wait.
     fn stepping<T>(&mut self, work: impl FnOnce(&mut Program) -> Result<T>) -> Result<T> {
         let faults = [libc::SIGTRAP, libc::SIGSEGV, libc::SIGBUS, libc::SIGILL, libc::SIGFPE];
-        let ([new, old], how) = (SCRATCH, libc::SIG_SETMASK as u64);
-        self.tracee().write_words(new, &[!faults.iter().map(|signal| 1 << (signal - 1)).sum::<u64>()])?;
-        self.call_aside(Sysno::rt_sigprocmask, &[how, new.0, old.0, 8])?;
-        if arch::HIDES_REGISTER_IN_CALL {
-            self.step_instruction()?;
-        }
+        let old = self.swap_signal_mask(!faults.iter().map(|signal| 1 << (signal - 1)).sum::<u64>())?;
         let result = work(self)?;
-        self.call_aside(Sysno::rt_sigprocmask, &[how, old.0, 0, 8])?;
-        Ok(result)
+        self.swap_signal_mask(old).map(|_| result)
     }
 
     fn discard_interruption(&mut self) -> Result<()> {

@@ -95,8 +95,9 @@ impl Program {
         let blocked = || self.threads.values().filter(|thread| matches!(thread.state, State::Blocked(_)));
         let deadlines = blocked().filter_map(|thread| thread.call.deadline).chain(self.timers.deadlines());
         let wake_at = self.clock.earliest(deadlines);
-        let awaits_input = |thread: &Thread| {
-            matches!(thread.state, State::Blocked(Wait::Descriptors(_) | Wait::Disk { .. }))
+        let awaits_input = |thread: &Thread| match &thread.state {
+            State::Blocked(Wait::Descriptors(copies)) => !copies.is_empty(),
+            other => matches!(other, State::Blocked(Wait::Disk { .. })),
         };
         let may_go_on = wake_at.is_some() || !self.stalls.is_empty() || blocked().any(awaits_input);
         if !may_go_on && self.threads.values().any(Thread::is_spinning) {

@@ -15,6 +15,8 @@ use streams::Streams;
 
 const STEP_INTERVAL_NS: u64 = 1_000_000;
 const SAMPLE_INTERVAL: Duration = Duration::from_millis(50);
+/// After a longer stall, simulated time does not catch up, or timeouts would expire before a program could answer.
+const LAG_MAX: Duration = Duration::from_millis(100);
 
 pub(crate) struct Program {
     child: Child,
@@ -59,6 +61,7 @@ impl Program {
             return Step { end: self.end.clone(), ..Step::default() };
         }
         let due = Duration::from_nanos(now.monotonic.saturating_sub(self.started.1));
+        self.started.0 += self.started.0.elapsed().saturating_sub(due + LAG_MAX);
         std::thread::sleep(due.saturating_sub(self.started.0.elapsed()));
         self.streams.send(input);
         self.end = match self.child.try_wait() {
@@ -109,6 +112,8 @@ impl Program {
 impl Drop for Program {
     fn drop(&mut self) {
         self.group.kill(&mut self.child);
+        // Windows cannot delete the files of descendants that are still dying.
+        self.streams.finish();
     }
 }
 

@@ -391,11 +391,17 @@ static void count_in_memory(void) {
 #ifdef __x86_64__
     __asm__ volatile("1: subq $256, %0; jnz 1b" : "+m"(left));
 #else
-    left /= 10;
+    left /= 30;
     __asm__ volatile("1: ldr x9, %0; subs x9, x9, 256; str x9, %0; mov x9, 0; b.ne 1b" : "+Q"(left) :: "x9", "cc");
     // In single steps, the store would fail forever.
-    left = 20000000;
+    left = 5000000;
     __asm__ volatile("1: ldxr x9, %0; sub x9, x9, 1; stxr w10, x9, %0; cbnz w10, 1b; cbnz x9, 1b" : "+Q"(left) :: "x9", "x10");
+    // A probe must keep the registers of SVE.
+    if (getauxval(AT_HWCAP) & HWCAP_SVE) {
+        long count = 100000000;
+        __asm__ volatile(".arch_extension sve; ptrue p0.b; 1: subs %0, %0, 1; b.ne 1b; cntp %0, p0, p0.b" : "+r"(count) :: "cc");
+        assert(count == (prctl(PR_SVE_GET_VL) & PR_SVE_VL_LEN_MASK));
+    }
 #endif
     assert(flag == 0);
 }

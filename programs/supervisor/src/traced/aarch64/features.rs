@@ -8,6 +8,7 @@ use syscalls::Sysno;
 use super::registers::Registers;
 use crate::traced::arguments::Address;
 use crate::traced::events::Events;
+use crate::traced::launch::TRAP_COUNTER;
 use crate::traced::tracee::{CallError, Result, Tracee};
 use crate::traced::vdso::SPARE_CALL;
 
@@ -30,6 +31,7 @@ pub(in crate::traced) fn hide_randomness(tracee: Tracee, events: &mut Events) ->
         HIDDEN.iter().filter(|(name, _)| name == key).for_each(|(_, bit)| *value &= !bit);
     }
     tracee.write_words(Address(stack), &words)?;
-    // This fails on CPUs that lack the feature.
+    // On ARM64, `execve` lifts the trap. Both calls fail where the kernel or the CPU lacks the feature.
+    events.inject(tracee, SPARE_CALL, Sysno::prctl, &TRAP_COUNTER)?;
     events.inject(tracee, SPARE_CALL, Sysno::prctl, &NO_POINTER_KEYS).map(drop)
 }

@@ -4,11 +4,10 @@ pub(super) mod calls;
 pub(super) mod code;
 mod features;
 mod registers;
+mod requests;
 
 pub(super) use features::hide_randomness;
-pub(super) use registers::{
-    HIDES_REGISTER_IN_CALL, Position, Registers, can_step, emulate_instruction, vector_registers,
-};
+pub(super) use registers::{Position, Registers, can_step, emulate_instruction, vector_registers};
 
 use super::Program;
 use super::tracee::Result;

@@ -1,19 +1,15 @@
 //! The calling convention of system calls, and the instructions that the supervisor performs for a program.
 
-use nix::errno::Errno;
-use nix::libc::{self, user_regs_struct};
+use nix::libc::user_regs_struct;
 use nix::sys::ptrace;
 use syscalls::Sysno;
 
 use super::code::SYSCALL;
+use super::requests::call_number;
 use crate::traced::arguments::Address;
 use crate::traced::clock::SECOND_NS;
 use crate::traced::state::Trapped;
 use crate::traced::tracee::{Result, Tracee, gone};
-
-/// At the beginning and the return of a call, Linux shows the direction in place of `x7`, and ignores writes to it. See
-/// `report_syscall` in arch/arm64/kernel/ptrace.c.
-pub(in crate::traced) const HIDES_REGISTER_IN_CALL: bool = true;
 
 /// `mrs` from `cntfrq_el0`, `cntvct_el0` and `cntvctss_el0`. The lowest five bits name the target.
 const READ_FREQUENCY: u32 = 0xd53b_e000;
@@ -24,6 +20,9 @@ const CONDITION_FLAGS: u64 = 0xf000_0000;
 const NO_CALL: i32 = -1;
 
 /// A thread's registers. The default stands for a thread that has made no call yet.
+///
+/// At the beginning and the return of a call, Linux hides `x7` and ignores writes to it; see `report_syscall` in
+/// arch/arm64/kernel/ptrace.c.
 #[derive(Clone, Copy, Default)]
 pub(in crate::traced) struct Registers {
     raw: Option<user_regs_struct>,
@@ -140,17 +139,6 @@ impl Registers {
     fn raw(&self) -> &user_regs_struct {
         self.raw.as_ref().expect("the thread has made a call")
     }
-}
-
-/// Reads the number of a thread's call, or sets it.
-#[expect(unsafe_code, reason = "nix and rustix lack this register set, and nothing else replaces a call")]
-fn call_number(tracee: Tracee, new: Option<i32>) -> Result<i32> {
-    const NT_ARM_SYSTEM_CALL: usize = 0x404;
-    let (request, mut number) = new.map_or((libc::PTRACE_GETREGSET, 0), |new| (libc::PTRACE_SETREGSET, new));
-    let mut buffer = libc::iovec { iov_base: (&raw mut number).cast(), iov_len: size_of_val(&number) };
-    // SAFETY: Both requests access only `buffer` and the bytes of `number`, which outlive the call.
-    let result = unsafe { libc::ptrace(request, tracee.id(), NT_ARM_SYSTEM_CALL, &raw mut buffer) };
-    Errno::result(result).map(|_| number).map_err(gone)
 }
 
 /// Returns false before `svc` and `brk`, and before an exclusive store, which always fails in single steps.

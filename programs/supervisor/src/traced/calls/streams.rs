@@ -6,7 +6,7 @@ use std::io::{self, PipeReader, PipeWriter, Read, Write};
 
 use rustix::fs::{OFlags, Stat, fcntl_setfl, fstat};
 
-/// The capacity of a pipe; see pipe(7).
+/// The capacity of a pipe with pages of 4 KiB; see pipe(7).
 const PIPE_BYTES: usize = 1 << 16;
 
 pub(in crate::traced) struct Streams {
@@ -76,6 +76,9 @@ impl Streams {
         let length = self.log.read(&mut self.buffer).unwrap_or(0);
         self.output[Stream::Stderr as usize].extend_from_slice(&self.buffer[..length]);
         self.admit(length as u64);
+        if length == PIPE_BYTES {
+            self.drain_log();
+        }
         length >= PIPE_BYTES / 4
     }
 

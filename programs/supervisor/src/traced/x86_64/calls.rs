@@ -8,6 +8,7 @@ use crate::traced::arguments::{Address, Fd};
 use crate::traced::calls::{Outcome, TimeFormat, Timeout};
 use crate::traced::tables::Table;
 use crate::traced::tracee::{Result, TIMEVAL};
+use crate::traced::vdso::SCRATCH;
 
 pub(in crate::traced) const AUDIT_ARCH: u32 = 0xc000_003e;
 pub(in crate::traced) const STAT_AT: Sysno = Sysno::newfstatat;
@@ -18,6 +19,16 @@ pub(in crate::traced) const UNTRACED: &[Sysno] =
     &[Sysno::arch_prctl, Sysno::pipe, Sysno::eventfd, Sysno::epoll_create];
 pub(in crate::traced) const TABLE: Table = old_calls;
 pub(in crate::traced) const MACHINE_TABLE: Table = old_calls_on_machine;
+
+impl Program {
+    /// Sets the blocked signals of the current thread, and returns the old ones.
+    pub(in crate::traced) fn swap_signal_mask(&mut self, mask: u64) -> Result<u64> {
+        let [new, old] = SCRATCH;
+        self.tracee().write_words(new, &[mask])?;
+        self.call_aside(Sysno::rt_sigprocmask, &[libc::SIG_SETMASK as u64, new.0, old.0, 8])?;
+        Ok(self.tracee().read_words(old, 1)?[0])
+    }
+}
 
 fn old_calls(program: &mut Program, call: Sysno, args: [u64; 6]) -> Option<Result<Outcome>> {
     let [a, b, c, d, e, _] = args;

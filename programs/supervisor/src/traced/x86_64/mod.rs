@@ -7,6 +7,4 @@ mod log_poll;
 mod registers;
 
 pub(super) use cpuid::hide_randomness;
-pub(super) use registers::{
-    HIDES_REGISTER_IN_CALL, Position, Registers, can_step, emulate_instruction, vector_registers,
-};
+pub(super) use registers::{Position, Registers, can_step, emulate_instruction, vector_registers};

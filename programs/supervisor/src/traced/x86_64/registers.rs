@@ -10,8 +10,6 @@ use crate::traced::arguments::Address;
 use crate::traced::state::Trapped;
 use crate::traced::tracee::{ERESTARTSYS, Result, Tracee, gone};
 
-pub(in crate::traced) const HIDES_REGISTER_IN_CALL: bool = false;
-
 const CPUID: &[u8] = &[0x0f, 0xa2];
 const RDTSC: &[u8] = &[0x0f, 0x31];
 const RDTSCP: &[u8] = &[0x0f, 0x01, 0xf9];
