@@ -75,7 +75,8 @@ jobs:
         with:
           pattern: dist-*
           merge-multiple: true
-      - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --repo "$GITHUB_REPOSITORY" ./squall-*
+      # No file matches if the tag is not the version in Cargo.toml.
+      - run: gh release create "$GITHUB_REF_NAME" --draft --repo "$GITHUB_REPOSITORY" ./squall-"${GITHUB_REF_NAME#v}"-*
         env:
           GH_TOKEN: ${{ github.token }}
 

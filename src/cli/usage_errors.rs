@@ -11,7 +11,10 @@ use crate::cli::{Cli, grammar};
 /// Parses the process's arguments. Prints help, the version or a usage error and exits, as clap does.
 pub fn parse() -> Cli {
     error_document::enable_if_requested(grammar);
-    let parsed = grammar().try_get_matches().and_then(|mut matches| Cli::from_arg_matches_mut(&mut matches));
+    // The shells of Windows leave wildcards to the program.
+    let parsed = grammar()
+        .try_get_matches_from(wild::args_os())
+        .and_then(|mut matches| Cli::from_arg_matches_mut(&mut matches));
     parsed.unwrap_or_else(|error| {
         let text = error.render().to_string();
         let is_help = error.kind() == clap::error::ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand;

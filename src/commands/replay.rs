@@ -172,6 +172,10 @@ fn matches_stored(capsule: &Capsule, outcome: &Outcome, dir: Option<&Path>) -> R
         say!("squall: this run matches the stored one, fingerprint {got}");
         return Ok(true);
     }
+    if !scenarios::__private::determinism::is_repeatable(&capsule.loaded.scenario) {
+        say!("squall: this run differs from the stored one, because no run repeats on the wall clock");
+        return Ok(false);
+    }
     match &capsule.build {
         Some(build) => say!("squall: another build stored this run: squall {build}"),
         None if dir.is_none() => {

@@ -95,6 +95,11 @@ pub fn write_run_for(
     from: Option<Time>,
     dir: &Path,
 ) -> Result<Vec<PathBuf>, CliError> {
+    if !scenarios::__private::determinism::is_repeatable(&loaded.scenario) {
+        say!(
+            "squall: the player shows a second run on the wall clock, which differs from that of the verdict and the charts"
+        );
+    }
     let recording = Recorded::of(loaded, &outcome, from);
     #[cfg(feature = "programs")]
     if !matches!(engine, EngineLocation::Server(_)) {

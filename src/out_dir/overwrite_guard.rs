@@ -23,7 +23,10 @@ const HEAD_BYTES: u64 = 1 << 16;
 
 /// Returns a file in `dir` that squall would overwrite or remove but did not write, if there is one.
 pub fn find_foreign_file(dir: &Path) -> Option<PathBuf> {
-    let mut paths: Vec<PathBuf> = std::fs::read_dir(dir).ok()?.flatten().map(|entry| entry.path()).collect();
+    // On macOS and Windows, writing `report.html` also replaces `Report.html`.
+    let names = std::fs::read_dir(dir).ok()?.flatten().map(|entry| entry.file_name());
+    let mut paths =
+        Vec::from_iter(names.flat_map(|name| [dir.join(name.to_ascii_lowercase()), dir.join(name)]));
     paths.sort();
     paths.into_iter().find(|path| {
         let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();

@@ -60,7 +60,7 @@ class Windows(unittest.TestCase):
     def start_wrapped_node(self):
         """Starts a node behind a batch file. It keeps the returned file open, even after the end of its input."""
         mark = Path("mark").absolute()
-        prelude = f"import atexit, time\natexit.register(time.sleep, 200)\nmark = open({ascii(str(mark))}, 'w')\n"
+        prelude = f"import atexit, time\natexit.register(time.sleep, 200)\nmark = open({str(mark)!a}, 'w')\n"
         Path("stays.py").write_text(prelude + "import runpy\nrunpy.run_module('echo', run_name='__main__')")
         Path("start.cmd").write_text('@python "%~dp0stays.py"\n')
         process = self.start("test", "-w", "echo", "--node-count", "1", "--time-limit", "200", "--bin", "./start")
@@ -77,6 +77,7 @@ class Windows(unittest.TestCase):
         body = Path("echo.py").read_text().split("\n", 1)[1]
         Path("Echo Node.PY").write_text(body, encoding="utf-8-sig", newline="\r\n")
         self.assertIn("PASS", self.squall(*ECHO, ".\\Echo Node.PY")[0])
+        self.assertIn("PASS", self.squall(*ECHO, "python3", "--", "Echo Node.PY")[0])
 
     def test_a_log_is_utf8_without_carriage_returns(self):
         Path("bad.py").write_text("import sys\nsys.exit('a \\u2192 b')")
@@ -96,6 +97,15 @@ class Windows(unittest.TestCase):
         self.assertEqual(fingerprint(os.path.abspath("a/b.ron")), fingerprint("raft/healthy"))
         self.assertIn("squall replay a/b.ron", self.squall("run", "a\\b.ron", "--out", "c\\d\\")[0])
         self.assertTrue(Path("c/d/report.html").exists())
+
+    def test_a_file_whose_name_differs_in_case_is_kept(self):
+        Path("Report.HTML").write_text("mine")
+        self.squall("run", "lesson/time-messages", "--out", ".", code=2)
+        self.assertEqual(Path("Report.HTML").read_text(), "mine")
+
+    def test_wildcards(self):
+        Path("broken.ron").write_text("(")
+        self.assertIn("broken.ron", "".join(self.squall("lint", "*.ron", code=2)))
 
     def test_ctrl_c_keeps_the_finished_runs_of_a_locked_folder(self):
         process = self.start(*ENDLESS)

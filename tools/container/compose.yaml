@@ -9,4 +9,4 @@ services:
     security_opt: ["seccomp=unconfined", "no-new-privileges=true"]
     cap_drop: [ALL]
     init: true
-    volumes: ["${PWD}:/work"]
+    volumes: ["${PWD:?set PWD to the folder of your programs}:/work"]

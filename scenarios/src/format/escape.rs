@@ -59,7 +59,8 @@ fn printable(c: char) -> char {
 #[must_use]
 pub fn quoted(word: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "/._-=+:,%@".contains(c);
-    if !word.is_empty() && word.chars().all(plain) {
+    // PowerShell reads a leading `@` as a variable.
+    if !word.is_empty() && word.chars().all(plain) && !(cfg!(windows) && word.starts_with('@')) {
         return word.to_string();
     }
     if cfg!(windows) { for_powershell(word) } else { for_posix(word) }
@@ -75,8 +76,13 @@ fn for_powershell(word: &str) -> String {
         let doubled = |c: char| std::iter::repeat_n(c, if "'‘’‚‛".contains(c) { 2 } else { 1 });
         return format!("'{}'", String::from_iter(word.chars().flat_map(doubled)));
     }
-    let named =
-        |c: char| if c.is_alphanumeric() { c.to_string() } else { format!("`u{{{:x}}}", u32::from(c)) };
+    let named = |c: char| {
+        if c.is_alphanumeric() {
+            c.to_string()
+        } else {
+            format!("$([char]::ConvertFromUtf32({}))", u32::from(c))
+        }
+    };
     format!("\"{}\"", String::from_iter(word.chars().map(named)))
 }
 
@@ -130,7 +136,10 @@ mod tests {
     #[test]
     fn powershell_reads_back_the_word() {
         assert_eq!(super::for_powershell("it's ’$HOME"), "'it''s ’’$HOME'");
-        assert_eq!(super::for_powershell("a\n$b"), "\"a`u{a}`u{24}b\"");
+        assert_eq!(
+            super::for_powershell("a\n$b"),
+            "\"a$([char]::ConvertFromUtf32(10))$([char]::ConvertFromUtf32(36))b\""
+        );
     }
 
     #[test]

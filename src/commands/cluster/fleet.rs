@@ -98,7 +98,7 @@ fn fleet(jobs: &[Finished], out: &Path) -> Result<Fleet, CliError> {
             runs,
             events: cause.events,
             replay: command("replay", &cause.loaded.name, &cause.loaded.overrides, cause.seed),
-            player: below.join(PAGE).display().to_string(),
+            player: below.join(PAGE).display().to_string().replace(std::path::MAIN_SEPARATOR, "/"),
             commits,
         });
     }

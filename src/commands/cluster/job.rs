@@ -187,7 +187,7 @@ exec {program} {name} --shard "$shard/{shards}" --out {there}/shards/"$shard"{jo
         let Ok(below) = dir.strip_prefix(&home) else {
             return (home.display().to_string(), dir.display().to_string());
         };
-        match below.display().to_string() {
+        match below.display().to_string().replace(std::path::MAIN_SEPARATOR, "/") {
             there if there.is_empty() => (".".into(), ".".into()),
             there => {
                 let back = vec![".."; below.components().count()].join("/");

@@ -38,6 +38,11 @@ pub fn new_crate(folder: &Path, starter: &Starter) -> Result<ExitCode, CliError>
     write(".gitignore", "target/\n")?;
     write("Cargo.toml", &manifest)?;
     write("README.md", &format!("# {name}\n\n{}", starter.readme))?;
+    if !Path::new(env!("CARGO_MANIFEST_DIR")).join("Cargo.toml").is_file() {
+        say!(
+            "squall: this machine lacks Squall's sources; get them, and set their `path` in the new Cargo.toml before you build"
+        );
+    }
     terminal::print(&format!(
         "{name} is {}. Start with\n  cd {}\n  cargo test\n",
         starter.summary,

@@ -160,7 +160,9 @@ impl Trial {
             }
         }
         if report.is_passed && self.seeds.is_none() {
-            report.text += "\nThis is one seed, and a bug may show in few. Try more with --seeds 100.\n";
+            let seeds = if determinism::is_repeatable(&loaded.scenario) { 100 } else { 5 };
+            report.text +=
+                &format!("\nThis is one seed, and a bug may show in few. Try more with --seeds {seeds}.\n");
         }
         // Scripts that wrap Maelstrom look for these words.
         report.text += if report.is_passed { "\nEverything looks good!\n" } else { "\nAnalysis invalid!\n" };
@@ -263,6 +265,14 @@ fn run_seeds(
         .or(wishes.out.map(|_| from));
     let example = seed.filter(|_| !result.stopped).map(|seed| Logs::record(loaded, seed, &[]));
     if let Some((outcome, _)) = &example {
+        if !determinism::is_repeatable(&loaded.scenario) {
+            text += &format!(
+                "\nAny details and files are from a second run of seed {}, with the verdict {}. On the wall clock, runs differ \
+                 and disturb each other; --jobs 1 runs one at a time.\n",
+                outcome.record.seed,
+                outcome.verdict()
+            );
+        }
         let diagnosis = diagnosis(loaded, outcome);
         for check in outcome.checks.iter().filter(|_| diagnosis.is_none()) {
             let Verdict::Fail(witness) = &check.verdict else { continue };

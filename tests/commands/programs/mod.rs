@@ -219,6 +219,16 @@ fn on_the_wall_clock_a_run_says_that_it_does_not_repeat() {
 }
 
 #[test]
+fn on_the_wall_clock_a_failure_says_that_its_details_are_from_another_run() {
+    let script = format!("[ -e \"$0.ran\" ] || {{ : > \"$0.ran\"; exit 1; }}\n{COUNTER}");
+    let project = Project::new("wall-clock-twice", &script);
+    let options = "test -w unique-ids --bin sh --node-count 1 --time-limit 0.5 --rate 40 --seeds 1 --set run.drain=5s node.sh";
+    let output = project.command(options).env("SQUALL_WALL_CLOCK", "1").output().expect("squall runs");
+    assert_eq!(code(&output), 1);
+    assert!(out(&output).contains("a second run of seed 1, with the verdict pass"), "{}", out(&output));
+}
+
+#[test]
 fn only_the_command_line_lets_a_program_start() {
     let project = Project::with_script("consent", r#": > "$0.started""#);
     assert_eq!(code(&project.test("--write-scenario ids.ron")), 0);

@@ -173,6 +173,7 @@ pub fn confirm(capsule: &Capsule) -> Result<(), Nondeterminism> {
 fn conclude(loaded: &ValidScenario, seed: u64, evidence: Option<Evidence>) -> Result<(), Nondeterminism> {
     let Some(evidence) = evidence else { return Ok(()) };
     let causes = match &loaded.scenario.model {
+        _ if !is_repeatable(&loaded.scenario) => "the programs run on the wall clock, where no run repeats",
         model if model.external().is_some() => EXTERNAL_CAUSES,
         model if model.runtime().is_some() => RUNTIME_CAUSES,
         _ => CAUSES,

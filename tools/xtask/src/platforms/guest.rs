@@ -17,8 +17,9 @@ export PATH=/usr/bin:/bin HOME=/root
 mkdir -p /proc /sys /root /run /tmp && chmod 1777 /tmp && ln -s gcc /usr/bin/cc
 busybox mount -t proc proc /proc && busybox mount -t sysfs sys /sys && busybox mount -t devtmpfs dev /dev
 mkdir -m 1777 /dev/shm && ln -s /proc/self/fd /dev/fd && busybox --install -s /bin
+ln -s fd/0 /dev/stdin && ln -s fd/1 /dev/stdout && ln -s fd/2 /dev/stderr
 stty -echo -onlcr && cd /guest
-while printf '\n@status %s\n' $? && read -r line; do timeout 1800 sh -c "$line" < /dev/null; done
+while printf '\n@status %s\n' $? && read -r line; do timeout 3600 sh -c "$line" < /dev/null; done
 "#;
 
 /// Dropping it ends the emulator.
@@ -42,12 +43,14 @@ impl Guest {
             let pack = project::bash(sh, r#"find . -mindepth 1 | cpio --quiet -o -H newc -R 0:0 >> "$0""#);
             pack.arg(&initrd).quiet().run()?;
         }
-        // This CPU has random numbers, signed pointers and guarded branches.
-        let qemu =
-            cmd!(sh, "qemu-system-aarch64 -machine virt -cpu max,pauth-impdef=on,sve=off -m 4G -nic none")
-                .args(["-display", "none", "-serial", "stdio", "-no-reboot"])
-                .args(["-append", "console=ttyAMA0 loglevel=1 panic=-1 rdinit=/bin/sh -- /start"])
-                .args(["-kernel".as_ref(), image.as_os_str(), "-initrd".as_ref(), initrd.as_os_str()]);
+        // This CPU has random numbers, signed pointers, guarded branches and SVE.
+        let qemu = cmd!(
+            sh,
+            "qemu-system-aarch64 -machine virt -cpu max,pauth-impdef=on,sve-max-vq=2 -m 4G -nic none"
+        )
+        .args(["-display", "none", "-serial", "stdio", "-no-reboot"])
+        .args(["-append", "console=ttyAMA0 loglevel=1 panic=-1 rdinit=/bin/sh -- /start"])
+        .args(["-kernel".as_ref(), image.as_os_str(), "-initrd".as_ref(), initrd.as_os_str()]);
         let mut qemu = Command::from(qemu).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
         let mut guest = Guest { console: BufReader::new(qemu.stdout.take().context("no console")?), qemu };
         guest.finish(&mut |line| println!("{line}")).map(|()| guest)

@@ -17,8 +17,8 @@ const EVENTS_MAX: u64 = 500_000;
 const COMMANDS: [&str; 7] = [
     "run raft/minority-partition --out run",
     "run service/cold-starts --json --out service",
-    "explore raft/healthy --seeds 4 --json --out explore",
-    "compare raft/disruptive-server --vary model.Raft.pre_vote=true,false --metric leader_changes --seeds 4 --out compare",
+    "explore quorum/siblings --seeds 4 --json --out explore",
+    "compare raft/disruptive-server --vary model.Raft.pre_vote=true,false --metric leader_changes --seeds 2 --out compare",
     "shrink lesson/quorum-sloppy --out shrink",
     "diagnose lesson/quorum-sloppy",
     "show raft/healthy --format yaml",

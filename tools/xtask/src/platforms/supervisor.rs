@@ -29,9 +29,9 @@ pub fn boot(sh: &Shell, kernel: &str, squall: &Path, tests: &Path) -> Result<Gue
     let folder = sh.create_dir(overlay.join("guest"))?;
     sh.copy_file(squall, folder.join("squall"))?;
     sh.copy_file(tests, folder.join("tests"))?;
-    // The tests know these two folders by their paths on this machine.
-    let sources = root().join("programs/supervisor/tests/programs");
-    cmd!(sh, "cp -r --parents {sources} {overlay}").run()?;
+    // The tests know these folders by their paths on this machine.
+    let sources = ["programs/supervisor/tests/programs", "sim-core/disk/cases"].map(|name| root().join(name));
+    cmd!(sh, "cp -r --parents {sources...} {overlay}").run()?;
     sh.create_dir(
         overlay.join(tests.ancestors().nth(3).context("no target folder")?.strip_prefix("/")?).join("tmp"),
     )?;

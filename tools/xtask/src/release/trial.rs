@@ -61,7 +61,8 @@ pub fn wheel(runner: &Runner, file: &Path) -> Result<()> {
 fn run(runner: &Runner, squall: &Path, examples: Examples) -> Result<()> {
     let sh = &runner.sh;
     let path = sh.var("PATH")?;
-    let folders = std::env::split_paths(&path).filter(|folder| !folder.join("cargo").exists());
+    let folders = std::env::split_paths(&path)
+        .filter(|folder| !folder.join("cargo").exists() || folder.join("sh").exists());
     let _path = sh.push_env("PATH", std::env::join_paths(folders)?);
     open_course(runner, squall)?;
     for (file, name) in [("broadcast.py", "node"), ("node.py", "node.py")] {
