@@ -135,6 +135,8 @@ fn ended(end: &End, limits: &ProgramLimits) -> (&'static str, String, Vec<String
         End::Exited(0) => {
             (crash, "exited with status 0".into(), vec!["A node keeps reading its standard input.".into()])
         }
+        // Windows documents the codes of its exceptions in hexadecimal.
+        End::Exited(status @ ..=-2) => (crash, format!("crashed with exit status {status:#X}"), Vec::new()),
         End::Exited(status) => (crash, format!("crashed with exit status {status}"), Vec::new()),
         End::Killed { signal } => (crash, format!("crashed with {signal}"), Vec::new()),
         End::Cpu => {

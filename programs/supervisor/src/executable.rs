@@ -36,7 +36,7 @@ pub enum SpawnError {
     #[error("the #! line of {} ends with CRLF; save the file with Unix line endings (LF)", .0.display())]
     CarriageReturn(PathBuf),
     /// The program is neither a binary nor a script with a `#!` line.
-    #[error("{} is not a binary and has no #! line; begin it with one, such as `#!/usr/bin/env python3`", .0.display())]
+    #[error("{} is not a binary and has no #! line; compile it, or begin it with a line such as `#!/usr/bin/env python3`", .0.display())]
     NoInterpreterLine(PathBuf),
     /// The program is a binary for another CPU or operating system.
     #[error("{} was built for another architecture or operating system; build it on this machine", .0.display())]

@@ -89,7 +89,7 @@ impl Program {
     }
 
     fn exceeded_limit(&mut self) -> Option<End> {
-        if self.sampled_at.elapsed() < SAMPLE_INTERVAL {
+        if !cfg!(target_os = "linux") || self.sampled_at.elapsed() < SAMPLE_INTERVAL {
             return None;
         }
         self.sampled_at = real_time();

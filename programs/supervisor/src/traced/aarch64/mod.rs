@@ -12,6 +12,15 @@ pub(super) use registers::{Position, Registers, can_step, emulate_instruction, v
 use super::Program;
 use super::tracee::Result;
 
+impl Program {
+    /// Returns a file of `/proc` that only programs for ARM64 need. Redis exits unless a forked page is shared and dirty; see
+    /// `checkLinuxMadvFreeForkBug` in its syscheck.c.
+    pub(super) fn file_of_architecture(&self, path: &str) -> Option<String> {
+        let mappings = (path == "/proc/self/smaps" && self.seat.is_some()).then(|| self.mappings())??;
+        Some(mappings.replace('\n', "\nShared_Dirty: 4 kB\n"))
+    }
+}
+
 /// ARM64 has neither `cpuid` nor `poll`.
 impl Program {
     pub(super) fn adjust_cpuid_trap(&mut self) -> Result<()> {

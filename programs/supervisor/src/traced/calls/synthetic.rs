@@ -33,7 +33,7 @@ impl Program {
     }
 
     /// Returns the real list of mappings, without the real names, devices and inodes of their files.
-    fn mappings(&self) -> Option<String> {
+    pub(in crate::traced) fn mappings(&self) -> Option<String> {
         let line = |line: &str| {
             let Some(start) = line.find('/') else { return format!("{line}\n") };
             let fields: Vec<&str> = line.split(' ').take(3).collect();
@@ -94,7 +94,7 @@ impl Program {
             | "/sys/devices/system/cpu/present" => {
                 format!("0-{}\n", self.cpus - 1)
             }
-            _ => return None,
+            _ => return self.file_of_architecture(path),
         })
     }
 }

@@ -8,3 +8,9 @@ mod registers;
 
 pub(super) use cpuid::hide_randomness;
 pub(super) use registers::{Position, Registers, can_step, emulate_instruction, vector_registers};
+
+impl super::Program {
+    pub(super) fn file_of_architecture(&self, _: &str) -> Option<String> {
+        None
+    }
+}
