@@ -62,7 +62,7 @@ jobs:
           name: dist-x86_64-pc-windows-gnu
           path: distrib
       - run: python -m pip install --no-index --find-links distrib squall
-      - run: python tests/windows/test_windows.py
+      - run: python tests/outside/windows/test_windows.py
 
   release:
     if: github.event_name == 'push'

@@ -28,7 +28,8 @@ pub fn check_sample<'a>(
     report(chosen.try_for_each(|loaded| determinism::sample(loaded, seed)))
 }
 
-/// Prints the notes of a scenario that starts programs. They say when a capsule was saved with other binaries.
+/// Prints the notes of a scenario that starts programs. They say when a capsule was saved with other binaries,
+/// and when the programs run on the wall clock.
 pub fn warn_of_binaries(loaded: &ValidScenario) {
     if loaded.scenario.model.external().is_some() {
         loaded.notes.iter().for_each(|note| say!("squall: {note}"));

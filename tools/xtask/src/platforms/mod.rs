@@ -37,7 +37,7 @@ pub struct Options {
 enum Check {
     /// Golden fingerprints and output files on ARM Linux, in qemu-user
     Arm,
-    /// The same for Windows in Wine, and the tests of tests/windows
+    /// The same for Windows in Wine, and the tests of tests/outside/windows
     Windows,
     /// Programs, Redis and the supervisor's tests on ARM Linux, in a whole emulated machine
     ArmSupervisor,
@@ -72,7 +72,7 @@ pub fn emulate(sh: &Shell, options: &Options) -> Result<()> {
     }
     let (runner, squall) = (Runner::new(sh, target)?, squall()?);
     if let (Target::Windows, Some(python)) = (target, &runner.python) {
-        relay(runner.command(python).arg("tests/windows/test_windows.py").env("SQUALL", &squall))?;
+        relay(runner.command(python).arg("tests/outside/windows/test_windows.py").env("SQUALL", &squall))?;
     }
     same_bytes::check_fingerprints(&runner, &squall, options.sample)?;
     same_bytes::check_outputs(&runner, &squall, &project::given_or_built_binary(sh)?)

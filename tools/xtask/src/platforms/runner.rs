@@ -35,10 +35,6 @@ impl Runner {
     pub fn command(&self, program: &Path) -> Cmd<'_> {
         self.emulator.map_or_else(|| self.sh.cmd(program), |emulator| self.sh.cmd(emulator).arg(program))
     }
-
-    pub fn has_virtual_time(&self) -> bool {
-        self.target.is_linux() && self.emulator.is_none()
-    }
 }
 
 /// Runs a command through pipes, because Python in Wine cannot write to a file that it inherits.

@@ -81,10 +81,9 @@ pub fn check_outputs(runner: &Runner, squall: &Path, native: &Path) -> Result<()
             let output = program.args(line.split(' ')).ignore_status().output()?;
             let errors = String::from_utf8_lossy(&output.stderr);
             ensure!(matches!(output.status.code(), Some(0 | 1)), "{side} squall {line}: {errors}");
-            sh.write_file(
-                format!("{index}.txt"),
-                [output.stdout, output.status.to_string().into()].concat(),
-            )?;
+            // Printed paths have the separator of their platform.
+            let text = String::from_utf8(output.stdout)?.replace('\\', "/");
+            sh.write_file(format!("{index}.txt"), format!("{text}{}", output.status))?;
         }
     }
     cmd!(sh, "diff --recursive --brief {work}/native {work}/emulated")

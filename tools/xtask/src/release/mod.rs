@@ -55,6 +55,6 @@ pub fn lint(sh: &Shell) -> Result<()> {
     cmd!(sh, "{programs}/hadolint tools/container/Dockerfile").run()?;
     cmd!(sh, "{programs}/check-jsonschema --builtin-schema compose-spec tools/container/compose.yaml")
         .run()?;
-    cmd!(sh, "{programs}/ruff format --no-cache --check --line-length 120 tests/windows").run()?;
-    Ok(cmd!(sh, "{programs}/ruff check --no-cache tests/windows").run()?)
+    cmd!(sh, "{programs}/ruff format --no-cache --check --line-length 120 tests/outside/windows").run()?;
+    Ok(cmd!(sh, "{programs}/ruff check --no-cache tests/outside/windows").run()?)
 }

@@ -23,8 +23,8 @@ pub enum Examples {
 /// The start of each example, its exit code, and a part of its output.
 const EXAMPLES: [(&str, i32, &str); 4] = [
     (RUN_COMMAND, 0, "PASS"),
-    ("squall hunt", 1, "squall replay"),
-    ("squall test", 0, "PASS"),
+    ("squall hunt", 1, "leader completeness"),
+    ("squall test", 0, "Everything looks good!"),
     ("squall compare", 0, "leader_changes"),
 ];
 
@@ -69,10 +69,10 @@ fn run(runner: &Runner, squall: &Path, examples: Examples) -> Result<()> {
         sh.copy_file(root().join("programs/starter/python").join(file), name)?;
     }
     for (start, code, word) in &EXAMPLES[..if examples == Examples::All { EXAMPLES.len() } else { 1 }] {
-        let mut line = project::readme_command(start)?.replace("cargo run --", "squall");
-        if !runner.has_virtual_time() {
-            line = line.replace("--seeds 100", "--seeds 2");
-        }
+        // On the wall clock, each seed takes a minute.
+        let line = project::readme_command(start)?
+            .replace("cargo run --", "squall")
+            .replace("--seeds 100", "--seeds 2");
         println!("$ {line}");
         let output = runner.command(squall).args(line.split(' ').skip(1)).ignore_status().output()?;
         let text = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);

@@ -10,8 +10,20 @@ use crate::engine;
 
 const BUILT: &str = "reports/player/built/engine.txt";
 /// The engine may depend on any other file.
-const UNRELATED: [&str; 6] =
-    ["book/", "examples/", "python/", "squall-tokio/", "tests/", "tools/xtask/src/ci/"];
+const UNRELATED: [&str; 12] = [
+    ".github/",
+    "CHANGELOG.md",
+    "book/",
+    "examples/",
+    "programs/supervisor/tests/",
+    "python/",
+    "squall-tokio/",
+    "tests/",
+    "tools/container/",
+    "tools/xtask/src/ci/",
+    "tools/xtask/src/platforms/",
+    "tools/xtask/src/release/",
+];
 
 /// Builds the engine, unless the cache has one of the same sources and compiler.
 pub fn build(sh: &Shell, cache: &Path) -> Result<()> {
