@@ -92,11 +92,11 @@ fn open_course(runner: &Runner, squall: &Path) -> Result<()> {
         let output = server.stdout.as_mut().context("the server has no output")?;
         let url = BufReader::new(output).lines().next().context("`play` printed no address")??;
         let (host, path) = url.trim_start_matches("http://").split_once('/').context("no address")?;
-        for page in ["", "lessons/raft.html"] {
+        for (page, word) in [("", "Sandbox"), ("lessons/raft.html", "content.js"), ("content.js", "Raft")] {
             let (mut stream, mut reply) = (TcpStream::connect(host)?, String::new());
             write!(stream, "GET /{path}{page} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n")?;
             stream.read_to_string(&mut reply)?;
-            ensure!(reply.starts_with("HTTP/1.1 200") && reply.contains("Raft"), "{url}{page}: {reply:.200}");
+            ensure!(reply.starts_with("HTTP/1.1 200") && reply.contains(word), "{url}{page}: {reply:.200}");
         }
         Ok(())
     };
