@@ -16,12 +16,15 @@ use crate::findings::findings;
 const SCENARIOS_MAX: usize = 8;
 
 /// Checks one seed of a campaign's scenarios for determinism. If there are many, checks an evenly spaced sample that
-/// includes the first and the last. Also states the limit of the model's results, if it has one.
+/// includes the first and the last. Also prints the notes of programs, and any limit of the model's results.
 pub fn check_sample<'a>(
     scenarios: impl IntoIterator<Item = &'a ValidScenario>,
     seed: u64,
 ) -> Option<ExitCode> {
     let all: Vec<&ValidScenario> = scenarios.into_iter().collect();
+    all.iter()
+        .find(|loaded| loaded.scenario.model.external().is_some())
+        .inspect(|loaded| warn_of_binaries(loaded));
     all.iter().find_map(|loaded| loaded.scenario.model.caveat()).inspect(|caveat| say!("squall: {caveat}"));
     let count = all.len().min(SCENARIOS_MAX);
     let mut chosen = (0..count).map(|index| all[index * (all.len() - 1) / (count - 1).max(1)]);

@@ -55,7 +55,6 @@ pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, CliError> {
     let loaded = scenarios::__private::load(&args.scenario.scenario, &args.scenario.set)?;
     let seed = args.seed.unwrap_or(loaded.seed());
     say!("squall: {} with seed {seed}", loaded.name);
-    determinism_guard::warn_of_binaries(&loaded);
     if let Some(code) = determinism_guard::check_sample([&loaded], seed) {
         return Ok(code);
     }

@@ -50,7 +50,10 @@ pub struct ExploreArgs {
 /// Runs a scenario with many seeds.
 pub fn explore(args: &ExploreArgs) -> Result<ExitCode, CliError> {
     let loaded = scenarios::__private::load(&args.scenario.scenario, &args.scenario.set)?;
-    loaded.notes.iter().for_each(|note| say!("squall: {note}"));
+    // `check_sample` prints those of programs.
+    if loaded.scenario.model.external().is_none() {
+        loaded.notes.iter().for_each(|note| say!("squall: {note}"));
+    }
     let range = args.seeds.from..args.seeds.until;
     say!("squall: {} with seeds {} to {}", loaded.name, range.start, range.end - 1);
     if let Some(code) = determinism_guard::check_sample([&loaded], range.start) {

@@ -111,17 +111,10 @@ impl ValueEnum for StrategyArg {
     }
 }
 
-/// Returns the scenario and the first seed.
-fn load(args: &HuntArgs) -> Result<(ValidScenario, u64), CliError> {
-    let loaded = scenarios::__private::load(&args.scenario.scenario, &args.scenario.set)?;
-    determinism_guard::warn_of_binaries(&loaded);
-    let seed = args.seed.or(loaded.seed).unwrap_or(1);
-    Ok((loaded, seed))
-}
-
 /// Runs `squall hunt`.
 pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
-    let (loaded, seed) = load(args)?;
+    let loaded = scenarios::__private::load(&args.scenario.scenario, &args.scenario.set)?;
+    let seed = args.seed.or(loaded.seed).unwrap_or(1);
     if let Some(code) = determinism_guard::check_sample([&loaded], seed) {
         return Ok(code);
     }

@@ -40,7 +40,7 @@ pub fn new_crate(folder: &Path, starter: &Starter) -> Result<ExitCode, CliError>
     write("README.md", &format!("# {name}\n\n{}", starter.readme))?;
     if !Path::new(env!("CARGO_MANIFEST_DIR")).join("Cargo.toml").is_file() {
         say!(
-            "squall: this machine lacks Squall's sources; get them, and set their `path` in the new Cargo.toml before you build"
+            "squall: this machine lacks Squall's sources; get them, and replace Squall's `version` in the new Cargo.toml with their `path`"
         );
     }
     terminal::print(&format!(

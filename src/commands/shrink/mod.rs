@@ -65,7 +65,6 @@ pub fn run(args: &ShrinkArgs) -> Result<ExitCode, CliError> {
     let out =
         args.out.as_deref().filter(|path| deferred_errors::defer_and_warn(check_writable(path)).is_some());
     say!("squall: {} with seed {seed}", loaded.name);
-    determinism_guard::warn_of_binaries(&loaded);
     if let Some(code) = determinism_guard::check_sample([&loaded], seed) {
         return Ok(code);
     }

@@ -219,6 +219,17 @@ fn on_the_wall_clock_a_run_says_that_it_does_not_repeat() {
 }
 
 #[test]
+fn on_the_wall_clock_a_campaign_says_so_once() {
+    let project = Project::with_script("wall-clock-campaigns", "exit 1");
+    assert_eq!(code(&project.test("--write-scenario ids.ron")), 0);
+    for command in ["explore --seeds 1", "hunt --runs 1", "compare --seeds 2 --vary cluster.nodes=1,2"] {
+        let mut command = project.command(&format!("{command} --bin sh ids.ron"));
+        let errors = err(&command.env("SQUALL_WALL_CLOCK", "1").output().expect("squall runs"));
+        assert_eq!(errors.matches("is not reproducible").count(), 1, "{errors}");
+    }
+}
+
+#[test]
 fn on_the_wall_clock_a_failure_says_that_its_details_are_from_another_run() {
     let script = format!("[ -e \"$0.ran\" ] || {{ : > \"$0.ran\"; exit 1; }}\n{COUNTER}");
     let project = Project::new("wall-clock-twice", &script);

@@ -60,6 +60,10 @@ fn set_up_wine(sh: &Shell) -> Result<PathBuf> {
     let (python, library) =
         (prefix.join("drive_c/python"), prefix.join("drive_c/windows/system32/bcryptprimitives.dll"));
     if !python.join("python.exe").is_file() {
+        ensure!(
+            project::which("micromamba").is_some(),
+            "Python for Wine comes from conda-forge; install micromamba"
+        );
         cmd!(sh, "wine winecfg /v win10").run()?;
         cmd!(
             sh,

@@ -12,14 +12,19 @@ use crate::project::{self, root};
 const RELEASE: &str = concat!("squall-", env!("CARGO_PKG_VERSION"));
 
 /// The manual and the files that its tutorials use. They keep their paths, and so do the links between them.
-const DOCUMENTS: [&str; 7] = [
+const DOCUMENTS: [&str; 12] = [
     "README.md",
     "CHANGELOG.md",
     "LICENSE-MIT",
     "LICENSE-APACHE",
+    "book/notes",
     "book/src",
     "examples",
+    "programs/nodes/python",
+    "programs/servers/example",
     "programs/starter",
+    "scenarios/comparisons",
+    "scenarios/library",
 ];
 
 /// Each shell, and the name under which it looks for completions.
@@ -39,7 +44,8 @@ pub fn name(target: Target) -> String {
 pub fn pack(sh: &Shell, runner: &Runner, wheel: &Path, work: &Path) -> Result<PathBuf> {
     let (name, binary) = (name(runner.target), runner.target.binary());
     let folder = sh.create_dir(work.join(&name))?;
-    for file in cmd!(sh, "git ls-files -z {DOCUMENTS...}").read()?.split_terminator('\0') {
+    for file in cmd!(sh, "git -c safe.directory=* ls-files -z {DOCUMENTS...}").read()?.split_terminator('\0')
+    {
         sh.copy_file(file, sh.create_dir(folder.join(file).with_file_name(""))?)?;
     }
     for page in project::files_below(&root().join("book/src"), "md")? {
