@@ -31,7 +31,7 @@ const EXAMPLES: [(&str, i32, &str); 4] = [
 pub fn archive(runner: &Runner, file: &Path, examples: Examples) -> Result<()> {
     let (work, (_, module)) = (tempfile::tempdir()?, archive::format_of(runner.target));
     let _folder = runner.sh.push_dir(work.path());
-    cmd!(runner.sh, "python3 -m {module} --extract {file}").run()?;
+    cmd!(runner.sh, "python3 -m {module} --extract {file} .").run()?;
     run(runner, &work.path().join(archive::name(runner.target)).join(runner.target.binary()), examples)
 }
 
