@@ -174,7 +174,7 @@ const ENTRY_POINTS: [&str; 9] = [
     "checks/squall-checks/src/verdict.rs",
     "scenarios/src/campaigns/mod.rs",
     "scenarios/src/runner/dyn_model.rs",
-    "scenarios/src/studies/compare/dominance.rs",
+    "scenarios/src/decide/compare/dominance.rs",
     "src/testing.rs",
 ];
 

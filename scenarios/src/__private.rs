@@ -12,21 +12,37 @@ pub use crate::catalog::field_paths::{FieldPath, of_scenario, standard};
 pub use crate::catalog::{GLOSSARY, Item, Kind, Term, explain, list, terms_named, types_in};
 #[cfg(not(target_arch = "wasm32"))]
 pub use crate::conversion::{FileKind, Notation, convert};
-pub use crate::debug::causal_history::past;
-pub use crate::debug::diagnose::{
+pub use crate::decide::advise::requirements::Subject;
+pub use crate::decide::advise::requirements_file::Consistency;
+pub use crate::decide::advise::result::Evidence;
+pub use crate::decide::advise::summary::{consistency_name, format_cost, format_ms};
+pub use crate::decide::advise::{
+    Advice, Architecture, AuditResult, BasicRequirements, Requirements, STARTER, Study, Verification,
+};
+pub use crate::decide::capacity::{Capacity, CapacityPlan, DayCapacity, Demand};
+pub use crate::decide::compare::dominance::MARGIN;
+pub use crate::decide::compare::file::{SHAPE, sources};
+pub use crate::decide::compare::{Comparison, Gate, MetricComparison, Source, candidates, reject_duplicates};
+pub use crate::decide::metastable::setup::{SearchOptions, Setup};
+pub use crate::decide::metastable::{Probe, Region, StabilityMap, Threshold};
+pub use crate::decide::options::goal::Requirement;
+pub use crate::decide::options::metric::{Metric, direction_name};
+pub use crate::decide::options::parameter::{Parameter, Values};
+pub use crate::decide::options::vary::Vary;
+pub use crate::decide::sweep::analyze::PointResult;
+pub use crate::decide::sweep::{Spec, Sweep};
+pub use crate::explain::causal_history::past;
+pub use crate::explain::diagnose::{
     CERTAIN_FAILURE_RATE, FUTURES, FUTURES_PER_ENTITY, FailingRun, FaultLine, FaultRole, diagnose,
 };
-pub use crate::debug::explanation::{
+pub use crate::explain::explanation::{
     Budget, Narrative, STEPS_MAX, Trial, TrialResult, narrate, story, story_for_player,
 };
-pub use crate::debug::export::spans::Traces;
-pub use crate::debug::export::{
+pub use crate::explain::inspect::inspect;
+pub use crate::explain::message_labels::label_messages;
+pub use crate::exports::spans::Traces;
+pub use crate::exports::{
     ColumnNames, Format, INTERVALS_MAX, SampledFormat, TIMESERIES_HEAD, min_step, snake_case,
-};
-pub use crate::debug::inspect::inspect;
-pub use crate::debug::message_labels::label_messages;
-pub use crate::debug::shrink::{
-    LATENCIES, STEPS, ShrinkProgress, Shrunk, Size, SmallestSoFar, shrink, shrink_into,
 };
 pub use crate::format::build_id::command_name;
 pub use crate::format::capsule::{CAPSULE, Capsule};
@@ -52,42 +68,24 @@ pub use crate::runner::replay::{
     ReplayOptions, TraceFormat, chain, command, json, numbered, panic, write_trace,
 };
 pub use crate::runner::{Outcome, PartialRun, attempt, run, run_interruptible, run_with_pulse};
-pub use crate::studies::advise::requirements::Subject;
-pub use crate::studies::advise::requirements_file::Consistency;
-pub use crate::studies::advise::result::Evidence;
-pub use crate::studies::advise::summary::{consistency_name, format_cost, format_ms};
-pub use crate::studies::advise::{
-    Advice, Architecture, AuditResult, BasicRequirements, Requirements, STARTER, Study, Verification,
-};
-pub use crate::studies::capacity::{Capacity, CapacityPlan, DayCapacity, Demand};
-pub use crate::studies::compare::dominance::MARGIN;
-pub use crate::studies::compare::file::{SHAPE, sources};
-pub use crate::studies::compare::{
-    Comparison, Gate, MetricComparison, Source, candidates, reject_duplicates,
-};
-pub use crate::studies::explore::{
+pub use crate::search::explore::{
     Explored, PANIC, SeedRun, SeedSummary, causes, explore, explore_with_caveats,
 };
-pub use crate::studies::findings::RunFindings;
-pub use crate::studies::hunt::exhaustive::search;
-pub use crate::studies::hunt::shard::{HUNTS, seeds_of};
-pub use crate::studies::hunt::{
+pub use crate::search::findings::RunFindings;
+pub use crate::search::hunt::exhaustive::search;
+pub use crate::search::hunt::shard::{HUNTS, seeds_of};
+pub use crate::search::hunt::{
     Bug, Changed, Hunt, HuntOptions, ListedRun, ROUND, Strategy, Unjudged, find, hunt, hunt_with, is_hunted,
     judges,
 };
-pub use crate::studies::metastable::setup::{SearchOptions, Setup};
-pub use crate::studies::metastable::{Probe, Region, StabilityMap, Threshold};
-pub use crate::studies::options::goal::Requirement;
-pub use crate::studies::options::metric::{Metric, direction_name};
-pub use crate::studies::options::parameter::{Parameter, Values};
-pub use crate::studies::options::vary::Vary;
-pub use crate::studies::regressions::{Failing, Failure, Recheck, Regressions, Review};
-pub use crate::studies::shard::{MANIFEST, Manifest, Merged, MergedResult};
+pub use crate::search::regressions::{Failing, Failure, Recheck, Regressions, Review};
+pub use crate::search::shrink::{
+    LATENCIES, STEPS, ShrinkProgress, Shrunk, Size, SmallestSoFar, shrink, shrink_into,
+};
 #[cfg(feature = "programs")]
-pub use crate::studies::suite::{Suite, SuiteTest};
-pub use crate::studies::sweep::analyze::PointResult;
-pub use crate::studies::sweep::{Spec, Sweep};
-pub use crate::studies::verify::{VerifyResult, capsule, repeat_across_builds};
+pub use crate::search::suite::{Suite, SuiteTest};
+pub use crate::search::verify::{VerifyResult, capsule, repeat_across_builds};
+pub use crate::shards::{MANIFEST, Manifest, Merged, MergedResult};
 pub use crate::teaching::{Judgement, Link, Referee, World, for_player};
 
 pub mod catalog {
@@ -95,9 +93,9 @@ pub mod catalog {
 }
 
 pub mod compare {
-    pub use crate::studies::compare::Plan;
-    pub use crate::studies::compare::reservations::{Reservations, unknown_json, with_range};
-    pub use crate::studies::compare::review::{
+    pub use crate::decide::compare::Plan;
+    pub use crate::decide::compare::reservations::{Reservations, unknown_json, with_range};
+    pub use crate::decide::compare::review::{
         Judged, Regression, has_unknowns, main_metrics, on_all_days, on_bad_days,
     };
 }
@@ -111,11 +109,11 @@ pub mod disk {
 }
 
 pub mod exhaustive {
-    pub use crate::studies::hunt::exhaustive::{Search, search_with};
+    pub use crate::search::hunt::exhaustive::{Search, search_with};
 }
 
 pub mod export {
-    pub use crate::debug::export::{write, write_sampled, write_timeseries};
+    pub use crate::exports::{write, write_sampled, write_timeseries};
 }
 
 pub mod field_paths {
@@ -123,16 +121,16 @@ pub mod field_paths {
 }
 
 pub mod findings {
-    pub use crate::studies::findings::Cause;
+    pub use crate::search::findings::Cause;
     pub use checks::__private::findings::Kind;
 }
 
 pub mod goal {
-    pub use crate::studies::options::goal::Objective;
+    pub use crate::decide::options::goal::Objective;
 }
 
 pub mod hunt {
-    pub use crate::studies::hunt::Cause;
+    pub use crate::search::hunt::Cause;
 }
 
 pub mod input {
@@ -150,7 +148,7 @@ pub mod limits {
 }
 
 pub mod metastable {
-    pub use crate::studies::metastable::Search;
+    pub use crate::decide::metastable::Search;
 }
 
 pub mod objectives {
@@ -174,11 +172,11 @@ pub mod replay {
 }
 
 pub mod shard {
-    pub use crate::studies::shard::{merge, merge_stopped};
+    pub use crate::shards::{merge, merge_stopped};
 }
 
 pub mod sweep {
-    pub use crate::studies::sweep::Plan;
+    pub use crate::decide::sweep::Plan;
 }
 #[cfg(feature = "programs")]
-pub use crate::debug::server_report::{SERVER_REPORT_TITLE, write_server_report};
+pub use crate::explain::server_report::{SERVER_REPORT_TITLE, write_server_report};

@@ -24,14 +24,22 @@ mod compat;
 #[doc(hidden)]
 mod conversion;
 #[doc(hidden)]
-mod debug;
+mod decide;
+#[doc(hidden)]
+mod explain;
+#[doc(hidden)]
+mod exports;
 #[doc(hidden)]
 mod format;
 mod resolve;
 #[doc(hidden)]
 mod runner;
 #[doc(hidden)]
-mod studies;
+mod search;
+#[doc(hidden)]
+mod shards;
+#[doc(hidden)]
+mod syntax;
 #[doc(hidden)]
 mod teaching;
 
@@ -54,10 +62,10 @@ pub use crate::format::build_id::{build, program};
 pub use crate::campaigns::Campaign;
 pub use crate::campaigns::seeds::Seeds;
 pub use crate::compat::released::{Bug, Hunt, Outcome, Shrunk};
-pub use crate::debug::diagnose::Diagnosis;
+pub use crate::explain::diagnose::Diagnosis;
 pub use crate::runner::RunOptions;
 pub use crate::runner::verdicts::CheckResult;
-pub use crate::studies::explore::Exploration;
+pub use crate::search::explore::Exploration;
 
 /// The functions behind the commands of the same names.
 pub mod commands {

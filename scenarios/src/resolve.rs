@@ -9,9 +9,9 @@ use crate::format::build_id::program;
 use crate::format::capsule::{CAPSULE, Capsule};
 use crate::format::error::ScenarioError;
 use crate::format::escape::file_argument;
-use crate::format::syntax::{Document, Kind, Node};
 use crate::format::validated::ValidScenario;
 use crate::format::{input, library};
+use crate::syntax::{Document, Kind, Node};
 use crate::teaching::Link;
 
 /// Returns the scenario names in a comparison file, or `None` if `text` is not a comparison. Unparsable text also gives

@@ -5,12 +5,12 @@ use sim_core::__private::{Description, Member, Shape};
 use sim_core::Describe as _;
 
 use crate::catalog::{explain, field_paths, types_in};
+use crate::decide::advise::requirements_file::Requirements;
+use crate::decide::compare;
 use crate::format::library;
 use crate::format::schema::Scenario;
-use crate::format::syntax::{Document, standard_text};
 use crate::format::validated::ValidScenario;
-use crate::studies::advise::requirements_file::Requirements;
-use crate::studies::compare;
+use crate::syntax::{Document, standard_text};
 
 /// Placeholder for the name under test, in the text and path of a `Site`.
 const NAME: &str = "@";

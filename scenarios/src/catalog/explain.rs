@@ -14,8 +14,8 @@ use super::{Item, Kind, glossary, item, list, models, normalize, types};
 use crate::catalog::field_paths;
 use crate::format::header_comment::Header;
 use crate::format::schema::{CheckSpec, FILE_SHAPE};
-use crate::format::syntax::{kind_of, nearest};
 use crate::format::{library, presets};
+use crate::syntax::{kind_of, nearest};
 
 /// Describes everything that has the given name: first the glossary's terms, then the things in Squall.
 ///

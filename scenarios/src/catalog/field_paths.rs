@@ -11,9 +11,9 @@ use crate::catalog::first_sentence;
 use crate::format::error::ScenarioError;
 use crate::format::schema::Scenario;
 use crate::format::short_forms::{self, ShortField};
-use crate::format::syntax::write::tree;
-use crate::format::syntax::{Document, Kind, Name, Node, keyed, nearest, standard_path};
 use crate::format::validated::ValidScenario;
+use crate::syntax::write::tree;
+use crate::syntax::{Document, Kind, Name, Node, keyed, nearest, standard_path};
 
 /// A field of a scenario.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]

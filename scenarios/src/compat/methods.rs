@@ -1,6 +1,6 @@
 //! Method names from released versions, kept for compatibility. Each forwards to the method's current name.
 
-impl crate::studies::advise::result::Advice {
+impl crate::decide::advise::result::Advice {
     #[doc(hidden)]
     #[deprecated = "renamed to `rejections`"]
     pub fn unfit(&self, study: &super::released::Study) -> Vec<String> {
@@ -32,7 +32,7 @@ impl crate::campaigns::manifest::ManifestEntry {
     }
 }
 
-impl crate::studies::compare::comparison::MetricComparison {
+impl crate::decide::compare::comparison::MetricComparison {
     #[doc(hidden)]
     #[deprecated = "renamed to `differ_significantly`"]
     pub fn are_told_apart(&self, a: usize, b: usize, pairs: usize) -> bool {
@@ -40,7 +40,7 @@ impl crate::studies::compare::comparison::MetricComparison {
     }
 }
 
-impl crate::studies::compare::comparison::Comparison {
+impl crate::decide::compare::comparison::Comparison {
     #[doc(hidden)]
     #[deprecated = "renamed to `metastable_command`"]
     pub fn beyond(&self) -> Option<String> {
@@ -48,7 +48,7 @@ impl crate::studies::compare::comparison::Comparison {
     }
 }
 
-impl crate::studies::compare::gate_result::GateResult {
+impl crate::decide::compare::gate_result::GateResult {
     #[doc(hidden)]
     #[deprecated = "renamed to `summary`"]
     pub fn words(&self) -> String {
@@ -56,7 +56,7 @@ impl crate::studies::compare::gate_result::GateResult {
     }
 }
 
-impl crate::studies::hunt::strategy::Strategy {
+impl crate::search::hunt::strategy::Strategy {
     #[doc(hidden)]
     #[deprecated = "renamed to `name_and_help`"]
     pub const fn told(self) -> (&'static str, &'static str) {

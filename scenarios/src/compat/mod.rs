@@ -21,22 +21,22 @@ pub use sim_core::units;
 
 pub mod advise {
     pub use crate::compat::released::Study;
-    pub use crate::studies::advise::requirements_file::{BasicRequirements as Needs, Requirements};
-    pub use crate::studies::advise::{Advice, Architecture, AuditResult as Reading, STARTER, Verification};
+    pub use crate::decide::advise::requirements_file::{BasicRequirements as Needs, Requirements};
+    pub use crate::decide::advise::{Advice, Architecture, AuditResult as Reading, STARTER, Verification};
     pub mod answer {
-        pub use crate::studies::advise::Advice;
-        pub use crate::studies::advise::result::{Change, Evidence};
+        pub use crate::decide::advise::Advice;
+        pub use crate::decide::advise::result::{Change, Evidence};
     }
     pub mod needs {
-        pub use crate::studies::advise::requirements_file::{
+        pub use crate::decide::advise::requirements_file::{
             BasicRequirements as Needs, Consistency, Disaster, Failure,
         };
     }
     pub mod requirements {
-        pub use crate::studies::advise::requirements::Subject;
+        pub use crate::decide::advise::requirements::Subject;
     }
     pub mod words {
-        pub use crate::studies::advise::summary::{
+        pub use crate::decide::advise::summary::{
             consistency_name as consistency, format_cost as amount, format_ms as time,
         };
     }
@@ -87,28 +87,28 @@ pub mod compare {
     pub use crate::compat::released::{
         Candidate, Plan, grid_candidates as candidates, reject_duplicates as refuse_equal,
     };
-    pub use crate::studies::compare::{Comparison, Gate, MetricComparison, Source};
-    pub use crate::studies::options::metric::Metric;
-    pub use crate::studies::options::vary::Vary;
+    pub use crate::decide::compare::{Comparison, Gate, MetricComparison, Source};
+    pub use crate::decide::options::metric::Metric;
+    pub use crate::decide::options::vary::Vary;
     pub mod available {}
     pub mod file {
-        pub use crate::studies::compare::file::{SHAPE, Settings, sources};
+        pub use crate::decide::compare::file::{SHAPE, Settings, sources};
     }
     pub mod gate {
-        pub use crate::studies::compare::Gate;
-        pub use crate::studies::compare::gate_result::GateResult as Passage;
+        pub use crate::decide::compare::Gate;
+        pub use crate::decide::compare::gate_result::GateResult as Passage;
     }
     pub mod grid {
         pub use crate::compat::released::{grid_candidates as candidates, reject_duplicates as refuse_equal};
-        pub use crate::studies::compare::Source;
-        pub use crate::studies::compare::grid::CANDIDATES_MAX;
+        pub use crate::decide::compare::Source;
+        pub use crate::decide::compare::grid::CANDIDATES_MAX;
     }
     pub mod judge {
-        pub use crate::studies::compare::comparison::Bound;
-        pub use crate::studies::compare::{Comparison, MetricComparison};
+        pub use crate::decide::compare::comparison::Bound;
+        pub use crate::decide::compare::{Comparison, MetricComparison};
     }
     pub mod size {
-        pub use crate::studies::compare::dominance::MARGIN;
+        pub use crate::decide::compare::dominance::MARGIN;
     }
     pub mod words {}
 }
@@ -120,7 +120,7 @@ pub mod determinism {
 
 pub mod diagnose {
     pub use crate::compat::released::diagnose;
-    pub use crate::debug::diagnose::{
+    pub use crate::explain::diagnose::{
         Diagnosis, FUTURES, FUTURES_PER_ENTITY as FUTURES_EACH, FaultRole as Part, NearestPass as Passing,
         TippingPoint as Decision,
     };
@@ -132,7 +132,7 @@ pub mod error {
 
 pub mod explore {
     pub use crate::compat::released::explore;
-    pub use crate::studies::explore::{
+    pub use crate::search::explore::{
         Exploration, FailedCheck as NotPassed, PANIC, SeedRun, SeedSummary, causes,
     };
     pub use checks::Summary;
@@ -140,7 +140,7 @@ pub mod explore {
 
 pub mod export {
     pub use crate::compat::released::{Format, export};
-    pub use crate::debug::export::{Exported, write};
+    pub use crate::exports::{Exported, write};
 }
 
 pub mod found {
@@ -149,20 +149,20 @@ pub mod found {
 
 pub mod hunt {
     pub use crate::compat::released::{Bug, Hunt, hunt, judges};
-    pub use crate::studies::hunt::{
+    pub use crate::search::hunt::{
         Cause, Changed, ROUND, Strategy, Unjudged, find, mark_coverage as reached,
     };
     pub mod exhaustive {
         pub use crate::compat::released::{Search, search};
     }
     pub mod part {
-        pub use crate::studies::hunt::shard::{HUNTS, seeds_of};
+        pub use crate::search::hunt::shard::{HUNTS, seeds_of};
     }
 }
 
 pub mod inspect {
     pub use crate::compat::released::{Inspection, inspect};
-    pub use crate::debug::inspect::InspectedNode as Inspected;
+    pub use crate::explain::inspect::InspectedNode as Inspected;
 }
 
 pub mod library {
@@ -186,15 +186,15 @@ pub mod memory {
 }
 
 pub mod metastable {
-    pub use crate::studies::metastable::{Column, Region, Search, StabilityMap as Map, Threshold, Value};
+    pub use crate::decide::metastable::{Column, Region, Search, StabilityMap as Map, Threshold, Value};
     pub mod setup {
-        pub use crate::studies::metastable::setup::{SearchOptions as Wanted, Setup};
+        pub use crate::decide::metastable::setup::{SearchOptions as Wanted, Setup};
     }
     pub mod size {
-        pub use crate::studies::metastable::size::SizeThreshold as LeastSize;
+        pub use crate::decide::metastable::size::SizeThreshold as LeastSize;
     }
     pub mod verdict {
-        pub use crate::studies::metastable::{Column, Region, StabilityMap as Map, Threshold};
+        pub use crate::decide::metastable::{Column, Region, StabilityMap as Map, Threshold};
     }
 }
 
@@ -213,17 +213,17 @@ pub mod opening {
 
 pub mod options {
     pub mod goal {
-        pub use crate::studies::options::goal::{Objective, Requirement};
+        pub use crate::decide::options::goal::{Objective, Requirement};
     }
     pub mod metric {
         pub use crate::campaigns::run_summary::MARK_PREFIX as MARK;
-        pub use crate::studies::options::metric::{Metric, direction_name as word};
+        pub use crate::decide::options::metric::{Metric, direction_name as word};
     }
     pub mod parameter {
-        pub use crate::studies::options::parameter::{Parameter, Range, Unit, Values, quantity};
+        pub use crate::decide::options::parameter::{Parameter, Range, Unit, Values, quantity};
     }
     pub mod vary {
-        pub use crate::studies::options::vary::Vary;
+        pub use crate::decide::options::vary::Vary;
     }
 }
 
@@ -259,12 +259,12 @@ pub mod recording {
 
 pub mod regressions {
     pub use crate::compat::released::{Failing, Failure, ReplayResult as Repeated};
-    pub use crate::studies::regressions::Regressions;
+    pub use crate::search::regressions::Regressions;
 }
 
 pub mod repeat {
     pub use crate::compat::released::capsule;
-    pub use crate::studies::verify::{Difference, VerifyResult as Repeated, repeat, repeat_across_builds};
+    pub use crate::search::verify::{Difference, VerifyResult as Repeated, repeat, repeat_across_builds};
 }
 
 pub mod replay {
@@ -301,10 +301,10 @@ pub mod shard {
     pub use self::merge::merge;
     pub use crate::campaigns::seeds::SeedShard as Part;
     pub use crate::compat::released::{Merged, MergedResult as Found, merge_stopped};
-    pub use crate::studies::shard::{MANIFEST, Manifest};
+    pub use crate::shards::{MANIFEST, Manifest};
     pub mod manifest {
-        pub use crate::studies::shard::manifest::{ComparisonJob, Job};
-        pub use crate::studies::shard::{MANIFEST, Manifest};
+        pub use crate::shards::manifest::{ComparisonJob, Job};
+        pub use crate::shards::{MANIFEST, Manifest};
     }
     pub mod merge {
         pub use crate::compat::released::{Merged, MergedResult as Found, merge, merge_stopped};
@@ -313,28 +313,28 @@ pub mod shard {
 
 pub mod shrink {
     pub use crate::compat::released::{ShrinkProgress as News, Shrunk, shrink};
-    pub use crate::debug::shrink::{LATENCIES, STEPS, Size};
+    pub use crate::search::shrink::{LATENCIES, STEPS, Size};
 }
 
 pub mod story {
     pub use crate::compat::released::story;
-    pub use crate::debug::explanation::{Explanation as Story, STEPS_MAX, Step};
+    pub use crate::explain::explanation::{Explanation as Story, STEPS_MAX, Step};
 }
 
 pub mod sweep {
     pub use crate::compat::options::{goal, parameter};
     pub use crate::compat::released::SweepPlan as Plan;
-    pub use crate::studies::sweep::{Spec, Sweep};
+    pub use crate::decide::sweep::{Spec, Sweep};
     pub mod design {
         pub use crate::compat::released::design_candidates as candidates;
-        pub use crate::studies::sweep::design::{Point, grid, latin, numbers};
+        pub use crate::decide::sweep::design::{Point, grid, latin, numbers};
     }
     pub mod verdict {
-        pub use crate::studies::sweep::Sweep;
-        pub use crate::studies::sweep::analyze::{PointResult, Sensitivity};
+        pub use crate::decide::sweep::Sweep;
+        pub use crate::decide::sweep::analyze::{PointResult, Sensitivity};
     }
 }
 
 pub mod text {
-    pub use crate::format::syntax::Diagnostic;
+    pub use crate::syntax::Diagnostic;
 }

@@ -5,10 +5,10 @@ use serde_json::{Map, Value, json};
 use sim_core::__private::{Member, Shape};
 
 use crate::format::schema::Scenario;
-use crate::format::syntax::Document;
-use crate::format::syntax::data::has_fields;
-use crate::format::syntax::data::write::Data;
 use crate::format::teaching::scenario_document;
+use crate::syntax::Document;
+use crate::syntax::data::has_fields;
+use crate::syntax::data::write::Data;
 
 /// One step from a value to a value inside it.
 #[derive(Clone)]

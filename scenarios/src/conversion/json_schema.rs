@@ -9,7 +9,7 @@ use sim_core::{Describe as _, Load, Rate, SimDuration};
 
 use super::defaults::{self, Step};
 use crate::format::presets::PRESETS;
-use crate::format::syntax::data::has_fields;
+use crate::syntax::data::has_fields;
 
 /// Returns the schema of the files that have the shape `root`. See [`defaults::at`] for `with_defaults`.
 pub(super) fn of(kind: &str, root: Shape, with_defaults: impl Fn(&str) -> Option<String>) -> Value {

@@ -6,15 +6,15 @@ mod json_schema;
 use sim_core::__private::Shape;
 use sim_core::Describe as _;
 
+use crate::decide::advise::Requirements;
+use crate::decide::compare;
 use crate::format::capsule::Capsule;
 use crate::format::error::ScenarioError;
 use crate::format::schema::FILE_SHAPE;
-use crate::format::syntax::Document;
-use crate::format::syntax::comment::{MODELINE, marked};
-use crate::format::syntax::data::write::Data;
 use crate::format::validated::ValidScenario;
-use crate::studies::advise::Requirements;
-use crate::studies::compare;
+use crate::syntax::Document;
+use crate::syntax::comment::{MODELINE, marked};
+use crate::syntax::data::write::Data;
 
 /// What a file describes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

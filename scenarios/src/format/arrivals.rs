@@ -11,8 +11,8 @@ use sim_core::{Load, SimDuration};
 
 use crate::format::error::ScenarioError;
 use crate::format::schema::Scenario;
-use crate::format::syntax::{Diagnostic, Document, Kind, Node};
 use crate::format::teaching::scenario_document;
+use crate::syntax::{Diagnostic, Document, Kind, Node};
 
 /// From this time on, the text of a duration may read back as a neighbouring nanosecond.
 const INEXACT_FROM: SimDuration = SimDuration(1 << 50);

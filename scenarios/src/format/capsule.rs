@@ -10,8 +10,8 @@ use sim_core::{Describe as _, Fingerprint};
 use crate::format::build_id::{build, program};
 use crate::format::error::ScenarioError;
 use crate::format::schema::{ModelSpec, Scenario};
-use crate::format::syntax::Document;
 use crate::format::validated::{ValidScenario, check, erased};
+use crate::syntax::Document;
 
 /// File name of the capsule in a run's output folder.
 pub const CAPSULE: &str = "run.capsule";

@@ -43,7 +43,7 @@ pub enum ScenarioError {
     /// The scenario text or an override is invalid. The diagnostic gives the position, field path, expected value and
     /// closest name.
     #[error("{0}")]
-    Invalid(Box<crate::format::syntax::Diagnostic>),
+    Invalid(Box<crate::syntax::Diagnostic>),
     /// The candidates cannot be compared.
     #[error("{0}")]
     Comparison(String),
@@ -80,7 +80,7 @@ impl ScenarioError {
         let last =
             parts().find(|(_, (_, last))| last.eq_ignore_ascii_case(stem)).map(|(full_name, _)| full_name);
         let all = library::listed().into_iter().chain(library::comparisons());
-        let nearest = last.or_else(|| crate::format::syntax::nearest(stem, all)).map(str::to_string);
+        let nearest = last.or_else(|| crate::syntax::nearest(stem, all)).map(str::to_string);
         ScenarioError::NotFound { name: name.to_string(), nearest }
     }
 }
@@ -94,7 +94,7 @@ fn nearest_sibling_file(name: &str) -> Option<String> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let files = std::fs::read_dir(folder).ok()?.filter_map(|file| file.ok()?.file_name().into_string().ok());
     let files: Vec<String> = files.filter(|file| is_scenario(&file.as_str())).collect();
-    let found = crate::format::syntax::nearest(wanted, files.iter().map(String::as_str))?;
+    let found = crate::syntax::nearest(wanted, files.iter().map(String::as_str))?;
     Some(path.with_file_name(found).display().to_string())
 }
 
@@ -103,13 +103,13 @@ impl ScenarioError {
     #[must_use]
     pub fn no_tag(tag: &str) -> ScenarioError {
         let all = library::all_tags();
-        let nearest = crate::format::syntax::nearest(tag, all.iter().map(String::as_str)).map(str::to_string);
+        let nearest = crate::syntax::nearest(tag, all.iter().map(String::as_str)).map(str::to_string);
         ScenarioError::NoTag { tag: tag.to_string(), nearest }
     }
 }
 
-impl From<Box<crate::format::syntax::Diagnostic>> for ScenarioError {
-    fn from(diagnostic: Box<crate::format::syntax::Diagnostic>) -> ScenarioError {
+impl From<Box<crate::syntax::Diagnostic>> for ScenarioError {
+    fn from(diagnostic: Box<crate::syntax::Diagnostic>) -> ScenarioError {
         ScenarioError::Invalid(diagnostic)
     }
 }

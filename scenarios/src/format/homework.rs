@@ -5,7 +5,7 @@ use sim_core::__private::{content_hash, counted};
 use sim_core::Describe;
 
 use crate::format::schema::teaching::Solution;
-use crate::format::syntax::{Diagnostic, Document};
+use crate::syntax::{Diagnostic, Document};
 
 /// The check of the variants tries every solution on every variant.
 const VARIANTS_MAX: usize = 256;

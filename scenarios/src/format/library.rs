@@ -5,7 +5,7 @@
 
 use sim_core::__private::Shape;
 
-use crate::format::syntax::Document;
+use crate::syntax::Document;
 
 /// Name and contents of each library scenario, sorted by name.
 const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/library.rs"));
@@ -96,7 +96,7 @@ pub fn comment(name: &str) -> Option<String> {
 /// Returns the comment at the top of `text`, without the `//` markers.
 #[must_use]
 pub fn comment_of(text: &str) -> String {
-    crate::format::syntax::comment::opening(text.lines(), "//")
+    crate::syntax::comment::opening(text.lines(), "//")
 }
 
 /// Returns the subcommand that runs a library file: `run` for a scenario, `compare` for a comparison.

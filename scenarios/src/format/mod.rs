@@ -1,4 +1,4 @@
-//! The scenario file format: syntax, types, validation, and the built-in library of files.
+//! The scenario file format: types, validation, and the built-in library of files.
 
 pub(crate) mod arrivals;
 pub(crate) mod build_id;
@@ -15,7 +15,6 @@ pub(crate) mod object_model;
 pub(crate) mod presets;
 pub(crate) mod schema;
 pub(crate) mod short_forms;
-pub(crate) mod syntax;
 pub(crate) mod teaching;
 pub(crate) mod unsupported_calls;
 mod validate_names;

@@ -5,7 +5,7 @@
 
 use std::borrow::Cow;
 
-use crate::format::syntax::{ParseError, SourceSpan};
+use crate::syntax::{ParseError, SourceSpan};
 
 /// A named fault plan.
 #[derive(Clone, Copy, Debug)]

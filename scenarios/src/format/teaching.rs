@@ -7,8 +7,8 @@ use crate::format::error::ScenarioError;
 use crate::format::schema::teaching::{Caption, Puzzle, Teaching};
 use crate::format::schema::{CheckSpec, FILE_SHAPE, Scenario};
 use crate::format::short_forms;
-use crate::format::syntax::{Diagnostic, Document};
 use crate::format::validated::erased;
+use crate::syntax::{Diagnostic, Document};
 
 /// Loads the file's scenario with some overrides.
 type Load<'a> = &'a dyn Fn(&[String]) -> Result<Scenario, ScenarioError>;

@@ -8,11 +8,11 @@ use crate::format::error::ScenarioError;
 use crate::format::header_comment::Header;
 use crate::format::library::comment_of;
 use crate::format::schema::{CheckSpec, Expect, FILE_SHAPE, LimitsSpec, NetworkSpec, Scenario, plain_link};
-use crate::format::syntax::{
-    Diagnostic, Document, Source, brief, is_data, standard_path, standard_text, with_former_names,
-};
 use crate::format::teaching::{self, scenario_document, with_teaching_of};
 use crate::format::{presets, short_forms, world_config};
+use crate::syntax::{
+    Diagnostic, Document, Source, brief, is_data, standard_path, standard_text, with_former_names,
+};
 
 /// A parsed and validated scenario, ready to run.
 #[derive(Clone, Debug)]

@@ -8,7 +8,6 @@ use sim_core::Time;
 
 use crate::format::escape::shortened;
 use crate::format::schema::{CheckSpec, Scenario};
-use crate::format::syntax::nearest;
 use crate::format::validated::ValidScenario;
 use crate::format::world_config;
 use crate::runner::deadlines::count_from_last_fault;
@@ -16,6 +15,7 @@ use crate::runner::driver::run_with_message_log;
 use crate::runner::panics::catch;
 use crate::runner::verdicts::CheckResult;
 use crate::runner::{Outcome, attempt};
+use crate::syntax::nearest;
 
 /// The failure that a modified scenario must reproduce.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -11,9 +11,9 @@ use models::Knob;
 use sim_core::Describe as _;
 
 use crate::format::schema::{ModelSpec, Scenario, registry};
-use crate::format::syntax::{Diagnostic, Document, path_steps, standard_path, standard_text};
 use crate::format::validated::erased;
 use crate::runner::failure_predicate::validation_error;
+use crate::syntax::{Diagnostic, Document, path_steps, standard_path, standard_text};
 
 /// The prefix of the paths of a model's settings.
 const MODEL: &str = "model.";

@@ -2,8 +2,8 @@
 
 use crate::format::schema::teaching::{Puzzle, PuzzleSetting};
 use crate::format::schema::{FILE_SHAPE, Scenario};
-use crate::format::syntax::standard_path;
 use crate::format::validated::ValidScenario;
+use crate::syntax::standard_path;
 use crate::teaching::moves::{Addition, List, additions};
 
 /// The difference between a scenario as written and a run of it.

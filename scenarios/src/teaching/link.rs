@@ -8,8 +8,8 @@ use std::path::Path;
 use crate::format::error::ScenarioError;
 use crate::format::library;
 use crate::format::schema::teaching::Solution;
-use crate::format::syntax::nearest;
 use crate::format::validated::ValidScenario;
+use crate::syntax::nearest;
 use crate::teaching::world::World;
 
 const DAMAGED: &str =

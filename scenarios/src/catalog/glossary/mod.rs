@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::normalize;
 use crate::format::build_id::program;
-use crate::format::syntax::nearest;
+use crate::syntax::nearest;
 pub use own_words::GLOSSARY;
 pub use page::glossary_page;
 

@@ -13,22 +13,22 @@ use crate::campaigns::Campaign;
 use crate::campaigns::folder::Folder;
 use crate::campaigns::seeds::Seeds;
 use crate::catalog::field_paths::FieldPath;
-use crate::debug::diagnose::Diagnosis;
-use crate::debug::explanation::Explanation;
-use crate::debug::export::Exported;
+use crate::decide::compare::Source;
+use crate::decide::options::parameter::Parameter;
+use crate::decide::options::vary::Vary;
+use crate::decide::sweep::design::Point;
+use crate::explain::diagnose::Diagnosis;
+use crate::explain::explanation::Explanation;
+use crate::exports::Exported;
 use crate::format::error::ScenarioError;
 use crate::runner::RunOptions;
 use crate::runner::determinism::Difference;
 use crate::runner::objectives::Objective;
 use crate::runner::replay::ReplayOptions;
 use crate::runner::verdicts::CheckResult;
-use crate::studies::compare::Source;
-use crate::studies::explore::Exploration;
-use crate::studies::hunt::Strategy;
-use crate::studies::options::parameter::Parameter;
-use crate::studies::options::vary::Vary;
-use crate::studies::shard::Manifest;
-use crate::studies::sweep::design::Point;
+use crate::search::explore::Exploration;
+use crate::search::hunt::Strategy;
+use crate::shards::Manifest;
 use checks::__private::Goal;
 use models::Model;
 use sim_core::__private::compat::Frozen;
@@ -49,7 +49,7 @@ pub fn of_scenario(
 }
 
 pub fn past(loaded: &ValidScenario, seed: u64, line: Option<u64>) -> Result<Vec<TraceLine>, String> {
-    crate::debug::causal_history::past(&loaded.thaw(), seed, line)
+    crate::explain::causal_history::past(&loaded.thaw(), seed, line)
 }
 
 /// Diagnoses why a run fails `check`, or its first failing check if `check` is `None`.
@@ -66,24 +66,24 @@ pub fn diagnose(
     on_story: &dyn Fn(&CheckResult, &Explanation),
     stop: &AtomicBool,
 ) -> Result<Diagnosis, String> {
-    crate::debug::diagnose::diagnose(&loaded.thaw(), seed, check, on_story, stop)
+    crate::explain::diagnose::diagnose(&loaded.thaw(), seed, check, on_story, stop)
 }
 
 #[must_use]
 pub fn story(loaded: &ValidScenario, seed: u64, outcome: &Outcome, failed: &CheckResult) -> Explanation {
     let mut outcome = outcome.thaw();
     outcome.record.seed = seed;
-    crate::debug::explanation::story(&loaded.thaw(), &outcome, failed)
+    crate::explain::explanation::story(&loaded.thaw(), &outcome, failed)
 }
 
 #[must_use]
 pub fn export(loaded: &ValidScenario, seed: u64, window: (Time, Time), format: Format) -> Exported {
-    crate::debug::export::export(&loaded.thaw(), seed, window, format.thaw())
+    crate::exports::export(&loaded.thaw(), seed, window, format.thaw())
 }
 
 #[must_use]
 pub fn inspect(loaded: &ValidScenario, seed: u64, at: Time) -> Inspection {
-    Frozen::freeze(&crate::debug::inspect::inspect(&loaded.thaw(), seed, at))
+    Frozen::freeze(&crate::explain::inspect::inspect(&loaded.thaw(), seed, at))
 }
 
 /// Shrinks a run that fails `check`, or its first failing check if `check` is `None`. Reports progress to
@@ -98,7 +98,7 @@ pub fn shrink(
     on_progress: &dyn Fn(ShrinkProgress<'_>),
     stop: &AtomicBool,
 ) -> Result<Shrunk, String> {
-    use crate::debug::shrink as living;
+    use crate::search::shrink as living;
     let report = |progress: living::ShrinkProgress<'_>| match progress {
         living::ShrinkProgress::Step(step) => on_progress(ShrinkProgress::Step(step)),
         living::ShrinkProgress::Smaller(scenario) => {
@@ -194,17 +194,17 @@ pub fn grid_candidates(
     overrides: &[String],
     vary: &[Vary],
 ) -> Result<Vec<Candidate>, ScenarioError> {
-    crate::studies::compare::candidates(sources, overrides, vary).map(|it| Frozen::freeze(&it))
+    crate::decide::compare::candidates(sources, overrides, vary).map(|it| Frozen::freeze(&it))
 }
 
 pub fn reject_duplicates(list: &[Candidate]) -> Result<(), ScenarioError> {
-    crate::studies::compare::reject_duplicates(&list.to_vec().thaw())
+    crate::decide::compare::reject_duplicates(&list.to_vec().thaw())
 }
 
 /// Runs a scenario once per seed. If the campaign is interrupted, returns the runs finished so far.
 #[must_use]
 pub fn explore(loaded: &ValidScenario, seeds: &Seeds, campaign: &mut Campaign) -> Exploration {
-    crate::studies::explore::explore(&loaded.thaw(), seeds, campaign)
+    crate::search::explore::explore(&loaded.thaw(), seeds, campaign)
 }
 
 pub fn search(
@@ -214,7 +214,7 @@ pub fn search(
     stop: &AtomicBool,
     keep_going: &mut dyn FnMut(&Hunt) -> bool,
 ) -> Result<Search, String> {
-    crate::studies::hunt::exhaustive::search(&loaded.thaw(), seed, lines, stop, &mut |found| {
+    crate::search::hunt::exhaustive::search(&loaded.thaw(), seed, lines, stop, &mut |found| {
         keep_going(&Hunt::freeze(found))
     })
     .map(|it| Frozen::freeze(&it))
@@ -232,21 +232,21 @@ pub fn hunt(
     stop: &AtomicBool,
     keep_going: &mut dyn FnMut(&Hunt) -> bool,
 ) -> Result<Hunt, String> {
-    crate::studies::hunt::hunt(&loaded.thaw(), by, seed, stop, &mut |found| keep_going(&Hunt::freeze(found)))
+    crate::search::hunt::hunt(&loaded.thaw(), by, seed, stop, &mut |found| keep_going(&Hunt::freeze(found)))
         .map(|it| Frozen::freeze(&it))
 }
 
 #[must_use]
 pub fn judges(loaded: &ValidScenario, check: &str) -> bool {
-    crate::studies::hunt::judges(&loaded.thaw(), check)
+    crate::search::hunt::judges(&loaded.thaw(), check)
 }
 
 pub fn merge(dirs: &[PathBuf]) -> Result<Merged, ScenarioError> {
-    crate::studies::shard::merge::merge(dirs).map(Merged::from)
+    crate::shards::merge::merge(dirs).map(Merged::from)
 }
 
 pub fn merge_stopped(whole: &Manifest, dirs: &[PathBuf]) -> Result<Merged, ScenarioError> {
-    crate::studies::shard::merge_stopped(whole, dirs).map(Merged::from)
+    crate::shards::merge_stopped(whole, dirs).map(Merged::from)
 }
 
 pub fn design_candidates(
@@ -256,10 +256,10 @@ pub fn design_candidates(
     points: Vec<Point>,
 ) -> Result<(Vec<Point>, Vec<Candidate>), ScenarioError> {
     let (points, candidates) =
-        crate::studies::sweep::design::candidates(scenario, overrides, parameters, points)?;
+        crate::decide::sweep::design::candidates(scenario, overrides, parameters, points)?;
     Ok((points, Frozen::freeze(&candidates)))
 }
 
 pub fn capsule(folder: &Folder, seed: u64, set: &[String]) -> Result<Capsule, ScenarioError> {
-    crate::studies::verify::capsule(folder, seed, set).map(|it| Frozen::freeze(&it))
+    crate::search::verify::capsule(folder, seed, set).map(|it| Frozen::freeze(&it))
 }

@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 
 use super::{Capsule, Scenario};
-use crate::studies::hunt::coverage::Coverage;
-use crate::studies::hunt::{Cause, Changed, ListedRun, Strategy, Unjudged};
+use crate::search::hunt::coverage::Coverage;
+use crate::search::hunt::{Cause, Changed, ListedRun, Strategy, Unjudged};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use sim_core::__private::compat::{Frozen, frozen_struct};
 
 frozen_struct! {
     /// A distinct failure that a hunt found in one or more runs.
     #[derive(Clone, Debug)]
-    Bug = crate::studies::hunt::Bug {
+    Bug = crate::search::hunt::Bug {
         /// The check that fails, or `panic`.
         pub check: String,
         /// The kind of violation, or the source line of the panic.
@@ -31,7 +31,7 @@ frozen_struct! {
 frozen_struct! {
     /// The results of a hunt: failures, run counts and coverage.
     #[derive(Clone, Debug, Default)]
-    Hunt = crate::studies::hunt::Hunt {
+    Hunt = crate::search::hunt::Hunt {
         /// The seed of the first run.
         pub seed: u64,
         /// Distinct failures, in order of discovery.
@@ -90,13 +90,13 @@ impl Hunt {
     /// Merges the results of a hunt's shards. `seed` is the first seed of the first shard.
     #[must_use]
     pub fn of_parts(seed: u64, parts: impl IntoIterator<Item = Hunt>) -> Hunt {
-        Hunt::freeze(&crate::studies::hunt::Hunt::of_parts(seed, parts.into_iter().map(|part| part.thaw())))
+        Hunt::freeze(&crate::search::hunt::Hunt::of_parts(seed, parts.into_iter().map(|part| part.thaw())))
     }
 }
 
 frozen_struct! {
     #[derive(Clone, Debug, Default)]
-    Search = crate::studies::hunt::exhaustive::Search {
+    Search = crate::search::hunt::exhaustive::Search {
         pub found: Hunt as frozen,
         pub orders: usize,
         pub is_complete: bool,

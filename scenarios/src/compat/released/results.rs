@@ -1,10 +1,10 @@
 //! The released results of one run.
 
 use super::{Capsule, Scenario, ValidScenario};
-use crate::debug::inspect::InspectedNode;
-use crate::debug::shrink::Size;
+use crate::explain::inspect::InspectedNode;
 use crate::runner::verdicts;
 use crate::runner::verdicts::CheckResult;
+use crate::search::shrink::Size;
 use checks::Metrics;
 use serde_json::Value;
 use sim_core::__private::compat::{Frozen, frozen_enum, frozen_struct};
@@ -98,7 +98,7 @@ frozen_struct! {
 frozen_struct! {
     /// The result of shrinking a failing run.
     #[derive(Clone, Debug)]
-    Shrunk = crate::debug::shrink::Shrunk {
+    Shrunk = crate::search::shrink::Shrunk {
         /// The smallest failing run found.
         pub capsule: Capsule as frozen,
         /// Outcome of the shrunk run.
@@ -127,7 +127,7 @@ pub enum ShrinkProgress<'a> {
 
 frozen_struct! {
     #[derive(Clone, Debug)]
-    Inspection = crate::debug::inspect::Inspection {
+    Inspection = crate::explain::inspect::Inspection {
         pub scenario: String,
         pub seed: u64,
         pub at: Time,
@@ -152,7 +152,7 @@ impl fmt::Display for Inspection {
 
 frozen_enum! {
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-    Format = crate::debug::export::Format {
+    Format = crate::exports::Format {
         Perfetto,
         Otlp,
         Shiviz,
@@ -187,7 +187,7 @@ impl FromStr for Format {
 
 frozen_enum! {
     #[derive(Clone, Debug)]
-    Failure = crate::studies::regressions::Failure {
+    Failure = crate::search::regressions::Failure {
         Check(value: Box<Outcome> as frozen),
         Panic,
     }
@@ -195,7 +195,7 @@ frozen_enum! {
 
 frozen_struct! {
     #[derive(Clone, Debug)]
-    Failing = crate::studies::regressions::Failing {
+    Failing = crate::search::regressions::Failing {
         pub name: String,
         pub capsule: Capsule as frozen,
         pub failure: Failure as frozen,
@@ -206,7 +206,7 @@ impl Failing {
     #[must_use]
     pub fn check(&self) -> Option<&CheckResult> {
         let Failure::Check(outcome) = &self.failure else { return None };
-        crate::studies::regressions::failed_check(&outcome.checks, self.capsule.check.as_deref())
+        crate::search::regressions::failed_check(&outcome.checks, self.capsule.check.as_deref())
     }
 
     #[must_use]
@@ -217,7 +217,7 @@ impl Failing {
 
 frozen_struct! {
     #[derive(Clone, Debug, Default)]
-    ReplayResult = crate::studies::regressions::ReplayResult {
+    ReplayResult = crate::search::regressions::ReplayResult {
         pub failing: Vec<Failing> as frozen,
         pub stale: Vec<(String, Vec<String>)>,
     }

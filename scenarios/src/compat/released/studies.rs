@@ -8,16 +8,16 @@ use super::{Hunt, ValidScenario};
 use crate::campaigns::manifest::RunManifest;
 use crate::campaigns::seeds::SeedShard;
 use crate::campaigns::{Campaign, RunTable};
+use crate::decide::advise::{Advice, Architecture, BasicRequirements};
+use crate::decide::compare::Comparison;
+use crate::decide::options::goal::{Objective, Requirement};
+use crate::decide::options::metric::Metric;
+use crate::decide::options::parameter::Parameter;
+use crate::decide::sweep::design::Point;
+use crate::decide::sweep::{Spec, Sweep};
 use crate::format::error::ScenarioError;
-use crate::studies::advise::{Advice, Architecture, BasicRequirements};
-use crate::studies::compare::Comparison;
-use crate::studies::explore::Exploration;
-use crate::studies::options::goal::{Objective, Requirement};
-use crate::studies::options::metric::Metric;
-use crate::studies::options::parameter::Parameter;
-use crate::studies::shard;
-use crate::studies::sweep::design::Point;
-use crate::studies::sweep::{Spec, Sweep};
+use crate::search::explore::Exploration;
+use crate::shards;
 use sim_core::__private::compat::{Frozen, frozen_struct};
 
 frozen_struct! {
@@ -30,7 +30,7 @@ frozen_struct! {
 
 frozen_struct! {
     #[derive(Clone, Debug)]
-    Plan = crate::studies::compare::Plan {
+    Plan = crate::decide::compare::Plan {
         pub candidates: Vec<Candidate> as frozen,
         pub baseline: usize,
         pub metrics: Vec<Metric>,
@@ -70,7 +70,7 @@ impl Plan {
 
 frozen_struct! {
     #[derive(Clone, Debug)]
-    SweepPlan = crate::studies::sweep::Plan {
+    SweepPlan = crate::decide::sweep::Plan {
         pub scenario: String,
         pub spec: Spec,
         pub parameters: Vec<Parameter>,
@@ -92,7 +92,7 @@ impl SweepPlan {
         spec: Spec,
         seeds: Range<u64>,
     ) -> Result<SweepPlan, ScenarioError> {
-        crate::studies::sweep::Plan::new(scenario, overrides, spec, seeds).map(|it| Frozen::freeze(&it))
+        crate::decide::sweep::Plan::new(scenario, overrides, spec, seeds).map(|it| Frozen::freeze(&it))
     }
 
     #[must_use]
@@ -116,7 +116,7 @@ impl SweepPlan {
 
 frozen_struct! {
     #[derive(Clone, Debug)]
-    Study = crate::studies::advise::Study {
+    Study = crate::decide::advise::Study {
         pub needs: BasicRequirements,
         pub designs: Vec<(Architecture, u32)>,
         pub plan: Plan as frozen,
@@ -125,7 +125,7 @@ frozen_struct! {
 
 impl Study {
     pub fn new(needs: BasicRequirements, seeds: Range<u64>) -> Result<Study, ScenarioError> {
-        crate::studies::advise::Study::new(needs, seeds).map(|it| Frozen::freeze(&it))
+        crate::decide::advise::Study::new(needs, seeds).map(|it| Frozen::freeze(&it))
     }
 
     pub fn run(self, campaign: &mut Campaign) -> (Study, Advice, RunTable) {
@@ -145,7 +145,7 @@ impl Study {
 
 frozen_struct! {
     #[derive(Clone, Debug)]
-    Cause = crate::studies::findings::Cause {
+    Cause = crate::search::findings::Cause {
         pub detail: String,
         pub runs: u64,
         pub seed: u64,
@@ -156,7 +156,7 @@ frozen_struct! {
 
 frozen_struct! {
     #[derive(Clone, Debug, Default)]
-    RunFindings = crate::studies::findings::RunFindings {
+    RunFindings = crate::search::findings::RunFindings {
         pub runs: u64,
         pub failed: u64,
         pub causes: BTreeMap<String, Cause> as frozen,
@@ -165,7 +165,7 @@ frozen_struct! {
 
 impl RunFindings {
     pub fn read(dir: &Path) -> Result<RunFindings, ScenarioError> {
-        crate::studies::findings::RunFindings::read(dir).map(|it| Frozen::freeze(&it))
+        crate::search::findings::RunFindings::read(dir).map(|it| Frozen::freeze(&it))
     }
 }
 
@@ -183,9 +183,9 @@ pub enum MergedResult {
     Hunt(Box<ValidScenario>, Box<Hunt>),
 }
 
-impl From<shard::Merged> for Merged {
-    fn from(shard::Merged { found, log, lines, recipe }: shard::Merged) -> Merged {
-        use shard::MergedResult as Living;
+impl From<shards::Merged> for Merged {
+    fn from(shards::Merged { found, log, lines, recipe }: shards::Merged) -> Merged {
+        use shards::MergedResult as Living;
         let found = match found {
             Living::Exploration(loaded, found) => {
                 MergedResult::Exploration(Frozen::freeze(&loaded), Box::new(found.found))

@@ -8,9 +8,9 @@ use checks::__private::{Check, Finished};
 use checks::verdict::DetailedVerdict;
 
 use super::CheckSpec;
-use crate::format::syntax::variants;
+use crate::syntax::variants;
 
-use crate::format::syntax::lowercase_words;
+use crate::syntax::lowercase_words;
 
 /// A custom check defined in another crate, with its settings.
 #[derive(Clone)]

@@ -6,7 +6,7 @@ use sim_core::Describe;
 
 use super::registry::Entry;
 use super::{CheckSpec, registry};
-use crate::format::syntax::{Node, ParseError, raise, read_by, tree_of};
+use crate::syntax::{Node, ParseError, raise, read_by, tree_of};
 
 /// Name of the enum as which checks are serialized, with one variant per check.
 const ENUM: &str = "CheckSpec";

@@ -7,8 +7,8 @@ use sim_core::__private::LinkRngScope;
 use sim_core::{ClockConfig, DiskConfig, Distribution, LinkConfig, ProcessorConfig, SimDuration, Time};
 
 use super::{ClusterSpec, Expect, LimitsSpec, ModelSpec, NetworkSpec, Prices, RunSpec, Scenario};
-use crate::format::syntax::read_node;
-use crate::format::syntax::write::tree;
+use crate::syntax::read_node;
+use crate::syntax::write::tree;
 
 /// The `network` of a file that states none.
 pub(crate) const DEFAULT_NETWORK: &str = "(link: (latency: LogNormal(median: \"250us\", sigma: 0.4)))";

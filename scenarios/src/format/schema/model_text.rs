@@ -7,7 +7,7 @@ use sim_core::Describe;
 use super::model::{ENUM, ModelSpec};
 use super::registry;
 use super::registry::Entry;
-use crate::format::syntax::{raise, tree_of};
+use crate::syntax::{raise, tree_of};
 
 impl ModelSpec {
     /// Returns the Rust path by which a test can name the settings type, such as `squall::models::Raft` or

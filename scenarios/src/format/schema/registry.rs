@@ -20,7 +20,7 @@ use sim_core::{Describe as _, Terminology, Vocabulary, World};
 use super::CheckSpec;
 use super::check::CustomCheck;
 use super::model::{ENUM, ModelSpec};
-use crate::format::syntax::{Node, ParseError, read_variant, variant_name};
+use crate::syntax::{Node, ParseError, read_variant, variant_name};
 
 /// Declares the built-in models in the order in which they are listed to users, each with the Cargo feature that
 /// enables it.

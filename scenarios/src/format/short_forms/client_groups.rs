@@ -6,7 +6,7 @@ use super::entry_points::{EntryPoints, calls_mut};
 use super::traffic;
 use crate::format::schema::load::{Traffic, has_entry_points};
 use crate::format::schema::{RunSpec, registry};
-use crate::format::syntax::{Diagnostic, Document, Kind, Node, ParseError, keyed, read_node};
+use crate::syntax::{Diagnostic, Document, Kind, Node, ParseError, keyed, read_node};
 
 /// Timeout of the clients in a run that is shorter. Files without `load` state this value, so both forms hash alike.
 const TIMEOUT_MIN: SimDuration = SimDuration::secs(1000);

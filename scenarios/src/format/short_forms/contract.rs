@@ -7,9 +7,9 @@ use super::client_groups::{RENAMED, SHARED, timeout_for};
 use super::entry_points::{calls_mut, name_of};
 use crate::format::schema::Scenario;
 use crate::format::schema::load::has_entry_points;
-use crate::format::syntax::write::{pretty_print, tree};
-use crate::format::syntax::{Document, Kind, Node};
 use crate::format::validated::with_model_size;
+use crate::syntax::write::{pretty_print, tree};
+use crate::syntax::{Document, Kind, Node};
 
 /// Returns the short form of `text`, the brief text of `scenario`, if one exists that reads back as the same scenario.
 pub(crate) fn contracted(scenario: &Scenario, text: &str) -> Option<String> {

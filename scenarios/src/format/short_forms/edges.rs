@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use crate::format::schema::FILE_SHAPE;
-use crate::format::syntax::{Diagnostic, Document, Kind, Node, ParseError, SourceSpan, Step, nearest};
+use crate::syntax::{Diagnostic, Document, Kind, Node, ParseError, SourceSpan, Step, nearest};
 
 /// Most edges that an error lists.
 const LISTED_MAX: usize = 12;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::format::schema::load::has_entry_points;
-use crate::format::syntax::{Kind, Node};
+use crate::syntax::{Kind, Node};
 
 /// The calls that the names of `load` had in the file, before any override.
 #[derive(Default)]

@@ -6,8 +6,8 @@ use sim_core::Describe as _;
 use super::{sets, traffic};
 use crate::format::schema::load::Traffic;
 use crate::format::schema::{FILE_SHAPE, registry};
-use crate::format::syntax::{Document, Kind, Node, keyed, read_node};
 use crate::format::validated::{ValidScenario, erased};
+use crate::syntax::{Document, Kind, Node, keyed, read_node};
 
 /// A field of a short form.
 pub(crate) struct ShortField {

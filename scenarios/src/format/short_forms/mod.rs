@@ -21,7 +21,7 @@ pub(crate) use listing::{ShortField, fields};
 use sim_core::__private::Shape;
 
 use crate::format::schema::DEFAULT_NETWORK;
-use crate::format::syntax::{Diagnostic, Document};
+use crate::syntax::{Diagnostic, Document};
 use entry_points::EntryPoints;
 
 /// Applies the overrides to a scenario's document, and expands its short forms. Overrides of `clients` apply last,

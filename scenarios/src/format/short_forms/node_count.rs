@@ -5,7 +5,7 @@
 use models::__private::NodeCount;
 
 use crate::format::schema::{ModelSpec, registry};
-use crate::format::syntax::{Diagnostic, Document, Node, ParseError, read_at, read_node};
+use crate::syntax::{Diagnostic, Document, Node, ParseError, read_at, read_node};
 
 fn declared(root: &Node) -> Option<NodeCount> {
     registry::models().find(root.field("model")?.name()?)?.node_count

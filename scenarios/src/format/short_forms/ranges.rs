@@ -1,6 +1,6 @@
 //! An override of a number that has a range settles it: `workers=4` removes `ranges.workers`.
 
-use crate::format::syntax::{Kind, Node};
+use crate::syntax::{Kind, Node};
 
 pub(super) fn remove_settled(root: &mut Node) {
     let services = root.field_mut("model").and_then(|model| model.field_mut("services"));

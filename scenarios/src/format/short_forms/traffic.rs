@@ -4,7 +4,7 @@ use sim_core::Describe as _;
 
 use super::path_of;
 use crate::format::schema::load::Traffic;
-use crate::format::syntax::{Diagnostic, Document, Kind, Node, ParseError, read_at};
+use crate::syntax::{Diagnostic, Document, Kind, Node, ParseError, read_at};
 
 /// Applies an override of `load`. `may_add` allows an entry in a file that states all its load in `clients`.
 pub(super) fn apply(document: &mut Document, line: &str, may_add: bool) -> Result<(), Box<Diagnostic>> {

@@ -21,8 +21,8 @@ use sim_core::{Entry, SimDuration, Time, Value};
 
 use crate::format::object_model::object_model;
 use crate::format::schema::{CheckClass, CheckSpec, Expect, Scenario};
-use crate::format::syntax::nearest;
 use crate::format::unsupported_calls;
+use crate::syntax::nearest;
 
 /// Number of search states after which the linearizability check gives up. Exploring that many takes a few seconds.
 const CONFIGURATIONS_MAX: u64 = 5_000_000;

@@ -1,0 +1,110 @@
+//! The condition that a trial must meet.
+
+use checks::verdict::Verdict;
+use sim_core::__private::{number, percent_trimmed};
+
+use super::search::Trial;
+use crate::campaigns::run_summary::value_of;
+use crate::decide::options::goal::Requirement;
+use crate::format::error::ScenarioError;
+use crate::format::schema::{CheckSpec, Scenario};
+use crate::runner::Outcome;
+use crate::runner::caveats::Caveat;
+use crate::syntax::nearest;
+
+/// Without a stated objective, the availability may fall by this much from that of a light load.
+const AVAILABILITY_LOST: f64 = 0.01;
+
+pub(super) struct Objective {
+    pub(super) checks: Vec<CheckSpec>,
+    bounds: Vec<Requirement>,
+    /// The names of the scenario's other checks.
+    pub(super) left_out: Vec<String>,
+}
+
+impl Objective {
+    /// Takes the user's bounds, or else the scenario's checks of service. `light` is a healthy run under a light load.
+    pub(super) fn of(
+        bounds: &[Requirement],
+        scenario: &Scenario,
+        light: &Outcome,
+    ) -> Result<Objective, ScenarioError> {
+        if let Some(bound) = bounds.iter().find(|bound| value(light, &bound.metric).is_none()) {
+            let near =
+                nearest(&bound.metric, light.metrics.keys().map(String::as_str)).unwrap_or("availability");
+            let message =
+                format!("a run without faults has no metric \"{}\"; did you mean \"{near}\"?", bound.metric);
+            return Err(ScenarioError::Comparison(message));
+        }
+        let counts_failures =
+            |check: &CheckSpec| matches!(check, CheckSpec::Objective { .. } | CheckSpec::Available(_));
+        let is_of_service =
+            |check: &CheckSpec| counts_failures(check) || matches!(check, CheckSpec::Latency { .. });
+        let (checks, others): (Vec<CheckSpec>, Vec<CheckSpec>) =
+            scenario.checks.iter().cloned().partition(|check| is_of_service(check) && bounds.is_empty());
+        let mut bounds = bounds.to_vec();
+        // A latency leaves out the operations that failed, so it cannot be the whole objective.
+        let is_share = |bound: &Requirement| ["availability", "error_rate"].contains(&bound.metric.as_str());
+        if let Some(Requirement { text, .. }) =
+            bounds.iter().find(|bound| is_share(bound) && bound.bound > 1.0)
+        {
+            return Err(ScenarioError::Comparison(format!("a share is at most 1; did you mean {text}%?")));
+        }
+        if !checks.iter().any(counts_failures) && !bounds.iter().any(is_share) {
+            let usual = value(light, "availability").unwrap_or(1.0);
+            let least = (libm::floor(1e3 * (usual - AVAILABILITY_LOST) + 1e-6) / 1e3).max(0.5);
+            let text = format!("availability>={}", percent_trimmed(least, 1));
+            bounds.push(Requirement {
+                metric: "availability".into(),
+                below: false,
+                or_equal: true,
+                bound: least,
+                text,
+            });
+        }
+        Ok(Objective { checks, bounds, left_out: others.iter().map(CheckSpec::name).collect() })
+    }
+
+    pub(super) fn parts(&self) -> Vec<String> {
+        let checks = self.checks.iter().map(|check| match check {
+            CheckSpec::Available(share) => format!("availability>={share}"),
+            CheckSpec::Latency { share, below } => format!("{share} of the replies within {below}"),
+            CheckSpec::Objective { share, within, .. } => format!("{share} succeed within {within}"),
+            other => other.name(),
+        });
+        checks
+            .chain(self.bounds.iter().map(|bound| bound.text.clone()))
+            .chain(["no growing queue".into()])
+            .collect()
+    }
+
+    pub(super) fn judge(&self, outcome: &Outcome) -> Trial {
+        if outcome.caveats.iter().any(Caveat::is_overload) {
+            Trial::Overloads
+        } else if self.misses(outcome).is_empty() {
+            Trial::Passes
+        } else {
+            Trial::Fails
+        }
+    }
+
+    /// Returns a phrase for each part of the objective that a run misses.
+    pub(super) fn misses(&self, outcome: &Outcome) -> Vec<String> {
+        let miss = |bound: &Requirement| {
+            let Some(least) = value(outcome, &bound.metric) else {
+                return Some(format!("{} is missing", bound.metric));
+            };
+            let most = outcome.upper_bounds.get(&bound.metric).copied().filter(|upper| upper.is_finite());
+            let beyond = [least].into_iter().chain(most).find(|value| !bound.holds(*value));
+            beyond.map(|value| format!("{} is {}", bound.metric, number(value)))
+        };
+        let failed = outcome.checks.iter().filter(|check| check.verdict != Verdict::Pass);
+        let failed = failed.map(|check| format!("{}: {}", check.name, check.detail));
+        let overloads = outcome.caveats.iter().filter(|caveat| caveat.is_overload()).map(Caveat::to_string);
+        self.bounds.iter().filter_map(miss).chain(failed).chain(overloads).collect()
+    }
+}
+
+fn value(outcome: &Outcome, metric: &str) -> Option<f64> {
+    value_of(metric, |name| outcome.metrics.get(name).copied()).filter(|value| value.is_finite())
+}

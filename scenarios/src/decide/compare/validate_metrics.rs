@@ -1,0 +1,69 @@
+//! Checks that the requested metrics exist, so that a misspelled name fails before the campaign starts.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use crate::campaigns::run_summary::{AVAILABILITY, ERROR_RATE};
+use crate::campaigns::{Candidate, RunSummary, Summarize};
+use crate::catalog::{self, Kind};
+use crate::format::error::ScenarioError;
+use crate::runner::{RunOptions, run};
+use crate::syntax::nearest;
+
+/// Checks that each metric in `wanted` appears in one of the first runs of some candidate.
+///
+/// Tries several seeds for metrics in the catalogue, because some appear only in some runs (detection time, for
+/// example). A run that panics has no metrics. A run that hits a limit may lack some, so this function then returns
+/// `Ok` and leaves it to the results to report the limit.
+///
+/// # Errors
+/// Names the first missing metric and suggests the closest match.
+pub(crate) fn check_metrics(
+    candidates: &[Candidate],
+    seeds: Range<u64>,
+    wanted: &[String],
+) -> Result<(), ScenarioError> {
+    let known = |name: &String| catalog::list(Kind::Metrics).iter().any(|item| item.name == *name);
+    let seed = seeds.start;
+    let mut available: BTreeSet<String> = BTreeSet::new();
+    let missing = |available: &BTreeSet<String>| wanted.iter().find(|name| !available.contains(*name));
+    let worlds = seeds.flat_map(|seed| candidates.iter().map(move |candidate| (seed, candidate)));
+    for (seed_now, candidate) in worlds.take(MAX_TRIAL_RUNS) {
+        if seed_now > seed && !missing(&available).is_some_and(known) {
+            break;
+        }
+        let outcome =
+            catch_unwind(AssertUnwindSafe(|| run(&candidate.loaded, seed_now, &RunOptions::default())));
+        let world = outcome.map(RunSummary::of);
+        if world.as_ref().is_ok_and(|world| world.limit.is_some()) {
+            return Ok(());
+        }
+        let run_metrics = world.map_or_else(|_| BTreeMap::new(), |world| world.metrics);
+        let rates = run_metrics
+            .keys()
+            .filter_map(|name| Some(format!("{ERROR_RATE}{}", name.strip_prefix(AVAILABILITY)?)));
+        available.extend(rates.collect::<Vec<_>>());
+        available.extend(run_metrics.into_keys());
+        if missing(&available).is_none() {
+            return Ok(());
+        }
+    }
+    let Some(missing) = missing(&available).filter(|_| !available.is_empty()) else { return Ok(()) };
+    let near = nearest(missing, available.iter().map(String::as_str));
+    let hint = near.map_or("run `squall list metrics` for all names".to_string(), |near| {
+        format!("did you mean \"{near}\"?")
+    });
+    let hint = match missing.split_once(':') {
+        Some((_, name)) => {
+            format!("use least:{name} or most:{name}, which only compare and --pareto accept")
+        }
+        None => hint,
+    };
+    let name = &candidates[0].loaded.name;
+    let message = format!("{name} has no metric \"{missing}\" in its first runs (from seed {seed}); {hint}");
+    Err(ScenarioError::Comparison(message))
+}
+
+/// Maximum number of trial runs used to discover the available metrics.
+const MAX_TRIAL_RUNS: usize = 20;

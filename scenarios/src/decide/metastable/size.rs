@@ -1,0 +1,141 @@
+//! Finds the smallest trigger size that causes a metastable failure. Below that size, the system recovers even from the
+//! longest trigger.
+//!
+//! For each load, the sizes already tried give a lower and an upper bound, and bisection with the longest duration
+//! narrows them. Sizes given as a list of values are not bisected.
+
+use serde::Serialize;
+
+use super::setup::Setup;
+use super::{Bracket, GridPoint, MAJORITY, Search, Value};
+use crate::decide::options::parameter::{Range, three_digits};
+use crate::format::error::ScenarioError;
+
+/// Bounds on the smallest trigger size that prevents recovery at one load, using the longest duration tried.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct SizeThreshold {
+    /// The load, or `None` if the scenario's load was not varied.
+    pub load: Option<Value>,
+    /// Largest trigger size from which the system recovers.
+    pub recovers: Value,
+    /// Smallest trigger size from which the system does not recover.
+    pub stuck: Value,
+}
+
+impl Search<'_, '_> {
+    /// Bisects the trigger size for each load at which the system recovers from small sizes but not from larger ones.
+    pub(super) fn size_thresholds(
+        &mut self,
+        brackets: &[Bracket],
+    ) -> Result<Vec<SizeThreshold>, ScenarioError> {
+        let setup: &Setup = self.setup;
+        let Some(range) = &setup.size_range else { return Ok(Vec::new()) };
+        let (mut found, thresholds): (Vec<SizeThreshold>, Vec<f64>) =
+            initial_brackets(brackets).into_iter().unzip();
+        while !self.campaign.is_stopped() {
+            let midpoints: Vec<(usize, Value)> = found
+                .iter()
+                .enumerate()
+                .filter_map(|(i, search)| Some((i, search.middle(range, setup.tolerance)?)))
+                .collect();
+            if midpoints.is_empty() {
+                break;
+            }
+            let at = |(i, size): &(usize, Value)| {
+                Bracket::at(GridPoint { load: found[*i].load.clone(), size: Some(size.clone()) })
+            };
+            let probes: Vec<Bracket> = midpoints.iter().map(at).collect();
+            let longest: Vec<(usize, Option<f64>)> =
+                (0..probes.len()).map(|i| (i, Some(setup.duration.high))).collect();
+            let shares = self.probe(&probes, &longest)?;
+            for ((i, size), (_, share)) in midpoints.into_iter().zip(&shares) {
+                if *share >= thresholds[i] {
+                    found[i].stuck = size;
+                } else {
+                    found[i].recovers = size;
+                }
+            }
+            if shares.len() < probes.len() {
+                break;
+            }
+        }
+        Ok(found)
+    }
+}
+
+/// Returns the initial bounds for each load: the smallest grid size that prevents recovery and the next smaller size.
+/// Each pair of bounds comes with the fraction of unrecovered runs at which a size counts as preventing recovery.
+fn initial_brackets(brackets: &[Bracket]) -> Vec<(SizeThreshold, f64)> {
+    let mut sorted: Vec<&Bracket> = brackets
+        .iter()
+        .filter(|bracket| bracket.site.size.is_some() && bracket.base_failure_rate < MAJORITY)
+        .collect();
+    let number = |bracket: &Bracket| bracket.site.size.as_ref().map_or(0.0, |(number, _)| *number);
+    sorted.sort_by(|a, b| number(a).total_cmp(&number(b)));
+    let mut found: Vec<(SizeThreshold, f64)> = Vec::new();
+    for (i, bracket) in sorted.iter().enumerate() {
+        let same = |other: &&&Bracket| other.site.load == bracket.site.load;
+        let below = sorted[..i].iter().rev().find(same);
+        let (Some(below), Some(stuck)) = (below, &bracket.site.size) else { continue };
+        let known = found.iter().any(|(threshold, _)| threshold.load == bracket.site.load);
+        if bracket.stuck.is_some()
+            && below.stuck.is_none()
+            && !known
+            && let Some(recovers) = &below.site.size
+        {
+            let (load, recovers, stuck) = (bracket.site.load.clone(), recovers.clone(), stuck.clone());
+            found.push((SizeThreshold { load, recovers, stuck }, bracket.threshold));
+        }
+    }
+    found.sort_by(|a, b| {
+        let number = |(threshold, _): &(SizeThreshold, f64)| {
+            threshold.load.as_ref().map_or(0.0, |(number, _)| *number)
+        };
+        number(a).total_cmp(&number(b))
+    });
+    found
+}
+
+impl SizeThreshold {
+    /// Returns the next size to probe, or `None` if the bracket is narrow enough.
+    fn middle(&self, range: &Range, tolerance: f64) -> Option<Value> {
+        let (recovers, stuck) = (self.recovers.0, self.stuck.0);
+        if recovers > 0.0 && stuck / recovers <= 1.0 + tolerance {
+            return None;
+        }
+        let raw = if range.log { libm::sqrt(recovers * stuck) } else { (recovers + stuck) / 2.0 };
+        let middle = if range.whole { libm::round(raw) } else { three_digits(raw) };
+        (middle > recovers && middle < stuck).then(|| (middle, range.text(middle)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Bracket, GridPoint, initial_brackets};
+
+    fn bracket(load: f64, size: f64, thresholds: bool) -> Bracket {
+        let value = |number: f64| Some((number, number.to_string()));
+        let mut bracket = Bracket::at(GridPoint { load: value(load), size: value(size) });
+        bracket.base_failure_rate = 0.0;
+        if thresholds {
+            bracket.stuck = Some((1.0, 1.0));
+        }
+        bracket
+    }
+
+    #[test]
+    fn the_smallest_size_lies_between_the_last_that_never_tips_and_the_first_that_does() {
+        let map = [
+            bracket(1.0, 2.0, false),
+            bracket(1.0, 4.0, false),
+            bracket(2.0, 2.0, false),
+            bracket(2.0, 4.0, true),
+            bracket(2.0, 6.0, true),
+            bracket(3.0, 2.0, true),
+            bracket(3.0, 4.0, true),
+        ];
+        let found = initial_brackets(&map);
+        assert_eq!(found.len(), 1, "at 1 nothing tips, at 3 all does: {found:?}");
+        assert_eq!((found[0].0.recovers.0, found[0].0.stuck.0), (2.0, 4.0));
+    }
+}

@@ -1,0 +1,475 @@
+//! Analyzes a sweep's runs: each point's means, the best point that meets the bounds, the Pareto front, and each
+//! metric's sensitivity to each parameter.
+
+use std::ops::Range;
+
+use checks::__private::{Better, Difference, first_order, regression};
+use checks::Summary;
+use indexmap::IndexMap;
+use serde::{Serialize, Serializer};
+use serde_json::{Value, json};
+
+use super::Plan;
+use super::design::numbers;
+use crate::decide::compare::comparison::{is_sound, summary_json};
+use crate::decide::compare::undone::{ALL_BEHIND, Undone, failures_beside, may_win};
+use crate::decide::compare::{RunKey, RunSummary, RunTable, dominance};
+use crate::decide::options::goal::{Objective, Requirement};
+use crate::decide::options::parameter::Values;
+use crate::format::build_id::VERSION;
+
+/// The results of a sweep.
+#[derive(Clone, Debug)]
+pub struct Sweep {
+    /// Results for each point, in plan order.
+    pub points: Vec<PointResult>,
+    /// Index of the best point that meets the bounds. `None` without an objective or if no point qualifies.
+    pub best: Option<usize>,
+    /// Result of rerunning the top two points on fresh seeds: the runner-up's index, and the difference best −
+    /// runner-up.
+    pub confirmed: Option<(usize, Difference)>,
+    /// Indexes of the points on the Pareto front, sorted by the first metric.
+    pub front: Vec<usize>,
+    /// Sensitivity to the parameters, by metric name.
+    pub sensitivity: IndexMap<String, Sensitivity>,
+    /// Summary sentences.
+    pub conclusions: Vec<String>,
+    /// True if the sweep was interrupted before all runs finished.
+    pub stopped: bool,
+}
+
+/// The results for one point of a sweep.
+#[derive(Clone, Debug, Serialize)]
+pub struct PointResult {
+    /// Display name, made of the point's parameter values.
+    pub label: String,
+    /// Value of each parameter, in override syntax.
+    pub values: Vec<String>,
+    /// Value of each parameter, as a number.
+    pub coordinates: Vec<f64>,
+    /// Number of runs at this point.
+    pub worlds: u64,
+    /// Summary statistics of each requested metric.
+    #[serde(serialize_with = "summaries")]
+    pub metrics: IndexMap<String, Summary>,
+    /// The bounds that this point's means violate.
+    pub breaks: Vec<String>,
+    /// Number of runs whose verdict differed from the scenario's expectation.
+    pub unexpected: u64,
+    /// Number of runs in which a check failed, expected or not.
+    pub failed: u64,
+}
+
+/// How strongly a metric depends on each parameter, computed from the points' means.
+#[derive(Clone, Debug, Serialize)]
+pub struct Sensitivity {
+    /// Standardized regression coefficient of each parameter. `None` for non-numeric parameters or if no regression
+    /// could be fitted.
+    pub coefficients: Vec<Option<f64>>,
+    /// Fraction of the variance that the linear regression explains.
+    pub r_squared: Option<f64>,
+    /// First-order effect of each parameter: the fraction of the variance that it explains alone.
+    pub first_order: Vec<Option<f64>>,
+}
+
+fn summaries<S: Serializer>(metrics: &IndexMap<String, Summary>, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_map(metrics.iter().map(|(name, summary)| (name, summary_json(summary))))
+}
+
+/// Maximum number of bins for a many-valued parameter when estimating its first-order effect.
+const LEVELS_MAX: usize = 8;
+
+fn mean(known: &RunTable, seeds: &Range<u64>, candidate: usize, metric: &str) -> Option<f64> {
+    let values = values(known, seeds, candidate, metric);
+    (!values.is_empty()).then(|| checks::__private::mean_variance(&values).0)
+}
+
+/// Returns a candidate's values of a metric, skipping seeds that lack it.
+fn values(known: &RunTable, seeds: &Range<u64>, candidate: usize, metric: &str) -> Vec<f64> {
+    seeds.clone().filter_map(|seed| known.values(&[seed], candidate, metric)).flatten().collect()
+}
+
+/// Counts a candidate's runs with an unexpected verdict, and its runs with a failed check.
+fn failure_counts(known: &RunTable, seeds: &Range<u64>, candidate: usize) -> (u64, u64) {
+    let count = |is_meant: fn(&RunSummary) -> bool| {
+        let meant = |seed: &u64| known.get(RunKey { seed: *seed, candidate }).is_some_and(is_meant);
+        seeds.clone().filter(meant).count() as u64
+    };
+    (count(|world| !world.as_expected), count(RunSummary::has_failed))
+}
+
+fn undone(plan: &Plan, known: &RunTable, which: &[usize], seeds: &Range<u64>) -> Vec<Undone> {
+    let metrics = plan.decisive_metrics();
+    which.iter().map(|candidate| Undone::of(known, seeds.clone(), *candidate, &metrics)).collect()
+}
+
+/// Sorts candidates best first. Those that meet the bounds come first, ordered by objective value. The others follow,
+/// ordered by how far they miss the bounds.
+pub(super) fn ranked(plan: &Plan, known: &RunTable, which: &[usize], seeds: Range<u64>) -> Vec<usize> {
+    let Some(objective) = &plan.spec.objective else { return which.to_vec() };
+    let kept: Vec<(u64, u64)> = which.iter().map(|c| failure_counts(known, &seeds, *c)).collect();
+    let may_win = may_win(&undone(plan, known, which, &seeds), &plan.decisive_metrics());
+    let off = |candidate: usize| {
+        let excess = |r: &Requirement| {
+            mean(known, &seeds, candidate, &r.metric).map_or(f64::INFINITY, |mean| r.excess(mean))
+        };
+        let counts = failure_counts(known, &seeds, candidate);
+        let broken = if is_sound(&kept, counts) { counts.0 } else { counts.0 + counts.1 };
+        let share = broken as f64 / (seeds.end - seeds.start).max(1) as f64;
+        plan.requirements.iter().map(excess).sum::<f64>() + share
+    };
+    let cost = |candidate: usize| {
+        mean(known, &seeds, candidate, &objective.metric).map_or(f64::INFINITY, |mean| objective.cost(mean))
+    };
+    let mut scored: Vec<(f64, f64, usize)> = which
+        .iter()
+        .zip(may_win)
+        .map(|(&c, may_win)| (if may_win { off(c) } else { f64::INFINITY }, cost(c), c))
+        .collect();
+    scored.sort_by(|a, b| a.0.total_cmp(&b.0).then(a.1.total_cmp(&b.1)).then(a.2.cmp(&b.2)));
+    scored.into_iter().map(|(_, _, candidate)| candidate).collect()
+}
+
+/// Returns the gap-free range of seeds below `until` that a candidate has run. With successive halving, which drops the
+/// worse candidates after each round, this shows how many rounds the candidate survived.
+fn completed_seeds(plan: &Plan, known: &RunTable, candidate: usize, until: u64) -> Range<u64> {
+    let has = |seed: &u64| known.get(RunKey { seed: *seed, candidate }).is_some();
+    let start = plan.seeds.start;
+    start..start + (start..until).take_while(has).count() as u64
+}
+
+/// Analyzes the runs with seeds below `until`, and the confirmation runs with the `fresh` seeds.
+pub(super) fn judge(plan: &Plan, known: &RunTable, until: u64, fresh: Range<u64>, stopped: bool) -> Sweep {
+    let metrics = plan.metrics();
+    let listed = plan.listed_metrics(known);
+    let points: Vec<PointResult> = (0..plan.candidates.len())
+        .map(|c| point(plan, known, c, completed_seeds(plan, known, c, until), &listed))
+        .collect();
+    // Consider only the points with the most runs. Successive halving dropped the others in earlier rounds.
+    let max_runs = points.iter().map(|point| point.worlds).max().unwrap_or(0);
+    let last: Vec<usize> = (0..points.len()).filter(|c| points[*c].worlds == max_runs).collect();
+    let order = ranked(plan, known, &last, plan.seeds.start..plan.seeds.start + max_runs);
+    // A point that does worse on its checks than another cannot be the best.
+    let undone = undone(plan, known, &plan.all_indexes(), &(plan.seeds.start..until));
+    let may_win = may_win(&undone, &plan.decisive_metrics());
+    let kept: Vec<(u64, u64)> =
+        last.iter().filter(|c| may_win[**c]).map(|c| (points[*c].unexpected, points[*c].failed)).collect();
+    let panicked = |c: usize| known.panics().any(|(key, _)| key.candidate == c);
+    let keeps = |c: &usize| {
+        let current = &points[*c];
+        current.breaks.is_empty()
+            && current.worlds > 0
+            && is_sound(&kept, (current.unexpected, current.failed))
+            && !panicked(*c)
+            && may_win[*c]
+    };
+    let wanted = plan.spec.objective.as_ref().filter(|_| !stopped);
+    let best = wanted.and_then(|_| order.iter().copied().find(keeps));
+    let all = ranked(plan, known, &plan.all_indexes(), plan.seeds.start..until);
+    let confirmed = best.zip(plan.spec.objective.as_ref()).and_then(|(best, objective)| {
+        let other = *all.iter().take(2).find(|c| **c != best)?;
+        let current = values(known, &fresh, best, &objective.metric);
+        let others = values(known, &fresh, other, &objective.metric);
+        (current.len() > 1 && current.len() == others.len())
+            .then(|| (other, Difference::of(&current, &others)))
+    });
+    let front = plan
+        .pareto
+        .as_ref()
+        .filter(|_| !stopped)
+        .map(|(a, b)| pareto_front(&points, &may_win, a, b))
+        .unwrap_or_default();
+    let sensitivity = metrics
+        .iter()
+        .filter_map(|metric| Some((metric.clone(), sensitivity(plan, known, metric)?)))
+        .collect();
+    let mut sweep = Sweep { points, best, confirmed, front, sensitivity, conclusions: Vec::new(), stopped };
+    if !stopped {
+        sweep.conclusions = conclude(plan, &sweep, &undone, &may_win);
+    }
+    sweep
+}
+
+fn point(
+    plan: &Plan,
+    known: &RunTable,
+    candidate: usize,
+    seeds: Range<u64>,
+    metrics: &[String],
+) -> PointResult {
+    let summary = |name: &String| Some((name.clone(), Summary::of(values(known, &seeds, candidate, name))?));
+    let metrics: IndexMap<String, Summary> = metrics.iter().filter_map(summary).collect();
+    let broken = |r: &&Requirement| metrics.get(&r.metric).is_none_or(|stats| !r.holds(stats.mean));
+    let (unexpected, failed) = failure_counts(known, &seeds, candidate);
+    PointResult {
+        label: plan.candidates[candidate].label.clone(),
+        values: plan.points[candidate].values.clone(),
+        coordinates: plan.points[candidate].coordinates.clone(),
+        worlds: seeds.end - seeds.start,
+        breaks: plan
+            .requirements
+            .iter()
+            .filter(|_| seeds.end > seeds.start)
+            .filter(broken)
+            .map(|r| r.text.clone())
+            .collect(),
+        unexpected,
+        failed,
+        metrics,
+    }
+}
+
+/// Returns the Pareto front of objectives `a` and `b` among the points that meet the bounds.
+fn pareto_front(points: &[PointResult], may_win: &[bool], a: &Objective, b: &Objective) -> Vec<usize> {
+    let costs = |point: &PointResult| {
+        let (x, y) = (point.metrics.get(&a.metric)?, point.metrics.get(&b.metric)?);
+        point.breaks.is_empty().then(|| (a.cost(x.mean), b.cost(y.mean)))
+    };
+    let all: Vec<(usize, (f64, f64))> = points
+        .iter()
+        .enumerate()
+        .filter(|(index, _)| may_win[*index])
+        .filter_map(|(index, point)| Some((index, costs(point)?)))
+        .collect();
+    let beats = |(ax, ay): (f64, f64), (bx, by): (f64, f64)| ax <= bx && ay <= by && (ax < bx || ay < by);
+    let mut front: Vec<&(usize, (f64, f64))> =
+        all.iter().filter(|(_, this)| !all.iter().any(|(_, other)| beats(*other, *this))).collect();
+    front.sort_by(|(_, x), (_, y)| x.0.total_cmp(&y.0));
+    front.into_iter().map(|(index, _)| *index).collect()
+}
+
+/// Computes a metric's sensitivity from the first round's seeds, which every point has run.
+fn sensitivity(plan: &Plan, known: &RunTable, metric: &str) -> Option<Sensitivity> {
+    let count = plan.points.len();
+    // Skip seeds that never ran.
+    let seeds = plan.seeds.start..plan.seeds.end.min(known.end());
+    let outcome: Vec<f64> = (0..count).map(|c| mean(known, &seeds, c, metric)).collect::<Option<_>>()?;
+    let column = |i: usize| plan.points.iter().map(|point| point.coordinates[i]).collect::<Vec<_>>();
+    let is_number = |i: &usize| match &plan.parameters[*i].values {
+        Values::Range(_) => true,
+        Values::List(list) => numbers(list).is_some(),
+    };
+    let balanced = plan.spec.latin.is_none();
+    let indexes: Vec<usize> = (0..plan.parameters.len()).filter(is_number).collect();
+    let line = regression(&indexes.iter().map(|i| column(*i)).collect::<Vec<_>>(), &outcome);
+    let mut coefficients = vec![None; plan.parameters.len()];
+    if let Some(line) = &line {
+        for (index, coefficient) in indexes.iter().zip(&line.coefficients) {
+            coefficients[*index] = Some(*coefficient);
+        }
+    }
+    Some(Sensitivity {
+        coefficients,
+        r_squared: line.map(|line| line.r_squared),
+        first_order: (0..plan.parameters.len())
+            .map(|i| first_order(&levels(&column(i), balanced), &outcome, balanced))
+            .collect(),
+    })
+}
+
+/// Groups a parameter's values and returns the group (level) of each. In a grid, or with few distinct values, each
+/// distinct value is a level. Otherwise values go into equal-frequency bins.
+fn levels(column: &[f64], grid: bool) -> Vec<usize> {
+    let mut distinct = column.to_vec();
+    distinct.sort_by(f64::total_cmp);
+    let sorted = distinct.clone();
+    distinct.dedup();
+    let few = grid || distinct.len() * 2 <= column.len();
+    let parts = LEVELS_MAX.min((column.len() / 3).max(1));
+    let level = |value: &f64| {
+        if few {
+            distinct.partition_point(|other| other < value)
+        } else {
+            sorted.partition_point(|other| other < value) * parts / sorted.len()
+        }
+    };
+    column.iter().map(level).collect()
+}
+
+/// Returns the summary sentences: the recommended point or why there is none, with caveats and sensitivities.
+fn conclude(plan: &Plan, sweep: &Sweep, undone: &[Undone], may_win: &[bool]) -> Vec<String> {
+    let mut sentences = Vec::new();
+    if sweep.is_infeasible(plan) {
+        let reason = if may_win.contains(&true) { "no point keeps all bounds" } else { ALL_BEHIND };
+        sentences.push(reason.to_string());
+    }
+    if let Some((objective, best)) = plan.spec.objective.as_ref().zip(sweep.best) {
+        let failures = failures_beside(&objective.metric, &[(&sweep.points[best].label, undone[best])]);
+        sentences.push(recommendation(plan, sweep, objective, best) + &failures);
+        sentences.extend(smaller_point_note(plan, sweep, may_win, objective, best));
+    }
+    let behind = sweep.points.iter().zip(may_win).filter(|(_, may_win)| !**may_win);
+    if let labels @ [first, ..] = behind.map(|(point, _)| &point.label).collect::<Vec<_>>().as_slice() {
+        let (count, all) = (labels.len(), sweep.points.len());
+        sentences.push(format!(
+            "{count} of {all} points, such as {first}, leave work undone; they are not recommended"
+        ));
+    }
+    let unsound = sweep.points.iter().filter(|point| point.unexpected > 0).count();
+    if unsound > 0 {
+        sentences.push(format!(
+            "at {unsound} of {} points some runs had an unexpected result; only the points with the fewest can be the best",
+            sweep.points.len()
+        ));
+    }
+    let broken = sweep.points.iter().filter(|point| point.unexpected == 0 && point.failed > 0).count();
+    if broken > 0 && sweep.best.is_some_and(|best| sweep.points[best].failed == 0) {
+        sentences.push(format!(
+            "at {broken} of {} points a check fails that always passes at the best point; they are not recommended",
+            sweep.points.len()
+        ));
+    }
+    sentences.extend(plan.metrics().iter().filter_map(|metric| missing_metric_note(sweep, metric)));
+    if let Some((other, difference)) = &sweep.confirmed {
+        let words = format!("{:+.4} ± {:.4}", difference.mean, difference.ci95);
+        let other = &sweep.points[*other].label;
+        sentences.push(if difference.is_significant() {
+            format!("on {} new seeds, the best point differs from {other} by {words}", difference.worlds)
+        } else {
+            format!(
+                "on {} new seeds, the best point shows no significant difference from {other} ({words})",
+                difference.worlds
+            )
+        });
+    }
+    for (metric, effects) in &sweep.sensitivity {
+        let greatest = effects.first_order.iter().enumerate().filter_map(|(i, share)| share.map(|s| (i, s)));
+        if let Some((i, share)) =
+            greatest.max_by(|a, b| a.1.total_cmp(&b.1)).filter(|(_, share)| *share > 0.0)
+        {
+            let path = &plan.parameters[i].path;
+            sentences.push(format!(
+                "{metric} depends most on {path}, which explains {:.0}% of its variance",
+                100.0 * share
+            ));
+        }
+    }
+    if plan.pareto.is_some() {
+        sentences.push(format!(
+            "{} of {} points are on the Pareto front",
+            sweep.front.len(),
+            sweep.points.len()
+        ));
+    }
+    sentences
+}
+
+/// Warns if some of a point's runs lack the metric, because the mean of the remaining runs may be optimistic.
+fn missing_metric_note(sweep: &Sweep, metric: &str) -> Option<String> {
+    let runs = |point: &PointResult| point.metrics.get(metric).map_or(0, |summary| summary.runs);
+    let lacking: Vec<&PointResult> = sweep.points.iter().filter(|point| runs(point) < point.worlds).collect();
+    let worst = lacking.iter().min_by_key(|point| runs(point))?;
+    Some(format!(
+        "{metric}: at {} of {} points some runs lack this metric ({}: {} of {} have it); the means ignore them, and they may be \
+         the hard cases",
+        lacking.len(),
+        sweep.points.len(),
+        worst.label,
+        runs(worst),
+        worst.worlds
+    ))
+}
+
+/// Points out a smaller, and therefore cheaper, version of the best point that is nearly as good.
+fn smaller_point_note(
+    plan: &Plan,
+    sweep: &Sweep,
+    may_win: &[bool],
+    objective: &Objective,
+    best: usize,
+) -> Option<String> {
+    let mean = |index: usize| sweep.points[index].metrics.get(&objective.metric).map(|item| item.mean);
+    let goal = mean(best)?;
+    let item = &sweep.points[best];
+    let near = |index: &usize| {
+        let point = &sweep.points[*index];
+        let sound = may_win[*index]
+            && point.breaks.is_empty()
+            && point.unexpected <= item.unexpected
+            && point.failed <= item.failed
+            && point.worlds == item.worlds;
+        let better = if objective.minimize { Better::Less } else { Better::More };
+        sound
+            && mean(*index)
+                .is_some_and(|mean| dominance::is_within_margin(better, mean, goal, dominance::MARGIN))
+    };
+    let all =
+        dominance::smaller(plan.candidates.iter().map(|item| &item.loaded), &plan.candidates[best].loaded);
+    // Points are ordered by value, so the first match is the smallest.
+    let index = all.into_iter().find(near)?;
+    Some(format!("{} is smaller and nearly as good: {:.4}", sweep.points[index].label, mean(index)?))
+}
+
+fn recommendation(plan: &Plan, sweep: &Sweep, objective: &Objective, best: usize) -> String {
+    let point = &sweep.points[best];
+    let stats = point.metrics.get(&objective.metric).map_or((0.0, 0.0), |stats| (stats.mean, stats.ci95));
+    let kept: Vec<&str> = plan.requirements.iter().map(|r| r.text.as_str()).collect();
+    let under = if kept.is_empty() { String::new() } else { format!(" under {}", kept.join(", ")) };
+    let unclear = |r: &&Requirement| {
+        let ends = |stats: &Summary| r.holds(stats.mean - stats.ci95) != r.holds(stats.mean + stats.ci95);
+        point.metrics.get(&r.metric).is_some_and(ends)
+    };
+    let unclear: Vec<&str> = plan.requirements.iter().filter(unclear).map(|r| r.text.as_str()).collect();
+    let perhaps = if unclear.is_empty() {
+        String::new()
+    } else {
+        format!("; the error is too large to tell whether it meets {}", unclear.join(", "))
+    };
+    // Find the bounds that the mean meets but individual runs violate.
+    let rare = |r: &&Requirement| {
+        let breaks = |stats: &Summary| r.holds(stats.mean) && !(r.holds(stats.min) && r.holds(stats.max));
+        point.metrics.get(&r.metric).is_some_and(breaks)
+    };
+    let rare: Vec<&str> = plan.requirements.iter().filter(rare).map(|r| r.text.as_str()).collect();
+    let rare = match rare.is_empty() {
+        true => String::new(),
+        false => format!("; its worst run does not meet {}", rare.join(", ")),
+    };
+    let chosen = if plan.confirm == 0 {
+        "; selected on these seeds, so slightly optimistic; verify it on new ones with --confirm"
+    } else {
+        ""
+    };
+    format!(
+        "{}{under}: {} ({:.4} ± {:.4}, {} runs{perhaps}{rare}{chosen})",
+        objective.words(),
+        point.label,
+        stats.0,
+        stats.1,
+        point.worlds
+    )
+}
+
+impl Sweep {
+    /// Returns true if the sweep has an objective and ran to its end, but no point qualifies as the best.
+    #[must_use]
+    pub fn is_infeasible(&self, plan: &Plan) -> bool {
+        !self.stopped && plan.spec.objective.is_some() && self.best.is_none()
+    }
+
+    /// Returns the JSON document that `sweep --json` prints.
+    #[must_use]
+    pub fn document(&self, plan: &Plan) -> Value {
+        let paths: Vec<&str> = plan.parameters.iter().map(|parameter| parameter.path.as_str()).collect();
+        let label = |index: usize| &self.points[index].label;
+        let confirmed = self.confirmed.as_ref().map(|(other, difference)| {
+            json!({ "against": label(*other), "difference": difference.mean, "ci95": difference.ci95,
+                    "p_value": difference.p_value, "worlds": difference.worlds })
+        });
+        json!({
+            "schema": 1,
+            "version": VERSION,
+            "scenario": plan.scenario,
+            "design": if plan.spec.latin.is_some() { "latin hypercube" } else { "grid" },
+            "parameters": paths,
+            "seeds": { "first": plan.seeds.start, "last": plan.seeds.end.saturating_sub(1) },
+            "points": self.points,
+            "best": self.best.map(label),
+            "confirmed": confirmed,
+            "front": self.front.iter().map(|index| label(*index)).collect::<Vec<_>>(),
+            "sensitivity": self.sensitivity,
+            "conclusions": self.conclusions,
+            "stopped": self.stopped,
+        })
+    }
+}

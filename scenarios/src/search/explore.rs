@@ -1,0 +1,474 @@
+//! Runs one scenario with many seeds in parallel. The result does not depend on the number of threads.
+
+use checks::__private::{Curve, wilson};
+use checks::verdict::Verdict;
+use indexmap::IndexMap;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use sim_core::{Fingerprint, Ratio};
+
+pub use checks::Summary;
+
+use crate::campaigns::caveat_tally::CaveatTally;
+use crate::campaigns::property_tally::PropertyTally;
+use crate::campaigns::seeds::Seeds;
+use crate::campaigns::{Campaign, RunKey, Summarize};
+use crate::format::schema::{CheckSpec, Expect};
+use crate::format::validated::ValidScenario;
+use crate::runner::Outcome;
+use crate::runner::caveats::Caveat;
+
+/// The result of one seed in an exploration.
+#[derive(Clone, Debug)]
+pub struct SeedRun {
+    pub seed: u64,
+    /// The run's summary, or its panic message.
+    pub result: Result<SeedSummary, String>,
+}
+
+/// A run's entry in the campaign log. It has either `panic` or `run`.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct LoggedRun {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    panic: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    run: Option<SeedSummary>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    caveats: Vec<Caveat>,
+}
+
+impl Summarize for LoggedRun {
+    fn of(mut outcome: Outcome) -> LoggedRun {
+        let caveats = std::mem::take(&mut outcome.caveats);
+        LoggedRun { panic: None, run: Some(SeedSummary::new(outcome)), caveats }
+    }
+
+    fn panicked(message: String) -> LoggedRun {
+        LoggedRun { panic: Some(message), run: None, caveats: Vec::new() }
+    }
+
+    fn is_failure(&self) -> bool {
+        self.run.as_ref().is_none_or(|run| run.verdict == "fail")
+    }
+}
+
+impl LoggedRun {
+    pub(crate) fn into_seed_run(self, seed: u64) -> SeedRun {
+        SeedRun { seed, result: self.run.ok_or(self.panic.unwrap_or_default()) }
+    }
+}
+
+/// The summary that an exploration stores for each run.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct SeedSummary {
+    /// Hash of all events in the run.
+    pub fingerprint: Fingerprint,
+    /// Number of events processed.
+    pub events: u64,
+    /// Simulated duration in nanoseconds.
+    pub simulated_ns: u64,
+    /// Worst verdict of any check: `pass`, `fail` or `unknown`.
+    pub verdict: String,
+    /// True if the verdict matches what the scenario expects of a single run.
+    pub as_expected: bool,
+    /// The checks that did not pass.
+    #[serde(rename = "not_passed")]
+    pub failed: Vec<FailedCheck>,
+    /// Metric values by name.
+    pub metrics: IndexMap<String, f64>,
+    /// Number of occurrences of each mark.
+    pub marks: IndexMap<String, u64>,
+    /// Infection curve over time, if the model disseminates a rumor.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub curve: Option<Curve>,
+}
+
+/// The result of a check that failed or was inconclusive.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct FailedCheck {
+    pub name: String,
+    /// `fail` or `unknown`.
+    pub verdict: String,
+    /// The check's explanation of its verdict.
+    pub detail: String,
+}
+
+impl FailedCheck {
+    /// Returns whether the verdict is `fail`.
+    #[must_use]
+    pub fn is_fail(&self) -> bool {
+        self.verdict == "fail"
+    }
+
+    /// Returns the check name and anomaly type, without run-specific details, for grouping failures.
+    #[must_use]
+    pub fn cause(&self) -> String {
+        match self.detail.split_once(": ") {
+            Some((anomaly, _)) => format!("{}, {anomaly}", self.name),
+            None => self.name.clone(),
+        }
+    }
+}
+
+/// Parses a campaign log line and returns the run's failure causes. Each is a check name and anomaly type, without
+/// run-specific details.
+#[must_use]
+pub fn causes(line: &[u8]) -> Vec<String> {
+    let ended = serde_json::from_slice::<LoggedRun>(line).ok();
+    match ended.map(|ended| (ended.run, ended.panic)) {
+        Some((Some(run), _)) => {
+            run.failed.iter().filter(|check| check.is_fail()).map(FailedCheck::cause).collect::<Vec<_>>()
+        }
+        Some((None, Some(_))) => vec![PANIC.to_string()],
+        _ => Vec::new(),
+    }
+}
+
+/// The failure cause reported for a run that panicked.
+pub const PANIC: &str = crate::runner::panics::CHECK;
+
+/// The aggregated results of running one scenario with many seeds.
+#[derive(Clone, Debug)]
+pub struct Exploration {
+    /// The scenario's name.
+    pub scenario: String,
+    /// Hash of the scenario's contents.
+    pub scenario_hash: String,
+    /// Overrides applied to the scenario.
+    pub overrides: Vec<String>,
+    /// All finished runs, sorted by seed.
+    pub runs: Vec<SeedRun>,
+    /// Summary statistics of each metric over all runs.
+    pub metrics: IndexMap<String, Summary>,
+    /// Total occurrences of each mark over all runs.
+    pub marks: IndexMap<String, u64>,
+    /// Fraction of seeds that failed each check. Checks that never failed are omitted.
+    pub shares: IndexMap<String, f64>,
+    /// Hash of all runs' fingerprints, in seed order.
+    pub fingerprint: Fingerprint,
+    /// True if the results match the scenario's expectations.
+    pub as_expected: bool,
+    /// One message for each unmet expectation.
+    pub unexpected: Vec<String>,
+    /// True if the exploration was interrupted before all seeds had run.
+    pub stopped: bool,
+}
+
+impl Exploration {
+    /// Returns the number of runs that failed a check or panicked.
+    #[must_use]
+    pub fn failed(&self) -> u64 {
+        self.runs.iter().filter(|run| run.is_failure()).count() as u64
+    }
+
+    /// Returns the number of distinct behaviors seen, and the estimated probability that the next seed shows a new one.
+    /// A behavior is a mark together with its count in a run, bucketed by power of two.
+    #[must_use]
+    pub fn behaviours(&self) -> (usize, f64) {
+        crate::search::hunt::mark_coverage(self.summaries().map(|(_, summary)| &summary.marks))
+    }
+
+    /// Returns the JSON document that `explore --json` prints, without its caveats.
+    #[must_use]
+    pub fn to_json(&self) -> Value {
+        let failures: Vec<Value> = self.runs.iter().flat_map(|run| self.failures(run)).collect();
+        let undecided: Vec<u64> =
+            self.summaries().filter(|(_, s)| s.verdict == "unknown").map(|(seed, _)| seed).collect();
+        let (behaviours, chance_of_new) = self.behaviours();
+        json!({
+            "schema": 1,
+            "scenario": self.scenario,
+            "scenario_hash": self.scenario_hash,
+            "version": crate::format::build_id::VERSION,
+            "runs": self.runs.len(),
+            "failed": self.failed(),
+            "failures": failures,
+            "unknown": undecided,
+            "shares": self.shares,
+            "as_expected": self.as_expected,
+            "unexpected": self.unexpected,
+            "stopped": self.stopped,
+            "marks": self.marks,
+            "behaviours": behaviours,
+            "chance_of_new": chance_of_new,
+            "metrics": self.metrics,
+            "fingerprint": self.fingerprint.to_string(),
+        })
+    }
+
+    /// Returns a JSON entry for each failure in `run`, including the replay command.
+    #[must_use]
+    pub fn failures(&self, run: &SeedRun) -> Vec<Value> {
+        let entry = |check: &str, detail: &str| {
+            json!({
+                "seed": run.seed,
+                "check": check,
+                "detail": detail,
+                "replay": self.replay_command(run.seed),
+            })
+        };
+        match &run.result {
+            Err(panic) => vec![entry("panic", panic)],
+            Ok(summary) => {
+                let failed = summary.failed.iter().filter(|check| check.is_fail());
+                failed.map(|check| entry(&check.name, &check.detail)).collect::<Vec<_>>()
+            }
+        }
+    }
+
+    /// Returns the command line that replays `seed`.
+    #[must_use]
+    pub fn replay_command(&self, seed: u64) -> String {
+        crate::runner::replay::command("replay", &self.scenario, &self.overrides, seed)
+    }
+
+    fn summaries(&self) -> impl Iterator<Item = (u64, &SeedSummary)> {
+        self.runs.iter().filter_map(|run| run.result.as_ref().ok().map(|summary| (run.seed, summary)))
+    }
+
+    fn properties(&self, loaded: &ValidScenario) -> PropertyTally {
+        let mut tally = PropertyTally::default();
+        self.summaries().for_each(|(_, run)| tally.add(&loaded.scenario.model, run.marks.keys()));
+        tally
+    }
+
+    /// Aggregates `runs`, which must be sorted by seed so that the result does not depend on the thread count.
+    pub(crate) fn of(loaded: &ValidScenario, runs: Vec<SeedRun>, stopped: bool) -> Exploration {
+        let mut exploration = Exploration {
+            scenario: loaded.name.clone(),
+            scenario_hash: loaded.hash.clone(),
+            overrides: loaded.overrides.clone(),
+            runs,
+            metrics: IndexMap::new(),
+            marks: IndexMap::new(),
+            shares: IndexMap::new(),
+            fingerprint: Fingerprint::default(),
+            as_expected: true,
+            unexpected: Vec::new(),
+            stopped,
+        };
+        let mut values: IndexMap<String, Vec<f64>> = IndexMap::new();
+        let mut marks: IndexMap<String, u64> = IndexMap::new();
+        let mut fingerprint = Fingerprint::default();
+        for (seed, summary) in exploration.summaries() {
+            for (name, value) in &summary.metrics {
+                values.entry(name.clone()).or_default().push(*value);
+            }
+            for (name, count) in &summary.marks {
+                *marks.entry(name.clone()).or_default() += count;
+            }
+            let [high, low] = summary.fingerprint.words();
+            fingerprint.absorb([seed, high, low, summary.events]);
+        }
+        marks.sort_unstable_keys();
+        exploration.metrics =
+            values.into_iter().filter_map(|(name, values)| Some((name, Summary::of(values)?))).collect();
+        exploration.marks = marks;
+        exploration.fingerprint = fingerprint;
+        exploration.check_expectations(loaded);
+        exploration
+    }
+
+    /// Computes each check's failure rate and compares the results with the scenario's expectations.
+    fn check_expectations(&mut self, loaded: &ValidScenario) {
+        let (scenario, expect) = (&loaded.scenario, loaded.expects());
+        let runs = self.summaries().count() as u64;
+        let mut unexpected = Vec::new();
+        let panics = self.runs.len() as u64 - runs;
+        if panics > 0 {
+            unexpected.push(format!("{panics} of {} runs panicked", self.runs.len()));
+        }
+        let unexpected_seeds: Vec<u64> =
+            self.summaries().filter(|(_, s)| !s.as_expected).map(|(seed, _)| seed).collect();
+        if let Some(first) = unexpected_seeds.first() {
+            unexpected.push(format!(
+                "{} of {runs} runs had an unexpected result, the first with seed {first}",
+                unexpected_seeds.len()
+            ));
+        }
+        let failures = |name: &str| {
+            let fails = |summary: &SeedSummary| summary.failed.iter().any(|c| c.name == name && c.is_fail());
+            self.summaries().filter(|(_, summary)| fails(summary)).count() as u64
+        };
+        // If a fix removed the expected violation, it is acceptable for the marks that led up to it to be missing too.
+        let is_cured = matches!(&expect, Expect::Violates { check, share } if share.0.get() == 0.0 && failures(check) == 0);
+        let mut shares = IndexMap::new();
+        for check in scenario.all_checks() {
+            let name = check.name();
+            let failed = failures(&name);
+            if failed > 0 {
+                shares.insert(name.clone(), failed as f64 / runs as f64);
+            }
+            if let CheckSpec::Sometimes(mark) = check
+                && runs > 0
+                && !is_cured
+                && !self.marks.contains_key(mark)
+            {
+                unexpected.push(format!(
+                    "\"{mark}\" never occurred in {runs} runs, so this check was never exercised"
+                ));
+            }
+        }
+        if let Expect::Violates { check, share } = &expect
+            && let failed = failures(check)
+            && let Some(reason) = rate_mismatch(failed, runs, share.0, share.1)
+        {
+            unexpected.push(format!("{check} failed in {failed} of {runs} runs ({reason})"));
+        }
+        let missing = self.properties(loaded).unsatisfied().count();
+        // A failure ends its run, perhaps before the run could satisfy a property.
+        if missing > 0 && self.failed() == 0 {
+            unexpected.push(format!("no run satisfied {missing} of the test's properties"));
+        }
+        self.shares = shares;
+        self.as_expected = unexpected.is_empty();
+        self.unexpected = unexpected;
+    }
+}
+
+/// Returns a message if the observed failure rate is outside the expected range by more than 3 standard errors (Wilson
+/// interval).
+fn rate_mismatch(failed: u64, runs: u64, min: Ratio, max: Ratio) -> Option<String> {
+    let (low, high) = wilson(failed, runs, 3.0);
+    // Tolerate rounding: the upper bound for 100 of 100 comes out slightly below 1.
+    let epsilon = 1e-9;
+    let fits = runs == 0 || (high >= min.get() - epsilon && low <= max.get() + epsilon);
+    (!fits).then(|| format!("expected: {min} to {max}"))
+}
+
+impl SeedRun {
+    /// Returns whether the run failed a check or panicked.
+    #[must_use]
+    pub fn is_failure(&self) -> bool {
+        self.result.as_ref().map_or(true, |summary| summary.verdict == "fail")
+    }
+}
+
+/// An exploration with the caveats of its runs.
+#[derive(Clone, Debug)]
+pub struct Explored {
+    pub found: Exploration,
+    pub caveats: CaveatTally,
+    pub properties: PropertyTally,
+}
+
+impl Explored {
+    /// Aggregates `runs`, which must be sorted by seed.
+    pub(crate) fn of(loaded: &ValidScenario, runs: Vec<(RunKey, LoggedRun)>, stopped: bool) -> Explored {
+        let mut caveats = CaveatTally::default();
+        runs.iter().for_each(|(key, run)| caveats.add(key.seed, None, &run.caveats));
+        let runs = runs.into_iter().map(|(key, run)| run.into_seed_run(key.seed)).collect();
+        let found = Exploration::of(loaded, runs, stopped);
+        Explored { properties: found.properties(loaded), found, caveats }
+    }
+
+    /// Returns the JSON document that `explore --json` prints.
+    #[must_use]
+    pub fn to_json(&self) -> Value {
+        let mut document = self.found.to_json();
+        document["caveats"] = self.caveats.to_json();
+        self.properties.add_to(&mut document);
+        document
+    }
+}
+
+/// Runs a scenario once per seed. If the campaign is interrupted, returns the runs finished so far.
+#[must_use]
+pub fn explore(loaded: &ValidScenario, seeds: &Seeds, campaign: &mut Campaign) -> Exploration {
+    explore_with_caveats(loaded, seeds, campaign).found
+}
+
+/// Like [`explore`], with the caveats of the runs.
+#[must_use]
+pub fn explore_with_caveats(loaded: &ValidScenario, seeds: &Seeds, campaign: &mut Campaign) -> Explored {
+    let runs = campaign.run_all::<LoggedRun>(&[(0, loaded)], seeds);
+    let stopped = (runs.len() as u64) < seeds.count();
+    Explored::of(loaded, runs, stopped)
+}
+
+impl SeedSummary {
+    /// Summarizes a run's outcome.
+    #[must_use]
+    pub fn new(outcome: Outcome) -> SeedSummary {
+        let verdict = outcome.verdict().to_string();
+        let Outcome { record, checks, mut metrics, as_expected, .. } = outcome;
+        // JSON cannot represent NaN or infinity.
+        metrics.retain(|_, value| value.is_finite());
+        let failed = checks.into_iter().filter(|check| check.verdict != Verdict::Pass);
+        SeedSummary {
+            fingerprint: record.fingerprint,
+            events: record.events,
+            simulated_ns: record.ended.0,
+            verdict,
+            as_expected,
+            failed: failed
+                .map(|c| FailedCheck { name: c.name, verdict: c.verdict.word().into(), detail: c.detail })
+                .collect(),
+            metrics,
+            curve: Curve::from_record(&record),
+            marks: record.marks,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+
+    use super::{Exploration, LoggedRun, explore};
+    use crate::campaigns::seeds::Seeds;
+    use crate::campaigns::{Campaign, Progress};
+    use crate::resolve::load;
+    use crate::runner::{RunOptions, run};
+
+    static GO: AtomicBool = AtomicBool::new(false);
+
+    #[test]
+    fn one_thread_and_three_give_the_same_bytes() {
+        let loaded = load("solo/restart", &[]).expect("a scenario");
+        let text = |jobs| {
+            let found = explore(&loaded, &Seeds::all(1..9), &mut Campaign::new(jobs, &(), &GO));
+            serde_json::to_string(&found.to_json()).expect("JSON")
+        };
+        assert_eq!(text(1), text(3));
+    }
+
+    #[test]
+    fn a_panic_is_reported_and_the_others_finish() {
+        let loaded = load("solo/restart", &[]).expect("a scenario");
+        let runs = Campaign::new(2, &(), &GO).run_by::<LoggedRun>(
+            &[(0, &loaded)],
+            &Seeds::all(1..6),
+            &|scenario, seed, _| {
+                assert!(seed != 3, "seed 3 trips");
+                run(scenario, seed, &RunOptions::default())
+            },
+        );
+        let runs = runs.into_iter().map(|(key, ended)| ended.into_seed_run(key.seed)).collect();
+        let found = Exploration::of(&loaded, runs, false);
+        assert_eq!((found.runs.len(), found.failed(), found.as_expected), (5, 1, false));
+        let failure = &found.to_json()["failures"][0];
+        assert_eq!(failure["check"], "panic");
+        assert_eq!(failure["detail"], "seed 3 trips");
+        assert_eq!(failure["replay"], "squall replay solo/restart --seed 3");
+    }
+
+    /// The seed range is far too large to fit in memory, so this also tests that it is never collected into a list.
+    #[test]
+    fn what_is_finished_is_kept_when_it_is_stopped() {
+        struct After(AtomicBool, AtomicU64);
+        impl Progress for After {
+            fn planned(&self, runs: u64) {
+                assert_eq!(runs, u64::MAX - 1);
+            }
+            fn ended(&self, _: bool, _: u64) {
+                self.0.store(self.1.fetch_add(1, Ordering::Relaxed) == 1, Ordering::Relaxed);
+            }
+        }
+        let loaded = load("solo/restart", &[]).expect("a scenario");
+        let after = After(AtomicBool::new(false), AtomicU64::new(0));
+        let found = explore(&loaded, &Seeds::all(1..u64::MAX), &mut Campaign::new(1, &after, &after.0));
+        assert!(found.stopped);
+        assert_eq!(found.runs.iter().map(|run| run.seed).collect::<Vec<_>>(), [1, 2]);
+    }
+}

@@ -1,0 +1,151 @@
+//! The settings that a hunt must keep, and those in which one of its runs differs from the original scenario.
+
+use serde::Serialize;
+use sim_core::__private::{PlannedFault, Trigger};
+use sim_core::{Describe, SimDuration};
+
+use super::load::is_timed;
+use crate::format::schema::Scenario;
+use crate::format::validated::ValidScenario;
+use crate::runner::knobs::{Knobs, interned, is_set};
+use crate::syntax::standard_text;
+
+pub(super) const NODES: &str = "cluster.nodes";
+pub(super) const LATENCY: &str = "network.link.latency";
+pub(super) const SYNC: &str = "cluster.disk.sync";
+pub(super) const MAX_DELAY: &str = "runtime.max_delay";
+const DURATION: &str = "run.duration";
+const FAULTS: &str = "faults";
+const CHANGES: &str = "changes";
+
+/// A setting that a hunt changed for one run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Changed {
+    /// Path of the setting, as `--set` takes it: `cluster.nodes`, `faults`.
+    pub setting: &'static str,
+    /// The original value in RON syntax, or `None` if the change appended an item to a list.
+    pub from: Option<String>,
+    /// The run's value, or the appended item if the setting is a list.
+    pub to: String,
+}
+
+/// The settings that no run of a hunt changes.
+#[derive(Debug)]
+pub(super) struct Fixed {
+    /// The user's `--set` lines, or `None` if all settings are fixed.
+    set: Option<Vec<String>>,
+    has_times: bool,
+}
+
+impl Fixed {
+    pub(super) fn new(loaded: &ValidScenario, is_all: bool) -> Fixed {
+        let mut fixed = Fixed { set: (!is_all).then(|| loaded.overrides.clone()), has_times: false };
+        let Scenario { clients, faults, changes, cluster, .. } = &loaded.scenario;
+        let is_set = |group| fixed.has_client_field(group, "start") || fixed.has_client_field(group, "stop");
+        fixed.has_times = fixed.has(DURATION)
+            || (0..clients.len()).any(is_set)
+            || clients.iter().any(is_timed)
+            || faults.iter().any(starts_later)
+            || !(changes.is_empty() && cluster.versions.is_empty());
+        fixed
+    }
+
+    pub(super) fn has(&self, path: &str) -> bool {
+        self.set.as_ref().is_none_or(|set| is_set(set, path))
+    }
+
+    /// Like `has`, for a field of a client group. The short form `load` defines such groups.
+    pub(super) fn has_client_field(&self, group: usize, field: &str) -> bool {
+        self.has(&format!("clients[{group}].{field}")) || self.has("load")
+    }
+
+    /// Returns whether the length of the fault phase is fixed: the user set it, or the scenario names times in it.
+    pub(super) fn has_times(&self) -> bool {
+        self.has_times
+    }
+}
+
+fn starts_later(fault: &PlannedFault) -> bool {
+    match fault.when {
+        Trigger::At(from)
+        | Trigger::Every { from, .. }
+        | Trigger::Randomly { from, .. }
+        | Trigger::Chance { from, .. }
+        | Trigger::On { from, .. } => from > SimDuration::ZERO,
+        Trigger::InOrder { .. } => false,
+    }
+}
+
+/// The value of a setting.
+trait Value {
+    fn text(&self) -> String;
+}
+
+impl<T: Serialize + Describe> Value for T {
+    fn text(&self) -> String {
+        let one_line = ron::ser::PrettyConfig::new().depth_limit(0);
+        standard_text(&ron::ser::to_string_pretty(self, one_line).unwrap_or_default(), T::SHAPE)
+    }
+}
+
+/// Returns the path and both values of each setting that differs, apart from the model's and the lists.
+fn differences<'a>(
+    base: &'a Scenario,
+    run: &'a Scenario,
+) -> Vec<(&'static str, &'a dyn Value, &'a dyn Value)> {
+    let mut all: Vec<(_, &dyn Value, &dyn Value)> = Vec::new();
+    macro_rules! compare {
+        ($path:expr, $base:ident, $run:ident, $($field:ident).+) => {
+            if $base.$($field).+ != $run.$($field).+ {
+                all.push(($path, &$base.$($field).+, &$run.$($field).+));
+            }
+        };
+    }
+    compare!(NODES, base, run, cluster.nodes);
+    compare!(SYNC, base, run, cluster.disk.sync);
+    compare!(LATENCY, base, run, network.link.latency);
+    for (index, (base, run)) in base.clients.iter().zip(&run.clients).enumerate() {
+        let path = |field| interned(format!("clients[{index}].{field}"));
+        compare!(path("count"), base, run, count);
+        compare!(path("load"), base, run, load);
+        compare!(path("workload.keys"), base, run, mix.keys);
+        compare!(path("workload.operations"), base, run, mix.operations);
+        compare!(path("routing"), base, run, routing);
+        compare!(path("start"), base, run, start);
+        compare!(path("stop"), base, run, stop);
+    }
+    compare!(MAX_DELAY, base, run, runtime.max_delay);
+    compare!(DURATION, base, run, run.duration);
+    compare!("run.recovery", base, run, run.settle);
+    compare!("run.quiet_period", base, run, run.calm);
+    compare!("run.drain", base, run, run.drain);
+    all
+}
+
+/// Returns the paths of the settings that [`changed`] lists, apart from the model's.
+pub(super) fn changed_paths(base: &Scenario, run: &Scenario) -> Vec<&'static str> {
+    let lists =
+        [(FAULTS, run.faults.len() > base.faults.len()), (CHANGES, run.changes.len() > base.changes.len())];
+    let lists = lists.into_iter().filter_map(|(path, has_grown)| has_grown.then_some(path));
+    differences(base, run).into_iter().map(|(path, ..)| path).chain(lists).collect()
+}
+
+/// Returns the model's settings that differ in `run`.
+pub(super) fn turned(knobs: &Knobs, run: &Scenario) -> impl Iterator<Item = Changed> + use<> {
+    let of_model = knobs.changed(run).into_iter().filter(|(path, ..)| *path != NODES);
+    of_model.map(|(setting, from, to)| Changed { setting, from: Some(from), to })
+}
+
+/// Returns the settings that differ between `base` and `run`. Assumes that strategies only append to `faults` and
+/// `changes`.
+pub(super) fn changed(base: &Scenario, run: &Scenario) -> Vec<Changed> {
+    let mut all: Vec<_> = turned(&Knobs::of(base, &[]).unwrap_or_default(), run).collect();
+    for (setting, from, to) in differences(base, run) {
+        all.push(Changed { setting, from: Some(from.text()), to: to.text() });
+    }
+    let added = |setting, to| Changed { setting, from: None, to };
+    all.extend(run.faults.iter().skip(base.faults.len()).map(|fault| added(FAULTS, fault.text())));
+    all.extend(run.changes.iter().skip(base.changes.len()).map(|change| added(CHANGES, change.text())));
+    all
+}

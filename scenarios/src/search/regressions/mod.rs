@@ -1,0 +1,388 @@
+//! Regression files: failing runs saved next to their scenario (`failover.capsules` for `failover.ron`) and replayed
+//! before any new runs.
+//!
+//! A saved run keeps the cluster, clients, faults and seed with which it failed. It uses the scenario's current model
+//! settings, because the fix may be a changed setting, except for the knobs that a hunt turned. `nearby` decides whether a
+//! saved run's bug is still there, with the runs that `variants` generates.
+
+mod nearby;
+mod variants;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use checks::verdict::Verdict;
+
+use crate::campaigns::disk::{RealDisk, replace};
+use crate::format::build_id::program;
+use crate::format::capsule::Capsule;
+use crate::format::error::ScenarioError;
+use crate::format::library;
+use crate::format::schema::Scenario;
+use crate::format::validated::ValidScenario;
+use crate::runner::knobs::Knobs;
+use crate::runner::{CheckResult, Outcome, attempt, panics};
+use crate::search::hunt::judges;
+pub use nearby::Recheck;
+
+/// File extension of regression files.
+const EXTENSION: &str = "capsules";
+
+/// A scenario's regression file and the failing runs saved in it.
+#[derive(Debug)]
+pub struct Regressions {
+    path: PathBuf,
+    runs: Vec<SavedRun>,
+}
+
+/// One saved run in a regression file.
+#[derive(Debug)]
+struct SavedRun {
+    /// Source text of the capsule, including the comment before it.
+    text: String,
+    capsule: Capsule,
+}
+
+/// The way in which a replayed run failed.
+#[derive(Clone, Debug)]
+pub enum Failure {
+    /// A check fails.
+    Check(Box<Outcome>),
+    /// The run panics.
+    Panic,
+}
+
+/// A saved regression run that still fails.
+#[derive(Clone, Debug)]
+pub struct Failing {
+    /// Name that commands accept for this run, such as `failover.capsules:2`.
+    pub name: String,
+    pub capsule: Capsule,
+    pub failure: Failure,
+}
+
+/// The result of replaying all saved regression runs.
+#[derive(Clone, Debug, Default)]
+pub struct ReplayResult {
+    /// Runs that still fail.
+    pub failing: Vec<Failing>,
+    /// Name and reasons for each run that passed inconclusively, because the scenario changed or the run has no
+    /// verdict.
+    pub stale: Vec<(String, Vec<String>)>,
+}
+
+/// The result of [`Regressions::review`].
+#[doc(hidden)]
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Review {
+    /// Runs that fail: saved runs, and runs near saved runs that pass.
+    pub failing: Vec<Failing>,
+    /// Number of saved runs that pass, as do the runs near them.
+    pub passing: usize,
+    /// Name and state of each saved run that does not fail itself.
+    pub others: Vec<(String, Recheck)>,
+    /// Names of the saved runs that have no result, because the review ended early.
+    pub undecided: Vec<String>,
+}
+
+/// Returns the first failed check, or the first with this name.
+pub(crate) fn failed_check<'a>(checks: &'a [CheckResult], name: Option<&str>) -> Option<&'a CheckResult> {
+    checks.iter().find(|check| name.is_none_or(|name| check.name == name) && check.verdict.is_fail())
+}
+
+impl Failing {
+    /// Returns the failed check, or `None` if the run panicked.
+    #[must_use]
+    pub fn check(&self) -> Option<&CheckResult> {
+        let Failure::Check(outcome) = &self.failure else { return None };
+        failed_check(&outcome.checks, self.capsule.check.as_deref())
+    }
+
+    /// Returns the failed check, or the panic as a failed check. For a panic, repeats the run, because [`Failure`] does
+    /// not store the panic's source line.
+    #[must_use]
+    pub fn result(&self) -> Option<CheckResult> {
+        let Failure::Panic = self.failure else { return self.check().cloned() };
+        attempt(&self.capsule.loaded, self.capsule.seed)
+            .checks
+            .into_iter()
+            .find(|check| check.name == panics::CHECK)
+    }
+
+    /// Returns whether two runs fail the same check with the same anomaly.
+    fn is_same_failure(&self, other: &Failing) -> bool {
+        other.result().is_some_and(|check| match &check.verdict {
+            Verdict::Fail(witness) => self.is_like(&check.name, &witness.anomaly),
+            _ => false,
+        })
+    }
+
+    /// Returns whether the run fails the check `name` with the given anomaly.
+    #[must_use]
+    pub fn is_like(&self, name: &str, anomaly: &str) -> bool {
+        self.result().is_some_and(|check| match &check.verdict {
+            Verdict::Fail(witness) => check.name == name && witness.anomaly == anomaly,
+            _ => false,
+        })
+    }
+}
+
+impl Regressions {
+    /// Reads the regression file next to a scenario. Returns `None` if the scenario is not a file (library, generated
+    /// or capsule), or has overrides other than limits.
+    ///
+    /// # Errors
+    /// The file exists but cannot be read.
+    pub fn of_scenario(loaded: &ValidScenario) -> Result<Option<Regressions>, ScenarioError> {
+        let source = Path::new(&loaded.name);
+        let is_experiment = loaded.overrides.iter().any(|line| !line.starts_with("run.limits."));
+        let is_file = library::text(&loaded.name).is_none() && source.is_file();
+        if is_experiment || loaded.seed.is_some() || !is_file {
+            return Ok(None);
+        }
+        let path = source.with_extension(EXTENSION);
+        let text = match files::read(&path) {
+            Ok(text) => text,
+            Err(reason) if reason.kind() == io::ErrorKind::NotFound => String::new(),
+            Err(reason) => {
+                return Err(ScenarioError::Unreadable { path: path.display().to_string(), why: reason });
+            }
+        };
+        let capsules = Capsule::parse_all(&text, &path.display().to_string(), &loaded.scenario.model)?;
+        let saved =
+            |(text, capsule): (String, _)| SavedRun { capsule: with_saved_knobs(capsule, &text), text };
+        Ok(Some(Regressions { path, runs: capsules.into_iter().map(saved).collect() }))
+    }
+
+    #[must_use]
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// Returns the number of saved runs.
+    #[must_use]
+    pub fn len(&self) -> usize {
+        self.runs.len()
+    }
+
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.runs.is_empty()
+    }
+
+    /// Returns the comma-separated model settings that differ between `loaded` and any saved run. Such a change may be
+    /// the fix, or may only have shifted the random draws.
+    #[must_use]
+    pub fn changes_from(&self, loaded: &ValidScenario) -> String {
+        let mut changed = BTreeSet::new();
+        for saved in &self.runs {
+            let Ok(then) = Capsule::parse(&saved.text, &loaded.name) else { continue };
+            let (then, now) = (settings(&then.loaded.scenario), settings(&saved.capsule.loaded.scenario));
+            let differs = |(name, value): &(&String, &String)| then.get(*name) != Some(*value);
+            changed.extend(now.iter().filter(differs).map(|(name, _)| name.clone()));
+        }
+        changed.into_iter().collect::<Vec<_>>().join(", ")
+    }
+
+    /// Replays all saved runs, without searching the runs near them.
+    #[must_use]
+    pub fn replay(&self) -> ReplayResult {
+        let mut repeated = ReplayResult::default();
+        for (index, saved) in self.runs.iter().enumerate() {
+            let (name, capsule) = (self.name(index), saved.capsule.clone());
+            match capsule.judge(&capsule.loaded, attempt(&capsule.loaded, capsule.seed)) {
+                Err(failure) => repeated.failing.push(Failing { name, failure, capsule }),
+                Ok(unapplied) if !unapplied.is_empty() => repeated.stale.push((name, unapplied)),
+                Ok(_) => {}
+            }
+        }
+        repeated
+    }
+
+    /// Replays all saved runs, and searches near those that pass with another fingerprint. Saves a failing run that the
+    /// search finds, so that commands can name it, unless a saved run has the same failure. Also returns the error if the
+    /// file cannot be written.
+    #[doc(hidden)]
+    pub fn review(&mut self) -> (Review, io::Result<()>) {
+        self.review_until(&AtomicBool::new(false), &|| false)
+    }
+
+    /// Like [`Regressions::review`], but ends once `stop` is set. Once `is_late` returns true, still replays each saved
+    /// run, but searches no more.
+    #[doc(hidden)]
+    pub fn review_until(
+        &mut self,
+        stop: &AtomicBool,
+        is_late: &(dyn Fn() -> bool + Sync),
+    ) -> (Review, io::Result<()>) {
+        let is_stopped = || stop.load(Ordering::Relaxed);
+        let is_over = || is_stopped() || is_late();
+        let (mut review, mut found, mut written) = (Review::default(), Vec::new(), Ok(()));
+        for (index, saved) in self.runs.iter().enumerate() {
+            let name = self.name(index);
+            let state = if is_stopped() { None } else { saved.capsule.recheck_until(&is_over) };
+            let Some(state) = state else {
+                review.undecided.push(name);
+                continue;
+            };
+            match state.clone() {
+                Recheck::Fails(failure) => {
+                    review.failing.push(Failing { name, capsule: saved.capsule.clone(), failure });
+                    continue;
+                }
+                Recheck::FailsNearby(capsule, failure) => {
+                    found.push(Failing { name: name.clone(), capsule: *capsule, failure });
+                }
+                Recheck::Moved(_) | Recheck::Passes => review.passing += 1,
+                Recheck::Stale(_) => {}
+            }
+            review.others.push((name, state));
+        }
+        for mut run in found {
+            if !review.failing.iter().any(|known| known.is_same_failure(&run)) {
+                match self.add(run.capsule.clone()) {
+                    Ok(name) => run.name = name,
+                    Err(reason) => written = Err(reason),
+                }
+                review.failing.push(run);
+            }
+        }
+        (review, written)
+    }
+
+    /// Returns the name that commands accept for a saved run, such as `failover.capsules:2`.
+    fn name(&self, index: usize) -> String {
+        format!("{}:{}", self.path.display(), index + 1)
+    }
+
+    /// Saves a run, replacing any entry with the same seed, check and scenario. Returns the run's name.
+    ///
+    /// # Errors
+    /// The file cannot be written. It is left unchanged.
+    pub fn add(&mut self, capsule: Capsule) -> io::Result<String> {
+        let same = |saved: &SavedRun| {
+            let existing = &saved.capsule;
+            (existing.seed, &existing.check, &existing.loaded.hash)
+                == (capsule.seed, &capsule.check, &capsule.loaded.hash)
+        };
+        let index = self.runs.iter().position(same).unwrap_or(self.runs.len());
+        let before = match self.runs.get(index) {
+            Some(saved) => saved.text.split("Capsule(").next().unwrap_or_default().to_string(),
+            None if index == 0 => file_header(&self.path),
+            None => "\n".to_string(),
+        };
+        let saved = SavedRun { text: before + &capsule.body(), capsule };
+        if self.runs.get(index).is_none_or(|existing| existing.text != saved.text) {
+            self.runs.splice(index..self.runs.len().min(index + 1), [saved]);
+            let text: String = self.runs.iter().map(|saved| saved.text.as_str()).collect();
+            replace(&RealDisk, &self.path, text.as_bytes())?;
+        }
+        Ok(self.name(index))
+    }
+}
+
+/// Gives a run with the current model settings the knobs that a hunt had turned in its `text`. The failure may need them,
+/// and a knob cannot fix a safety bug. It can fix any other failure.
+fn with_saved_knobs(capsule: Capsule, text: &str) -> Capsule {
+    let ValidScenario { name, scenario, seed, .. } = &capsule.loaded;
+    let is_safety = capsule.check.as_ref().is_some_and(|check| judges(&capsule.loaded, check));
+    let (true, Ok(saved), Ok(knobs)) = (is_safety, Capsule::parse(text, name), Knobs::of(scenario, &[]))
+    else {
+        return capsule;
+    };
+    let mut scenario = scenario.clone();
+    knobs.restore(&mut scenario, &saved.loaded.scenario);
+    Capsule { loaded: ValidScenario { seed: *seed, ..ValidScenario::of(name, scenario) }, ..capsule }
+}
+
+/// Returns the settings of a scenario's model, by name.
+fn settings(scenario: &Scenario) -> BTreeMap<String, String> {
+    let model = serde_json::to_value(&scenario.model).unwrap_or_default();
+    let fields = model.as_object().and_then(|model| model.values().next()?.as_object().cloned());
+    fields.into_iter().flatten().map(|(name, value)| (name, value.to_string())).collect()
+}
+
+/// Returns the header comment for a new regression file.
+fn file_header(path: &Path) -> String {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let program = program();
+    format!(
+        "// Failing runs. `cargo test` and `{program} hunt` run them before all others. Commit this file with the scenario.\n\
+         // `{program} replay {name}:1` replays the first; remove a capsule to forget its run.\n"
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Regressions;
+    use crate::format::capsule::Capsule;
+    use crate::resolve::load;
+
+    /// A scenario with one server that replies before syncing its disk and then loses power.
+    const FORGETFUL: &str = r#"(
+        about: "A server that forgets",
+        model: Solo(durable: false),
+        cluster: (nodes: 1, disk: (sync: "50ms")),
+        network: (link: (latency: "1ms")),
+        clients: [(count: 2, load: Open(rate: "50/s"), mix: (operations: [(Read, 1), (Write, 1)], keys: 1),
+            retry: (timeout: "100ms", attempts: 5))],
+        faults: [(when: At("1s"), target: All, fault: Crash(LoseUnsynced), lasts: Fixed("10ms"))],
+        run: (duration: "2s"),
+        checks: [Linearizable],
+    )"#;
+
+    #[test]
+    fn a_kept_run_fails_until_the_model_is_cured() {
+        let folder = std::env::temp_dir().join(format!("squall-kept-{}", std::process::id()));
+        std::fs::create_dir_all(&folder).expect("a folder");
+        let path = folder.join("mine.ron").display().to_string();
+        std::fs::write(&path, FORGETFUL).expect("a file");
+        let beside = |overrides: &[String]| {
+            let loaded = load(&path, overrides).unwrap_or_else(|reason| panic!("{reason}"));
+            let saved = Regressions::of_scenario(&loaded).unwrap_or_else(|reason| panic!("{reason}"));
+            (loaded, saved)
+        };
+        let (loaded, saved) = beside(&[]);
+        let mut saved = saved.expect("a scenario with a file");
+        assert!(saved.is_empty() && !saved.path().exists());
+        let capsule = |seed| Capsule {
+            loaded: loaded.clone(),
+            seed,
+            fingerprint: None,
+            check: Some("linearizable".into()),
+            build: None,
+        };
+        let fails = |seed: &u64| capsule(*seed).failure().is_some();
+        let seeds: Vec<u64> = (1..50).filter(fails).take(2).collect();
+        let names: Vec<String> =
+            seeds.iter().map(|seed| saved.add(capsule(*seed)).expect("written")).collect();
+        let text = std::fs::read_to_string(saved.path()).expect("the file");
+        assert_eq!(saved.add(capsule(seeds[0])).expect("written"), names[0], "it is there already");
+        assert_eq!(std::fs::read_to_string(saved.path()).expect("the file"), text);
+
+        let failing = beside(&[]).1.expect("a scenario with a file").replay().failing;
+        let found: Vec<&String> = failing.iter().map(|run| &run.name).collect();
+        assert_eq!(found, names.iter().collect::<Vec<_>>());
+        assert!(failing[0].check().is_some_and(|check| check.name == "linearizable"));
+        // A saved run can be loaded by name. An ambiguous name gives an error that says what to type.
+        assert_eq!(load(&names[1], &[]).expect("the second").seed(), seeds[1]);
+        let several = load(&saved.path().display().to_string(), &[]).expect_err("two runs").to_string();
+        assert!(several.contains("holds 2 runs") && several.contains(&names[0]), "{several}");
+        assert!(load(&names[0].replace(":1", ":7"), &[]).is_err());
+
+        // Saved runs are skipped when overrides are given. They pass once the fix is in the scenario file itself.
+        assert!(beside(&["model.Solo.durable=true".into()]).1.is_none());
+        std::fs::write(&path, FORGETFUL.replace("durable: false", "durable: true")).expect("a file");
+        assert!(beside(&[]).1.expect("a scenario with a file").replay().failing.is_empty());
+        std::fs::remove_dir_all(&folder).expect("removed");
+    }
+
+    #[test]
+    fn a_scenario_of_the_library_has_no_file_beside_it() {
+        let loaded = load("solo/restart", &[]).expect("a scenario");
+        assert!(Regressions::of_scenario(&loaded).expect("nothing to read").is_none());
+    }
+}

@@ -1,0 +1,221 @@
+//! Decides whether the bug of a saved run is still there.
+//!
+//! A saved run fails by its exact timing, so almost any change to the system can make it pass. A pass therefore counts
+//! only after a search of the runs near it. The search depends on the capsule and the model alone.
+
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+
+use checks::verdict::Verdict;
+
+use super::Failure;
+use super::variants::{reseeded, variant};
+use crate::format::capsule::Capsule;
+use crate::format::limits;
+use crate::format::schema::Scenario;
+use crate::format::validated::ValidScenario;
+use crate::runner::deadlines::count_from_last_fault;
+use crate::runner::failure_predicate::{failure_title, validation_error};
+use crate::runner::parallel::{par_filter, par_find_first};
+use crate::runner::{Outcome, attempt, panics};
+use crate::search::hunt::judges;
+
+/// Minimum and maximum number of nearby runs.
+const RUNS: (u64, u64) = (16, 2_000);
+/// The maximum for programs and servers, whose runs take seconds.
+const EXTERNAL_RUNS_MAX: u64 = 64;
+/// Number of events to spend on nearby runs. A long run therefore has fewer.
+const EVENTS: u64 = 2_000_000;
+/// A nearby run ends without a verdict at this multiple of the saved run's events, or at `EVENTS_PER_RUN_MIN`.
+const GROWTH_MAX: u64 = 8;
+const EVENTS_PER_RUN_MIN: u64 = 10_000;
+/// An inconclusive capsule is stale unless at least one in this many nearby runs is conclusive.
+const CONCLUSIVE_ONE_IN: u64 = 100;
+
+/// The state of a saved run's bug.
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub enum Recheck {
+    /// The saved run fails.
+    Fails(Failure),
+    /// The saved run passes, but the run of this capsule fails in the same way.
+    FailsNearby(Box<Capsule>, Failure),
+    /// The saved run and the runs near it do not test the bug any more, for these reasons.
+    Stale(Vec<String>),
+    /// The saved run has another fingerprint. It passes, and so do this many runs near it. Either the bug is fixed, or
+    /// it is out of the search's reach.
+    Moved(u64),
+    /// The saved run passes with its fingerprint. Or the capsule has none, and the runs near it pass too.
+    Passes,
+}
+
+impl Capsule {
+    /// Replays the capsule and returns its failure, if any. If the capsule names a check, only that check or a panic
+    /// counts as a failure.
+    #[must_use]
+    pub fn failure(&self) -> Option<Failure> {
+        self.judge(&self.loaded, attempt(&self.loaded, self.seed)).err()
+    }
+
+    /// Replays the capsule. If the run passes without the capsule's fingerprint, searches the runs near it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn recheck(&self) -> Recheck {
+        self.recheck_until(&|| false).expect("only a stop leaves it open")
+    }
+
+    /// Like [`Capsule::recheck`], but returns `None` if `is_over` ends the search before it finds a failure.
+    pub(super) fn recheck_until(&self, is_over: &(dyn Fn() -> bool + Sync)) -> Option<Recheck> {
+        let outcome = attempt(&self.loaded, self.seed);
+        let is_same = self.fingerprint == Some(outcome.record.fingerprint);
+        let nearby = Nearby::of(self, &outcome);
+        let doubts = match self.judge(&self.loaded, outcome) {
+            Ok(doubts) => doubts,
+            Err(failure) => return Some(Recheck::Fails(failure)),
+        };
+        if is_same {
+            return Some(if doubts.is_empty() { Recheck::Passes } else { Recheck::Stale(doubts) });
+        }
+        Some(match nearby.search(is_over)? {
+            Ok((capsule, failure)) => Recheck::FailsNearby(Box::new(capsule), failure),
+            Err(conclusive) if !doubts.is_empty() && conclusive * CONCLUSIVE_ONE_IN < nearby.runs => {
+                Recheck::Stale(doubts)
+            }
+            Err(_) if self.fingerprint.is_some() => Recheck::Moved(nearby.runs),
+            Err(_) => Recheck::Passes,
+        })
+    }
+
+    /// Returns how many of the runs near the capsule's fail, and how many there are. The more fail, the larger a change
+    /// its regression test survives.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn failing_nearby(&self) -> (u64, u64) {
+        let nearby = Nearby::of(self, &attempt(&self.loaded, self.seed));
+        let fails = |number: &u64| nearby.run(*number).is_some_and(|result| result.is_err());
+        (par_filter(nearby.numbers(), fails).len() as u64, nearby.runs)
+    }
+
+    /// Judges a run of `loaded` by the capsule's check. Returns `Err` if the run fails, and otherwise any reasons why
+    /// the pass is inconclusive.
+    pub(super) fn judge(&self, loaded: &ValidScenario, outcome: Outcome) -> Result<Vec<String>, Failure> {
+        let named = |name: &str| outcome.checks.iter().find(|check| check.name == name);
+        if named(panics::CHECK).is_some() {
+            return Err(Failure::Panic);
+        }
+        let own = || outcome.checks.iter().filter(|check| Some(&check.name) == self.check.as_ref());
+        let fails = if self.check.is_some() {
+            own().any(|check| check.verdict.is_fail())
+        } else {
+            !outcome.as_expected
+        };
+        if fails {
+            return Err(Failure::Check(Box::new(outcome)));
+        }
+        if let Some(limit) = named(limits::CHECK) {
+            return Ok(vec![limit.detail.clone()]);
+        }
+        let undecided = own().filter(|check| check.verdict != Verdict::Pass);
+        let mut doubts: Vec<String> =
+            undecided.map(|check| format!("\"{}\" is undecided: {}", check.name, check.detail)).collect();
+        if let Some(name) = self.check.as_ref().filter(|name| *name != panics::CHECK && named(name).is_none())
+        {
+            doubts.push(format!("its scenario has no check \"{name}\""));
+        }
+        if !loaded.scenario.faults.is_empty() && outcome.record.faults.is_empty() {
+            doubts.push("none of its faults was injected".into());
+        }
+        doubts.extend(outcome.unapplied(loaded));
+        Ok(doubts)
+    }
+}
+
+/// The runs near a saved run, numbered from 1.
+struct Nearby<'a> {
+    saved: &'a Capsule,
+    runs: u64,
+    events_max: u64,
+    /// False for a check such as availability, which a longer fault can break in a sound system. Only the seed varies.
+    varies_timing: bool,
+}
+
+impl<'a> Nearby<'a> {
+    /// `outcome` is of the saved run, as it goes now.
+    fn of(saved: &'a Capsule, outcome: &Outcome) -> Nearby<'a> {
+        let events = outcome.record.events.max(1);
+        let runs_max =
+            if saved.loaded.scenario.model.external().is_some() { EXTERNAL_RUNS_MAX } else { RUNS.1 };
+        Nearby {
+            saved,
+            runs: (EVENTS / events).clamp(RUNS.0, runs_max),
+            events_max: events.saturating_mul(GROWTH_MAX).max(EVENTS_PER_RUN_MIN),
+            varies_timing: saved.check.as_ref().is_some_and(|check| judges(&saved.loaded, check)),
+        }
+    }
+
+    fn numbers(&self) -> Vec<u64> {
+        (1..=self.runs).collect()
+    }
+
+    fn scenario_and_seed(&self, number: u64) -> (Scenario, u64) {
+        let (scenario, seed) = (&self.saved.loaded.scenario, self.saved.seed);
+        if self.varies_timing {
+            variant(scenario, seed, number)
+        } else {
+            reseeded(scenario.clone(), seed, number)
+        }
+    }
+
+    /// Judges one run like [`Capsule::judge`]. Returns `None` if it is invalid or too long.
+    fn run(&self, number: u64) -> Option<Result<Vec<String>, Failure>> {
+        let (mut scenario, seed) = self.scenario_and_seed(number);
+        if validation_error(&scenario).is_some() {
+            return None;
+        }
+        let limit = &mut scenario.run.limits.events;
+        *limit = Some(limit.map_or(self.events_max, |own| own.min(self.events_max)));
+        let loaded = ValidScenario::bare(scenario);
+        let mut outcome = attempt(&loaded, seed);
+        // A fault that now ends later must not make a sound system miss a deadline.
+        count_from_last_fault(&loaded.scenario, &mut outcome);
+        let is_whole = outcome.checks.iter().all(|check| check.name != limits::CHECK);
+        is_whole.then(|| self.saved.judge(&loaded, outcome))
+    }
+
+    /// Returns the first run that fails, or else the number of runs that pass conclusively. Returns `None` if `is_over`
+    /// ends the search first.
+    fn search(&self, is_over: &(dyn Fn() -> bool + Sync)) -> Option<Result<(Capsule, Failure), u64>> {
+        let (conclusive, is_cut) = (AtomicU64::new(0), AtomicBool::new(false));
+        let fails = |number: &u64| match self.run(*number) {
+            Some(Ok(doubts)) => {
+                conclusive.fetch_add(u64::from(doubts.is_empty()), Ordering::Relaxed);
+                false
+            }
+            result => result.is_some(),
+        };
+        let fails_in_time = |number: &u64| {
+            let is_over = is_over();
+            is_cut.fetch_or(is_over, Ordering::Relaxed);
+            !is_over && fails(number)
+        };
+        let found = par_find_first(self.numbers(), fails_in_time).and_then(|number| self.capsule(number));
+        (found.is_some() || !is_cut.into_inner()).then(|| found.ok_or(conclusive.into_inner()))
+    }
+
+    /// Repeats a failing run without the search's limit, and returns its capsule.
+    fn capsule(&self, number: u64) -> Option<(Capsule, Failure)> {
+        let (mut scenario, seed) = self.scenario_and_seed(number);
+        let loaded = ValidScenario::bare(scenario.clone());
+        let outcome = attempt(&loaded, seed);
+        let (fingerprint, check) = (Some(outcome.record.fingerprint), self.saved.check.clone());
+        // The saved description is of another run.
+        let failed = outcome.checks.iter().filter(|result| result.verdict.is_fail());
+        if let Some(failed) = failed.min_by_key(|result| Some(&result.name) != check.as_ref()) {
+            scenario.about = failure_title(failed);
+        }
+        let failure = self.saved.judge(&loaded, outcome).err()?;
+        let loaded =
+            ValidScenario { seed: Some(seed), ..ValidScenario::of(&self.saved.loaded.name, scenario) };
+        Some((Capsule { loaded, seed, fingerprint, check, build: None }, failure))
+    }
+}

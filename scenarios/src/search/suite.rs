@@ -1,0 +1,70 @@
+//! A file of named tests with points, with which a course grades programs.
+
+use serde::{Deserialize, Serialize};
+use sim_core::Describe;
+
+use crate::format::error::ScenarioError;
+use crate::format::schema::CheckSpec;
+use crate::syntax::Document;
+
+/// The tests of an assignment.
+#[derive(Clone, Debug, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Suite {
+    /// The tests, in the order in which they run.
+    pub tests: Vec<SuiteTest>,
+}
+
+/// One test. It earns its points if every check passes with every seed.
+#[derive(Clone, Debug, Serialize, Deserialize, Describe)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct SuiteTest {
+    /// Name that students see.
+    pub name: String,
+    /// Points for passing.
+    pub points: f64,
+    /// Options of `squall test`, as in `-w echo --time-limit 10 --seeds 5`.
+    pub options: String,
+    /// Checks beside the workload's own, such as bounds on metrics. Default: none.
+    #[serde(default)]
+    pub checks: Vec<CheckSpec>,
+    /// If `--bin` is a folder: words of the name of this test's program, the best first. Default: none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub programs: Vec<String>,
+}
+
+/// A field of a test, and what is wrong with it.
+type InvalidField = (&'static str, String);
+
+impl Suite {
+    /// Reads a suite in YAML, JSON or RON, and returns each test with what `prepare` makes of it.
+    ///
+    /// # Errors
+    /// Reports the invalid field with its position. That includes the errors of `prepare`.
+    pub fn parse<T>(
+        text: &str,
+        path: &str,
+        prepare: &dyn Fn(&SuiteTest) -> Result<T, InvalidField>,
+    ) -> Result<Vec<(SuiteTest, T)>, ScenarioError> {
+        let document = Document::parse(text, path, Suite::SHAPE, &[])?;
+        let Suite { tests } = document.read()?;
+        if tests.is_empty() {
+            return Err(document.error_at("tests", "a suite needs at least one test", &[]).into());
+        }
+        let mut prepared = Vec::new();
+        for (index, test) in tests.iter().enumerate() {
+            let error =
+                |field, reason: &str| document.error_at(&format!("tests[{index}].{field}"), reason, &[]);
+            if tests[..index].iter().any(|other| other.name == test.name) {
+                return Err(error("name", "an earlier test has this name; choose another").into());
+            }
+            if !(test.points.is_finite() && test.points >= 0.0) {
+                return Err(error("points", "use a number from 0 up").into());
+            }
+            prepared.push((test.clone(), prepare(test).map_err(|(field, reason)| error(field, &reason))?));
+        }
+        Ok(prepared)
+    }
+}

@@ -1,0 +1,256 @@
+//! Verifies an output directory by rerunning every logged run from the saved scenarios and comparing the results with
+//! the log.
+
+use std::path::PathBuf;
+
+use serde_json::{Value, json};
+
+use crate::campaigns::folder::Folder;
+use crate::campaigns::log::{RUNS, WORLDS};
+use crate::campaigns::log_format::{Builds, Lines};
+use crate::campaigns::manifest::{ManifestEntry, RUN_MANIFEST, RunManifest};
+use crate::campaigns::seeds::Seeds;
+use crate::campaigns::{Campaign, LoggedSummary, Summarize};
+use crate::format::build_id::{VERSION, build, program};
+use crate::format::capsule::Capsule;
+use crate::format::error::ScenarioError;
+use crate::format::escape::file_argument;
+use crate::runner::replay::command;
+use crate::search::explore::LoggedRun;
+
+/// A rerun whose result differs from the logged result.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Difference {
+    /// The scenario's name.
+    pub scenario: String,
+    /// Overrides applied to the scenario.
+    pub overrides: Vec<String>,
+    pub seed: u64,
+    /// The first field that differs, with its logged and current values.
+    pub what: String,
+    /// The build that logged the run, if different from the current build.
+    pub build: Option<String>,
+}
+
+/// Builds a capsule (a file that replays one run) for a run logged in an output directory. The capsule holds the
+/// fingerprint from the log. If the directory has several scenarios, the overrides in `set` select one.
+///
+/// # Errors
+/// `set` does not match exactly one scenario.
+pub fn capsule(folder: &Folder, seed: u64, set: &[String]) -> Result<Capsule, ScenarioError> {
+    let recipe = RunManifest::read(folder)?;
+    let has_all = |listed: &ManifestEntry| set.iter().all(|wanted| listed.set.contains(wanted));
+    let mut matching: Vec<_> = recipe.scenarios().iter().filter(|(_, listed)| has_all(listed)).collect();
+    let mut logs = Vec::new();
+    for name in [RUNS, WORLDS] {
+        logs.push(Lines::parse(folder.read(name)?.unwrap_or_default(), Builds::All));
+    }
+    if matching.windows(2).all(|pair| pair[0].1.has_same_arguments(pair[1].1)) {
+        // If a scenario file was edited between two explorations, the log has both versions. Pick the one that ran
+        // last.
+        matching.sort_by_key(|(hash, _)| logs.iter().filter_map(|log| log.offset_of(hash, seed)).max());
+        matching.drain(..matching.len().saturating_sub(1));
+    }
+    let [(hash, _)] = matching.as_slice() else {
+        let listed =
+            if matching.is_empty() { recipe.scenarios().iter().collect::<Vec<_>>() } else { matching };
+        let path = folder.path().display();
+        // If overrides do not distinguish the scenarios, suggest their file names instead.
+        let overrides_differ =
+            listed.iter().enumerate().all(|(i, (_, a))| listed[..i].iter().all(|(_, b)| a.set != b.set));
+        let how =
+            if overrides_differ { "add the --set of one of them" } else { "replay the file of one of them" };
+        let lines = listed.iter().take(LISTED_MAX).map(|(_, listed)| {
+            let of = if overrides_differ { path.to_string() } else { listed.name.clone() };
+            command("replay", &of, &listed.set, seed)
+        });
+        return Err(ScenarioError::Folder(format!(
+            "{path}: runs of {} scenarios; {how}:\n  {}",
+            listed.len(),
+            lines.collect::<Vec<_>>().join("\n  ")
+        )));
+    };
+    let mut fingerprint = None;
+    for lines in &logs {
+        let run = lines.get::<Value>(hash, seed).unwrap_or_default();
+        fingerprint = fingerprint.or(fingerprint_of(&run).and_then(|text| text.parse().ok()));
+    }
+    Ok(Capsule { loaded: recipe.scenario(hash)?, seed, fingerprint, check: None, build: None })
+}
+
+/// Maximum number of scenarios listed in an error message.
+const LISTED_MAX: usize = 5;
+
+/// The result of rerunning the runs in an output directory.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct VerifyResult {
+    /// Number of runs repeated.
+    pub runs: u64,
+    /// Runs whose results differ from the log.
+    pub differences: Vec<Difference>,
+    /// Number of logged runs whose scenario is missing from the directory, because an older version did not save it.
+    pub lost: u64,
+}
+
+impl VerifyResult {
+    /// Returns the JSON document that `replay --json` prints for a directory.
+    #[must_use]
+    pub fn to_json(&self) -> Value {
+        let difference = |diff: &Difference| {
+            json!({ "scenario": diff.scenario, "overrides": diff.overrides, "seed": diff.seed, "what": diff.what,
+                    "kept_by": diff.build })
+        };
+        json!({
+            "schema": 1,
+            "version": VERSION,
+            "runs": self.runs,
+            "without_scenario": self.lost,
+            "differences": self.differences.iter().map(difference).collect::<Vec<_>>(),
+        })
+    }
+}
+
+/// Reruns all runs logged in `folder` and compares the results. Returns early if the campaign is interrupted.
+///
+/// # Errors
+/// The directory has no logged runs, or this build cannot load one of its scenarios.
+pub fn repeat(folder: &Folder, campaign: &mut Campaign) -> Result<VerifyResult, ScenarioError> {
+    let (mut found, remeasured) = repeat_across_builds(folder, campaign)?;
+    found.differences.extend(remeasured);
+    Ok(found)
+}
+
+/// Like [`repeat`], but does not count a run as a difference if another build logged it and its fingerprint is
+/// unchanged. Such runs differ only in their measurements, and are returned in a separate list.
+///
+/// # Errors
+/// See [`repeat`].
+pub fn repeat_across_builds(
+    folder: &Folder,
+    campaign: &mut Campaign,
+) -> Result<(VerifyResult, Vec<Difference>), ScenarioError> {
+    let (recipe, mut found, mut remeasured) =
+        (RunManifest::read(folder)?, VerifyResult::default(), Vec::new());
+    let mut logs = 0;
+    for name in [RUNS, WORLDS] {
+        let Some(text) = folder.read(name)? else { continue };
+        let lines = Lines::parse(text, Builds::All);
+        logs += 1;
+        if name == RUNS {
+            rerun_log::<LoggedRun>(&recipe, &lines, campaign, &mut found, &mut remeasured)?;
+        } else {
+            rerun_log::<LoggedSummary>(&recipe, &lines, campaign, &mut found, &mut remeasured)?;
+        }
+    }
+    if found.runs == 0 && !campaign.is_stopped() {
+        let what = match (logs, found.lost) {
+            (0, _) => "no log of runs".into(),
+            (_, 0) => "no run in its log".into(),
+            _ => format!("no {RUN_MANIFEST} with the scenarios"),
+        };
+        let path = folder.path().display();
+        let is_capsule = |path: &PathBuf| path.extension().is_some_and(|ending| ending == "capsule");
+        let files =
+            std::fs::read_dir(folder.path()).into_iter().flatten().flatten().map(|entry| entry.path());
+        let hint = match files.filter(is_capsule).min() {
+            Some(capsule) => {
+                let file = file_argument(&capsule.display().to_string());
+                format!("replay its capsules one by one: {} replay {file}", program())
+            }
+            None => "so nothing can be repeated".into(),
+        };
+        return Err(ScenarioError::Folder(format!("{path}: there is {what}; {hint}")));
+    }
+    Ok((found, remeasured))
+}
+
+/// Extracts the fingerprint from a log entry.
+fn fingerprint_of(run: &Value) -> Option<&str> {
+    run["fingerprint"].as_str().or(run["run"]["fingerprint"].as_str())
+}
+
+fn rerun_log<T: Summarize>(
+    recipe: &RunManifest,
+    lines: &Lines,
+    campaign: &mut Campaign,
+    found: &mut VerifyResult,
+    remeasured: &mut Vec<Difference>,
+) -> Result<(), ScenarioError> {
+    for (hash, seeds) in lines.runs() {
+        if !recipe.scenarios().contains_key(hash) {
+            found.lost += seeds.count() as u64;
+            continue;
+        }
+        let loaded = recipe.scenario(hash)?;
+        for seeds in seed_ranges(seeds) {
+            for (key, run) in campaign.run_all::<T>(&[(0, &loaded)], &Seeds::all(seeds)) {
+                found.runs += 1;
+                let then = lines.get::<Value>(hash, key.seed).unwrap_or_default();
+                // Compare both results in their JSON log form.
+                let now = serde_json::to_value(&run).unwrap_or_default();
+                if let Some(what) = difference("", &then, &now) {
+                    let build =
+                        then["version"].as_str().filter(|theirs| *theirs != build()).map(str::to_string);
+                    let is_same_run =
+                        fingerprint_of(&then).is_some_and(|then| Some(then) == fingerprint_of(&now));
+                    let list = if build.is_some() && is_same_run {
+                        &mut *remeasured
+                    } else {
+                        &mut found.differences
+                    };
+                    let (scenario, overrides) = (loaded.name.clone(), loaded.overrides.clone());
+                    list.push(Difference { scenario, overrides, seed: key.seed, what, build });
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Groups consecutive seeds into ranges.
+fn seed_ranges(seeds: impl Iterator<Item = u64>) -> Vec<std::ops::Range<u64>> {
+    let mut all: Vec<std::ops::Range<u64>> = Vec::new();
+    for seed in seeds {
+        match all.last_mut() {
+            Some(last) if last.end == seed => last.end += 1,
+            _ => all.push(seed..seed + 1),
+        }
+    }
+    all
+}
+
+/// Describes the first value that differs between the logged result `then` and the rerun's result `now`. Ignores fields
+/// that only `now` has, which a newer build may have added.
+fn difference(path: &str, then: &Value, now: &Value) -> Option<String> {
+    let Value::Object(fields) = then else {
+        return (then != now).then(|| format!("{path} was {then}, is {now}"));
+    };
+    let head = |name: &str| path.is_empty() && ["scenario", "version", "seed"].contains(&name);
+    fields.iter().filter(|(name, _)| !head(name)).find_map(|(name, then)| {
+        let inner = if path.is_empty() || path == "run" { name.clone() } else { format!("{path} {name}") };
+        difference(&inner, then, now.get(name).unwrap_or(&Value::Null))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::{difference, seed_ranges};
+
+    #[test]
+    fn seeds_that_follow_each_other_run_together() {
+        assert_eq!(seed_ranges([1, 2, 3, 7, 9, 10].into_iter()), [1..4, 7..8, 9..11]);
+        assert!(seed_ranges(std::iter::empty()).is_empty());
+    }
+
+    #[test]
+    fn the_first_difference_is_named() {
+        let then =
+            json!({ "version": "1", "run": { "fingerprint": "a", "metrics": { "x": 1.0, "y": 2.0 } } });
+        let now =
+            |y: f64| json!({ "run": { "fingerprint": "a", "metrics": { "x": 1.0, "y": y, "z": 0.0 } } });
+        assert_eq!(difference("", &then, &now(2.0)), None);
+        assert_eq!(difference("", &then, &now(3.0)).as_deref(), Some("metrics y was 2.0, is 3.0"));
+    }
+}

@@ -1,0 +1,215 @@
+//! Replaces the aliases of fields and variants by their standard names: in trees, in paths and in printed RON.
+//!
+//! Each function follows the [`Shape`] of the value, because an alias means different things in different types:
+//! `least` stands for `min` in a concurrency limit, and for `minimum_calls` in a circuit breaker.
+
+use sim_core::__private::{Description, Member, Shape};
+
+use crate::syntax::error::ParseError;
+use crate::syntax::path::{self, Segment, Step};
+use crate::syntax::tree::{Kind, Name, Node, SourceSpan};
+use crate::syntax::{locate, parse, spellings};
+
+/// Gives all fields and variants in a tree their standard names, and translates products' spellings of values. Leaves
+/// unknown names for the deserializer to reject.
+///
+/// # Errors
+/// A record sets the same field under two names.
+pub(super) fn standardize_tree(root: &mut Node, shape: Shape) -> Result<(), ParseError> {
+    Renamer::default().value(root, shape)
+}
+
+/// Replaces the aliases in RON text with standard names, keeping the layout. Serializer output needs this, because
+/// serde's name for a field may be an alias.
+pub(crate) fn standard_text(text: &str, shape: Shape) -> String {
+    let mut renamer = Renamer::default();
+    if parse::document(text, 0).and_then(|mut root| renamer.value(&mut root, shape)).is_err() {
+        return text.to_string();
+    }
+    splice(text, renamer.renamed.iter().map(|(span, name)| (span.start, span.end, *name)))
+}
+
+/// Replaces the aliases in a field path with standard names. If `root` is given, the path may omit variant names, as an
+/// override's path can.
+pub(crate) fn standard_path(text: &str, root: Option<&Node>, shape: Shape) -> String {
+    let Ok(mut segments) = path::parse(text) else { return text.to_string() };
+    let written = segments.clone();
+    standardize_segments(&mut segments, root, shape);
+    let renamed = segments.iter().zip(&written).filter(|(standard, written)| standard != written);
+    let names = renamed.filter_map(|(segment, _)| match &segment.step {
+        Step::Name(name) if !text[segment.start..].starts_with('[') => {
+            Some((segment.start, segment.end, name.as_str()))
+        }
+        _ => None,
+    });
+    splice(text, names)
+}
+
+/// Gives the steps of a path their standard names, up to the first unknown step. Returns the shape of the value that
+/// the known steps lead to.
+pub(super) fn standardize_segments(segments: &mut [Segment], node: Option<&Node>, shape: Shape) -> Shape {
+    target_shape(segments, node, shape).unwrap_or_else(|known| known)
+}
+
+/// Like `standardize_segments`, but the shape is an error if a step is unknown.
+pub(super) fn target_shape(
+    segments: &mut [Segment],
+    mut node: Option<&Node>,
+    mut shape: Shape,
+) -> Result<Shape, Shape> {
+    for segment in segments {
+        let next = descend(&mut segment.step, node, shape).ok_or(shape)?;
+        (node, shape) = (node.and_then(|node| locate::step(node, segment)), next);
+    }
+    Ok(shape)
+}
+
+/// Renames one path step to its standard name, and returns the shape that it leads to.
+fn descend(step: &mut Step, node: Option<&Node>, shape: Shape) -> Option<Shape> {
+    match (&mut *step, shape) {
+        (_, Shape::Optional(inner)) => {
+            let is_wrapped = node.is_some_and(|node| node.name() == Some("Some"));
+            return descend(step, if is_wrapped { node.and_then(content) } else { node }, *inner);
+        }
+        (Step::Index(_), Shape::List(item)) => return Some(*item),
+        (Step::Index(index), Shape::Tuple(parts)) => return parts.get(*index).copied(),
+        (Step::Name(_), Shape::Map([_, value])) => return Some(*value),
+        (Step::Name(name), _) => {
+            if let Some(member) = shape.member(name) {
+                *name = member.name.to_string();
+                return Some(member.shape);
+            }
+        }
+        (Step::Index(_), _) => {}
+    }
+    // The path omits a variant name here, so take it from the tree and look inside that variant.
+    let variant = shape.member(node?.name()?)?;
+    descend(step, content(node?), variant.shape)
+}
+
+/// The single value in a node's brackets.
+fn content(node: &Node) -> Option<&Node> {
+    match &node.kind {
+        Kind::Tuple(_, items) if items.len() == 1 => items.first(),
+        _ => None,
+    }
+}
+
+/// If a struct's standard type name precedes its brackets, replaces it with the alias, which is the only name that
+/// serde accepts.
+fn name_for_serde(name: Option<&mut Name>, of: &Description) {
+    if let (Some(name), Some(alias)) = (name.filter(|name| name.text == of.name), of.alias()) {
+        name.text = alias.to_string();
+    }
+}
+
+/// Returns the text with each (start, end, replacement) applied. The ranges must be in ascending order.
+fn splice<'a>(text: &str, replacements: impl Iterator<Item = (usize, usize, &'a str)>) -> String {
+    let (mut spliced, mut copied) = (String::with_capacity(text.len()), 0);
+    for (start, end, replacement) in replacements {
+        spliced.push_str(&text[copied..start]);
+        spliced.push_str(replacement);
+        copied = end;
+    }
+    spliced + &text[copied..]
+}
+
+/// A walk through a tree that replaces aliases.
+#[derive(Default)]
+struct Renamer {
+    /// The position and standard name of each alias found, in text order.
+    renamed: Vec<(SourceSpan, &'static str)>,
+}
+
+impl Renamer {
+    fn value(&mut self, node: &mut Node, shape: Shape) -> Result<(), ParseError> {
+        match (shape, &mut node.kind) {
+            (Shape::Optional(inner), Kind::Tuple(Some(name), items))
+                if name.text == "Some" && items.len() == 1 =>
+            {
+                self.value(&mut items[0], *inner)
+            }
+            (Shape::Optional(inner), _) => self.value(node, *inner),
+            (Shape::List(item), Kind::List(items)) => self.items(items, std::iter::repeat(*item)),
+            (Shape::Tuple(parts), Kind::Tuple(_, items)) => self.items(items, parts.iter().copied()),
+            (Shape::Map([_, shape]), Kind::Map(entries)) => {
+                entries.iter_mut().try_for_each(|(key, value)| {
+                    self.value(value, *shape).map_err(|problem| problem.within(key.as_segment()))
+                })
+            }
+            (Shape::Fields(members), Kind::Record(_, fields)) => self.fields(fields, members),
+            (Shape::Named(describe), kind) => match (describe(), kind) {
+                (description, _) if description.is_enum => self.variant(node, &description.members),
+                (description, Kind::Record(name, fields)) => {
+                    name_for_serde(name.as_mut(), &description);
+                    self.fields(fields, &description.members)
+                }
+                (description, Kind::Tuple(name, _)) => {
+                    name_for_serde(name.as_mut(), &description);
+                    Ok(())
+                }
+                // An entry of `load` may be a list of what its shape describes.
+                (_, Kind::List(items)) => self.items(items, std::iter::repeat(shape)),
+                _ => Ok(()),
+            },
+            _ => Ok(()),
+        }
+    }
+
+    fn items(&mut self, items: &mut [Node], shapes: impl Iterator<Item = Shape>) -> Result<(), ParseError> {
+        items.iter_mut().zip(shapes).enumerate().try_for_each(|(index, (item, shape))| {
+            self.value(item, shape).map_err(|problem| problem.within(format!("[{index}]")))
+        })
+    }
+
+    fn fields(&mut self, fields: &mut [(Name, Node)], members: &[Member]) -> Result<(), ParseError> {
+        let mut seen: Vec<(&str, String)> = Vec::new();
+        for (name, value) in fields {
+            let Some(member) = Member::find(members, &name.text) else { continue };
+            if let Some((_, first)) = seen.iter().find(|(standard, _)| *standard == member.name) {
+                let problem =
+                    ParseError::new(format!("`{first}` and `{}` are two names of one field", name.text));
+                let help = format!("keep only `{}`", member.name);
+                return Err(problem.at(name.span).within(member.name).help(help));
+            }
+            seen.push((member.name, name.text.clone()));
+            self.rename(&mut name.text, name.span, &member);
+            if let Some(kind) = spellings::translate(value, &member) {
+                value.kind = kind;
+            }
+            self.value(value, member.shape).map_err(|problem| problem.within(member.name))?;
+        }
+        Ok(())
+    }
+
+    fn variant(&mut self, node: &mut Node, variants: &[Member]) -> Result<(), ParseError> {
+        // A product's name for a variant may be a number, or need quotes: `1`, `"when-synced"`.
+        if let Kind::Number(text) | Kind::Text(text) = &node.kind
+            && Member::find(variants, text).is_some_and(|variant| variant.name != text)
+        {
+            node.kind = Kind::Word(text.clone());
+        }
+        let (name, span) = match &mut node.kind {
+            Kind::Word(word) => (word, node.span),
+            Kind::Tuple(Some(name), _) | Kind::Record(Some(name), _) => (&mut name.text, name.span),
+            _ => return Ok(()),
+        };
+        let Some(variant) = Member::find(variants, name) else { return Ok(()) };
+        self.rename(name, span, &variant);
+        let renamed = match &mut node.kind {
+            Kind::Tuple(_, items) if items.len() == 1 => self.value(&mut items[0], variant.shape),
+            // A variant can contain a struct's fields or a tuple's items directly, without a second pair of brackets.
+            Kind::Record(_, fields) => self.fields(fields, &variant.shape.members()),
+            _ if matches!(variant.shape, Shape::Tuple(_)) => self.value(node, variant.shape),
+            _ => Ok(()),
+        };
+        renamed.map_err(|problem| problem.within(variant.name))
+    }
+
+    fn rename(&mut self, name: &mut String, span: SourceSpan, member: &Member) {
+        if name != member.name {
+            *name = member.name.to_string();
+            self.renamed.push((span, member.name));
+        }
+    }
+}

@@ -1,0 +1,90 @@
+//! Maps a field path to its source span, for validation errors that are found after parsing.
+
+use sim_core::__private::Shape;
+
+use crate::syntax::aliases::standard_path;
+use crate::syntax::error::{ParseError, nearest};
+use crate::syntax::path::{self, Segment, Step};
+use crate::syntax::tree::{Kind, Node, SourceSpan};
+
+/// Builds an error that points to the field at `path` in the source. If `message` starts with `field: `, that field is
+/// appended to the path. If `message` quotes a name, the error points to that name instead.
+pub(crate) fn problem(root: &Node, shape: Shape, path: &str, message: &str, names: &[String]) -> ParseError {
+    let mut path = standard_path(path, Some(root), shape);
+    let mut message = message;
+    // Engine messages start with one or more `field: ` prefixes.
+    while let Some((field, rest)) = message.split_once(": ") {
+        if field.is_empty() || !field.chars().all(|c| c.is_ascii_alphanumeric() || c == '_') {
+            break;
+        }
+        let longer = if path.is_empty() { field.to_string() } else { format!("{path}.{field}") };
+        let longer = standard_path(&longer, Some(root), shape);
+        let known = find(root, &longer).1 || field.starts_with(|c: char| c.is_ascii_lowercase());
+        if !known {
+            break;
+        }
+        (path, message) = (longer, rest);
+    }
+    let (node, _) = find(root, &path);
+    let quoted = message.split('"').nth(1);
+    let culprit = quoted.and_then(|name| find_text(node, name));
+    let mut problem = ParseError::new(message).at(culprit.unwrap_or(highlight_span(node)));
+    if !path.is_empty() {
+        problem = problem.within(path);
+    }
+    // Suggest a correction only if the quoted name is unknown.
+    let unknown_name = quoted.filter(|name| names.iter().all(|known| known != name));
+    match unknown_name.and_then(|name| nearest(name, names.iter().map(String::as_str))) {
+        Some(near) => problem.help(format!("did you mean \"{near}\"?")),
+        None => problem,
+    }
+}
+
+/// Returns the span to underline: all of a short value, or just the start of a long value.
+fn highlight_span(node: &Node) -> SourceSpan {
+    if node.span.end - node.span.start <= 60 { node.span } else { node.head() }
+}
+
+/// Returns the node at `path`, or its deepest existing ancestor, and whether the full path was found.
+fn find<'a>(root: &'a Node, path: &str) -> (&'a Node, bool) {
+    let Ok(segments) = path::parse(path) else { return (root, path.is_empty()) };
+    let mut node = root;
+    for segment in &segments {
+        match step(node, segment) {
+            Some(next) => node = next,
+            None => return (node, false),
+        }
+    }
+    (node, true)
+}
+
+/// Follows one path segment: a field, a variant name or an index. Looks through `Some(…)` and other single-value
+/// wrappers.
+pub(crate) fn step<'a>(node: &'a Node, segment: &Segment) -> Option<&'a Node> {
+    match (&segment.step, &node.kind) {
+        (Step::Name(name), _) if node.field(name).is_some() => node.field(name),
+        (Step::Name(name), Kind::Tuple(Some(actual), items)) if *name == actual.text => {
+            Some(if let [only] = items.as_slice() { only } else { node })
+        }
+        (Step::Name(name), Kind::Record(Some(actual), _)) if *name == actual.text => Some(node),
+        (Step::Name(name), Kind::Word(actual)) if name == actual => Some(node),
+        (Step::Index(index), Kind::List(items)) => items.get(*index),
+        (Step::Index(index), Kind::Tuple(_, items)) if items.len() > 1 => items.get(*index),
+        (_, Kind::Tuple(Some(_), items)) if items.len() == 1 => step(&items[0], segment),
+        (Step::Index(index), Kind::Tuple(_, items)) => items.get(*index),
+        _ => None,
+    }
+}
+
+/// Returns the span of the first string or word equal to `wanted` under `node`.
+fn find_text(node: &Node, wanted: &str) -> Option<SourceSpan> {
+    match &node.kind {
+        Kind::Text(text) | Kind::Word(text) => (text == wanted).then_some(node.span),
+        Kind::List(items) | Kind::Tuple(_, items) => items.iter().find_map(|item| find_text(item, wanted)),
+        Kind::Record(_, fields) => fields.iter().find_map(|(_, value)| find_text(value, wanted)),
+        Kind::Map(entries) => entries
+            .iter()
+            .find_map(|(key, value)| find_text(key, wanted).or_else(|| find_text(value, wanted))),
+        _ => None,
+    }
+}

@@ -1,0 +1,55 @@
+//! Translates a product's spelling of a value into Squall's, for the fields that declare a [`Spelling`].
+//!
+//! The translation happens in the tree, so types, hashes and conversions see only Squall's spelling.
+
+use sim_core::__private::{Member, Shape, Spelling, cores};
+use sim_core::SimDuration;
+
+use crate::syntax::parse;
+use crate::syntax::tree::{Kind, Node};
+
+/// Returns the value of `field` in Squall's spelling, if `node` has it in the product's.
+pub(super) fn translate(node: &Node, field: &Member) -> Option<Kind> {
+    let spelling = field.spelling()?;
+    let node = match &node.kind {
+        Kind::Tuple(Some(name), items) if name.text == "Some" && items.len() == 1 => &items[0],
+        _ => node,
+    };
+    let text = node.scalar()?;
+    match spelling {
+        Spelling::Milliseconds if matches!(field.shape, Shape::Plain("u32", _)) => {
+            let ns = text.parse::<SimDuration>().ok()?.0;
+            ns.is_multiple_of(1_000_000).then(|| Kind::Number((ns / 1_000_000).to_string()))
+        }
+        Spelling::Milliseconds => duration(text, "ms"),
+        Spelling::Seconds => duration(text, "s"),
+        // A number up to 1 is a share, as in every other field.
+        Spelling::Percent => (text.parse::<f64>().ok()? > 1.0).then(|| Kind::Text(format!("{text}%"))),
+        Spelling::Cores if matches!(node.kind, Kind::Number(_)) => None,
+        Spelling::Cores => Some(Kind::Number(cores(text)?.to_string())),
+        Spelling::OnOff => match text {
+            "on" | "yes" => Some(Kind::Word("true".into())),
+            "off" | "no" => Some(Kind::Word("false".into())),
+            _ => None,
+        },
+        Spelling::Words => Some(list(text, node, field.shape.item())),
+    }
+}
+
+/// Gives a bare number the product's `unit`, and reads `m` as minutes.
+fn duration(text: &str, unit: &str) -> Option<Kind> {
+    let (number, unit) = text.strip_suffix('m').map_or((text, unit), |number| (number, "min"));
+    let text = format!("{number}{unit}");
+    let is_bare = number.ends_with(|last: char| last.is_ascii_digit());
+    (is_bare && text.parse::<SimDuration>().is_ok()).then_some(Kind::Text(text))
+}
+
+/// Splits `text` at spaces. If the list's items are pairs, two words make one item.
+fn list(text: &str, whole: &Node, item: Shape) -> Kind {
+    let node = |kind| Node { span: whole.span, kind };
+    let words: Vec<Node> = text.split_ascii_whitespace().map(|word| node(parse::bare(word))).collect();
+    Kind::List(match item {
+        Shape::Tuple([_, _]) => words.chunks(2).map(|pair| node(Kind::Tuple(None, pair.to_vec()))).collect(),
+        _ => words,
+    })
+}
