@@ -139,11 +139,25 @@ fn cycles(source: &str, module: &str) -> Vec<String> {
 
 #[test]
 fn modules_depend_one_way() {
-    let crates = ["sim-core/src", "models/src", "scenarios/src", "scenarios/import/src"]
-        .map(|source| cycles(source, ""));
+    let crates =
+        ["sim-core/src", "models/src", "checks/squall-checks/src", "scenarios/src", "scenarios/import/src"]
+            .map(|source| cycles(source, ""));
+    let purposes = ["decide", "explain", "search"].map(|purpose| cycles("scenarios/src", purpose));
     let families =
         ["consensus", "coordination", "epidemic", "interface", "kit", "messaging", "services", "stores"];
-    none([crates.concat(), families.map(|family| cycles("models/src", family)).concat()].concat());
+    none(
+        [crates.concat(), purposes.concat(), families.map(|family| cycles("models/src", family)).concat()]
+            .concat(),
+    );
+}
+
+#[test]
+fn searching_and_deciding_need_nothing_of_each_other() {
+    for (folder, other) in [("scenarios/src/search", "decide"), ("scenarios/src/decide", "search")] {
+        let mut users = product_code(&[folder]);
+        users.retain(|(_, code)| names_after(code, "crate::").contains(&other));
+        none(users.iter().map(|(path, _)| format!("{} uses {other}", shown(path))).collect());
+    }
 }
 
 /// A release promises every public module. Other crates of Squall use `__private` instead.

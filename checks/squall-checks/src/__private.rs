@@ -29,7 +29,6 @@ pub use crate::metric::gossip::{HEARD, broadcast_hops, first_hearings};
 pub use crate::metric::maelstrom::SERVER_MESSAGES;
 pub use crate::metric::messaging::progress::{Progress, of_topics, subscriptions};
 pub use crate::metric::services::resources::{ResourceUse, resources};
-pub use crate::metric::services::tables::{Load, cell, loads};
 pub use crate::metric::services::{
     EdgeStats, GraphStats, SERVICE_MEASURES, edges, graph_stats, measures_named, service_of, window,
 };
@@ -49,6 +48,7 @@ pub use crate::stats::sensitivity::{first_order, regression};
 pub use crate::stats::summary::wilson;
 pub use crate::stats::warm_up::{SteadyState, steady_state};
 pub use crate::stats::{half_width, mean_variance};
+pub use crate::tables::{Load, cell, loads};
 
 pub use crate::metric::custom::MetricSet;
 pub use crate::properties::custom::Check;
@@ -63,7 +63,7 @@ pub mod anomalies {
 }
 
 pub mod backlog {
-    pub use crate::metric::messaging::backlog::store;
+    pub use crate::consistency::workloads::backlog::store;
 }
 
 pub mod bank {
@@ -133,8 +133,8 @@ pub mod lost_update {
 }
 
 pub mod lost_writes {
+    pub use crate::consistency::weak::reported_losses::{acknowledged, store_missing};
     pub use crate::metric::replicas::anomalies::invocations;
-    pub use crate::metric::replicas::lost_writes::{acknowledged, store_missing};
 }
 
 pub mod metric {
@@ -181,7 +181,7 @@ pub mod summary {
 }
 
 pub mod tables {
-    pub use crate::metric::services::tables::{edge_windows, goodput, objective, services, traces};
+    pub use crate::tables::{edge_windows, goodput, objective, services, traces};
 }
 
 pub mod transactions {

@@ -13,6 +13,7 @@ mod consistency;
 mod findings;
 #[doc(hidden)]
 mod histories;
+mod intern;
 #[doc(hidden)]
 mod metric;
 #[doc(hidden)]
@@ -21,6 +22,8 @@ mod properties;
 mod query;
 #[doc(hidden)]
 mod stats;
+#[doc(hidden)]
+mod tables;
 pub mod verdict;
 
 // Types for writing a custom check or metric.

@@ -100,7 +100,7 @@ pub mod metrics {
         is_extended, is_known, is_per_client as of_one_client, leads, resolution, share_ok,
     };
     pub mod backlog {
-        pub use crate::metric::messaging::backlog::store as keep;
+        pub use crate::consistency::workloads::backlog::store as keep;
     }
     pub mod cost {
         pub use crate::compat::released::cost_store as keep;
@@ -120,7 +120,7 @@ pub mod metrics {
     }
     pub mod lost {
         pub use crate::compat::released::lost_writes_store as keep;
-        pub use crate::metric::replicas::lost_writes::{Write, acknowledged};
+        pub use crate::consistency::weak::reported_losses::{Write, acknowledged};
     }
     pub mod spread {
         pub use crate::metric::gossip::infection_curve::{Curve, SpreadKind as News};
@@ -153,7 +153,7 @@ pub mod services {
         pub use crate::compat::released::{
             edge_windows, goodput, loads, services, tables_objective as objective, tables_traces as traces,
         };
-        pub use crate::metric::services::tables::{Load, cell};
+        pub use crate::tables::{Load, cell};
     }
 }
 

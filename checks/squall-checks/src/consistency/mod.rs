@@ -3,8 +3,8 @@
 pub(crate) mod anomalies;
 pub(crate) mod audit;
 pub(crate) mod graph;
-pub(crate) mod intern;
 pub(crate) mod linearizability;
+pub(crate) mod result;
 pub(crate) mod transactions;
 pub(crate) mod vacuity;
 pub(crate) mod weak;

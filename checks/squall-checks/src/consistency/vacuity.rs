@@ -6,9 +6,9 @@
 
 use sim_core::{Answer, Call, Entry, History, MicroOp, Outcome, Value};
 
-use crate::consistency::intern::Table;
 use crate::consistency::transactions::{Log, TxnOutcome};
 use crate::consistency::weak::sessions::Guarantee;
+use crate::intern::Table;
 use crate::verdict::{Verdict, nothing_to_check};
 
 /// Turns a pass into an unknown verdict if `missing` reports missing evidence. Returns other verdicts unchanged.

@@ -5,7 +5,7 @@
 
 use sim_core::{Call, Entry, History, Key, MicroOp, Outcome, Value};
 
-use crate::consistency::intern::Table;
+use crate::intern::Table;
 
 /// Returns the inferred initial value of all keys.
 pub(crate) fn infer_initial(history: &History) -> Value {

@@ -6,7 +6,7 @@ use sim_core::{Key, Peer};
 
 use super::syntax::value::Datum;
 use super::unknown_fields::UnknownFields;
-use crate::consistency::intern::Table;
+use crate::intern::Table;
 
 /// While a file is parsed, named keys get provisional numbers from this one up, so that they cannot collide with the
 /// file's integer keys.

@@ -2,7 +2,7 @@
 //! a client under a name that the parser does not know.
 
 use super::syntax::value::Datum;
-use crate::consistency::intern::Table;
+use crate::intern::Table;
 
 /// The event fields that the parser ignored, with their distinct values.
 #[derive(Debug, Default)]

@@ -184,7 +184,7 @@ pub fn is_latency(name: &str) -> bool {
 /// their values are IDs (of a node or an update), not quantities.
 pub const IDENTITIES: &[&str] = &[
     "applied",
-    messaging::backlog::MEASURE,
+    crate::consistency::workloads::backlog::MEASURE,
     "declared_dead",
     "effect",
     "error_ppb",

@@ -2,9 +2,9 @@
 
 use sim_core::{History, Key};
 
-use crate::consistency::intern::Table;
 use crate::consistency::linearizability::{Model, Options, decide, short_budget};
 use crate::histories::KeyNames;
+use crate::intern::Table;
 
 /// Returns a note that lists the violating keys, if there are several. `is_violated` checks the operations of one key.
 #[must_use]

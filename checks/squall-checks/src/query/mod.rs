@@ -10,7 +10,6 @@ mod exhaustive_search;
 pub(crate) mod infer;
 pub(crate) mod keys;
 mod maelstrom;
-mod result;
 pub(crate) mod sketch;
 mod suggest;
 #[cfg(test)]
@@ -32,11 +31,11 @@ use workload::Workload;
 
 pub use sim_core::SimDuration;
 
+pub use crate::consistency::result::QueryResult;
 pub use applicability::UnsupportedOperation;
 pub use catalogue::CATALOGUE;
 pub use infer::{Inference, infer};
 pub use maelstrom::MAELSTROM_WORKLOADS;
-pub use result::QueryResult;
 pub use workload::Bounds;
 
 /// A validated request to check histories against a model.

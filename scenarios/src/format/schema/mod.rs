@@ -1,7 +1,7 @@
 //! The types that make up a scenario file.
 //!
 //! The engine's types (links, clients, faults, distributions) are used directly, so a new engine fault is immediately
-//! available in files. `format::syntax` parses the files, and `format::validated` validates that their parts
+//! available in files. `syntax` parses the files, and `format::validated` validates that their parts
 //! are consistent.
 
 mod check;

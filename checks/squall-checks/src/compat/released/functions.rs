@@ -3,19 +3,19 @@
 use std::collections::BTreeMap;
 use std::mem::take;
 
+use crate::consistency::weak::reported_losses::Write;
 use crate::consistency::workloads::consumed::DeliveryGuarantee;
 use crate::consistency::workloads::retained::Retention;
 use crate::metric::availability::outage::Outage;
 use crate::metric::gossip::BroadcastHops;
 use crate::metric::gossip::detection::Suspicion;
 use crate::metric::gossip::infection_curve::Curve;
-use crate::metric::replicas::lost_writes::Write;
 use crate::metric::services::GraphStats;
-use crate::metric::services::tables::Load;
 use crate::metric::{Metrics, Phases};
 use crate::properties::bounds::{Budget, BurnWindow, Goal};
 use crate::properties::error_budget::{BudgetReport, PlannedWork};
 use crate::stats::warm_up::SteadyState;
+use crate::tables::Load;
 use crate::verdict::{DetailedVerdict, Verdict};
 use sim_core::__private::compat::Frozen;
 use sim_core::{Measure, Peer, Record, SimDuration, Time, TraceSpan};
@@ -117,7 +117,7 @@ pub fn first_hearings(record: &Record) -> Vec<Measure> {
 
 pub fn lost_writes_store(record: &mut Record, lost: impl Iterator<Item = Write>) {
     let mut living = take(record).into();
-    crate::metric::replicas::lost_writes::store(&mut living, lost);
+    crate::consistency::weak::reported_losses::store(&mut living, lost);
     *record = living.into();
 }
 
@@ -146,32 +146,32 @@ pub fn measures_named<'a>(record: &'a Record, name: &str) -> &'a [Measure] {
 
 #[must_use]
 pub fn edge_windows(record: &Record) -> String {
-    crate::metric::services::tables::edge_windows(&record.thaw())
+    crate::tables::edge_windows(&record.thaw())
 }
 
 #[must_use]
 pub fn goodput(record: &Record) -> String {
-    crate::metric::services::tables::goodput(&record.thaw())
+    crate::tables::goodput(&record.thaw())
 }
 
 #[must_use]
 pub fn loads(record: &Record) -> Vec<Load> {
-    crate::metric::services::tables::loads(&record.thaw())
+    crate::tables::loads(&record.thaw())
 }
 
 #[must_use]
 pub fn tables_objective(record: &Record, goal: &Goal) -> String {
-    crate::metric::services::tables::objective(&record.thaw(), goal)
+    crate::tables::objective(&record.thaw(), goal)
 }
 
 #[must_use]
 pub fn services(record: &Record) -> String {
-    crate::metric::services::tables::services(&record.thaw())
+    crate::tables::services(&record.thaw())
 }
 
 #[must_use]
 pub fn tables_traces(record: &Record) -> String {
-    crate::metric::services::tables::traces(&record.thaw())
+    crate::tables::traces(&record.thaw())
 }
 
 #[must_use]

@@ -8,8 +8,8 @@ use sim_core::Time;
 
 use super::{Trail, counted, nothing, too_short};
 use crate::consistency::anomalies::LATE_EFFECT;
-use crate::consistency::intern::Table;
 use crate::consistency::workloads::consumed::DeliveryGuarantee;
+use crate::intern::Table;
 use crate::verdict::{DetailedVerdict, pass};
 
 /// The messages of one request in one subscription. Most requests publish one.

@@ -7,7 +7,7 @@ use sim_core::__private::{Fact, FactKind, Subject};
 use sim_core::{SimDuration, Time};
 
 use super::{Operation, Trail, counted, late, nothing, too_short};
-use crate::consistency::intern::Table;
+use crate::intern::Table;
 use crate::verdict::{DetailedVerdict, pass};
 
 /// The final contents of a store.

@@ -13,8 +13,8 @@ mod versions;
 use sim_core::__private::{Contract, Fact, FactKind, Obligations, Record, RecordedFact, Subject, request_id};
 use sim_core::{Call, Entry, Peer, SimDuration, Time};
 
-use crate::consistency::intern::Table;
 use crate::consistency::weak::agreement::healed;
+use crate::intern::Table;
 use crate::verdict::{self, DetailedVerdict, Verdict, Witness, nothing_to_check};
 
 /// A run's facts, indexed by request, with the contract that they must satisfy.

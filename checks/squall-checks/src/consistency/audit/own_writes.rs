@@ -6,8 +6,8 @@
 use sim_core::__private::{FactKind, RecordedFact, Subject};
 
 use super::{Operation, Trail, counted, nothing};
-use crate::consistency::intern::Table;
 use crate::consistency::weak::sessions::Guarantee;
+use crate::intern::Table;
 use crate::verdict::{DetailedVerdict, pass};
 
 /// A read that missed an earlier write of its session.

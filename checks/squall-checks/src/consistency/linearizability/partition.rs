@@ -11,7 +11,7 @@ use sim_core::{Call, Entry, History, Key, MicroOp, Value};
 use super::Model;
 use super::hash::BuildQuickHasher;
 use super::spec::Op;
-use crate::consistency::intern::Keys;
+use crate::intern::Keys;
 
 /// The operations of a history on one object.
 #[derive(Clone, Debug)]

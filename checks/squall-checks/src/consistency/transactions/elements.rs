@@ -5,7 +5,7 @@ use std::ops::{Index, IndexMut};
 
 use sim_core::Value;
 
-use crate::consistency::intern::Table;
+use crate::intern::Table;
 
 const NONE: u32 = u32::MAX;
 

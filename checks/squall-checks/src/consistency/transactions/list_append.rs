@@ -12,7 +12,7 @@ use super::log::{Rows, elements, shorten};
 use super::order::{RW, WR, WW};
 use super::{Inferred, Log, TxnOutcome, internal};
 use crate::consistency::graph::Edge;
-use crate::consistency::intern::Table;
+use crate::intern::Table;
 use crate::verdict::{Witness, WitnessEdge};
 
 const NONE: u32 = u32::MAX;

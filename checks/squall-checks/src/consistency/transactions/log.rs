@@ -8,8 +8,8 @@ use std::ops::Deref;
 
 use sim_core::{Answer, Call, Entry, History, Key, MicroOp, Outcome, Value};
 
-use crate::consistency::intern::Table;
 use crate::histories::key_names::NamedHistory;
+use crate::intern::Table;
 
 /// The outcome of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,7 +4,7 @@ use sim_core::Value;
 
 use super::Log;
 use super::log::Rows;
-use crate::consistency::intern::Table;
+use crate::intern::Table;
 
 /// One value of one key.
 #[derive(Clone, Copy, Debug)]

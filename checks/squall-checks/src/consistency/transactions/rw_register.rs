@@ -14,7 +14,7 @@ use super::order::{RW, WR, WW};
 use super::registers::{External, Registers, Version};
 use super::{Inferred, Log, Options, TxnOutcome, internal, versions};
 use crate::consistency::graph::Edge;
-use crate::consistency::intern::Table;
+use crate::intern::Table;
 use crate::verdict::{Witness, WitnessEdge};
 
 const NONE: u32 = u32::MAX;

@@ -6,7 +6,7 @@
 use sim_core::{Call, Entry, Outcome, Time, Value};
 
 use super::reads_from::{INITIAL, ReadsFrom};
-use crate::consistency::intern::{Keys, Table};
+use crate::intern::{Keys, Table};
 
 /// The committed reads and writes of a history. Keys are numbered in order of first appearance.
 #[derive(Debug)]

@@ -6,9 +6,9 @@
 
 use sim_core::{Call, MicroOp, Outcome, SimDuration, Time, Value};
 
-use crate::consistency::intern::Table;
 use crate::consistency::transactions::{Log, TxnOutcome, register};
 use crate::histories::key_names::NamedHistory;
+use crate::intern::Table;
 use crate::verdict::{Verdict, Witness, nothing_to_check};
 
 /// Checks that all reads of a key agree if they begin at least `settle` after its last write ended. Supports registers,

@@ -11,11 +11,11 @@ use sim_core::{Call, Entry, MicroOp, SimDuration, Time, Value};
 
 use super::{elements, lost_writes};
 use crate::consistency::anomalies::LATE_WRITE;
-use crate::consistency::intern::Table;
 use crate::consistency::transactions::{Log, TxnOutcome, register};
+use crate::consistency::weak::reported_losses::stored as kept_by_log;
 use crate::histories::KeyNames;
 use crate::histories::key_names::{NamedHistory, begun_at, ended_at};
-use crate::metric::replicas::lost_writes::stored as kept_by_log;
+use crate::intern::Table;
 use crate::verdict::{Verdict, Witness, WitnessEdge, nothing_to_check};
 
 /// A transaction and the value that it wrote to, or read from, one key.

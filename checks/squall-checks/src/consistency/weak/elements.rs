@@ -7,8 +7,8 @@
 
 use sim_core::{Call, Entry, History, Key, SimDuration, Time, Value};
 
-use crate::consistency::intern::Table;
 use crate::histories::key_names::{begun_at, ended_at};
+use crate::intern::Table;
 use crate::verdict::{Witness, WitnessEdge};
 
 /// Returns the element that an operation inserts or removes.

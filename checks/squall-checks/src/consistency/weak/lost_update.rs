@@ -11,9 +11,9 @@
 
 use sim_core::{MicroOp, SimDuration, Time, Value};
 
-use crate::consistency::intern::Table;
 use crate::consistency::transactions::{Log, TxnOutcome, register};
 use crate::histories::key_names::NamedHistory;
+use crate::intern::Table;
 use crate::verdict::{Verdict, Witness, nothing_to_check};
 
 /// Checks for lost updates, using reads that began at least `settle` after their key's last write ended.

@@ -8,8 +8,8 @@ use sim_core::__private::{ConvergedInterval, Record};
 use sim_core::{Call, Entry, Key, SimDuration, Time, Value};
 
 use super::agreement::{healed, settled};
-use crate::consistency::intern::Table;
 use crate::histories::key_names::format_instant;
+use crate::intern::Table;
 use crate::verdict::{Verdict, Witness};
 
 /// A version of a key: the history index of its write, or `None` for the initial state.

@@ -20,6 +20,7 @@ pub(crate) mod isolation;
 pub(crate) mod lost_update;
 pub(crate) mod lost_writes;
 pub(crate) mod reads_from;
+pub(crate) mod reported_losses;
 pub(crate) mod sequential;
 pub(crate) mod sessions;
 pub(crate) mod staleness;

@@ -5,9 +5,9 @@
 
 use sim_core::{Call, MicroOp, Value};
 
-use crate::consistency::intern::Table;
 use crate::consistency::transactions::{Log, TxnOutcome};
 use crate::histories::key_names::NamedHistory;
+use crate::intern::Table;
 use crate::verdict::{Verdict, Witness, WitnessEdge};
 
 /// ID of the virtual transaction that wrote all initial values.

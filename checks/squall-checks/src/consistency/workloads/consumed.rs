@@ -11,9 +11,9 @@ use sim_core::__private::Record;
 use sim_core::{Call, Entry, History, Key, Measure, SimDuration, Time, Value};
 
 use crate::consistency::anomalies::LATE_EFFECT;
-use crate::consistency::intern::Table;
 use crate::consistency::weak::agreement::healed;
-use crate::metric::messaging::backlog;
+use crate::consistency::workloads::backlog;
+use crate::intern::Table;
 use crate::verdict::{Verdict, Witness, nothing_to_check};
 
 /// The delivery guarantee of a consumer group.

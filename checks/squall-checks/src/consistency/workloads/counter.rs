@@ -6,7 +6,7 @@
 
 use sim_core::{Call, Entry, History, Key, Outcome, Value};
 
-use crate::consistency::intern::Table;
+use crate::intern::Table;
 use crate::verdict::{Verdict, Witness, nothing_to_check};
 
 /// Running totals of the attempted and the acknowledged increments and decrements.

@@ -8,9 +8,9 @@
 use sim_core::__private::Record;
 use sim_core::{Call, Entry, History, Key, SimDuration, Time, Value};
 
-use crate::consistency::intern::Table;
 use crate::consistency::weak::agreement::healed;
 use crate::histories::key_names::{NamedHistory, format_instant};
+use crate::intern::Table;
 use crate::verdict::{Verdict, Witness, WitnessEdge, nothing_to_check};
 
 /// The appends and successful reads of one log, as history indexes.

@@ -11,10 +11,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use sim_core::__private::Record;
 use sim_core::{Call, Entry, History, Key, SimDuration, Time, Value};
 
-use crate::consistency::intern::Table;
 use crate::consistency::weak::agreement::healed;
+use crate::consistency::workloads::backlog;
 use crate::histories::key_names::{NamedHistory, format_instant};
-use crate::metric::messaging::backlog;
+use crate::intern::Table;
 use crate::verdict::{Verdict, Witness, WitnessEdge, nothing_to_check};
 
 /// The contents of one store, according to its last read.

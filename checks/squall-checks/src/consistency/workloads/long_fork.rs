@@ -7,9 +7,9 @@
 
 use sim_core::{MicroOp, Value};
 
-use crate::consistency::intern::Table;
 use crate::consistency::transactions::{Log, TxnOutcome};
 use crate::histories::key_names::NamedHistory;
+use crate::intern::Table;
 use crate::verdict::{Verdict, Witness};
 
 /// Checks all transactions that read at least two keys for long forks.

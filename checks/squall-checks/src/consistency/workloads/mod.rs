@@ -4,6 +4,7 @@
 //! They detect fewer anomalies than the general checkers, but need less information and report in the workload's terms.
 //! They follow Jepsen's workloads of the same names.
 
+pub(crate) mod backlog;
 pub(crate) mod bank;
 pub(crate) mod consumed;
 pub(crate) mod counter;

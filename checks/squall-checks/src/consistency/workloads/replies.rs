@@ -4,8 +4,8 @@
 
 use sim_core::{History, Value};
 
-use crate::consistency::intern::Table;
 use crate::histories::Method;
+use crate::intern::Table;
 use crate::verdict::{Verdict, Witness};
 
 /// Checks that every reply is the request's payload, or a map with that payload as its `:echo`.

@@ -10,8 +10,8 @@ use sim_core::{History, SimDuration, Time};
 
 use super::delivery::{Log, LogAnomaly, after_faults, logs, witness};
 use super::effects::call_value;
-use crate::consistency::intern::Table;
 use crate::histories::key_names::NamedHistory;
+use crate::intern::Table;
 use crate::verdict::{Verdict, nothing_to_check};
 
 /// A retention policy: the records that a log must retain.

@@ -7,8 +7,8 @@
 use serde::Serialize;
 use sim_core::{Call, Entry, History, Key, Value};
 
-use crate::consistency::intern::Table;
 use crate::histories::key_names::format_instant;
+use crate::intern::Table;
 use crate::verdict::{Verdict, Witness, WitnessEdge};
 
 /// Counts of set elements by outcome.

@@ -6,9 +6,9 @@
 
 use sim_core::{MicroOp, Value};
 
-use crate::consistency::intern::Table;
 use crate::consistency::transactions::{Log, TxnOutcome};
 use crate::histories::key_names::NamedHistory;
+use crate::intern::Table;
 use crate::verdict::{Verdict, Witness, WitnessEdge, nothing_to_check};
 
 /// A transaction's external reads (those before it wrote the key) and written keys.

@@ -3,9 +3,9 @@
 //! `:index` defines the order if every event has a unique one; otherwise `:time` does. Clock skew between clients is
 //! not handled.
 
-use crate::consistency::intern::Table;
 use crate::histories::clock::Clock;
 use crate::histories::event::{Event, Kind, Process};
+use crate::intern::Table;
 
 /// The field that defines the order of events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

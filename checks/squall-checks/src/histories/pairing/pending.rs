@@ -1,6 +1,6 @@
 //! Tracks each client's pending operations while a history file is parsed.
 
-use crate::consistency::intern::Table;
+use crate::intern::Table;
 
 /// Process numbers below this limit index a vector; higher ones use a hash table.
 const DENSE_LIMIT: u32 = 4096;

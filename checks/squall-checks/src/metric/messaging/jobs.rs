@@ -4,11 +4,12 @@
 use sim_core::__private::Record;
 use sim_core::{Call, Entry, Time, Value};
 
-use crate::consistency::intern::Table;
+use crate::consistency::workloads::backlog;
 use crate::consistency::workloads::effects::call_value;
+use crate::intern::Table;
 use crate::metric::MetricDescriptor;
 use crate::metric::availability::in_flight::InFlight;
-use crate::metric::messaging::backlog;
+use crate::metric::messaging::backlog::ages;
 use crate::metric::unfinished::{Measured, Waits};
 
 pub(crate) const METRICS: &[MetricDescriptor] = &[
@@ -63,7 +64,7 @@ pub(crate) fn measure(record: &Record, in_flight: InFlight, measured: &mut Measu
     }
     let is_call = |entry: &&Entry| matches!(entry.operation.call, Call::Invoke { .. });
     let (calls, queued): (Vec<&Entry>, Vec<&Entry>) = unfinished.iter().partition(|entry| is_call(entry));
-    let mut open = backlog::ages(record, queued.into_iter());
+    let mut open = ages(record, queued.into_iter());
     open.extend(calls.into_iter().filter_map(|entry| in_flight.unfinished_age(entry)));
     Waits::of(&took, &open, record.ended).put("job_ms", measured);
     let mut put = |name: &str, value: f64| _ = measured.metrics.insert(name.to_string(), value);
@@ -92,9 +93,9 @@ mod tests {
     };
 
     use super::measure;
+    use crate::consistency::workloads::backlog;
     use crate::metric::Metrics;
     use crate::metric::availability::in_flight::InFlight;
-    use crate::metric::messaging::backlog;
     use crate::metric::unfinished::Measured;
 
     fn at(ms: u64) -> Time {

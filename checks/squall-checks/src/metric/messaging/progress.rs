@@ -5,8 +5,8 @@
 use sim_core::__private::{Record, Series};
 use sim_core::{Call, Measure, SimDuration, Time, Value};
 
-use crate::consistency::intern::Table;
 use crate::consistency::workloads::consumed;
+use crate::intern::Table;
 use crate::metric::messaging::backlog;
 use crate::metric::services::measures_named;
 use crate::metric::unfinished::{Outlook, Waits};

@@ -3,7 +3,7 @@
 use sim_core::__private::Record;
 use sim_core::{Call, Key, Time, Value};
 
-use crate::consistency::intern::Table;
+use crate::intern::Table;
 use crate::metric::unfinished::{Measured, Waits};
 
 /// The measure that a read model records with the value of each event that it has applied, and with `i64::MIN`

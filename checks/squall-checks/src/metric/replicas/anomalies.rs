@@ -2,7 +2,7 @@
 //! per run and per phase. They require registers with unique written values.
 //!
 //! An anomaly or loss counts only if the record proves it ([`crate::consistency::weak::lost_writes`],
-//! [`super::lost_writes`]). A metric is absent if there was nothing to check: no session touched a key twice, or no
+//! [`crate::consistency::weak::reported_losses`]). A metric is absent if there was nothing to check: no session touched a key twice, or no
 //! replica was sampled after a write. `weak::sessions` and `weak::durability` produce the witnesses.
 
 use std::collections::BTreeMap;
@@ -10,9 +10,9 @@ use std::collections::BTreeMap;
 use sim_core::__private::{FaultKind, Injection, Record};
 use sim_core::{Call, Entry, Key, SimDuration, Time, Value};
 
-use super::lost_writes::stored;
-use crate::consistency::intern::Table;
 use crate::consistency::weak::lost_writes::{Version, Writers, classify_writes, older, writers};
+use crate::consistency::weak::reported_losses::stored;
+use crate::intern::Table;
 use crate::metric::availability::leadership::elections;
 use crate::metric::phases::fault_phases;
 use crate::metric::{MetricDescriptor, Metrics, elections_won};

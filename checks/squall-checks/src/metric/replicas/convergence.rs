@@ -4,8 +4,8 @@
 use sim_core::__private::Record;
 use sim_core::{Call, Entry, SimDuration, Time};
 
-use crate::consistency::intern::Keys;
 use crate::consistency::weak::agreement;
+use crate::intern::Keys;
 use crate::metric::{MetricDescriptor, Metrics};
 
 pub(crate) const METRICS: &[MetricDescriptor] = &[

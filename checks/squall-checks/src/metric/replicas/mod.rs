@@ -2,6 +2,5 @@
 
 pub(crate) mod anomalies;
 pub(crate) mod convergence;
-pub(crate) mod lost_writes;
 pub(crate) mod staleness;
 pub(crate) mod visibility;

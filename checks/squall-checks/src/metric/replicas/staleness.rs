@@ -5,8 +5,8 @@
 use sim_core::__private::Record;
 use sim_core::{Call, Entry, Key, SimDuration, Value};
 
-use crate::consistency::intern::Table;
 use crate::consistency::weak::staleness::{self, Age};
+use crate::intern::Table;
 use crate::metric::latency::CLIENTS_MAX;
 use crate::metric::phases::fault_phases;
 use crate::metric::{MetricDescriptor, Metrics};

@@ -12,7 +12,6 @@ pub(crate) mod edges;
 pub(super) mod entry_points;
 mod instance;
 pub(crate) mod resources;
-pub(crate) mod tables;
 
 use std::collections::{BTreeMap, BTreeSet};
 

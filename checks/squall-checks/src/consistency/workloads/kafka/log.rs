@@ -5,8 +5,8 @@ use std::fmt;
 
 use sim_core::{Entry, History, Value};
 
-use crate::consistency::intern::Table;
 use crate::histories::{Method, REBALANCE};
+use crate::intern::Table;
 
 /// The key of a log. JSON map keys are always strings, so `"1"` and `1` count as the same key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

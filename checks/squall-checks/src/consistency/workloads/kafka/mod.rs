@@ -12,7 +12,7 @@ mod records;
 
 use sim_core::History;
 
-use crate::query::QueryResult;
+use crate::consistency::result::QueryResult;
 use crate::verdict::{Verdict, Witness, nothing_to_check};
 use log::Logs;
 

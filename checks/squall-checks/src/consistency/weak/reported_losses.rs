@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use sim_core::__private::Record;
 use sim_core::{Entry, Measure, Peer, SimDuration, Time};
 
-use crate::consistency::intern::Table;
+use crate::intern::Table;
 
 /// Name of the measure that stores lost writes. Its timestamp is the acknowledgement, and its value is the write's
 /// latency.

@@ -8,8 +8,8 @@ use std::fmt::Write as _;
 use sim_core::__private::{Record, Series};
 use sim_core::{Outcome, Peer, Time};
 
-use super::{SERVICE_MEASURES, edges, measures_named, service_of};
 use crate::metric::critical_path;
+use crate::metric::services::{SERVICE_MEASURES, edges, measures_named, service_of};
 use crate::properties::bounds::{self, BurnWindow, Goal};
 
 /// Escapes text as a CSV cell. Prefixes `'` if a spreadsheet would treat the text as a formula.
