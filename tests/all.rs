@@ -5,7 +5,7 @@ mod common;
 mod figures;
 mod golden;
 mod input;
-mod markdown;
+mod manual;
 mod output;
 mod released_types;
 mod renamed_roles;

@@ -45,12 +45,12 @@ const CODE: &[&str] = &[
     "scenarios",
     "reports/src",
     "reports/tests",
-    "reports/examples",
     "squall-tokio",
     "programs/src",
     "programs/servers",
     "programs/supervisor",
     "tests",
+    "tools/devtools",
     "tools/xtask",
 ];
 
@@ -186,8 +186,10 @@ fn unfinished_work_is_not_left_lying() {
         concat!("dbg", "!("),
     ];
     let mut complaints = Vec::new();
-    for path in
-        files(CODE, ".rs").into_iter().chain(files(&["scenarios"], ".ron")).chain(files(&["book/src"], ".md"))
+    for path in files(CODE, ".rs")
+        .into_iter()
+        .chain(files(&["scenarios", "tools/devtools"], ".ron"))
+        .chain(files(&["book/src"], ".md"))
     {
         for (number, line) in fs::read_to_string(&path).expect("text").lines().enumerate() {
             if let Some(word) = banned.iter().find(|word| line.contains(**word)) {
@@ -198,7 +200,7 @@ fn unfinished_work_is_not_left_lying() {
     none(complaints);
 }
 
-/// The book and `squall explain` use these header comments. `scenarios/tests/book.rs` tests the commands they suggest.
+/// The book and `squall explain` use these header comments. `tests/manual/book.rs` tests the commands they suggest.
 #[test]
 fn every_scenario_and_comparison_opens_with_a_comment_in_three_parts() {
     let mut complaints = Vec::new();

@@ -1,6 +1,5 @@
 //! All integration tests of this crate, in one binary.
 
-mod book;
 mod defaults;
 mod determinism;
 mod errors;

@@ -2,9 +2,8 @@
 
 use std::sync::atomic::AtomicBool;
 
+use devtools::scoreboard::ordinary;
 use scenarios::__private::{ROUND, hunt, load};
-
-use super::ordinary;
 
 #[test]
 #[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]

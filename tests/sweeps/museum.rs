@@ -4,12 +4,13 @@
 use std::collections::BTreeSet;
 
 use checks::verdict::Verdict;
+use devtools::scoreboard::cure::{Rejection, Search, cures, fixed, search, search_ordinary};
+use devtools::scoreboard::ordinary;
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
 use scenarios::__private::{Capsule, Header, STEPS_MAX, ValidScenario, library, load, run, story};
 use scenarios::{CheckResult, RunOptions};
 
-use super::cure::{Rejection, Search, cures, fixed, search, search_ordinary};
-use super::{ordinary, sample};
+use super::sample;
 
 /// Number of seeds to test besides the scenario's default.
 const SEEDS: u64 = 2;
@@ -52,7 +53,7 @@ fn every_fix_passes_on_the_seeds_of_its_mistake() {
     assert!(complaints.is_empty(), "\n{}\n", complaints.join("\n"));
 }
 
-/// Number of runs per hunt in the test below. `cargo run --release --example scoreboard` runs the full hunts.
+/// Number of runs per hunt in the test below. `cargo devtool scoreboard` runs the full hunts.
 const RUNS: u64 = 6;
 
 /// The failures that a hunt of `RUNS` runs also finds, and that the bug's fix does not address: the scenario, the check

@@ -83,7 +83,7 @@ fn settings_that_break_a_system_without_any_fault_are_no_failure_to_recover() {
 
 #[test]
 fn slow_recovery_is_no_failure_and_gets_a_verdict() {
-    for scenario in ["slow-kafka.yaml", "../../../scenarios/examples/scoreboard/ordinary/queue.ron"] {
+    for scenario in ["slow-kafka.yaml", "../../../tools/devtools/src/scoreboard/ordinary/queue.ron"] {
         let found = document(&format!("hunt {scenario} --runs 48"));
         assert_eq!(found["failures"], serde_json::json!([]), "{scenario}");
         let causes = found["unjudged"].as_object().into_iter().flat_map(|causes| causes.values());

@@ -7,4 +7,3 @@ mod hunting;
 mod outage_stories;
 mod pairing;
 mod shrinking;
-mod sound;

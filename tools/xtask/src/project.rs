@@ -185,7 +185,7 @@ pub fn libraries(sh: &Shell, folder: &Path) -> Result<Vec<Library>> {
         .as_array()
         .context("Cargo lists no packages")?
         .iter()
-        .filter(|package| package["name"] != "workspace-hack")
+        .filter(|package| package["name"] != "workspace-hack" && package["name"] != "devtools")
         .filter_map(library)
         .collect())
 }

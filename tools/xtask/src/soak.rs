@@ -20,7 +20,7 @@ use xshell::{Shell, cmd};
 use crate::project::root;
 
 const LIMITS: &str = "tests/known-limits.tsv";
-const ORDINARY: &str = "scenarios/examples/scoreboard/ordinary";
+const ORDINARY: &str = "tools/devtools/src/scoreboard/ordinary";
 /// The longest time of one hunt. A guided hunt needs some rounds to get deep.
 const TURN_MAX: Duration = Duration::from_secs(30);
 /// The distance between the first seeds of two hunts.

@@ -22,7 +22,7 @@ pub fn build(sh: &Shell, squall: &Path, scenarios: &[String]) -> Result<()> {
         draw_scenario(sh, squall, &name, &pages.join("figures").join(&name), &work.join("run"))?;
     }
     write_documents(sh, squall, work)?;
-    cmd!(sh, "cargo run --release --quiet -p squall-scenarios --example book -- book {work}/json").run()?;
+    cmd!(sh, "cargo devtool book -- book {work}/json").run()?;
     render(sh, squall, &pages)
 }
 

@@ -19,7 +19,7 @@ pub fn unpack(sh: &Shell, folder: &Path) -> Result<Packages> {
     let work = temporary.path();
     cmd!(
         sh,
-        "cargo package --workspace --exclude xtask --exclude workspace-hack --no-verify --allow-dirty --quiet --target-dir {work}"
+        "cargo package --workspace --exclude devtools --exclude xtask --exclude workspace-hack --no-verify --allow-dirty --quiet --target-dir {work}"
     )
     .run()?;
     let mut packages = Packages::new();

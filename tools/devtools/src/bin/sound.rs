@@ -1,23 +1,19 @@
 //! Runs random scenarios that should always pass, and saves those that violate a check, fail to recover or never end.
 //!
 //! ```text
-//! cargo run --release --example sound -- FOLDER SEEDS [FAMILY…]      SEEDS: N or A..B, for each family
+//! cargo devtool sound -- FOLDER SEEDS [FAMILY…]      SEEDS: N or A..B, for each family
 //! ```
 //!
 //! Each failing scenario is written to FOLDER. For each model family, the program prints which faults and pairs of
 //! faults were active.
 
-mod coverage;
-mod judge;
-mod world;
-
 use std::path::Path;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use devtools::sound::coverage::Coverage;
+use devtools::sound::{judge, world};
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
-
-use crate::coverage::Coverage;
 
 fn main() {
     let arguments: Vec<String> = std::env::args().skip(1).collect();

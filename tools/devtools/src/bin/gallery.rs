@@ -1,11 +1,11 @@
 //! Renders every chart for many sample cases, for visual review:
-//! `cargo run -p squall-reports --example gallery -- DIR`. Further arguments select cases by name, or name
+//! `cargo devtool gallery -- DIR`. Further arguments select cases by name, or name
 //! `record.json` files to render.
 
-#[path = "../tests/toy/mod.rs"]
+#[path = "../../../../reports/tests/toy/mod.rs"]
 mod toy;
 
-#[path = "../tests/made/mod.rs"]
+#[path = "../../../../reports/tests/made/mod.rs"]
 mod made;
 
 use std::path::PathBuf;

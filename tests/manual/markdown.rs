@@ -1,11 +1,10 @@
 //! Tests that the repository's Markdown works on GitHub: every relative link, anchor and image resolves.
 
-#[path = "../scenarios/examples/book/links.rs"]
-mod links;
-
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
+
+use devtools::book::links;
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 

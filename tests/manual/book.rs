@@ -7,27 +7,14 @@
 //! The commands suggested in library header comments must also be valid, and the generated pages must have no broken
 //! links.
 
-#[path = "../examples/book/contents.rs"]
-mod contents;
-#[path = "../examples/book/fields.rs"]
-mod fields;
-#[path = "../examples/book/links.rs"]
-mod links;
-#[path = "../examples/book/page.rs"]
-mod page;
-#[path = "../examples/book/site.rs"]
-mod site;
-#[path = "../examples/book/vocabulary.rs"]
-mod vocabulary;
-
 use std::fs;
 use std::path::Path;
 
 use checks::__private::{Query, QueryArgs};
 use checks::{ReadOptions, read_file};
+use devtools::book::page::{self, Figure, Material};
+use devtools::book::{contents, fields, links, site, vocabulary};
 use scenarios::__private::{Action, Header, ValidScenario, library, load};
-
-use page::{Figure, Material};
 
 const PAGE: &str = include_str!("../../book/src/scenario-format.md");
 
@@ -113,7 +100,7 @@ fn every_fragment_of_the_page_is_taken() {
 #[test]
 fn the_page_on_checkers_shows_what_they_say() {
     const CHECKERS: &str = include_str!("../../book/src/checkers.md");
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../book/src/histories");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("book/src/histories");
     for (file, model, word) in [
         ("passing.edn", "register", "PASS"),
         ("inversion.edn", "register", "FAIL"),
@@ -164,7 +151,7 @@ fn what_the_comments_suggest_can_be_typed() {
 
 #[test]
 fn every_fault_has_a_test_that_the_book_names() {
-    let engine = Path::new(env!("CARGO_MANIFEST_DIR")).join("../sim-core");
+    let engine = Path::new(env!("CARGO_MANIFEST_DIR")).join("sim-core");
     let files = [
         "tests/clients.rs",
         "tests/faults.rs",
@@ -207,7 +194,7 @@ fn every_fault_has_a_test_that_the_book_names() {
 
 #[test]
 fn the_tables_of_the_format_come_from_the_types() {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../book/src/scenario-format.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("book/src/scenario-format.md");
     let page = fields::with_tables(&fs::read_to_string(page).expect("a page")).expect("known paths");
     for model in scenarios::__private::list(scenarios::__private::Kind::Models) {
         assert!(page.contains(&format!("| `{}` |", model.name)), "{} is missing", model.name);
@@ -234,7 +221,7 @@ fn links_to_repository_files_become_links_to_pages() {
 
 #[test]
 fn the_pages_of_the_library_have_no_broken_link() {
-    let book = Path::new(env!("CARGO_MANIFEST_DIR")).join("../book");
+    let book = Path::new(env!("CARGO_MANIFEST_DIR")).join("book");
     let overview = fs::read_to_string(book.join("src/library.md")).expect("text");
     let note = |name: &str| fs::read_to_string(book.join("notes").join(name).with_extension("md")).ok();
     let title = page::title("<svg><title id=\"t\">A run</title></svg>");

@@ -1,24 +1,18 @@
 //! Generates the book's library section: a page for each scenario, comparison and group, and the table of contents.
 //!
 //! ```text
-//! cargo run -p squall-scenarios --example book -- BOOK
+//! cargo devtool book -- BOOK
 //! ```
 //!
-//! `BOOK/make` calls it after copying `BOOK/src` to `BOOK/pages` and running the library. `BOOK/notes` contains
+//! `cargo xtask book` calls it after copying `BOOK/src` to `BOOK/pages` and running the library. `BOOK/notes` contains
 //! hand-written additions to the pages. The exit code is 1 if a link is broken.
-
-mod contents;
-mod fields;
-mod links;
-mod page;
-mod site;
-mod vocabulary;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use page::{Figure, Material};
+use devtools::book::page::{self, Figure, Material};
+use devtools::book::{contents, fields, links, site, vocabulary};
 
 fn main() -> io::Result<()> {
     let Some(book) = std::env::args().nth(1).map(PathBuf::from) else {

@@ -2,7 +2,7 @@
 //! and from its model's ordinary one, and how far the failure shrinks.
 //!
 //! ```text
-//! cargo run --release -p squall-scenarios --example scoreboard > book/src/measured/scoreboard.txt
+//! cargo devtool scoreboard > book/src/measured/scoreboard.txt
 //! ```
 //!
 //! With the names of bugs, it prints only their rows. `--from BUG` continues an interrupted table with that bug's row.
@@ -11,15 +11,11 @@
 //! standard error. The table counts runs, so it is the same on every machine. The exit code is 1 if any bug is not
 //! found from its own scenario.
 
-mod cure;
-mod ordinary;
-
 use std::process::ExitCode;
 use std::sync::atomic::AtomicBool;
 
+use devtools::scoreboard::cure::{Find, Search, cures, search, search_ordinary};
 use scenarios::__private::{Size, library, shrink};
-
-use self::cure::{Find, Search, cures, search, search_ordinary};
 
 /// Maximum number of runs per hunt from a bug's own scenario.
 const RUNS_MAX: u64 = 1_200;

@@ -2,9 +2,7 @@
 //! are drawn from a seed. Only faults that no configuration promises to survive are excluded: wiped disks, bit flips,
 //! and clock drift beyond a lease's bound.
 
-#[path = "faults.rs"]
 mod faults;
-#[path = "graph/mod.rs"]
 mod graph;
 
 use std::fmt::Write;

@@ -1,7 +1,7 @@
 //! The ordinary scenario of each model in the museum, and the settings that switch each bug on in it.
 //!
 //! An ordinary scenario has a plain load and no faults, and was built for no bug. A bug's settings are the mistake itself
-//! and the feature that it is in: no timing, and no fault. The root's `tests/sweeps/` shares this file.
+//! and the feature that it is in: no timing, and no fault.
 
 use scenarios::__private::{ValidScenario, load};
 

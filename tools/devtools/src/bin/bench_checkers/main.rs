@@ -3,9 +3,9 @@
 //! output of `growth`.
 //!
 //! ```sh
-//! cargo run --release -p squall-reports --example bench_checkers -- claims [WORD…]
-//! cargo run --release -p squall-reports --example bench_checkers -- growth book/src/measured/checkers.csv
-//! cargo run --release -p squall-reports --example bench_checkers -- draw book/src/measured/checkers.csv checkers.svg
+//! cargo devtool bench_checkers -- claims [WORD…]
+//! cargo devtool bench_checkers -- growth book/src/measured/checkers.csv
+//! cargo devtool bench_checkers -- draw book/src/measured/checkers.csv checkers.svg
 //! ```
 //!
 //! Given words, `claims` runs only the benchmarks whose names contain one. Times depend on the machine; verdicts do

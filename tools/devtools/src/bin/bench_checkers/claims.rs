@@ -36,7 +36,7 @@ fn rows(name: &str, at_most: f64, (parsing, checking): (f64, f64), verdict: &str
 }
 
 fn folder() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/corpora")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/corpora")
 }
 
 /// Totals for one kind of history: the number of files, and the milliseconds taken by parsing, by Squall's checker and

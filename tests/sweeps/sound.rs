@@ -1,10 +1,6 @@
-//! Runs a sample of random scenarios that must pass. `examples/sound` runs any number of them.
+//! Runs a sample of random scenarios that must pass. `cargo devtool sound` runs any number of them.
 
-#[path = "../../examples/sound/judge.rs"]
-mod judge;
-#[path = "../../examples/sound/world.rs"]
-mod world;
-
+use devtools::sound::{judge, world};
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
 use scenarios::__private::catalog;
 

@@ -1,0 +1,5 @@
+//! Generates and judges random scenarios that must pass.
+
+pub mod coverage;
+pub mod judge;
+pub mod world;
