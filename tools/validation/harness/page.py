@@ -1,4 +1,4 @@
-"""The book's page of results, and the faults that make the gate fail."""
+"""The book's page of results, and the faults that make the release check fail."""
 
 import itertools
 import math
@@ -25,8 +25,8 @@ machine, so these numbers say nothing about real networks, disks or large data."
 
 def headline(results: list[Result]) -> str:
     products = {result.experiment.product for result in results}
-    close = sum(result.is_close(result.predicted) for result in results)
-    return f"{close} of {len(results)} experiments on {len(products)} real products are within {TOLERANCE:.0%}"
+    close = sum(result.is_close(result.first) for result in results)
+    return f"{close} of {len(results)} first predictions for {len(products)} real products were within {TOLERANCE:.0%}"
 
 
 def number(result: Result, value: float) -> str:
@@ -66,9 +66,9 @@ def section(heading: str, results: list[Result]) -> str:
 
 
 def page(results: list[Result]) -> str:
-    at_first = sum(result.is_close(result.first) for result in results)
+    close = sum(result.is_close(result.predicted) for result in results)
     vague = sum(result.real.ci95 > TOLERANCE * result.real.mean for result in results)
-    summary = f"**{headline(results)}.** Of the first predictions, {at_first} were."
+    summary = f"**{headline(results)}.** After corrections of the models, {close} are."
     if vague:
         summary += f" Experiments whose real interval is wider than ±{TOLERANCE:.0%}: {vague}."
     groups = itertools.groupby(results, lambda result: result.experiment.heading)
