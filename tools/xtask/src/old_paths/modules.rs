@@ -231,7 +231,8 @@ impl Modules {
 
     fn add_module(&mut self, parent: &str, item: &syn::ItemMod, folder: &Path) -> Result<()> {
         let name = item.ident.to_string();
-        let (module, folder) = (format!("{parent}::{name}"), folder.join(&name));
+        let module = format!("{parent}::{name}");
+        let folder = folder.join(folder_on_x86_64(&item.attrs).as_ref().unwrap_or(&name));
         self.bind(
             parent,
             &name,
@@ -386,6 +387,14 @@ fn arguments(attributes: &[Attribute], name: &str) -> impl Iterator<Item = Token
     attributes.iter().filter_map(move |attribute| match &attribute.meta {
         Meta::List(list) if list.path.is_ident(name) => Some(list.tokens.clone()),
         _ => None,
+    })
+}
+
+/// The folder of a module that has one for each CPU.
+fn folder_on_x86_64(attributes: &[Attribute]) -> Option<String> {
+    arguments(attributes, "cfg_attr").find_map(|argument| {
+        let text = argument.to_string().replace([' ', '"'], "");
+        Some(text.strip_prefix("target_arch=x86_64,path=")?.strip_suffix("/mod.rs")?.into())
     })
 }
 

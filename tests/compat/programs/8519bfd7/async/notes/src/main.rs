@@ -1,0 +1,3 @@
+//! Squall's command line with the service: `cargo run -- explore crashes.ron`.
+
+squall::main!(squall_tokio::Tokio<notes::Notes>);

@@ -1,0 +1,3 @@
+//! Squall's command line with two-phase commit: `cargo run -- explore crash.ron`.
+
+squall::main!(commit::Commit);

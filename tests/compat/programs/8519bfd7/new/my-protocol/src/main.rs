@@ -1,0 +1,3 @@
+//! Squall's command line with the store: `cargo run -- explore failover.ron`.
+
+squall::main!(my_protocol::Store);

@@ -1,0 +1,3 @@
+//! Squall's command line with the register.
+
+squall::main!(register::Register);

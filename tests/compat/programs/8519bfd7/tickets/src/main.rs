@@ -1,0 +1,3 @@
+//! Squall's command line with the ticket machine.
+
+squall::main!(tickets::Tickets);
