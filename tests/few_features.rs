@@ -1,5 +1,5 @@
 //! Tests a binary with one family of models:
-//! `cargo test --profile dev --no-default-features --features cli,consensus --test few_features`.
+//! `cargo test --no-default-features --features cli,consensus --test few_features`.
 
 use std::process::{Command, Output};
 

@@ -3,8 +3,8 @@
 //! file. If you regenerate a file, say why in the commit message. SQUALL_GOLDEN=raft/ runs only scenarios with that
 //! prefix.
 //!
-//! `cargo test --release --test golden` checks everything. A debug build checks the first seed, and leaves out the
-//! longest runs unless SQUALL_GOLDEN is set, even to nothing. The project's gate (its full set of checks) runs both,
+//! `cargo test --release --test golden` checks everything, or with SQUALL_GOLDEN_SEEDS=1 the first seed. A debug build
+//! checks the first seed, and only of short runs unless SQUALL_GOLDEN is set, even to nothing. The gate runs both builds,
 //! which compares each model's own event loop with the type-erased one.
 
 use std::fmt::Write as _;
@@ -21,7 +21,7 @@ const SEEDS: [u64; 3] = [1, 2, 3];
 const NODES_MAX: u32 = 100_000;
 
 /// The number of events in the longest run of a debug build's sample.
-const SAMPLE_EVENTS_MAX: u64 = 300_000;
+const SAMPLE_EVENTS_MAX: u64 = 30_000;
 
 /// Returns one line per seed with the seed, fingerprint, event count and verdict.
 fn lines(name: &str, seeds: &[u64]) -> String {
@@ -68,13 +68,22 @@ fn switch(name: &str) -> Option<String> {
     std::env::var(name).ok()
 }
 
+fn checked_seeds() -> &'static [u64] {
+    match switch("SQUALL_GOLDEN_SEEDS").map(|count| count.parse()) {
+        Some(Ok(count @ 1..=3)) => &SEEDS[..count],
+        Some(_) => panic!("SQUALL_GOLDEN_SEEDS must be 1, 2 or 3"),
+        None if cfg!(debug_assertions) => &SEEDS[..1],
+        None => &SEEDS,
+    }
+}
+
 fn a_part_does_what_it_always_did(part: usize) {
     let (update, only) = (switch("SQUALL_UPDATE_GOLDEN"), switch("SQUALL_GOLDEN"));
     let is_one = |name: &&str| {
         update.as_deref().is_none_or(|wanted| wanted == "1" || wanted == *name)
             && only.as_deref().is_none_or(|start| name.starts_with(start))
     };
-    let seeds = if cfg!(debug_assertions) && update.is_none() { &SEEDS[..1] } else { &SEEDS };
+    let seeds = if update.is_none() { checked_seeds() } else { &SEEDS };
     let is_sample = cfg!(debug_assertions) && update.is_none() && only.is_none();
     let mut complaints = Vec::new();
     for name in scenarios::__private::names().into_iter().filter(is_one).skip(part).step_by(PARTS) {

@@ -279,6 +279,16 @@ fn every_test_file_runs() {
     none(forgotten);
 }
 
+/// `tools/xtask/src/ci/long_tests.rs` runs the long tests of these folders only.
+#[test]
+fn every_long_test_runs() {
+    let covered = ["tests/", "models/tests/", "scenarios/src/", "scenarios/tests/"];
+    let mut others = files(CODE, ".rs");
+    others.retain(|path| !covered.iter().any(|folder| path.starts_with(root().join(folder))));
+    others.retain(|path| fs::read_to_string(path).expect("text").contains("debug_assertions, ignore"));
+    none(others.iter().map(|path| format!("{}: no check runs its long tests", shown(path))).collect());
+}
+
 /// `squall new --crate` writes a copy of an example. A package cannot include another package's files, so the binary
 /// embeds the copy in `src/templates/`, which must match the example.
 #[test]

@@ -54,7 +54,7 @@ fn golden() -> Vec<String> {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn fingerprints_are_equal_on_wasm32() {
     if let Some((tool, reason)) = missing() {
         return skip::without(tool, reason);

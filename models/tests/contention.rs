@@ -25,6 +25,7 @@ fn study(backoff: Backoff) -> (f64, f64) {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn jitter_does_what_the_study_says() {
     // The study waits base·2ⁿ with n counted from 1, so its base of 5 ms gives a first wait of 10 ms. Only decorrelated
     // jitter starts from 5 ms.

@@ -35,6 +35,7 @@ fn a_wide_area_commit_costs_what_theory_says() {
 
 /// An undeclared metric would have no description or direction, and would be missing from `squall list metrics`.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn every_metric_of_a_run_is_declared() {
     for name in
         ["raft/leader-crash", "quorum/abd", "crdt/cart", "gossip/lossy", "swim/crash-detection", "chaos/day"]

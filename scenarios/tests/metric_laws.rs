@@ -79,6 +79,7 @@ fn has_no_store(model: &str) -> bool {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn outage_recovery_and_availability_agree_at_any_rate() {
     let pause = r#"faults=[(when: At("12s"), target: All, fault: Pause, lasts: "20s")]"#;
     for setup in SYSTEMS {
@@ -168,6 +169,7 @@ fn a_healthy_run_has_no_outage_failover_loss_or_failure() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_longer_drain_or_settle_time_never_recovers_a_loss() {
     let mut losses = 0;
     for setup in SYSTEMS {

@@ -112,6 +112,7 @@ proptest! {
     }
 
     #[test]
+    #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
     fn a_spoiled_override_never_panics(
         path in "(cluster|faults|clients|model|network|run|checks|expect)(\\.[a-z]{1,8}|\\[[0-9]\\]|\\.|\\[){0,3}",
         value in "[ -~]{0,20}",
@@ -122,6 +123,7 @@ proptest! {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn what_is_written_out_reads_back_the_same() {
     for name in library::names() {
         let loaded = load(name, &[]).expect(name);

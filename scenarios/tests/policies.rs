@@ -325,6 +325,7 @@ fn table(all: &[String], used: &BTreeMap<String, Vec<&str>>) -> String {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn every_policy_is_used_by_a_scenario_of_the_library() {
     let of_enums = ENUMS.iter().flat_map(|(name, source)| {
         variants(name, source).into_iter().map(move |variant| format!("{name}::{variant}"))

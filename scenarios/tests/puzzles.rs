@@ -81,6 +81,7 @@ fn played(mut world: Value) -> Value {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn every_library_puzzle_needs_a_move_and_has_a_hint_and_a_solution() {
     let names: Vec<&str> = library::names().into_iter().filter(|name| name.starts_with("puzzle/")).collect();
     assert!(names.len() >= 15, "{names:?}");

@@ -13,6 +13,7 @@ fn recorded(name: &str, overrides: &[&str], from: Option<Time>) -> (Recording, T
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn every_model_shows_its_nodes() {
     let scenarios = [
         ("raft/forgotten-vote", "voted for"),

@@ -135,6 +135,7 @@ fn the_disk_of_a_node_that_is_down_tells_what_it_comes_back_with() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_leaders_lease_is_seen_by_its_own_clock_and_by_true_time() {
     let loaded = load("raft/lease-clock-drift", &[]).expect("it is in the library");
     let look = |at: Time| inspect(&loaded, 1, at);
@@ -197,6 +198,7 @@ fn a_leaders_lease_is_seen_by_its_own_clock_and_by_true_time() {
 /// With overrides, a run counts as expected even if the expected violation disappears, but not if another check fails.
 /// If `expect` itself is overridden, the run must match it exactly.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_cure_is_no_surprise() {
     let judge = |set: &[&str]| {
         let set: Vec<String> = set.iter().map(ToString::to_string).collect();

@@ -16,6 +16,7 @@ fn first_leader(record: &Record) -> &str {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn one_node_has_another_timeout() {
     let versions = "cluster.versions=[(nodes:[\"n3\"],model:Raft(election_timeout:Uniform(min:\"20ms\",max:\"25ms\"),heartbeat:\"10ms\"))]";
     assert_ne!(first_leader(&record(&["faults=[]"])), "n3");

@@ -3,7 +3,7 @@
 use crate::common::{code, err, folder, json, out, squall};
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_starter_file_leads_to_an_answer_and_to_a_comparison() {
     let dir = folder("advise");
     let (file, designs) = (dir.join("store.ron"), dir.join("designs"));
@@ -64,6 +64,7 @@ fn a_starter_file_leads_to_an_answer_and_to_a_comparison() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn where_no_candidate_is_good_enough_none_is_recommended() {
     let file = folder("advise-none").join("store.ron");
     std::fs::write(&file, out(&squall(&["advise"]))).expect("a file");

@@ -36,6 +36,7 @@ fn a_run_says_what_the_contract_promises() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_summary_names_seed_verdict_and_the_way_back() {
     let run = squall(&["run", "raft/minority-partition", "--check-determinism"]);
     assert_eq!(code(&run), 0, "{}", err(&run));
@@ -55,7 +56,7 @@ fn the_summary_names_seed_verdict_and_the_way_back() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn out_holds_the_record_and_the_pictures_whole() {
     let dir = folder("run-out");
     let run = squall(&["run", "raft/leader-crash", "--out", dir.to_str().expect("a path")]);
@@ -99,6 +100,7 @@ fn check_replaces_its_own_pictures_and_nobody_elses() {
 
 /// Checking a run's exported history gives the run's verdict in both formats, and a violation produces a chart.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_history_that_was_written_is_judged_the_same() {
     for (scenario, exit) in [("raft/minority-partition", 0), ("raft/local-reads", 1)] {
         let dir = folder(&format!("history-{}", scenario.replace('/', "-")));
@@ -126,6 +128,7 @@ fn a_history_that_was_written_is_judged_the_same() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn explore_gives_the_same_bytes_for_one_and_two_jobs() {
     let explore =
         |jobs| squall(&["explore", "raft/leader-crash", "--seeds", "1..9", "--jobs", jobs, "--json"]);
@@ -145,6 +148,7 @@ fn explore_gives_the_same_bytes_for_one_and_two_jobs() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_violation_is_found_explained_and_replayable() {
     let explored = squall(&["explore", "raft/local-reads", "--seeds", "20", "--json"]);
     assert_eq!(code(&explored), 0, "it violates as it says: {}{}", out(&explored), err(&explored));
@@ -226,6 +230,7 @@ fn the_clients_of_the_starter_scenario_discard_late_replies() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_run_is_told_in_words_and_in_lines_of_json() {
     let output = squall(&["replay", "raft/leader-crash", "--until", "1s"]);
     assert_eq!(code(&output), 0, "{}", err(&output));
@@ -263,7 +268,7 @@ fn messages_are_told_in_their_protocols_words() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn everything_that_is_listed_can_be_explained() {
     for kind in ["models", "faults", "checks", "scenarios", "metrics", "fields"] {
         let listed = json(&squall(&["list", kind, "--json"]));
@@ -288,6 +293,7 @@ fn scripts_and_pages_for_the_shell_are_printed() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_reader_that_goes_away_is_no_fault() {
     let script = format!("{} replay raft/leader-crash | head -n 1", env!("CARGO_BIN_EXE_squall"));
     let output = Command::new("bash").args(["-o", "pipefail", "-c", &script]).output().expect("bash runs");

@@ -43,6 +43,7 @@ fn typed(home: &Path, words: &[&str]) -> Output {
 const SHORT: [&str; 4] = ["--set", "run.duration=300ms", "--set", "clients[0].count=2"];
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_result_is_that_of_one_machine() {
     for (name, words) in [
         ("explore", vec!["explore", "solo/restart", "--seeds", "7"]),
@@ -83,6 +84,7 @@ fn eight_times_the_workers_finish_six_times_as_soon() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_hunt_has_its_failures_in_the_result_and_on_the_page() {
     let home = folder("cluster-hunt");
     let words = ["hunt", "quorum/r1w1-stale", "--runs", "96", "--set", "run.duration=1s"];
@@ -112,6 +114,7 @@ fn a_changed_scenario_is_another_job() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn enough_failures_end_a_job() {
     let home = folder("cluster-enough");
     let words = ["--stop-after", "1", "explore", "quorum/r1w1-stale", "--seeds", "400"];

@@ -3,6 +3,7 @@
 use crate::common::{code, err, folder, out, squall};
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_shrunk_run_is_a_scenario_for_every_command() {
     let dir = folder("shrunk");
     let file = dir.join("small.capsule").display().to_string();
@@ -47,6 +48,7 @@ fn a_run_without_a_failure_has_nothing_to_shrink() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_capsule_replaces_no_other_file() {
     let dir = folder("kept-by-hand");
     let file = dir.join("mine.ron");
@@ -60,6 +62,7 @@ fn a_capsule_replaces_no_other_file() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_nearest_run_that_passes_is_shown_unless_only_a_timer_differs() {
     const HEADING: &str = "nearest run that passes";
     assert!(out(&squall(&["diagnose", "raft/forgotten-vote"])).contains(HEADING));

@@ -186,6 +186,7 @@ fn times(format: &str, text: &str) -> Vec<f64> {
 
 /// One fault is active at `--from`, and another at `--until`.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn every_format_keeps_to_from_and_until() {
     let faults = "faults=[(when: At(\"1s\"), target: One, fault: Pause, lasts: Fixed(\"810ms\")), \
                   (when: At(\"1.9s\"), target: One, fault: Pause, lasts: Fixed(\"1s\"))]";
@@ -225,6 +226,7 @@ fn perfetto_has_an_arrow_for_each_delivery() {
 /// memory.
 #[cfg(target_os = "linux")]
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn exports_stream() {
     use std::io::Read;
     use std::process::{Command, Stdio};
@@ -278,6 +280,7 @@ fn shiviz_has_vector_clocks() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn mermaid_fits_and_says_what_it_left_out() {
     let arguments = ["export", "raft/leader-crash", "--to", "mermaid"];
     let output = squall(&arguments);

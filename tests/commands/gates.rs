@@ -14,6 +14,7 @@ fn gated(latencies: &str, gates: &[&str], more: &[&str]) -> std::process::Output
 
 /// The scenario expects stale reads, but a comparison must still not recommend the read mode that causes them.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn what_breaks_a_promise_that_another_keeps_is_not_chosen() {
     let ways = "model.Raft.reads=ReadIndex,LeaderLocal";
     let metric = "latency_read_ms_p50";
@@ -25,6 +26,7 @@ fn what_breaks_a_promise_that_another_keeps_is_not_chosen() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_exit_code_says_worse() {
     for (latencies, gates, expected) in [
         ("1ms,2ms", &["latency_ms_p50<=+5%"][..], 1),

@@ -12,6 +12,7 @@ fn the_book_has_the_glossary_that_explain_prints() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_term_has_a_definition_and_a_lesson() {
     for (name, says, lesson) in [
         ("term", "at most one leader", "lessons/raft.md"),

@@ -122,7 +122,7 @@ fn a_named_cluster_gets_a_new_job() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn pending_pods_are_reported_with_their_reasons() {
     let home = home("kubernetes-pending");
     std::fs::write(home.join("stuck"), "").expect("written");

@@ -70,6 +70,7 @@ fn a_lecturers_own_puzzle_is_graded_against_the_file() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn other_commands_take_a_link() {
     let (link, dir) = (solution_link(PUZZLE), folder("link-commands"));
     let path = |name: &str| dir.join(name).display().to_string();
@@ -136,6 +137,7 @@ fn every_row_gets_its_own_result() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_slow_link_spoils_only_its_row() {
     let path = folder("grade-slow-puzzle").join("mine.ron").display().to_string();
     let setting = r#"puzzle: (settings: [(label: "End", path: "run.duration", choices: ["3s", "90000h"])],"#;
@@ -180,7 +182,7 @@ fn a_file_of_links_is_read_as_people_save_it() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_variants_of_the_library_need_different_moves() {
     use scenarios::__private::library;
     let has_variants = |name: &&str| library::text(name).is_some_and(|text| text.contains(" variants: ("));

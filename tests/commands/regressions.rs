@@ -41,6 +41,7 @@ fn text(path: &Path) -> String {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_test_keeps_its_failure_and_runs_it_first() {
     let (path, beside) = files("kept-by-a-test");
     let found = fails(|| drop(check::<Solo>(&text(&path), &[], 20)));
@@ -80,6 +81,7 @@ fn a_hunt_keeps_its_failures_and_explore_does_not_know_them() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_printed_test_fails_until_the_mistake_is_gone() {
     let printed = squall(&["shrink", "raft/local-reads", "--test"]);
     assert_eq!(code(&printed), 0, "{}", err(&printed));

@@ -147,6 +147,7 @@ fn a_written_page_has_an_engine_or_a_warning() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_site_needs_an_engine_and_overwrites_only_itself() {
     let dir = folder("site");
     let (home, arguments) = (dir.join("index.html"), ["play", "--site", dir.to_str().expect("a path")]);

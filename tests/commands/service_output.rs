@@ -68,6 +68,7 @@ fn a_run_lists_and_charts_subscriptions_and_pools() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_lag_chart_of_a_log_or_a_queue_agrees_with_its_metric() {
     for (scenario, group) in [("log/committed-before-work", "billing"), ("queue/mirrored-loses", "workers")] {
         let dir = folder(&format!("service-output/{scenario}"));
@@ -80,6 +81,7 @@ fn the_lag_chart_of_a_log_or_a_queue_agrees_with_its_metric() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_comparison_without_metrics_fits_one_screen() {
     let compare =
         |more: &[&str]| squall(&[&["compare", "lesson/retry-storm", "--seeds", "14"], more].concat());

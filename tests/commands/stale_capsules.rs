@@ -66,6 +66,7 @@ fn without_fingerprint(text: &str) -> String {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_test_fails_after_a_change_that_hides_its_bug_from_the_saved_run() {
     for (text, from, to, failure) in [
         (FORGOTTEN_VOTE, TIMEOUT, SHORTER_TIMEOUT, "both elected leader"),
@@ -103,6 +104,7 @@ fn the_search_does_not_depend_on_threads() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_capsule_that_tests_nothing_is_stale() {
     let fixed = without_fingerprint(&LOST_WRITE.replace("persistence: Unsynced", "persistence: Synced"));
     assert!(matches!(capsule(&fixed).recheck(), Recheck::Passes));
@@ -123,6 +125,7 @@ fn a_fixed_bug() {
 
 /// The test harness hides what a passing test prints with `eprintln!`.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_passing_test_shows_that_its_fingerprint_has_moved() {
     let mut harness = Command::new(std::env::current_exe().expect("this program"));
     let output = harness.args(["--ignored", "a_fixed_bug"]).output().expect("it starts");
@@ -133,6 +136,7 @@ fn a_passing_test_shows_that_its_fingerprint_has_moved() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_kept_run_fails_after_a_change_of_timing_until_the_fix() {
     let path = folder("kept-after-a-change").join("mine.ron");
     let (name, beside) = (path.display().to_string(), path.with_extension("capsules"));

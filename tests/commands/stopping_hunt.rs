@@ -14,6 +14,7 @@ fn hunt(dir: &Path, options: &str) -> Output {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_hunt_without_runs_says_why() {
     let dir = folder("hunt-no-runs");
     assert_eq!(
@@ -27,6 +28,7 @@ fn a_hunt_without_runs_says_why() {
 
 #[cfg(unix)]
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_signal_ends_with_the_arguments_that_repeat_the_hunt() {
     use std::io::{BufRead, BufReader};
     use std::process::{Command, Stdio};
@@ -45,6 +47,7 @@ fn a_signal_ends_with_the_arguments_that_repeat_the_hunt() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_longer_hunt_leaves_the_capsules_of_a_shorter_one() {
     let dir = folder("hunt-again");
     let files = || -> BTreeMap<PathBuf, Vec<u8>> {
@@ -63,6 +66,7 @@ fn a_longer_hunt_leaves_the_capsules_of_a_shorter_one() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn shards_with_other_options_are_refused() {
     let root = folder("hunt-other-options");
     let [a, b, c] = ["a", "b", "c"].map(|name| root.join(name));

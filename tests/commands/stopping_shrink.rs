@@ -25,6 +25,7 @@ fn assert_fails_again(file: &Path) {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_time_limit_ends_with_a_result() {
     let file = folder("shrink-for").join("small.capsule");
     let output = squall(&["shrink", SLOW, "--for", "0s", "--json", "--out", &file.display().to_string()]);
@@ -39,6 +40,7 @@ fn the_time_limit_ends_with_a_result() {
 
 #[cfg(unix)]
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_signal_ends_with_the_smallest_run_so_far() {
     for signal in ["INT", "TERM"] {
         let file = folder(&format!("shrink-{signal}")).join("small.capsule");
@@ -58,6 +60,7 @@ fn a_signal_ends_with_the_smallest_run_so_far() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_killed_command_leaves_a_capsule() {
     let file = folder("shrink-killed").join("small.capsule");
     let mut child = start(&file);

@@ -84,7 +84,7 @@ const METASTABLE: &[&str] = &[
 /// Resuming from a log that was cut off in its third line, as after a kill, gives the same files as an uninterrupted
 /// command. So does running with `--jobs 1`.
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn what_was_interrupted_gives_the_same_bytes() {
     for (name, log, arguments) in [
         ("explore", "runs.jsonl", EXPLORE),
@@ -129,6 +129,7 @@ fn merge(dirs: &[String]) -> Output {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn parts_merged_are_the_bytes_of_one_machine() {
     for (name, arguments) in
         [("explore", EXPLORE), ("compare", COMPARE), ("precise", PRECISE), ("sweep", SWEEP)]
@@ -150,6 +151,7 @@ fn parts_merged_are_the_bytes_of_one_machine() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn merge_refuses_what_does_not_fit() {
     let parts = shards("refused", COMPARE, 2);
     let refused = |dirs: &[String], reason: &str| {
@@ -197,6 +199,7 @@ fn a_shard_that_finds_a_violation_exits_0() {
 
 /// `squall compare NAME` runs a comparison file from the library or from disk. Command-line options override the file.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_comparison_that_is_written_down_runs_by_its_name() {
     let found = |arguments: &[&str]| -> serde_json::Value {
         let output = squall(arguments);
@@ -276,6 +279,7 @@ fn of_one_world_there_is_no_interval() {
 
 /// Finished runs stay in the log when a different command reuses the folder.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn what_was_finished_stays() {
     let other_runs = ["explore", "solo/restart", "--seeds", "2"];
     let mut other_worlds = COMPARE.to_vec();
@@ -304,6 +308,7 @@ fn what_was_finished_stays() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn studies_leave_pictures_and_one_page() {
     for (name, arguments, pictures) in [
         ("compare", COMPARE, vec!["effect.svg", "candidates.svg"]),
@@ -322,6 +327,7 @@ fn studies_leave_pictures_and_one_page() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_search_tells_the_regions_apart() {
     let mut arguments = METASTABLE.to_vec();
     arguments.push("--json");

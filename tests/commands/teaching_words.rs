@@ -41,6 +41,7 @@ fn intersecting_quorums_give_stale_reads_only_if_sloppy_or_ordered_by_wrong_cloc
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn every_comparison_charts_the_metrics_that_its_comment_names() {
     for name in library::comparisons() {
         let (_, settings) = sources(&[name.to_string()]).expect("a comparison");

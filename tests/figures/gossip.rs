@@ -47,7 +47,7 @@ fn row_holds(name: &str, interest: &str, seeds: u64, (k, residue, traffic, _, la
 /// Reproduces table 2 of the paper: nodes push the rumor, and stop with probability 1/k after each send ("blind,
 /// coin").
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn blind_coins_push() {
     let table = [
         (2, 0.20, 1.6, 17.0, 33.0),
@@ -65,7 +65,7 @@ fn blind_coins_push() {
 /// Reproduces table 1 of the paper: nodes push the rumor, and stop after k sends to nodes that already knew it
 /// ("feedback, counter").
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn feedback_counters_push() {
     let table = [
         (1, 0.18, 1.7, 11.0, 16.8),
@@ -88,7 +88,7 @@ fn feedback_counters_push() {
 /// For k = 3, four nodes in a million are never reached, so sixty runs miss at most about one node. When so few are
 /// missed, the mean round equals that of pull without stopping, which is known exactly.
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn feedback_counters_pull() {
     let [_, exact] = pull_rounds(1000);
     for row in [(1, 0.031, 2.7, exact, 17.6), (2, 0.00058, 4.5, exact, 15.4)] {
@@ -150,6 +150,7 @@ fn plain_push(k: u32, seed: u64) -> [f64; 4] {
 /// The engine must match `plain_push`. Both agree with the paper's residue, traffic and last round. Both differ by one
 /// to three rounds from the paper's mean round (t_ave, 12.1 for this row).
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_plain_loop_comes_to_the_same() {
     let seeds = 300;
     let names = ["residue", "traffic", "rounds_mean", "rounds_last"];
@@ -176,7 +177,7 @@ fn a_plain_loop_comes_to_the_same() {
 /// every size. The exact mean for pull is known, since each cycle is one binomial draw. At 10,000 nodes that mean is
 /// 17.50, at the edge of the published 17.8 ± 0.3, so the test compares with both the exact and the published value.
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn rounds_until_all_have_heard() {
     let table =
         [(100, 200, [12.3, 9.8, 6.5]), (1_000, 60, [18.0, 13.8, 9.2]), (10_000, 12, [23.8, 17.8, 11.6])];
@@ -229,6 +230,7 @@ fn pull_rounds(nodes: u32) -> [f64; 2] {
 /// Diverged databases converge soon after the partition heals, and a Merkle tree sends fewer bytes than a full
 /// comparison.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn databases_converge_after_a_partition() {
     let of = |compare: &str| {
         let set = format!("model.AntiEntropy.compare={compare}");
@@ -245,7 +247,7 @@ fn databases_converge_after_a_partition() {
 /// Links with lower hop counts replace longer ones (Plumtree §3.8). This shortens the path to the farthest node without
 /// adding redundancy.
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_broadcast_tree_shortens_its_paths() {
     let of = |threshold: &str| {
         let set = format!("model.Plumtree.tree.threshold={threshold}");
@@ -261,6 +263,7 @@ fn a_broadcast_tree_shortens_its_paths() {
 
 /// The tree sends each payload about once per node, and flooding sends it several times. Both reach every running node.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_broadcast_tree_repairs_itself() {
     let calm = ["faults=[]"];
     let [covered, tree] = means("gossip/plumtree-repair", &calm, 2, ["coverage_min", "redundancy"]);
@@ -278,6 +281,7 @@ fn a_broadcast_tree_repairs_itself() {
 
 /// Plumtree accepts any failure detector that does not need the send times of keep-alives.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_broadcast_tree_takes_any_detector() {
     let named = |detector: &str| format!("model.Plumtree.tree.detector={detector}");
     for detector in [
@@ -301,6 +305,7 @@ fn a_broadcast_tree_takes_any_detector() {
 /// Push-sum takes O(log n + log 1/ε) rounds (Kempe, Dobra & Gehrke, theorem 3.1), so each thousandfold gain in
 /// precision adds the same number of rounds.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn averages_converge_exponentially() {
     let rounds = |tolerance: &str| {
         let set = format!("model.PushSum.tolerance={tolerance}");
@@ -319,6 +324,7 @@ fn averages_converge_exponentially() {
 /// Runs the million-node scenario with 100,000 nodes to save time. It should take slightly more than log2 n + ln n
 /// rounds.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_million_scales_down() {
     let set = ["cluster.nodes=100000"];
     let [rounds, residue] = means("gossip/million", &set, 1, ["rounds_last", "residue"]);

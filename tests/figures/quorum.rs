@@ -47,7 +47,7 @@ fn visible(what: &str, ours: f64, published: f64) {
 }
 
 #[test]
-#[ignore = "a published figure over many seeds; the gate runs it in the release build"]
+#[ignore = "a published figure over many seeds; the release check runs it"]
 fn pbs_ssd() {
     let rows = [
         (1, 1, 0.66, 0.66, 1.85),
@@ -68,7 +68,7 @@ fn pbs_ssd() {
 }
 
 #[test]
-#[ignore = "a published figure over many seeds; the gate runs it in the release build"]
+#[ignore = "a published figure over many seeds; the release check runs it"]
 fn pbs_disk() {
     let rows = [
         (1, 1, 0.66, 10.99, 45.5),
@@ -124,7 +124,7 @@ fn fit(name: &str, seeds: u64, rows: &[Row]) {
 }
 
 #[test]
-#[ignore = "a published figure over many seeds; the gate runs it in the release build"]
+#[ignore = "a published figure over many seeds; the release check runs it"]
 fn pbs_wan() {
     // Each replica is in its own region, and the reader's and writer's regions are drawn independently. The p99.9 write
     // latency varies by 4 ms between seeds (measured over 30). Twenty seeds reduce that to 0.9 ms, a third of the
@@ -142,7 +142,7 @@ fn pbs_wan() {
 }
 
 #[test]
-#[ignore = "a published figure over many seeds; the gate runs it in the release build"]
+#[ignore = "a published figure over many seeds; the release check runs it"]
 fn pbs_ymmr() {
     // The Pareto and exponential tails have means of hundreds of milliseconds, so even 80,000 samples leave an error of
     // a few percent.
@@ -172,7 +172,7 @@ fn unavailable(set: &[&str], seeds: u64) -> (f64, f64) {
 }
 
 #[test]
-#[ignore = "a published figure over many seeds; the gate runs it in the release build"]
+#[ignore = "a published figure over many seeds; the release check runs it"]
 fn availability_of_majorities() {
     const FIVE: [&str; 2] = ["model.Quorum.n=5", "model.Quorum.members=Some(5)"];
     const NINETY: &str = "network.topology.between_regions.loss=5.131670%";

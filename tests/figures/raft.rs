@@ -20,6 +20,7 @@ fn split(n: u64, s: u64, l: f64) -> f64 {
 
 /// Chapter 9 of the dissertation: the share of first elections that elect no leader.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn split_votes_are_as_frequent_as_the_closed_form_says() {
     const SEEDS: u64 = 2_000;
     for (n, s, l_percent, published) in [
@@ -74,7 +75,7 @@ fn the_earliest_time_out_is_where_it_should_be() {
 /// read from the dissertation's version of the figure (`leaderelection/benchmarks-*.svg` in its sources), whose medians
 /// and maxima match the text. All timeout ranges use the same network and disk settings.
 #[test]
-#[ignore = "a published figure over many seeds; the gate runs it in the release build"]
+#[ignore = "a published figure over many seeds; the release check runs it"]
 fn downtime_after_a_leader_crash_is_that_of_figure_16() {
     const SEEDS: u64 = 4_000;
     let mut complaints = Vec::new();
@@ -114,7 +115,7 @@ fn downtime_after_a_leader_crash_is_that_of_figure_16() {
 /// Checks the narrow timeout ranges of figure 16, where less randomness means longer downtime. A run that elects no
 /// leader within 2,000 s counts as 2,000 s.
 #[test]
-#[ignore = "a published figure over many seeds; the gate runs it in the release build"]
+#[ignore = "a published figure over many seeds; the release check runs it"]
 fn narrower_ranges_take_longer() {
     let mean = |min_ms: u32, max_us: u32| {
         let mut overrides = range(min_ms, min_ms);

@@ -228,6 +228,7 @@ fn cases() -> Vec<Case> {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn too_many_sentinels_are_refused_with_the_range() {
     let set = "model.Replication.sentinels=4294967295";
     assert!(cases().iter().any(|(_, other)| other == set));
@@ -238,6 +239,7 @@ fn too_many_sentinels_are_refused_with_the_range() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn no_extreme_setting_of_a_sample_panics() {
     // Integer counts are the most likely settings to overflow, so besides every tenth case, sample every case with
     // `u32::MAX`.

@@ -53,6 +53,7 @@ fn campaigns_read_standard_input_once() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_new_file_points_to_its_schema_and_keeps_the_files_of_others() {
     let dir = folder("new-notations");
     let new = |name: &str| squall(&["new", &dir.join(name).display().to_string()]);

@@ -113,6 +113,7 @@ pub(crate) fn check(cases: &[Case], options: &str) {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn some_odd_values_end_in_a_result_or_a_message() {
     check(&cases(60), "--max-events 300000");
 }

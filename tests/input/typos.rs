@@ -57,7 +57,7 @@ fn mistakes_in_overrides_are_named() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn huge_files_get_short_errors() {
     let huge = |part: &str| part.repeat(1 << 20);
     let commands = ["run", "compare", "advise", "replay", "check"];
@@ -73,7 +73,7 @@ fn huge_files_get_short_errors() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn arguments_get_short_errors_that_name_lookalikes() {
     for huge in ["x".repeat(20_000), "x\n".repeat(10_000)] {
         check(&["run", "raft/healthy", "--set", &format!("cluster.nodes={huge}")], "whole number");

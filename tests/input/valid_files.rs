@@ -78,6 +78,7 @@ fn a_closed_loop_without_think_time_runs_if_anything_takes_time() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_large_backlog_at_one_instant_is_no_standstill() {
     // 1,200 nodes send 1.4 million heartbeats at one instant.
     let set = [

@@ -138,6 +138,7 @@ fn refused(name: &str, action: &Action) -> Option<String> {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn what_the_comments_suggest_can_be_typed() {
     let mut complaints = Vec::new();
     for name in library::names().into_iter().chain(library::comparisons()) {
@@ -220,6 +221,7 @@ fn links_to_repository_files_become_links_to_pages() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_pages_of_the_library_have_no_broken_link() {
     let book = Path::new(env!("CARGO_MANIFEST_DIR")).join("book");
     let overview = fs::read_to_string(book.join("src/library.md")).expect("text");

@@ -31,6 +31,7 @@ fn total(table: &Table, name: &str) -> Option<f64> {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn out_has_the_exported_curves_with_outcomes_and_roles() {
     let dir = folder("curves-out");
     let run = squall(&["run", "raft/leader-crash", "--json", "--out", dir.to_str().expect("a path")]);
@@ -52,6 +53,7 @@ fn out_has_the_exported_curves_with_outcomes_and_roles() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn logs_and_queues_have_their_lag() {
     let (table, metrics) = curves(&["log/consumers-too-slow"]);
     assert_eq!(highest(&table, "lag_readers"), metrics["lag_readers_max"].as_f64());
@@ -62,6 +64,7 @@ fn logs_and_queues_have_their_lag() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn services_replicas_and_rumors_have_their_curves() {
     let (table, metrics) = curves(&["service/slow-consumer", "--set", "run.duration=20s"]);
     assert_eq!(highest(&table, "service_slow_queue_max"), metrics["measure_queue_max"].as_f64());

@@ -111,6 +111,7 @@ fn kills(count: u64) {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn kills_at_random_moments_lose_nothing() {
     kills(12);
 }
@@ -156,6 +157,7 @@ fn merging_keeps_what_was_there() {
 
 /// A file that Squall did not write, or cannot read, must not be treated as an empty log.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn other_peoples_files_stay() {
     for (number, (log, arguments)) in ALL.iter().enumerate() {
         let dir = folder(&format!("stranger-{number}"));
@@ -227,6 +229,7 @@ fn a_stopped_command_ends_at_once_with_one() {
 /// change.
 #[cfg(unix)]
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_reader_that_has_gone_changes_neither_files_nor_exit_code() {
     let dir = folder("no-reader");
     let violated = "raft/local-reads --set expect=Holds";
@@ -304,6 +307,7 @@ fn a_world_that_panicked_is_an_internal_error() {
 
 /// An output folder reproduces its runs on any machine, even after the scenario file is edited.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_folder_repeats_itself() {
     let dir = folder("repeated");
     let file = dir.join("mine.ron");

@@ -40,6 +40,7 @@ fn is_kept(dir: &Path, option: &str) {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_clock_keeps_what_the_run_has() {
     let dir = folder("cut-clock");
     let stopped = |dir: &PathBuf| {
@@ -76,7 +77,7 @@ fn completes(stopped: &std::process::Output, dir: &Path) {
 
 #[cfg(unix)]
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn ctrl_c_keeps_what_the_run_has() {
     let dir = folder("cut-by-hand");
     let stopped = interrupt(&dir);
@@ -87,7 +88,7 @@ fn ctrl_c_keeps_what_the_run_has() {
 /// Nobody reads the pipe that stands in for the record, so writing it never ends.
 #[cfg(unix)]
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn ctrl_c_does_not_wait_for_files_that_the_capsule_can_restore() {
     let dir = folder("cut-while-writing");
     let pipe = dir.join(".record.json.part");
@@ -98,6 +99,7 @@ fn ctrl_c_does_not_wait_for_files_that_the_capsule_can_restore() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_limit_keeps_what_the_run_has() {
     let dir = folder("cut-limit");
     let output = squall(&[&LONG[..], &["--max-events", "40000", "--out", text(&dir)]].concat());

@@ -21,6 +21,7 @@ fn updates(command: &str) -> (Vec<Value>, Vec<u8>) {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn campaigns_and_hunts_count_their_runs_to_the_end() {
     for (command, runs) in [
         ("explore solo/restart --seeds 3", 3),
@@ -37,6 +38,7 @@ fn campaigns_and_hunts_count_their_runs_to_the_end() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn other_work_has_its_own_unit_or_no_total() {
     assert_eq!(updates("shrink quorum/lost-updates").0[0]["unit"], "steps");
     assert!(updates("hunt quorum/r1w1-stale --set run.duration=1s --for 0s").0[0]["total"].is_null());

@@ -68,6 +68,7 @@ fn studies_of_worlds_that_a_limit_ended_name_it() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_fault_that_triggers_itself_at_one_instant_ends() {
     let faults = "faults=[(when:On(event:Boots,times:4000000000),target:Cause,fault:Restart)]";
     let text = out(&squall(&["run", "raft/healthy", "--set", faults]));

@@ -27,6 +27,7 @@ fn a_corrected_metric_is_no_nondeterminism() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn hunts_of_another_build_merge() {
     let root = folder("other-hunts");
     let parts = ["0/2", "1/2"].map(|shard| {

@@ -78,6 +78,7 @@ fn labels_stay_text() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_search_for_metastability_lists_its_triggers() {
     let ranges =
         ["--load", "clients[0].load.Open.rate=4/s,8/s", "--duration", "faults[0].lasts.Fixed=50ms..3s"];
@@ -89,6 +90,7 @@ fn a_search_for_metastability_lists_its_triggers() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_hunt_and_its_merged_shards_list_every_run() {
     let hunt = ["hunt", "quorum/r1w1-stale", "--set", "run.duration=1s", "--runs", "96", "--json"];
     let dir = folder("runs-table/hunt");

@@ -30,7 +30,7 @@ fn runs_and_campaigns_print_their_results() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn hunt_and_shrink_print_their_results() {
     check("hunt raft/local-reads --runs 5 --json", "--out");
     // The number of runs that `shrink` tries varies with several threads.

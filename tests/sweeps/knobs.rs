@@ -6,7 +6,7 @@ use devtools::scoreboard::ordinary;
 use scenarios::__private::{ROUND, hunt, load};
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn sound_scenarios_stay_sound_while_a_hunt_varies_their_settings() {
     let of_models = ["LockService", "PartitionedLog", "Replication", "TaskQueue", "Transactions"];
     let of_library = ["product/etcd", "quorum/abd", "raft/lease-clock-drift-bounded"];

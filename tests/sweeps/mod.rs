@@ -1,4 +1,4 @@
-//! Tests that run the whole library. A debug build takes a sample, and the gate runs all of it in the release build:
+//! Tests that run the whole library. A debug build takes a sample, and the release check runs all of it:
 //! `cargo test --release --test sweeps`.
 
 mod determinism;

@@ -45,6 +45,7 @@ fn complaints(name: &str) -> Vec<String> {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn every_fix_passes_on_the_seeds_of_its_mistake() {
     let mut names: Vec<&str> = TAGS.iter().flat_map(|(tag, _)| sampled(tag)).collect();
     names.sort_unstable();
@@ -66,6 +67,7 @@ const OTHER_FAILURES: [(&str, &str, &str); 2] = [
 /// For every bug, a hunt must find a failing run that passes once the fix is applied. Any failure that remains with the
 /// fix must have a known reason.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn every_bug_is_cured_by_its_fix_on_the_capsule_of_a_hunt() {
     let searches: Vec<(&str, Search)> =
         sampled("bug").into_par_iter().map(|name| (name, search(name, RUNS))).collect();
@@ -97,6 +99,7 @@ fn every_bug_is_cured_by_its_fix_on_the_capsule_of_a_hunt() {
 
 /// The scoreboard's ordinary scenarios pass as they are, and each bug's settings and fix apply to them.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn every_safety_bug_can_be_switched_on_and_off_in_an_ordinary_scenario() {
     let mut models = BTreeSet::new();
     for name in tagged("bug").into_iter().filter(|name| search_ordinary(name, 0).is_some()) {
@@ -131,7 +134,7 @@ fn a_bug_that_needs_a_fault_is_found_from_an_ordinary_scenario() {
 
 /// The lease lasts for half of the run.
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_bug_that_needs_a_long_pause_is_found_from_an_ordinary_scenario() {
     assert!(search_ordinary("lock/paused-client", 2_000).expect("a safety bug").find.is_some());
 }
@@ -188,6 +191,7 @@ const CAUSES: [(&str, &str); 14] = [
 
 /// Every bug must have a short explanation that includes the step that caused it.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn every_bug_has_a_short_story_with_its_cause() {
     let complaints = sampled("bug").into_par_iter().filter_map(|name| {
         let loaded = load(name, &[]).unwrap_or_else(|reason| panic!("{reason}"));

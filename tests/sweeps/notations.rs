@@ -9,6 +9,7 @@ fn converted(text: &str, notation: Notation) -> String {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn every_library_scenario_is_the_same_in_each_notation() {
     for name in sample::names() {
         let original = scenarios::__private::load(name, &[]).expect(name);

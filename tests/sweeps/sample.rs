@@ -5,7 +5,7 @@ use std::path::Path;
 use scenarios::__private::library;
 
 /// The number of events up to which a run is short. A run with five times as many is long.
-const EVENTS_MAX: u64 = if cfg!(debug_assertions) { 20_000 } else { u64::MAX };
+const EVENTS_MAX: u64 = if cfg!(debug_assertions) { 10_000 } else { u64::MAX };
 
 /// Returns the number of events in the scenario's run with seed 1, from its golden file.
 pub fn events(name: &str) -> u64 {

@@ -18,9 +18,7 @@ const FIRST_SEED: u64 = 4;
 const SEEDS_FOR_SHARES: u64 = 30;
 
 /// Events per scenario in the sample.
-const SAMPLE_BUDGET: u64 = if cfg!(debug_assertions) { 20_000 } else { 150_000 };
-/// The cost up to which a scenario runs with its default seed.
-const DEFAULT_SEED_BUDGET: u64 = if cfg!(debug_assertions) { 50_000 } else { u64::MAX };
+const SAMPLE_BUDGET: u64 = 150_000;
 
 /// Returns the number of events in the scenario's run with seed 1, from its golden file. Adds one event per node,
 /// because for a huge cluster the golden file counts only the start of the run.
@@ -49,6 +47,7 @@ fn check(budget: u64, bounds: RangeInclusive<u64>, jobs: usize) {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_sample_of_seeds_gives_the_expected_results() {
     check(SAMPLE_BUDGET, 0..=30, 1);
 }
@@ -61,13 +60,11 @@ fn many_seeds_give_the_expected_results() {
 
 /// Uses each scenario's default seed. The golden fingerprints cover other seeds.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn every_scenario_goes_as_it_says() {
     let mut complaints = Vec::new();
     for name in library::names() {
         let loaded = load(name, &[]).unwrap_or_else(|error| panic!("{error}"));
-        if cost(name, &loaded) > DEFAULT_SEED_BUDGET {
-            continue;
-        }
         let seed = loaded.seed();
         let stop = AtomicBool::new(false);
         let found = explore(&loaded, &Seeds::all(seed..seed + 1), &mut Campaign::new(2, &(), &stop));

@@ -6,7 +6,7 @@ use scenarios::__private::catalog;
 
 #[test]
 fn sound_worlds_are_safe_live_and_within_their_limits() {
-    check_worlds(20);
+    check_worlds(if cfg!(debug_assertions) { 1 } else { 20 });
 }
 
 #[test]
@@ -34,6 +34,7 @@ fn check_worlds(seeds: u64) {
 
 /// Regression seeds that exposed a bug in a model or in the generator's limits.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn worlds_that_were_violated_once_are_sound() {
     for (family, seed, fault) in [
         (
@@ -56,6 +57,7 @@ fn worlds_that_were_violated_once_are_sound() {
 
 /// The checks of random graphs can fail: without one of its guards, some graph violates the check that needs it.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn graphs_without_a_guard_are_caught() {
     for (guard, without, check, first_seed) in [
         ("idempotent: true", "idempotent: false", "effects fail", 1),

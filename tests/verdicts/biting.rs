@@ -77,11 +77,13 @@ fn a_hunt_judges_recovery() {
 
 /// The hunt's latencies reach the election timeout, so that some of its clusters never keep a leader.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn settings_that_break_a_system_without_any_fault_are_no_failure_to_recover() {
     assert_says("hunt raft/figure-8 --runs 48", 0, "0 kinds of failure");
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn slow_recovery_is_no_failure_and_gets_a_verdict() {
     for scenario in ["slow-kafka.yaml", "../../../tools/devtools/src/scoreboard/ordinary/queue.ron"] {
         let found = document(&format!("hunt {scenario} --runs 48"));

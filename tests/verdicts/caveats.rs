@@ -106,7 +106,7 @@ fn kinds(document: &Value) -> Vec<&str> {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn every_command_shows_every_caveat_in_its_text_its_json_and_its_page() {
     let complaints: Vec<String> =
         (0..CAVEATS.len() * COMMANDS.len()).into_par_iter().filter_map(complaint).collect();

@@ -71,6 +71,7 @@ fn a_read_model_that_falls_behind_is_an_overload() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_candidate_that_gives_work_up_passes_no_gate_by_its_speed() {
     let compare = "compare failing-tasks.yaml --seeds 6 --vary model.attempts=10,1 --gate task_ms_p99<=+5%";
     assert_says(compare, 1, "attempts=1: gives up");
@@ -79,6 +80,7 @@ fn a_candidate_that_gives_work_up_passes_no_gate_by_its_speed() {
 
 /// `Latest` passes the check only because it skips the old records.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_candidate_is_not_rejected_in_favour_of_one_that_gives_work_up() {
     let compare = "compare late-consumers.yaml --seeds 6 --vary model.groups[0].offset_reset=Earliest,Latest --metric done_ms_g_p99";
     assert_says(compare, 1, "Earliest: 6 of 6 runs had an unexpected result; the first");
@@ -86,6 +88,7 @@ fn a_candidate_is_not_rejected_in_favour_of_one_that_gives_work_up() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn an_equal_share_of_lost_work_rules_no_candidate_out() {
     let sweep = "sweep failing-tasks.yaml --seeds 3 --set model.attempts=1 --set model.failure_rate=50% --set model.work=1ms \
                  --vary clients[0].load.rate=200/s,2000/s --maximize throughput_per_s";
@@ -93,6 +96,7 @@ fn an_equal_share_of_lost_work_rules_no_candidate_out() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_stated_bound_on_the_loss_decides_instead() {
     let sweep = "sweep failing-tasks.yaml --seeds 3 --vary model.attempts=10,1 --minimize task_ms_p99";
     assert_says(sweep, 0, ": attempts=10 ");

@@ -69,6 +69,7 @@ proptest! {
 
     /// The small candidate gets up to four times the work that it can do, and is always the cheaper one.
     #[test]
+    #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
     fn a_candidate_that_leaves_work_undone_never_wins(
         shape in 0..3_usize,
         mean_ms in 10..60_u32,
@@ -87,6 +88,7 @@ proptest! {
     }
 
     #[test]
+    #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
     fn an_unused_part_changes_no_latency_or_availability(
         shape in 0..2_usize,
         mean_ms in 5..40_u32,
@@ -128,7 +130,7 @@ fn failing(shape: u32, percent: u32) -> (Value, f64) {
 
 /// Of 300 intervals, 285 should cover, with a standard deviation of 3.8.
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn intervals_cover_a_closed_formula_in_95_of_100_campaigns() {
     let runner = &mut TestRunner::new(config(1));
     let mut draw = || (0..4_u32, 25..60_u32).new_tree(runner).expect("a value").current();

@@ -77,6 +77,7 @@ fn unix_times_in_a_csv_file_count_from_the_first() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn compressed_input_has_a_limit() {
     let pack = |bytes: &[u8]| {
         let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::default());
@@ -114,6 +115,7 @@ fn a_hard_key_hides_no_easy_violation() {
 /// background job does not start with it ignored.
 #[cfg(unix)]
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn ctrl_c_ends_a_command_in_the_middle_of_a_run() {
     use std::process::{Command, Stdio};
     use std::thread;

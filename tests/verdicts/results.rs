@@ -43,6 +43,7 @@ fn candidate<'a>(advice: &'a Value, label: &str) -> &'a Value {
 
 /// A standby is up to 2 s behind 50 writes a second.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn advice_counts_the_writes_that_one_failure_loses() {
     let advice = document("advise three-failures.yaml --seeds 1");
     let lost = candidate(&advice, "standby and witness, 2 nodes")["lost_writes"].as_f64().expect("a number");
@@ -50,6 +51,7 @@ fn advice_counts_the_writes_that_one_failure_loses() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn advice_calls_a_difference_of_two_milliseconds_a_tie() {
     let advice = document(
         "advise three-failures.yaml --seeds 1 --set nodes=3 --set consistency=Linearizable --set writes=10/s \
@@ -63,6 +65,7 @@ fn advice_calls_a_difference_of_two_milliseconds_a_tie() {
 
 /// Writes take about 6 ms with a synchronous standby, which wins ties, and 4 ms with Raft.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn advice_without_a_choice_names_the_least_change_that_gives_one() {
     let advise = "advise three-failures.yaml --seeds 1 --set nodes=3 --set consistency=Linearizable --set writes=10/s \
                   --set survives=[Node] --set write_p99=1ms";

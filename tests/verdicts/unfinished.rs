@@ -74,6 +74,7 @@ fn the_timeouts_of_one_route_excuse_no_stuck_request_of_another() {
 
 /// An instance serves 20 of 100 requests a second.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_sweep_chooses_the_least_capacity_that_keeps_up() {
     let sweep =
         "sweep priced-service.yaml --seeds 3 --minimize cost --vary model.Service.services.api.instances";
@@ -96,6 +97,7 @@ fn a_ranking_by_latency_shows_failures() {
 
 /// The service handles 100 requests a second.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_load_above_the_capacity_is_not_stable() {
     let metastable = "metastable paused-service.yaml --seeds 2 --load load.api=110/s..130/s:2";
     for drain in ["0s", "120s"] {
@@ -152,6 +154,7 @@ fn a_slow_route_that_starts_late_is_no_overload() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn closed_loop_clients_that_hang_prove_no_availability() {
     let run = document("run closed-loop.yaml");
     assert!(metric(&run, "availability") > 0.99);

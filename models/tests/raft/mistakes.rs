@@ -22,6 +22,7 @@ fn found(bug: Bug) -> (usize, String) {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn each_is_found_by_its_property() {
     for (bug, property, min) in [
         (Bug::IgnoresLogs, "leader completeness", 20),
@@ -36,6 +37,7 @@ fn each_is_found_by_its_property() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn what_is_answered_before_it_is_durable_is_lost() {
     let unsynced = models::__private::Persistence::Unsynced;
     let broken = (0..60).filter(|seed| {

@@ -9,11 +9,14 @@ use sim_core::{Crash, PartitionShape, Routing, SimDuration, Target};
 
 use crate::common::{Config, Sum, chaos, clients, cluster, network_chaos, not_linearizable, run};
 
+/// A dev build takes a fifth of the seeds.
+const DIVISOR: u64 = if cfg!(debug_assertions) { 5 } else { 1 };
+
 /// Runs core Raft with many combinations of options.
 #[test]
 fn nothing_is_violated_over_many_seeds() {
     let mut sum = Sum::default();
-    for seed in 0..150 {
+    for seed in 0..150 / DIVISOR {
         let pick = |n: u64| (seed % n) as usize;
         let raft = Raft {
             pre_vote: pick(2) == 0,
@@ -34,10 +37,11 @@ fn nothing_is_violated_over_many_seeds() {
     }
     sum.says(&["leader elected", "stepped down", "election started", "log truncated", "retry answered"]);
     sum.says(&["snapshot taken", "snapshot sent", "snapshot installed", "quorum lost", "vote disregarded"]);
-    assert!(sum.ok > 20_000 && sum.leaders_max > 3, "{sum:?}");
+    assert!(sum.ok * DIVISOR > 20_000 && sum.leaders_max > 3, "{sum:?}");
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn without_disks_and_without_crashes_nothing_is_violated_either() {
     let mut sum = Sum::default();
     for seed in 0..40 {
@@ -83,7 +87,7 @@ fn grow_and_shrink(seed: u64) -> Config {
 #[test]
 fn membership_changes_under_faults_violate_nothing() {
     let mut sum = Sum::default();
-    for seed in 0..150 {
+    for seed in 0..150 / DIVISOR {
         sum.add(seed, run(grow_and_shrink(seed)));
     }
     sum.says(&["membership changed", "leader removed", "transfer started", "transfer taken"]);
@@ -104,7 +108,7 @@ fn membership_changes_over_thousands_of_seeds() {
 #[test]
 fn leases_hold_while_clocks_keep_the_bound() {
     let mut sum = Sum::default();
-    for seed in 0..100 {
+    for seed in 0..100 / DIVISOR {
         let faults = chaos();
         let tame = |line: &FaultSpec| !matches!(line.fault, Fault::ClockDrift { .. });
         let faults = faults.into_iter().filter(tame).collect();
@@ -120,6 +124,7 @@ fn found(seeds: u64, config: impl Fn(u64) -> Config) -> usize {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn wrong_reads_and_lost_sessions_are_found() {
     let with =
         |reads: Reads| move |seed| cluster(Raft { reads, ..Raft::default() }, 3, seed, network_chaos());

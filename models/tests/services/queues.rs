@@ -19,6 +19,7 @@ fn run(rate: f64, seconds: u64, graph: &str) -> Record {
 const EXPONENTIAL: &str = "Exponential(mean: \"1s\")";
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_single_server_is_m_m_1() {
     for (load, expected, p99, tolerance) in [(0.8, 5_000.0, 23_030.0, 0.04), (0.9, 10_000.0, 46_050.0, 0.08)]
     {
@@ -30,6 +31,7 @@ fn a_single_server_is_m_m_1() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_wait_of_several_workers_is_erlangs() {
     for (workers, expected) in [(2, 0.7111), (4, 0.5964), (10, 0.4092)] {
         let rate = 0.8 * f64::from(workers);
@@ -41,6 +43,7 @@ fn the_wait_of_several_workers_is_erlangs() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_bounded_queue_loses_what_m_m_1_k_says() {
     // K, the capacity of an M/M/1/K queue, includes the request in service, so `room: 9` gives K = 10.
     for (load, expected) in [(0.8, 0.02349), (1.2, 0.19259)] {
@@ -52,6 +55,7 @@ fn a_bounded_queue_loses_what_m_m_1_k_says() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_wait_grows_with_the_variance_of_the_work() {
     let times = [
         ("Fixed(\"1s\")", 2.0),
@@ -78,6 +82,7 @@ fn pooled(seeds: u64, one: impl Fn(u64) -> f64) -> (f64, f64) {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn even_work_waits_half_as_long_as_exponential_work() {
     // Pollaczek and Khinchine: W = ρ(1 + c²)/(2μ(1 − ρ)), with c² = 0 in M/D/1 and 1 in M/M/1.
     for (load, expected, seconds) in [(0.5, 0.5, 40_000), (0.8, 2.0, 60_000), (0.9, 4.5, 150_000)] {
@@ -97,6 +102,7 @@ fn even_work_waits_half_as_long_as_exponential_work() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_shortest_queue_is_better_than_two_choices_and_those_than_one() {
     // Ten workers at load 0.9. Join-the-shortest-queue is optimal given only queue lengths (Winston 1977). A shared
     // queue is better still: 1 + C/(c(1 − ρ)), with Erlang C = 0.6687. With random choice, each instance is an M/M/1
@@ -121,6 +127,7 @@ fn the_shortest_queue_is_better_than_two_choices_and_those_than_one() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn two_choices_are_as_good_as_mitzenmacher_says() {
     // At load 0.95, warm-up takes longer (1/(1 − ρ)² service times) and runs vary more. Eight runs of 3,000 s range
     // from 3.37 to 3.45, with mean 3.400 ± 0.02. The remaining difference comes from the finite number of servers.
@@ -150,6 +157,7 @@ fn two_choices_are_as_good_as_mitzenmacher_says() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn at_a_fan_out_of_a_hundred_most_requests_meet_a_slow_leaf() {
     // 1% of calls take a second, so 1 − 0.99^100 = 63.4% of requests do.
     let graph = "(users: (calls: [(to: \"root\")]), services: {
@@ -186,6 +194,7 @@ fn a_quota_stops_work_until_the_next_period() {
 
 /// A long FIFO queue packs its calls. A priority queue with one class serves in the same order, and packs nothing.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn packed_calls_behave_like_any_others() {
     let record = |queue: &str| {
         let graph = format!(

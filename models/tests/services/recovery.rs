@@ -93,6 +93,7 @@ fn idle(balancer: &mut Balancer, rng: &mut Rng, hour: u64) -> f64 {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_constant_failure_rate_leaves_as_many_out_in_every_hour() {
     let text = "(outliers: Some((failures: 1, eject_for: \"30s\", at_most: 0.5)))";
     let mut balancer = Balancer::new(&ron::from_str(text).expect("a balancer"), 0, &[0; 6], 0);

@@ -32,6 +32,7 @@ fn brooker(p: f64, retry: &str) -> (f64, f64) {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn retry_strategies_do_what_brooker_found() {
     let three = "(attempts: 4)";
     let bucket = "(attempts: 1000, budget: Some(Tokens(deposit: 0.1, size: 5)))";
@@ -52,6 +53,7 @@ fn retry_strategies_do_what_brooker_found() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn three_retries_follow_the_closed_form() {
     for p in [0.1_f64, 0.3, 0.5, 0.8] {
         let (success, load) = brooker(p, "(attempts: 4)");
@@ -73,6 +75,7 @@ fn grpc(p: f64, ratio: f64) -> f64 {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn grpc_throttles_retries_above_its_failure_rate() {
     // The threshold failure rate is ratio / (1 + ratio): 9.09% at 0.1, 1/6 at 0.2, 1/3 at 0.5. Below it, nearly every
     // failure is retried. Above it, retries are throttled.
@@ -86,6 +89,7 @@ fn grpc_throttles_retries_above_its_failure_rate() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn adaptive_throttling_lets_k_times_through_what_is_accepted() {
     // The server accepts 100 of 1,000 calls per second. The client should throttle a share of 1 − K/10, which is 80% at
     // K = 2.
@@ -117,6 +121,7 @@ fn metastable(rate: f64, outage: Fault) -> (f64, f64) {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_metastable_failure_outlives_its_cause() {
     // The system always recovers if twice the load is below capacity, that is, below 150/s. At exactly 150/s there is
     // no spare capacity to drain the queue, which the published model ignores.

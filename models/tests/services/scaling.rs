@@ -57,6 +57,7 @@ fn it_shrinks_five_minutes_after_the_load_without_losing_a_call() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_slow_pipeline_and_slow_starts_come_late() {
     let ready = |more: &str| {
         let settings = format!("max: 20, start: Fixed(\"1s\"), rule: Target([Cpu(\"50%\")]){more}");

@@ -28,6 +28,7 @@ const TIED: &str = "Hedge((after: Fixed(\"1ms\"), tied: true))";
 const UNTIED: &str = "Hedge((after: Fixed(\"1ms\")))";
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn tied_requests_cost_next_to_nothing_and_shorten_the_queue() {
     // Dean and Barroso: the tied request that starts first cancels the other. Both run only if they start within the
     // cancellation delay, which is why they are sent 1 ms apart. An untied hedge always runs.
@@ -101,6 +102,7 @@ fn a_loser_keeps_its_connection_and_one_that_is_late_does_not() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn at_a_fan_out_of_two_thousand_one_request_in_six_meets_the_slowest_of_ten_thousand() {
     // Dean and Barroso: 1 − .9999^2000 = .181, to be met within .005.
     let graph = "(users: (calls: [(to: \"root\")]), services: {
@@ -169,6 +171,7 @@ impl Observer<ServiceNode> for Stood {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn who_stands_still_neither_hears_of_twins_nor_tells_of_its_own() {
     let graph = format!(
         "(users: (calls: [(to: \"s\", policies: [{TIED}], balancer: (choose: Random))]), window: Some(\"1s\"),

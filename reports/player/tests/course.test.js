@@ -6,6 +6,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { firefox } from 'playwright-core';
+import { firstVisit, follow, goTo, loaded, READY, solvedIn } from './course.js';
 import { SCREENS } from './lecture.js';
 import { close, folder, installed, open, without } from './page.js';
 import { serve, serveFolder } from './server.js';
@@ -17,34 +18,11 @@ const shell = (line) => spawnSync('sh', ['-c', line.replace(/^squall/, '"$SQUALL
 
 const LESSONS = namesIn('book/src/lessons/');
 const PUZZLES = namesIn('scenarios/library/puzzle/').map((name) => `puzzle/${name}`);
-const READY = 'html[data-player="ready"] .l-shell[aria-busy="false"]';
 
 const [verb, ...options] = /^cargo run -- (.*)$/m.exec(read('README.md'))[1].split(' ');
 assert.equal(verb, 'play');
 const server = await serve(...options);
 after(() => Promise.all([close(), server.stop()]));
-
-async function follow(page, selector) {
-  const url = await page
-    .locator(selector)
-    .first()
-    .evaluate((link) => link.href);
-  await page.locator(selector).first().click();
-  await page.waitForURL(({ href }) => href.split('#')[0] === url.split('#')[0]);
-}
-
-const goTo = (page, section) => follow(page, `#c-bar a:text-is("${section}")`);
-const solvedIn = (page) =>
-  page.locator('[data-puzzle][data-solved="true"]').evaluateAll((all) => all.map((own) => own.dataset.puzzle).sort());
-
-/** Scrolls to an embedded player, and returns its frame when it shows its run. */
-async function loaded(element) {
-  await element.evaluate((own) => own.scrollIntoView());
-  await element.contentFrame().locator(`${READY}, #c-start[role="alert"]`).waitFor();
-  const frame = await (await element.elementHandle()).contentFrame();
-  assert.deepEqual(await frame.locator('#c-start, .l-alert').allTextContents(), [], frame.url());
-  return frame;
-}
 
 /** Requires that a player shows the run of its command, and that it steps or that its puzzle can be solved. */
 async function play(frame, command) {
@@ -61,27 +39,6 @@ async function play(frame, command) {
   const before = await frame.evaluate(() => location.hash);
   for (let step = 0; step < 2; step += 1) await frame.dispatchEvent('#l-next', 'click');
   await frame.waitForFunction((hash) => location.hash !== hash, before);
-}
-
-/** Crashes a server at home, then solves a lesson's puzzle by clicks. Ends on the page of the puzzles. */
-async function firstVisit(page) {
-  await page.waitForSelector(READY);
-  await page.locator('#l-picture [data-peer="1"]').first().click();
-  await page.locator('#l-changes', { hasText: 'Crash n0' }).waitFor();
-  await goTo(page, 'Lessons');
-  await follow(page, '.c-lesson');
-  const frame = await loaded(page.locator('iframe[title$="puzzle/cap-old-value"]'));
-  await frame.locator('#l-prediction button').first().click();
-  await frame.waitForFunction(() => location.hash.includes('prediction='));
-  assert.deepEqual(await solvedIn(page), []);
-  await frame
-    .locator('[data-link="1 2"]')
-    .first()
-    .evaluate((link) => link.focus());
-  await page.keyboard.press('Enter');
-  await page.waitForSelector('[data-puzzle][data-solved="true"]');
-  await goTo(page, 'Puzzles');
-  assert.deepEqual(await solvedIn(page), ['puzzle/cap-old-value']);
 }
 
 test('a student goes through each lesson, solves each puzzle, and keeps the progress after a restart', async (t) => {

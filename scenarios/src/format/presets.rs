@@ -239,6 +239,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
     fn each_plan_strikes_with_an_effect() {
         let longer = "run.duration=12s".to_string();
         for preset in PRESETS {

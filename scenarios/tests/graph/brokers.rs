@@ -235,6 +235,7 @@ fn settings_without_effect_are_rejected() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn small_polls_cure_the_rebalance_storm() {
     let text = include_str!("../../library/log/slow-dependency-rebalance-storm.ron");
     let lag = |record: &Record| samples(record, "lag orders/billing").pop().expect("a sample");

@@ -108,6 +108,7 @@ fn grpc_reconnects_within_its_longest_backoff() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn http2_stays_with_its_instance_after_a_scale_up() {
     let text = "
 model:
@@ -253,6 +254,7 @@ fn a_lost_handshake_is_repeated() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_graceful_stop_loses_no_call_on_a_shared_connection() {
     let api = "instances: 6, steps: [Work: 5ms], lifecycle: {start: 1s, pre_stop: 1s}, rollout: {from: 2s}";
     let outcome = outcome(&graph("{Grpc: {}}", api, 2_000, 30), &[]);
@@ -261,6 +263,7 @@ fn a_graceful_stop_loses_no_call_on_a_shared_connection() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn pgbouncer_follows_a_failover_away_from_a_silent_primary() {
     let text = "
 model:

@@ -17,6 +17,7 @@ run: {{duration: 320s, drain: 1s}}
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_store_is_a_processor_sharing_queue() {
     for model in ["Patroni", "Raft", "Etcd"] {
         let latency = |settings: &str| outcome(&store(model, settings, 50), &[]).metrics["latency_ms_mean"];

@@ -114,6 +114,7 @@ proptest! {
     #![proptest_config(Config { cases: 40, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() })]
 
     #[test]
+    #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
     fn latency_is_the_sum_of_links_and_work(tree in trees(), rotation in 0..4usize, unused in any::<bool>()) {
         let metrics = outcome(&tree.scenario(0.0, rotation, unused), &[]).metrics;
         assert_eq!(metrics["availability"], 1.0);
@@ -123,6 +124,7 @@ proptest! {
     }
 
     #[test]
+    #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
     fn retries_cure_loss_as_probabilities_multiply(
         tree in trees(),
         percent in 1..20u32,

@@ -360,6 +360,7 @@ fn nonsense_is_refused_with_its_field() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_fixes_cure_the_scenarios() {
     let retry = r#"model.Service.users.calls[0].policies=[Retry((attempts:2)),Timeout("3s")]"#;
     for (name, fix) in [

@@ -22,6 +22,7 @@ fn failover(model: &str, role: &str, fault: &str) -> Outcome {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_preset_fails_over_behind_a_service_as_its_settings_say() {
     let sentinel = "Sentinel(down_after_milliseconds: 5000, appendonly: true)";
     for (model, role, fault, seconds) in [
@@ -45,6 +46,7 @@ fn a_preset_fails_over_behind_a_service_as_its_settings_say() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_timeout_on_the_pool_keeps_the_shop_open() {
     let with = |set: &[String]| run(&load("service/shop", set).expect("the shop"), 1, &RunOptions::default());
     assert!(with(&[]).metrics["availability_of_gateway"] < 0.8);

@@ -46,6 +46,7 @@ fn a_setting_is_found_by_its_products_spelling() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_name_that_is_no_field_leads_to_its_fields_or_to_the_gap() {
     for (name, part) in [
         ("circuit_breakers", "max_retries of Envoy"),

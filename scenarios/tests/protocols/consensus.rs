@@ -57,6 +57,7 @@ fn a_chain_survives_the_crash_of_any_server() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_leader_that_ignores_accepted_proposals_overwrites_chosen_commands() {
     let disagrees = |bug: &str, seed| {
         let found = outcome("paxos/ignored-proposals", &[&format!("model.Paxos.bug={bug}")], seed);
@@ -79,6 +80,7 @@ fn with_liars(liars: &[(u32, &str)], seed: u64) -> (&'static str, &'static str, 
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn four_replicas_withstand_any_liar_and_no_two() {
     check_liars(1);
 }
@@ -136,6 +138,7 @@ fn withstands(lesson: &str, check: &str, f: u32, behavior: &str, sizes: &[(&str,
 
 /// Castro and Liskov, §3: 3f + 1 replicas are the fewest that give both safety and liveness.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn pbft_has_a_safe_and_live_quorum_only_with_3f_plus_1_replicas() {
     for f in 1..=3 {
         for n in f + 2..=3 * f + 3 {

@@ -27,6 +27,7 @@ const SHARED: &str = r#"(
 
 /// Mean response time is mean work / (1 − utilisation), for any distribution (Kleinrock II, §4.4).
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_mean_response_depends_on_the_mean_work_alone() {
     for work in ["Exponential(mean: \"10ms\")", "Fixed(\"10ms\")", "Uniform(min: \"0\", max: \"20ms\")"] {
         let steps = format!("model.Service.services.app.steps=[Work({work})]");
@@ -66,6 +67,7 @@ fn switching_and_faults_cost_what_they_say() {
 
 /// Short and long requests slow down equally: work x takes x / (1 − utilisation) (Kleinrock II, §4.4).
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_response_is_in_proportion_to_its_work() {
     let routes = "model.Service.users.calls=[(to: \"app\"), (to: \"app\", route: \"long\")]";
     let works = [

@@ -12,6 +12,7 @@ fn with(set: &[&str]) -> Outcome {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn every_kind_of_database_answers_reads_and_writes() {
     for (nodes, model) in [
         (4, "Raft()"),
@@ -57,6 +58,7 @@ fn what_a_database_cannot_do_is_refused() {
 /// Wiping all disks of an embedded database must be reported as lost writes, for any protocol. Without the wipe, none
 /// are reported.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_shop_hears_of_the_orders_that_its_database_lost() {
     let wipe = "faults=[(when:At(\"20s\"),target:Nodes([\"orders0\",\"orders1\",\"orders2\"]),fault:Crash(Wipe),\
                 lasts:Fixed(\"5s\"))]";

@@ -34,6 +34,7 @@ fn nfd_s(loss: f64, delay: f64, shift: f64) -> [f64; 3] {
 /// Checks NFD-S with interval 1, loss 0.01 and exponential delays of mean 0.02, and other settings against the closed
 /// form.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn chens_table() {
     let of = |set: &[&str], seeds| {
         ["mistake_recurrence_ms", "mistake_duration_ms", "accuracy"]
@@ -69,6 +70,7 @@ fn a_perfect_detector_has_an_accuracy_of_one() {
 /// with random offsets. The tolerance is three standard errors. For random offsets, the references give 0.95 to 1.0
 /// periods; the exact values are 0.953 and 0.996.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn swims_first_probe() {
     for (nodes, seeds) in [(10, 2000), (100, 600)] {
         for phases in ["Together", "Random"] {
@@ -98,6 +100,7 @@ fn swims_first_probe() {
 
 /// The scenario spells out the settings that `Memberlist()` derives for its size, so both must produce the same run.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn memberlist_is_swim_with_its_defaults() {
     let fingerprint = |set: &[&str]| {
         let set: Vec<String> = set.iter().map(ToString::to_string).collect();
@@ -110,6 +113,7 @@ fn memberlist_is_swim_with_its_defaults() {
 
 /// With Lifeguard, slow members raise fewer false positives about healthy ones.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn lifeguard_spares_the_healthy() {
     let of = |set: &[&str]| values("swim/slow-processor-false-positives", set, 2, "false_positives_healthy");
     let (with, without) = (mean(&of(&[])), mean(&of(&["model.Swim.lifeguard=None"])));

@@ -24,6 +24,7 @@ fn failing(name: &str, set: &[&str], seeds: u64) -> Vec<String> {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn each_mistake_is_found_and_its_fix_holds() {
     for (name, mistake, fix, check) in [
         (
@@ -121,6 +122,7 @@ fn a_failover_takes_as_long_as_the_lease() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn only_a_watchdog_stops_a_primary_that_was_suspended() {
     // Models a suspended virtual machine: messages sent to it are lost, not queued.
     let suspended = ["Pause", "Partition(shape: Isolate)"];

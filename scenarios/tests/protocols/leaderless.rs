@@ -40,6 +40,7 @@ fn frozen(model: &str, mix: &str, checks: &str) -> ValidScenario {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_clock_that_stands_still_repeats_no_name() {
     let abd = "Quorum(n: 3, r: Quorum, w: Quorum, versions: Numbered, reads: WriteBack)";
     passes(&frozen(abd, "[(Read, 0.5), (Write, 0.5)]", "[Linearizable]"), 1..=20);
@@ -96,6 +97,7 @@ fn a_ring_grows_while_coordinators_ask_only_as_many_as_they_need() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_register_takes_a_write_once_however_often_its_client_tries() {
     let tries = |attempts| load("quorum/abd", &[&format!("clients[0].retry.attempts={attempts}")]);
     passes(&tries(2), 1..=40);

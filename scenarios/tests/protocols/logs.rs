@@ -13,6 +13,7 @@ fn told(check: &str, name: &str, set: &[&str], seed: u64) -> (&'static str, Stri
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn each_setting_keeps_its_promise_where_logs_break_without_it() {
     let lost_batches = "faults[0].fault=Partition(shape:Inbound,share:\"10%\",only:Some(\"produce\"))";
     let cases: [(&str, &[&str], &str, &str); 7] = [
@@ -40,6 +41,7 @@ fn each_setting_keeps_its_promise_where_logs_break_without_it() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn consumers_and_read_models_make_mistakes_that_a_setting_cures() {
     let cases = [
         ("consumed", "log/random-key-loses-order", "partitioner=Key", "reordered effects"),
@@ -61,6 +63,7 @@ fn consumers_and_read_models_make_mistakes_that_a_setting_cures() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn brokers_lose_only_what_they_may_remove() {
     let name = "log/retention-outruns-consumer";
     let records =
@@ -85,6 +88,7 @@ fn brokers_lose_only_what_they_may_remove() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_state_store_needs_the_latest_event_of_each_key_and_each_deletion() {
     let name = "log/compaction";
     let setting = |field: &str| format!("model.PartitionedLog.{field}");

@@ -17,6 +17,7 @@ fn broken(name: &str, bug: &str, seeds: u64) -> u64 {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn each_mistake_is_found_somewhere_in_the_library() {
     for (name, bug, seeds, min) in [
         ("raft/figure-8", "Some(CommitsOldTerms)", 30, 5),
@@ -38,6 +39,7 @@ fn each_mistake_is_found_somewhere_in_the_library() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_same_scenarios_find_nothing_in_a_sound_raft() {
     for name in ["raft/forgotten-vote", "raft/early-change"] {
         assert_eq!(broken(name, "None", 100), 0, "{name}");

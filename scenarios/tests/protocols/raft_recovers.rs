@@ -94,6 +94,7 @@ fn one_chunk_of_a_snapshot_at_a_time_is_on_its_way() {
 
 /// Duplicated replies must not trigger duplicate requests in any Raft scenario.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn over_links_that_deliver_twice_every_scenario_sends_about_as_much() {
     let mut names = 0;
     for name in library::names().into_iter().filter(|name| name.starts_with("raft/")) {

@@ -20,6 +20,7 @@ fn failures(name: &str, set: &[&str], check: &str, seeds: u64) -> usize {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_system_without_repair_stays_apart_though_its_reads_agree() {
     let loaded = loaded("quorum/never-repaired", &[]);
     for seed in 1..=6 {
@@ -33,6 +34,7 @@ fn a_system_without_repair_stays_apart_though_its_reads_agree() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn every_kind_of_crdt_agrees_after_a_partition() {
     let rows = [
         ("crdt/counter-under-partition", "GCounter", ""),
@@ -62,6 +64,7 @@ fn every_kind_of_crdt_agrees_after_a_partition() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn objects_spread_by_whatever_gossip_there_is() {
     let ways = [
         ("Deltas", "Rumor(interest:Counter(k:2,resets:false),compare_every:5)"),
@@ -91,6 +94,7 @@ const TREE: &str = "Plumtree(tree:(active:3,passive:4,walk_active:3,walk_passive
     join_gap:\"5ms\",keepalive:\"100ms\",detector:Timeout(\"400ms\"),missing:\"50ms\",refetch:\"50ms\"),compare_every:5)";
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn every_kind_of_crdt_agrees_along_a_tree() {
     let rows = [
         ("crdt/counter-under-partition", "GCounter", ""),
@@ -146,12 +150,14 @@ fn levels_are_those_of_each_request() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn abd_without_its_write_back_is_not_linearizable() {
     assert_eq!(failures("quorum/abd", &[], "linearizable", 12), 0);
     assert!(failures("quorum/abd", &["model.Quorum.reads=Repair"], "linearizable", 12) > 0);
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_join_survives_the_loss_of_what_it_moves() {
     // The links also lose the messages that move keys between nodes, so those must be retransmitted until they arrive.
     let lossy = [
@@ -184,6 +190,7 @@ fn a_change_of_membership_goes_on_after_a_crash_in_the_middle() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn newcomers_that_are_read_before_they_have_the_data_are_stale() {
     let one = [
         "model.Quorum.n=2",
@@ -198,6 +205,7 @@ fn newcomers_that_are_read_before_they_have_the_data_are_stale() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn any_detector_says_whom_a_coordinator_turns_to() {
     for detector in [
         "Timeout(\"400ms\")",
@@ -223,6 +231,7 @@ fn any_detector_says_whom_a_coordinator_turns_to() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn each_anomaly_is_found_by_its_name_and_sound_settings_have_none() {
     let detail_of = |name: &str, set: &[&str], check: &str, seed: u64| {
         let outcome = run(&loaded(name, set), seed, &RunOptions::default());

@@ -13,6 +13,7 @@ fn judged(name: &str, check: &str, set: &[&str], seed: u64) -> (&'static str, St
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn each_cure_holds_where_the_mistake_is_found() {
     let cases = [
         ("queue/visibility-timeout", "model.TaskQueue.visibility_timeout=2min", "repeated effect"),
@@ -38,6 +39,7 @@ fn each_cure_holds_where_the_mistake_is_found() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_replicated_coordinator_lets_the_others_go_on() {
     let (name, check) = ("tx/two-phase-blocks", "share 21s to 39s");
     // On about one seed in five, no order needs a key that the crashed coordinator has locked, so nothing fails. This

@@ -33,6 +33,7 @@ fn close(what: &str, found: f64, expected: f64, tolerance: f64) {
 
 /// Checks Little's law for a closed system, N = X·(R + Z), below, near and beyond saturation.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn users_wait_or_think() {
     for users in [5, 30, 60] {
         let found = outcome(&[&format!("clients[0].count={users}")]).metrics;

@@ -69,6 +69,7 @@ fn answered(study: &Study, figures: &[(&str, f64, f64, f64)]) -> Advice {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_cheapest_good_candidate_is_chosen_then_the_fastest() {
     let study = study(&[], 1..4);
     let choice = |figures: &[_]| {
@@ -83,6 +84,7 @@ fn the_cheapest_good_candidate_is_chosen_then_the_fastest() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_requirement_that_decides_is_named_with_the_value_that_tips() {
     let study = study(&[], 1..4);
     let advice = answered(&study, &[("Raft", 2.0, 32_000.0, 1.0), ("chain", 1.0, 900.0, 1.5)]);
@@ -100,6 +102,7 @@ fn a_requirement_that_decides_is_named_with_the_value_that_tips() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn simulated_candidates_show_what_their_protocols_promise() {
     let study = study(&["downtime=5s", "nodes=3", "keys=1000"], 1..2);
     let stop = AtomicBool::new(false);
@@ -135,6 +138,7 @@ fn simulated_candidates_show_what_their_protocols_promise() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn regions_are_lost_and_cut_off_in_turn() {
     let regions = [
         "regions=[\"east\",\"west\",\"north\"]",
@@ -177,6 +181,7 @@ impl Advised {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn two_regions_need_a_witness_however_seldom_clients_ask() {
     let file = |more: &str| {
         format!(
@@ -193,6 +198,7 @@ fn two_regions_need_a_witness_however_seldom_clients_ask() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn latency_excludes_the_failover_and_the_second_reading_can_reject_a_choice() {
     let found = Advised::on(
         r#"(consistency: Linearizable, reads: "20/s", writes: "4/s", read_p99: "10ms", write_p99: "20ms")"#,
@@ -214,6 +220,7 @@ fn latency_excludes_the_failover_and_the_second_reading_can_reject_a_choice() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn data_loss_applies_to_leaderless_stores_but_not_to_a_single_disk() {
     let found = Advised::on(
         r#"(consistency: Eventual, reads: "100/s", writes: "25/s", downtime: "30s", data_loss: "60s")"#,
@@ -230,6 +237,7 @@ fn data_loss_applies_to_leaderless_stores_but_not_to_a_single_disk() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn an_operator_is_enough_for_a_zone_and_a_quarter_of_an_hour() {
     let found = Advised::on(
         r#"(consistency: Linearizable, reads: "3000/s", writes: "100/s", zones: ["a", "b"], survives: [Zone],

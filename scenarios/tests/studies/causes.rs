@@ -121,6 +121,7 @@ fn check<M: Model>(name: &str, set: &[&str], parts: &[&str]) -> Narrative {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_crash_before_the_sync_leads_and_later_crashes_are_left_out() {
     let faults = r#"faults=[
         (when: At("3s"), target: All, fault: Crash(LoseUnsynced), duration: Fixed("100ms")),
@@ -150,6 +151,7 @@ fn the_late_write_of_a_paused_client_leads() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_write_that_no_replica_received_leads() {
     let parts = ["to n0 and n1 is lost", "the network is split", "Without the partition at 40.000 s"];
     let story = check::<Replication>("replication/failover-loses-writes", &[], &parts);
@@ -157,6 +159,7 @@ fn a_write_that_no_replica_received_leads() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_message_that_arrived_after_a_later_one_leads() {
     check::<Raft>(
         "raft/late-heartbeat",
@@ -167,6 +170,7 @@ fn a_message_that_arrived_after_a_later_one_leads() {
 
 /// A leader that answers reads from its memory has nothing to do with these faults.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn faults_that_the_failure_does_not_need_are_left_out() {
     let faults = r#"faults=[
         (when: At("4s"), target: Role("leader"), fault: Partition(shape: Isolate), duration: Fixed("2s")),
@@ -179,6 +183,7 @@ fn faults_that_the_failure_does_not_need_are_left_out() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_repeated_refusal_and_a_harmless_late_message_are_no_causes() {
     let story = tell_capsule(include_str!("failures/early-read.capsule"));
     assert_leads_with(&story, &["n3 answers \"read x1\"", "without \"write x1 121\", although"]);

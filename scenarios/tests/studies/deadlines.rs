@@ -35,6 +35,7 @@ fn failed_checks(loaded: &ValidScenario) -> Vec<String> {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_replica_that_a_hunt_cuts_off_for_longer_than_the_deadline_is_no_failure() {
     let outcome = run(&eventual(&[CUT_OFF]), 1, &RunOptions::default());
     assert!(outcome.checks[0].verdict.is_fail(), "such a fault fails the check in a plain run");
@@ -42,17 +43,20 @@ fn a_replica_that_a_hunt_cuts_off_for_longer_than_the_deadline_is_no_failure() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_replica_that_stays_behind_after_the_faults_is_a_failure() {
     assert!(failed_checks(&eventual(&["model.anti_entropy=None"])).contains(&"converges".to_string()));
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_faults_of_the_scenario_itself_extend_no_deadline() {
     assert!(failed_checks(&eventual(&[CUT_OFF])).contains(&"converges".to_string()));
 }
 
 /// A read during the partition would make a smaller run, which fails with anti-entropy too.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_shrunk_run_still_fails_after_its_faults() {
     let short = CUT_OFF.replace("4s", "2s");
     let loaded = eventual(&[&short, "model.anti_entropy=None"]);

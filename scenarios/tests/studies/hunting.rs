@@ -61,6 +61,7 @@ fn a_search_that_is_stopped_is_not_complete() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn two_changes_suffice_for_a_stale_read_that_no_seed_shows() {
     let wrong = small(&["model.Raft.reads=ReadIndex", "model.Raft.bug=Some(ReadsEarly)"]);
     assert!((1..=100).all(|seed| run(&wrong, seed, &RunOptions::default()).verdict() == "pass"));
@@ -75,6 +76,7 @@ fn two_changes_suffice_for_a_stale_read_that_no_seed_shows() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn each_strategy_gives_the_same_hunt_again() {
     let loaded = small(&[]);
     for by in Strategy::ALL {
@@ -96,6 +98,7 @@ fn each_strategy_gives_the_same_hunt_again() {
 /// A hunt reports which settings it changed. Applying those changes to the original scenario must reproduce the failing
 /// run that the hunt saved.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_changed_settings_repeat_a_failure() {
     let set = [
         "clients[0].count=5",
@@ -130,6 +133,7 @@ fn the_changed_settings_repeat_a_failure() {
 
 /// The bug needs several leaders that fail in a row, which the scenario was not built for.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_deep_bug_is_found_from_an_ordinary_scenario() {
     let loaded = with("raft/healthy", &["model.Raft.bug=CommitsOldTerms"]);
     // This seed keeps the test short. Most seeds need some hundreds of runs.
@@ -141,6 +145,7 @@ fn a_deep_bug_is_found_from_an_ordinary_scenario() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn most_runs_have_less_load_and_the_number_of_threads_changes_nothing() {
     let loaded = light(&[]);
     let [one, three] = [1, 3].map(|jobs| with_jobs(jobs, || rounds(&loaded, None, false, 2)));
@@ -151,6 +156,7 @@ fn most_runs_have_less_load_and_the_number_of_threads_changes_nothing() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_setting_that_the_user_gave_stays() {
     let set = [
         ("model.Raft.batch_entries_max", "256"),
@@ -169,12 +175,14 @@ fn a_setting_that_the_user_gave_stays() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_hunt_that_keeps_the_settings_only_adds_faults_and_changes() {
     let changed = rounds(&light(&["run.quiet_period=100ms"]), None, true, 2).changed;
     assert!(changed.keys().eq(["changes", "faults"]), "{changed:?}");
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn no_run_ends_before_an_event_that_the_model_schedules() {
     let loaded = light(&[r#"model.Raft.admin=[(at: "2500ms", do: Transfer(None))]"#]);
     let changed = rounds(&loaded, Some(Strategy::Chaos), false, 1).changed;

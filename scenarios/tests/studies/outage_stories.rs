@@ -106,6 +106,7 @@ fn slow_operations_show_where_they_wait() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn lost_messages_show_their_reason() {
     check(&library("service/mtu-black-hole"), &["is lost", "1,500 bytes, more than the MTU of 1,400"]);
     check(
@@ -115,6 +116,7 @@ fn lost_messages_show_their_reason() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_lost_value_shows_who_had_it_last() {
     check(
         &library("tx/dual-write"),
@@ -129,6 +131,7 @@ fn a_lost_value_shows_who_had_it_last() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_repeated_or_reordered_value_shows_the_lost_message() {
     check(
         &library("log/idempotent-producer"),

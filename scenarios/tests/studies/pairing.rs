@@ -65,6 +65,7 @@ impl Case {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn common_random_numbers_narrow_the_interval() {
     for case in &CASES {
         let (same, fresh) = (case.run(1..WORLDS + 1), case.run(WORLDS + 1..2 * WORLDS + 1));

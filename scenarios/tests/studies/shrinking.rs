@@ -49,6 +49,7 @@ fn anomaly(outcome: &Outcome) -> Option<&str> {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_bug_becomes_a_story_of_a_few_lines() {
     // Each case is a scenario and the maximum numbers of operations and faults after shrinking.
     for (name, operations, faults) in [
@@ -91,6 +92,7 @@ const RESTLESS: &str = r#"(
 )"#;
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn hundreds_of_faults_become_a_few() {
     let loaded = ValidScenario::parse("restless", RESTLESS, &[]).unwrap_or_else(|reason| panic!("{reason}"));
     let fails_late = |seed: &u64| {
@@ -105,6 +107,7 @@ fn hundreds_of_faults_become_a_few() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn an_interruption_at_any_step_keeps_the_smallest_run() {
     let loaded = loaded("raft/unchecked-commit", &[]);
     let mut sizes = Vec::new();
@@ -127,6 +130,7 @@ fn an_interruption_at_any_step_keeps_the_smallest_run() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_kind_of_anomaly_stays() {
     // These quorums allow a stale read too, which takes fewer operations.
     let set = ["model.Quorum.r=One", "run.duration=1s", "checks=[Linearizable]"];
@@ -158,6 +162,7 @@ fn a_fault_after_the_failure_does_not_keep_the_run_long() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_shrunk_outage_still_needs_its_bug() {
     // Two servers would be unavailable with the fix too.
     let loaded = loaded("raft/deaf-leader", &["clients[0].load.rate=2/s"]);
@@ -174,6 +179,7 @@ fn a_run_that_ends_with_its_story_goes_on_no_longer() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_result_hangs_on_the_arguments_alone() {
     let text = |name: &str, threads: usize| {
         let pool = rayon::ThreadPoolBuilder::new().num_threads(threads).build().expect("a pool");
@@ -185,6 +191,7 @@ fn the_result_hangs_on_the_arguments_alone() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn lost_messages_are_named_one_by_one() {
     // With W = 1 and no repair, a read from another replica misses the write if its replication message was lost.
     let set = ["network.link.loss=20%".to_string(), "model.Quorum.w=One".into(), "model.Quorum.r=One".into()];

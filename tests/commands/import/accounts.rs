@@ -33,6 +33,7 @@ fn assert_counts_add_up(found: &Value) {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_model_stays_if_an_export_is_split_rotated_reordered_or_repeated() {
     let bench = shop("forms");
     bench.import(&["traces.jsonl"]);
@@ -94,6 +95,7 @@ fn exports_of_different_periods_keep_their_rates() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn each_field_of_a_manifest_changes_the_scenario_or_is_named() {
     let bench = shop("fields");
     let container = "{name: nginx, resources: {limits: {cpu: 50m}}}, {name: api, imagePullPolicy: Always, \
@@ -145,7 +147,7 @@ fn a_query_in_a_manifest_and_an_attribute_in_a_trace_do_not_change_their_format(
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_counts_of_public_files_add_up() {
     let (Some(corpus), bench) = (corpus(), Workbench::new("public")) else { return };
     let index = std::fs::read_to_string(corpus.join("index.tsv")).unwrap();

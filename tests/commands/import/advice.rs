@@ -87,7 +87,7 @@ fn answer(found: &Value) -> &str {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn advice_that_an_unknown_number_decides_is_withheld() {
     let bench = with("ranges", SHOP);
     let found = compare(&bench, &["--vary", POLICIES, "--set", SLOW]);
@@ -131,7 +131,7 @@ fn advice_that_an_unknown_number_decides_is_withheld() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn few_seeds_do_not_clear_an_unknown_number() {
     let bench = with("few-seeds", SHOP);
     for (seeds, says) in [("--seeds=7", "To measure stock.workers"), ("--seeds=3", "too few to show")] {
@@ -161,7 +161,7 @@ fn a_run_says_what_it_assumes_and_a_shard_refuses_a_range() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_change_is_judged_on_bad_days() {
     let bench = with("review", SHOP);
     let before = [

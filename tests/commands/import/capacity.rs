@@ -38,7 +38,7 @@ fn graph(name: &str, services: &str, more: &str) -> Workbench {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn one_server_has_the_capacity_of_its_formula() {
     let bench = graph(
         "one-server",
@@ -64,7 +64,7 @@ fn one_server_has_the_capacity_of_its_formula() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn each_failure_has_its_own_bottleneck() {
     let services = "web: {instances: 2, workers: 500, threads: Released, cores: {count: 1}, steps: [{Work: 8ms}, {Call: {to: db}}]}, \
                     db: {instances: 4, workers: 2, steps: [{Work: 20ms}]}";
@@ -86,7 +86,7 @@ fn each_failure_has_its_own_bottleneck() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn an_unknown_number_makes_the_capacity_a_range() {
     let web = "web: {workers: 10, cores: {count: 1}, ranges: {workers: [2, 10], cpu_share: [0%, 100%]}, steps: [{Work: 20ms}]}";
     let found = graph("range", web, "").json(&["capacity", "model.yaml", "--seeds=1", "--healthy"]);
@@ -100,7 +100,7 @@ fn an_unknown_number_makes_the_capacity_a_range() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_cluster_of_peers_is_limited_by_its_leader() {
     let arguments = [
         "capacity",
@@ -122,7 +122,7 @@ fn a_cluster_of_peers_is_limited_by_its_leader() {
 
 /// Each limit allows 4 calls of 40 ms at a time, or 100 calls a second.
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_limit_on_calls_is_a_bottleneck() {
     let services = "web: {workers: 50, steps: [{Call: {to: db}}]}, db: {instances: 2, workers: 50, steps: [{Work: 40ms}]}";
     let bench = graph("limits", services, "network: {link: {latency: 0s}}");
@@ -153,7 +153,7 @@ fn a_limit_on_calls_is_a_bottleneck() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn chance_confirms_no_bottleneck() {
     // A request's own failures decide this objective at any load, and the workers are idle.
     let bench = graph("chance", "web: {workers: 100000, steps: [{Work: 1ms}, {Fail: 2%}]}", "");
@@ -165,7 +165,7 @@ fn chance_confirms_no_bottleneck() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn zones_autoscalers_and_stores_have_their_capacities() {
     let bench = Workbench::new("platform");
     bench.write("model.yaml", PLATFORM);
@@ -187,7 +187,7 @@ fn zones_autoscalers_and_stores_have_their_capacities() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_capacity_is_sustainable_at_any_scale_and_with_a_warm_cache() {
     let cached = "{Cached: {cache: {capacity: 4000}, on_miss: [{Work: 100ms}]}}";
     // The cache has four fifths of the keys, which are equally popular.
@@ -205,7 +205,7 @@ fn a_capacity_is_sustainable_at_any_scale_and_with_a_warm_cache() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_limit_of_the_runs_leaves_the_capacity_open() {
     let bench = graph("cut", "web: {workers: 100, steps: [{Work: 1ms}]}", "");
     let found = bench.json(&["capacity", "model.yaml", "--healthy", "--seeds=2", "--max-events=400000"]);
@@ -217,7 +217,7 @@ fn a_limit_of_the_runs_leaves_the_capacity_open() {
 
 /// Ten pods have a core each, and a request needs one for 40 ms. Their queues grow unevenly.
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn many_queues_hide_no_overload() {
     let found = Workbench::new("many").json(&[
         "capacity",

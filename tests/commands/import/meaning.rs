@@ -76,6 +76,7 @@ fn a_canary_keeps_its_own_times() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_processes_of_a_pod_share_its_requests() {
     for (place, replicas, workers) in [("k8s.pod.name", 2, 4), ("host.name", 2, 4), ("host.name", 8, 1)] {
         let (mut bench, mut free) = (Workbench::new("processes"), [0.0_f64; 8]);

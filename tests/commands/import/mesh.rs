@@ -39,6 +39,7 @@ fn availability(bench: &Workbench, rules: &str, overrides: &[&str]) -> f64 {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_mesh_retries_a_refused_connection_by_default_and_never_panics() {
     let bench = traced("defaults", usize::MAX);
     assert!(availability(&bench, &route("timeout: 2s"), &[CRASH]) > 0.99);
@@ -67,6 +68,7 @@ fn an_overflow_of_the_pool_is_not_retried() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_rule_reaches_only_the_calls_that_istio_gives_it() {
     let (mut bench, short) = (traced("hosts", usize::MAX), route("timeout: 20ms"));
     assert_eq!(availability(&bench, &short, &[]), 0.0);

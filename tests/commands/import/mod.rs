@@ -61,7 +61,7 @@ fn mean_ms(time: &Value) -> f64 {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn ten_library_graphs_import_to_themselves() {
     let names = [
         ("split", None),
@@ -126,7 +126,7 @@ fn recording(rate: u32, pool: u32) -> PathBuf {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn one_recording_of_a_real_application_predicts_the_others() {
     let dir = folder("import/application");
     let (_, scenario) = import(&[&recording(40, 4)], &dir);
@@ -155,6 +155,7 @@ fn one_recording_of_a_real_application_predicts_the_others() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_run_past_the_recorded_load_says_so() {
     let (_, scenario) = import(&[&recording(20, 4)], &folder("import/warning"));
     let (scenario, warning) = (text(&scenario), "prices, shop ran past the recorded load");
@@ -170,6 +171,7 @@ fn a_run_past_the_recorded_load_says_so() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn histograms_are_judged_by_their_buckets() {
     let dir = folder("import/histograms");
     let (_, scenario) = import(&[&recording(20, 6)], &dir);
@@ -191,6 +193,7 @@ fn histograms_are_judged_by_their_buckets() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_short_recording_still_refutes_a_long_tail() {
     let dir = folder("import/short");
     let (_, scenario) = import(&[&recording(20, 6)], &dir);
@@ -234,7 +237,7 @@ fn corpus() -> Option<PathBuf> {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn public_files_import_with_the_counts_of_their_index() {
     let (Some(corpus), dir) = (corpus(), folder("import/corpus")) else { return };
     for line in std::fs::read_to_string(corpus.join("index.tsv")).unwrap().lines().skip(1) {
@@ -258,7 +261,7 @@ fn public_files_import_with_the_counts_of_their_index() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_public_hotel_traces_match_at_their_own_load() {
     let (Some(corpus), dir) = (corpus(), folder("import/hotel")) else { return };
     for traces in ["jaeger/hotel-load25.json.gz", "jaeger/hotel-load50.json.gz"].map(|file| corpus.join(file))
@@ -302,6 +305,7 @@ fn a_validated_group_keeps_its_own_failures() {
 
 /// The recorded 60/s of `b` are 10/s with three attempts, and 30/s with one. A quarter of them gets three attempts again.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn groups_that_share_a_route_keep_their_own_settings() {
     let impatient = client_group(10, 1, IMPATIENT);
     let plain = client_group(120, 1, "").replace("[(Invoke(1), 1)]", "[(Invoke(0), 3), (Invoke(1), 1)]");

@@ -18,6 +18,7 @@ fn a_suite_may_come_through_a_pipe() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_new_node_solves_the_first_challenge_and_no_other() {
     if Command::new("python3").arg("--version").output().is_err() {
         return skip::without("python3", "Python is not installed");

@@ -94,6 +94,7 @@ fn the_command_has_help_and_needs_a_program() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_seed_repeats_and_a_kill_loses_the_memory() {
     if !has_virtual_time() {
         return;
@@ -114,6 +115,7 @@ fn a_seed_repeats_and_a_kill_loses_the_memory() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_failure_shrinks_and_replays_with_its_log() {
     if !has_virtual_time() {
         return;
@@ -133,6 +135,7 @@ fn a_failure_shrinks_and_replays_with_its_log() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_hunt_kills_a_program_only_if_its_scenario_does() {
     if !has_virtual_time() {
         return;
@@ -154,6 +157,7 @@ fn an_unanswered_request_is_named() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_broken_program_gets_a_diagnosis() {
     if !has_virtual_time() {
         return;
@@ -209,6 +213,7 @@ fn a_program_that_keeps_state_outside_the_run_is_not_deterministic() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn on_the_wall_clock_a_run_says_that_it_does_not_repeat() {
     let project = Project::new("wall-clock", COUNTER);
     let options = "test -w unique-ids --bin sh --node-count 1 --time-limit 0.5 --rate 40 --json --set run.drain=5s node.sh";
@@ -230,6 +235,7 @@ fn on_the_wall_clock_a_campaign_says_so_once() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn on_the_wall_clock_a_failure_says_that_its_details_are_from_another_run() {
     let script = format!("[ -e \"$0.ran\" ] || {{ : > \"$0.ran\"; exit 1; }}\n{COUNTER}");
     let project = Project::new("wall-clock-twice", &script);

@@ -88,6 +88,7 @@ fn a_spent_budget_leaves_observations() {
 
 #[cfg(feature = "services")]
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_story_of_a_service_graph_follows_waits_brokers_and_the_platform() {
     for (bug, phrase) in [
         ("pool-held-over-call", "a unit of pool \"connections\" and wait for a reply from tax"),
@@ -102,6 +103,7 @@ fn a_story_of_a_service_graph_follows_waits_brokers_and_the_platform() {
 
 #[cfg(feature = "services")]
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_story_names_the_settings_that_decide_the_failure_and_no_others() {
     let swap = "delivery.steps[1].Call.policies[0] (Timeout) comes after the next item (Retry), the failure disappears";
     check(&causes(&story("planted/timeout-outside-retry.yaml", &[])), &[swap], &["services.couriers"]);
@@ -121,6 +123,7 @@ fn servers_without_declared_terms_have_none() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn an_abandoned_write_is_followed_through_its_retransmission() {
     if can_run("python3") && can_run("redis-server") {
         let parts = ["During \"write x0 3\"", "sends the same again", "the newer \"write x0 5\""];
@@ -129,6 +132,7 @@ fn an_abandoned_write_is_followed_through_its_retransmission() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_lost_element_is_blamed_on_its_own_partition() {
     if can_run("python3") {
         let split = |at| {
@@ -149,6 +153,7 @@ fn a_lost_element_is_blamed_on_its_own_partition() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_verdict_comes_before_the_search_that_finds_a_stale_read() {
     if can_run("python3") {
         let (reader, writer) = std::io::pipe().unwrap();

@@ -24,6 +24,7 @@ fn no_gossip_precedes_a_topology() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_slow_start_costs_no_request() {
     let project =
         Project::with_script("slow", &format!("sleep 8; {INIT}\nwhile read -r line; do {COUNTER}; done"));
@@ -69,6 +70,7 @@ fn a_node_that_only_has_errors_after_its_first_answer_fails() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_fault_excuses_a_missed_echo() {
     let test = "test -w echo --bin sh --node-count 2 --time-limit 20 --rate 2 --seeds 4 --nemesis-interval 2 --nemesis";
     for nemesis in ["kill", "pause", "loss", "partition,one-way"].iter().filter(|_| has_virtual_time()) {
@@ -89,6 +91,7 @@ fn a_failure_after_a_refused_call_is_unknown() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_run_depends_on_env_and_not_on_the_shell() {
     if !has_virtual_time() {
         return;
@@ -111,6 +114,7 @@ fn a_run_depends_on_env_and_not_on_the_shell() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_kept_failure_whose_run_differs_is_searched_nearby() {
     if !has_virtual_time() {
         return;

@@ -145,6 +145,7 @@ fn a_killed_command_is_no_failure_but_rules_out_finally() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_campaign_must_satisfy_each_sometimes() {
     let Some(project) = Project::new("campaign") else { return };
     project.write(DRIVER, "say sometimes true false rare; say sometimes true true common");
@@ -162,7 +163,7 @@ fn a_campaign_must_satisfy_each_sometimes() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_failure_is_hunted_shrunk_and_replayed() {
     let Some(project) = Project::new("hunt") else { return };
     project

@@ -94,6 +94,7 @@ fn is_interrupted(times: &[u64]) -> bool {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_stall_stops_one_thread_or_all_and_a_hold_one_connection() {
     let Some(case) = Case::new("stalls", SCENARIO) else { return };
     let stopped = |fault: &str| {
@@ -109,6 +110,7 @@ fn a_stall_stops_one_thread_or_all_and_a_hold_one_connection() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_full_disk_damage_and_a_command_reach_the_node() {
     let Some(case) = Case::new("disk", SCENARIO) else { return };
     let refusals = case.times(&on_n0("DiskFull"), &["No space left"]).concat();
@@ -138,6 +140,7 @@ fn a_full_disk_damage_and_a_command_reach_the_node() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_fault_at_a_reply_a_sync_or_a_line_hits_the_server() {
     let Some(case) = Case::new("triggers", SCENARIO) else { return };
     let served = case.times("", &["served"]).concat();

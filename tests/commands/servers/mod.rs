@@ -87,6 +87,7 @@ fn assert_says(output: &Output, status: i32, text: &str) {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_library_s_servers_can_be_read_but_not_started_without_consent() {
     let names: Vec<_> =
         library::listed().into_iter().filter(|name| !library::names().contains(name)).collect();
@@ -113,6 +114,7 @@ fn a_missing_server_names_its_package() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_power_loss_loses_only_what_was_not_synced() {
     let Some(project) = Project::new("power") else { return };
     let unsynced = r#"model.Servers.groups[0].env={"SYNC":"true"}"#;
@@ -135,6 +137,7 @@ fn a_restart_sends_sigterm_and_starts_the_next_version() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_server_that_ends_is_a_bug_only_once_it_has_been_ready() {
     let Some(project) = Project::new("ends") else { return };
     let verdict = |script: &str, sets: &[&str]| {
@@ -172,6 +175,7 @@ fn a_server_that_ends_is_a_bug_only_once_it_has_been_ready() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_capsule_says_when_a_binary_differs() {
     let Some(project) = Project::new("capsule") else { return };
     assert_eq!(code(&project.squall("run file.ron --out out", &[])), 0);
@@ -205,7 +209,7 @@ fn mistakes_in_the_settings_name_their_remedy() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_example_survives_one_power_loss_and_with_syncs_all() {
     if !has_virtual_time() {
         return;
@@ -227,7 +231,7 @@ fn the_example_survives_one_power_loss_and_with_syncs_all() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_built_in_clients_run_every_workload() {
     let Some(project) = Project::new("workloads") else { return };
     let always = r#"model.Servers.groups[0].files={"redis.conf":"appendfsync always"}"#;
@@ -277,6 +281,7 @@ fn a_cluster_that_serves_nothing_says_why() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn shards_merge_and_the_capsule_of_a_crash_replays() {
     let Some(project) = Project::new("campaigns") else { return };
     for shard in 0..2 {
@@ -294,6 +299,7 @@ fn shards_merge_and_the_capsule_of_a_crash_replays() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn yaml_keeps_the_text_of_commands_and_files() {
     let Some(project) = Project::new("yaml") else { return };
     for name in ["server/etcd", "server/zookeeper"] {
@@ -306,6 +312,7 @@ fn yaml_keeps_the_text_of_commands_and_files() {
 
 /// The lock file of the first start keeps the server from starting again.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_server_that_is_not_ready_after_the_last_fault_fails_run_and_hunt() {
     let Some(project) = Project::new("never-ready") else { return };
     let locked = |then: &str| {
@@ -328,6 +335,7 @@ fn a_server_that_is_not_ready_after_the_last_fault_fails_run_and_hunt() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_kept_setup_gives_the_same_run_until_a_file_that_it_read_changes() {
     let Some(project) = Project::new("cache") else { return };
     project.write_server("echo has $(cat copy/*) up; while :; do sleep 1; done");

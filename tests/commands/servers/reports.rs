@@ -42,7 +42,7 @@ fn mistake(name: &str) -> String {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_story_names_the_missing_sync_and_the_file_systems_that_need_it() {
     let Some(case) = Case::new("story", SCENARIO) else { return };
     let (xfs, posix) = ("model.Servers.file_system=Xfs", "model.Servers.file_system=Posix");
@@ -61,7 +61,7 @@ fn a_story_names_the_missing_sync_and_the_file_systems_that_need_it() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "long; the gate runs it in the release build")]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn out_has_the_versions_commands_logs_disks_and_losses() {
     let Some(case) = Case::new("out", SCENARIO) else { return };
     let read = |name: &str| fs::read_to_string(case.0.join("out/servers").join(name)).expect(name);

@@ -83,7 +83,7 @@ fn engines(
     engines.extend(plan::inside(&std::env::current_exe().map_err(|error| error.to_string())?));
     engines.retain(|engine| is_needed(engine.name, engine.workloads));
     let (built, mut left_out) = outside::build(home, is_needed);
-    // The gate must not pass without a peer that it provides.
+    // The release check must not pass without a peer that it provides.
     let provided = std::env::var("SQUALL_TEST_TOOLS").unwrap_or_default();
     if let Some(peer) =
         left_out.iter().find(|peer| provided.split_whitespace().any(|tool| tool == peer.engine))

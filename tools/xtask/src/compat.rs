@@ -6,6 +6,7 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use xshell::{Shell, cmd};
 
+use crate::nodes;
 use crate::project::root;
 
 pub fn check_commands(sh: &Shell, squall: &Path, quick: bool) -> Result<()> {
@@ -55,6 +56,11 @@ fn check_corrections(table: &str, printed: &str, is_full: bool) -> Result<()> {
 /// Runs the lines of `commands.txt` in a release's folder. Each has an exit code and the arguments that gave it.
 fn check_stored(sh: &Shell, squall: &Path, release: &Path) -> Result<()> {
     let _folder = sh.push_dir(release);
+    if sh.path_exists("go") {
+        let _environment = nodes::build::compiler_environment(sh);
+        let _module = sh.push_dir("go");
+        cmd!(sh, "go build -trimpath -o bin/ ./...").run()?;
+    }
     for line in sh.read_file("commands.txt")?.lines() {
         let words = shlex::split(line).unwrap_or_default();
         let (code, arguments) = words.split_first().with_context(|| format!("cannot read `{line}`"))?;

@@ -7,7 +7,7 @@ use xshell::{Cmd, Shell, cmd};
 
 use crate::project::{self, root};
 
-const WASM: &str = "wasm32-unknown-unknown";
+pub const WASM: &str = "wasm32-unknown-unknown";
 
 pub fn run(sh: &Shell) -> Result<()> {
     let player = root().join("reports/player");

@@ -11,7 +11,6 @@ mod cluster;
 mod compat;
 mod editor;
 mod engine;
-mod lanes;
 mod mutants;
 mod nodes;
 mod old_paths;
@@ -40,7 +39,14 @@ use release::{site, wheel};
 #[command(bin_name = "cargo xtask")]
 enum Task {
     /// Run the gate, or some of its steps
-    Ci(ci::Options),
+    Ci(ci::gate::Options),
+    /// Run the checks that do not fit the gate, and record the parts that pass
+    ///
+    /// Requires Debian 12 on x86-64. Installs missing tools, which requires root, and for three of them micromamba.
+    ReleaseCheck(ci::release_check::Options),
+    /// Run one step in this process. `ci` and `release-check` start it
+    #[command(hide = true)]
+    Step { step: ci::steps::Step },
     /// Compile Squall to WebAssembly for the player; the next `cargo build` embeds it
     ///
     /// Requires node, xz and a compiler for wasm32-unknown-unknown. Without rustup's, the task unpacks Debian's.
@@ -62,7 +68,7 @@ enum Task {
     ///
     /// Without rustup's standard library for a target, the task builds it from its source, and requires micromamba.
     Platforms {
-        #[arg(value_enum, default_values_t = [Target::LinuxArm, Target::Windows, Target::MacArm, Target::Mac])]
+        #[arg(value_enum, default_values_t = Target::OTHERS)]
         targets: Vec<Target>,
     },
     /// Build the book, with a page and charts for each scenario of the library
@@ -177,7 +183,7 @@ enum Task {
     /// Run cargo-semver-checks on each published crate
     Semver {
         /// The commit to compare with
-        #[arg(long, default_value = "517531b6")]
+        #[arg(long, default_value = "8519bfd7")]
         baseline: String,
     },
     /// Mutate Raft and the quorums, and report the mutants that no test catches
@@ -221,7 +227,9 @@ fn main() -> Result<()> {
     let sh = &Shell::new()?;
     sh.change_dir(project::root());
     match task {
-        Task::Ci(options) => ci::run(sh, &options),
+        Task::Ci(options) => ci::gate::run(sh, &options),
+        Task::ReleaseCheck(options) => ci::release_check::run(sh, &options),
+        Task::Step { step } => step.run(sh),
         Task::Engine => engine::run(sh),
         Task::Wheel => wheel::run(sh),
         Task::Dist(options) => release::run(sh, &options),

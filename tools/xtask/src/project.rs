@@ -10,8 +10,6 @@ use xshell::{Cmd, Shell, cmd};
 /// The prefix of the README's command that writes a report.
 pub const RUN_COMMAND: &str = "cargo run -- run";
 
-pub const RUFF: &str = "ruff==0.17.8";
-
 pub fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("xtask is in the repository")
 }
@@ -133,18 +131,29 @@ pub fn pip_install<'a>(sh: &'a Shell, programs: &Path) -> Cmd<'a> {
     )
 }
 
-/// Checks the format, lints and types of the Python in these folders, which imports `packages`.
-pub fn lint_python(sh: &Shell, folders: &[&str], packages: &[&str]) -> Result<()> {
-    let work = tempfile::tempdir()?;
-    let work = work.path();
-    let programs = python_environment(sh, work, &[&[RUFF, "mypy==2.5.0"], packages].concat())?;
-    for folder in folders {
-        let _folder = sh.push_dir(folder);
-        cmd!(sh, "{programs}/ruff format --no-cache --check").run()?;
-        cmd!(sh, "{programs}/ruff check --no-cache").run()?;
-        cmd!(sh, "{programs}/mypy --cache-dir {work}/mypy .").run()?;
-    }
-    Ok(())
+/// A target that Cargo has built.
+pub struct Artifact {
+    pub name: String,
+    pub source: PathBuf,
+    /// Its first output, such as an rlib.
+    pub file: PathBuf,
+    /// The executable of a binary or a test.
+    pub program: Option<PathBuf>,
+}
+
+/// Runs a command of Cargo that compiles, and returns its targets and their dependencies.
+pub fn artifacts(cargo: Cmd) -> Result<Vec<Artifact>> {
+    let messages = cargo.arg("--message-format=json-render-diagnostics").read()?;
+    let artifact = |line| {
+        let message: Value = serde_json::from_str(line).ok()?;
+        Some(Artifact {
+            name: message["target"]["name"].as_str()?.into(),
+            source: message["target"]["src_path"].as_str()?.into(),
+            file: message["filenames"][0].as_str()?.into(),
+            program: message["executable"].as_str().map(PathBuf::from),
+        })
+    };
+    Ok(messages.lines().filter_map(artifact).collect())
 }
 
 /// A library of a workspace.

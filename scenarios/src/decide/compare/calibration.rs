@@ -136,6 +136,7 @@ const PAIR: Trial =
     Trial { shape: Shape::Skewed, candidates: 2, metrics: 1, first_stage: 40, precision: None, gain: 0.0 };
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn intervals_cover_a_known_difference_with_and_without_the_stopping_rule() {
     let lopsided = Trial { shape: Shape::Lopsided, first_stage: 100, gain: 8.0, ..PAIR };
     for (trial, key) in [
@@ -155,6 +156,7 @@ fn intervals_cover_a_known_difference_with_and_without_the_stopping_rule() {
 /// The limit is 5% plus two standard errors of the count. The book's "Comparing policies" chapter lists the measured
 /// rates.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn equal_candidates_are_called_different_in_at_most_one_of_twenty() {
     let several = Trial { candidates: 4, metrics: 3, ..PAIR };
     let trials = [

@@ -97,6 +97,7 @@ fn is_stuck(outcome: &Outcome) -> bool {
 const LOAD: &str = r#""app": (rate: "15/s", keys: 3)"#;
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn every_hold_ends_under_cancellations_and_faults() {
     let users = r#"model.Service.users=(calls: [(to: "app", policies: [Deadline(margin: "0s"), Timeout("60ms")], propagate_cancel: true)])"#;
     for seed in 0..SEEDS {
@@ -124,6 +125,7 @@ fn every_hold_ends_under_cancellations_and_faults() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_deadlock_is_reported_exactly_if_requests_never_end() {
     let mut deadlocks = 0;
     for seed in 0..SEEDS {

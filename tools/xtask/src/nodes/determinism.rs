@@ -11,7 +11,7 @@ const TEST: &str = "test -w broadcast --node-count 3 --topology line --time-limi
     --nemesis partition,pause,clock --nemesis-interval 0.5 --seeds 2";
 
 /// The number of jobs, and whether a busy loop runs. The quick sample has the first two, since the
-/// gate is busy enough.
+/// release check is busy enough.
 const CONDITIONS: [(u32, bool); 4] = [(1, false), (2, false), (1, true), (2, true)];
 
 pub fn run(testbed: &Testbed, programs: &[&(&str, &str)], quick: bool) -> Result<()> {

@@ -1,12 +1,13 @@
-//! Checks the formatting, lints and types of the programs. The C compiler's warnings are errors of the build.
+//! Lints the programs in Go, JavaScript and Rust. The C compiler's warnings are errors of the build.
 
 use anyhow::{Result, ensure};
 use xshell::{Shell, cmd};
 
-use crate::project::{self, root};
+use super::build;
+use crate::project::root;
 
 pub fn run(sh: &Shell) -> Result<()> {
-    project::lint_python(sh, &["programs/starter/python", "programs/nodes/python"], &[])?;
+    let _environment = build::compiler_environment(sh);
     for module in ["programs/starter/go", "programs/nodes/go"] {
         let _folder = sh.push_dir(module);
         let changes = cmd!(sh, "gofmt -d .").read()?;
@@ -15,7 +16,6 @@ pub fn run(sh: &Shell) -> Result<()> {
     }
     lint_javascript(sh)?;
     let _folder = sh.push_dir("programs/nodes/rust");
-    cmd!(sh, "cargo fmt --check").run()?;
     // Unlike `cargo clippy`, this shares the compiled dependencies with the quick sample. The manifest denies warnings.
     Ok(cmd!(sh, "cargo build --quiet --locked").env("RUSTC_WORKSPACE_WRAPPER", "clippy-driver").run()?)
 }

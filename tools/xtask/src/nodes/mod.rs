@@ -2,10 +2,10 @@
 
 mod bench;
 mod bugs;
-mod build;
+pub mod build;
 mod cases;
 mod determinism;
-mod lint;
+pub mod lint;
 mod runtimes;
 mod stops;
 pub mod stories;
@@ -37,15 +37,13 @@ pub struct Options {
     /// Run only the programs whose path contains this text, such as python or kafka
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     program: String,
-    /// Run the gate's sample
+    /// Run the release check's sample
     #[arg(long)]
     quick: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, ValueEnum)]
 enum Part {
-    /// Formatting, lints and types of the programs
-    Lint,
     /// One fingerprint in 20 runs of each runtime, with 1 and 2 jobs, idle and beside a busy loop
     Determinism,
     /// Planted bugs are found within 100 seeds, and shrunk to at most 10 requests within two minutes
@@ -63,7 +61,7 @@ enum Part {
 }
 
 impl Options {
-    /// The gate's sample of all parts.
+    /// The release check's sample of all parts.
     pub fn quick() -> Options {
         Options { quick: true, ..Options::default() }
     }
@@ -78,14 +76,17 @@ impl Options {
     }
 }
 
+/// The gate's sample: the nodes in Python and Go repeat, the correct ones pass, and a planted bug is found and shrunk.
+pub fn run_sample(sh: &Shell, squall: &Path) -> Result<()> {
+    for program in ["/python/", "/go/"] {
+        let only = vec![Part::Determinism, Part::Bugs, Part::Correct];
+        run(sh, squall, &Options { only, program: program.into(), quick: true })?;
+    }
+    Ok(())
+}
+
 pub fn run(sh: &Shell, squall: &Path, options: &Options) -> Result<()> {
     let _environment = build::compiler_environment(sh);
-    if options.includes(Part::Lint) {
-        lint::run(sh)?;
-    }
-    if options.only == [Part::Lint] {
-        return Ok(());
-    }
     let (gossip, cases) =
         (options.select(&GOSSIP, |(_, program)| program), options.select(cases::CASES, |case| case.program));
     let mut large = Vec::new();

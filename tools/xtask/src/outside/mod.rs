@@ -9,6 +9,7 @@ mod bugs;
 pub mod packages;
 mod paths;
 mod tree;
+pub mod types;
 mod workspace;
 
 use std::path::Path;
@@ -22,7 +23,6 @@ use crate::project::{self, root};
 pub fn run(sh: &Shell) -> Result<()> {
     for examples in ["examples", "examples/async"] {
         let _folder = sh.push_dir(examples);
-        cmd!(sh, "cargo fmt --check").run()?;
         cmd!(sh, "cargo tree --quiet --locked --depth 0").ignore_stdout().run()?;
     }
     let folder = sh.create_dir(project::target_dir(sh, "target").join("outside"))?;

@@ -25,10 +25,7 @@ pub fn probing_crate(sh: &Shell, packages: &Packages) -> Result<Tree> {
         let name = package.replace('-', "_");
         manifest += &format!("{name} = {{ package = {package:?}, path = {folder:?} }}\n");
     }
-    let mut probes = Probes::default();
-    for file in sh.read_dir(root().join("tests/compat/paths"))? {
-        probes.add_list(&sh.read_file(file)?)?;
-    }
+    let probes = probes(sh, |_| true)?;
     let code = |probes: &str| format!("#![allow(warnings)]\n{probes}").into();
     Ok(Tree::from([
         ("Cargo.toml".into(), manifest.into()),
@@ -41,19 +38,36 @@ pub fn probing_crate(sh: &Shell, packages: &Packages) -> Result<Tree> {
 pub fn check(sh: &Shell) -> Result<()> {
     let build = cmd!(sh, "cargo build --quiet --workspace --test generic --message-format json");
     let output = build.ignore_status().output()?;
-    let mut errors = Vec::new();
+    let mut messages = Vec::new();
     for line in String::from_utf8(output.stdout)?.lines() {
-        let line: Value = serde_json::from_str(line)?;
-        let (message, is_generic) = (&line["message"], line["target"]["name"] == "generic");
-        let code = message["code"]["code"].as_str().unwrap_or_default();
-        if message["level"] == "error" && !(is_generic && INFERENCE_ERRORS.contains(&code)) {
-            errors.push(message["rendered"].as_str().unwrap_or_default().to_string());
+        let mut line: Value = serde_json::from_str(line)?;
+        if line["target"]["name"] != "generic" || !is_inference_error(&line["message"]) {
+            messages.push(line["message"].take());
         }
     }
-    let (canary, broken): (Vec<_>, Vec<_>) = errors.into_iter().partition(|error| error.contains(CANARY));
+    judge(messages.iter(), &String::from_utf8_lossy(&output.stderr))
+}
+
+/// Returns the probes for the selected lines of all releases.
+pub fn probes(sh: &Shell, is_selected: fn(&&str) -> bool) -> Result<Probes> {
+    let mut probes = Probes::default();
+    for file in sh.read_dir(root().join("tests/compat/paths"))? {
+        probes.add_list(&Vec::from_iter(sh.read_file(file)?.lines().filter(is_selected)).join("\n"))?;
+    }
+    Ok(probes)
+}
+
+pub fn is_inference_error(message: &Value) -> bool {
+    INFERENCE_ERRORS.iter().any(|code| message["code"]["code"] == *code)
+}
+
+/// Requires that the canary is the only error among the compiler's messages.
+pub fn judge<'a>(messages: impl Iterator<Item = &'a Value>, said: &str) -> Result<()> {
+    let errors = messages.filter(|message| message["level"] == "error");
+    let errors = errors.map(|message| message["rendered"].as_str().unwrap_or_default());
+    let (canary, broken): (Vec<_>, Vec<_>) = errors.partition(|error| error.contains(CANARY));
     ensure!(broken.is_empty(), "released paths no longer compile:\n{}", broken.concat());
-    let said = String::from_utf8_lossy(&output.stderr);
     ensure!(!canary.is_empty(), "the compiler did not check the generic items:\n{said}");
-    println!("every released path compiles");
+    println!("the released paths compile");
     Ok(())
 }

@@ -6,11 +6,10 @@ mod same_bytes;
 mod supervisor;
 pub mod target;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use anyhow::{Context, Result};
 use clap::{Args, ValueEnum};
-use serde_json::Value;
 use xshell::{Shell, cmd};
 
 use crate::project;
@@ -20,7 +19,7 @@ use target::Target;
 #[derive(Args)]
 pub struct Options {
     check: Check,
-    /// The binary for that platform, as from an archive [default: a build with the profile `test`]
+    /// The binary for that platform, as from an archive [default: a build with the profile `checked`]
     squall: Option<PathBuf>,
     /// Number of scenarios from each folder of the library, the shortest first
     #[arg(long, default_value_t = 3)]
@@ -85,13 +84,14 @@ fn build(sh: &Shell, target: Target, selection: &[&str]) -> Result<PathBuf> {
     }
     let (sh, tuple, folder) =
         (target.shell(sh)?, target.tuple(), project::target_dir(sh, "target").join("emulated"));
-    let messages =
-        cmd!(sh, "cargo build --locked --profile test --target {tuple} --target-dir {folder} {selection...}")
-            .args(["--config", "profile.test.package.squall-supervisor.opt-level=2"])
-            .arg("--message-format=json-render-diagnostics")
-            .env("CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER", supervisor::COMPILER)
-            .read()?;
-    let program =
-        |line| Some(Path::new(serde_json::from_str::<Value>(line).ok()?["executable"].as_str()?).into());
-    messages.lines().find_map(program).context("Cargo built no program")
+    let build = cmd!(
+        sh,
+        "cargo build --locked --profile checked --target {tuple} --target-dir {folder} {selection...}"
+    )
+    .args(["--config", "profile.checked.package.squall-supervisor.opt-level=2"])
+    .env("CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER", supervisor::COMPILER);
+    project::artifacts(build)?
+        .into_iter()
+        .find_map(|artifact| artifact.program)
+        .context("Cargo built no program")
 }

@@ -20,6 +20,9 @@ pub enum Target {
 }
 
 impl Target {
+    /// The targets besides that of the gate.
+    pub const OTHERS: [Target; 4] = [Target::LinuxArm, Target::Windows, Target::MacArm, Target::Mac];
+
     pub fn host() -> Result<Target> {
         Ok(match (OS, ARCH) {
             ("linux", "x86_64") => Target::Linux,
@@ -65,9 +68,7 @@ impl Target {
     fn sysroot(self, sh: &Shell) -> Result<PathBuf> {
         let (tuple, compiler) = (self.tuple(), cmd!(sh, "rustc --version").read()?);
         let version = compiler.split(' ').nth(1).context("rustc has no version")?;
-        let cache =
-            project::variable(sh, "SQUALL_CI_CACHE").unwrap_or_else(|| project::target_dir(sh, "target"));
-        let sysroot = cache.join(format!("sysroot-{version}"));
+        let sysroot = project::target_dir(sh, "target").join(format!("sysroot-{version}"));
         let libraries = sysroot.join("lib/rustlib");
         let (source, own) = (libraries.join("src/rust/library"), libraries.join(tuple));
         if !source.is_dir() {

@@ -17,9 +17,12 @@ const MATURIN: &str = "maturin==1.17.1";
 /// Its linker can target an older glibc than the machine's.
 const ZIG: &str = "ziglang==0.15.2";
 
+const PYTEST: &str = "pytest==9.2.0";
+const PANDAS: &str = "pandas==3.1.2";
+
 /// The packages that the tests and the example notebook import.
 const TEST_PACKAGES: &[&str] =
-    &["pip", "pytest==9.2.0", "pandas==3.1.2", "matplotlib==3.11.2", "nbclient==0.11.0", "ipykernel==7.4.0"];
+    &["pip", PYTEST, PANDAS, "matplotlib==3.11.2", "nbclient==0.11.0", "ipykernel==7.4.0"];
 
 /// Builds the engine, and then the wheel with the profile of `pyproject.toml`.
 pub fn run(sh: &Shell) -> Result<()> {
@@ -85,6 +88,19 @@ pub fn check(sh: &Shell) -> Result<()> {
         }
     }
     Ok(())
+}
+
+/// Tests the package in the checkout with a binary. The notebook needs the player's engine, so only `check` runs it.
+pub fn check_sources(sh: &Shell, squall: &Path) -> Result<()> {
+    let work = tempfile::tempdir()?;
+    let programs = project::python_environment(sh, work.path(), &[PYTEST, PANDAS])?;
+    Ok(cmd!(
+        sh,
+        "{programs}/pytest --quiet -p no:cacheprovider python/tests --ignore python/tests/test_notebook.py"
+    )
+    .env("SQUALL", squall)
+    .env("PYTHONPATH", root().join("python"))
+    .run()?)
 }
 
 /// The test files of a release that today's do not repeat byte for byte. If a file that they share has changed, such

@@ -12,7 +12,6 @@ use anyhow::{Context, Result, ensure};
 use clap::{Args, ValueEnum};
 use xshell::Shell;
 
-use crate::project;
 use crate::testbed::{Testbed, beside_busy_loop, cpu};
 
 /// One scenario for each server.
@@ -54,15 +53,13 @@ pub struct Options {
     /// A binary of etcd 3.4.16, for the part `published`
     #[arg(long, value_name = "FILE")]
     old_etcd: Option<PathBuf>,
-    /// Run the gate's sample, which needs only etcd and Redis
+    /// Run the release check's sample, which needs only etcd and Redis
     #[arg(long)]
     quick: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, ValueEnum)]
 enum Part {
-    /// Formatting, lints and types of the example server
-    Lint,
     /// One fingerprint in 20 runs of each server, idle and beside a busy loop
     Determinism,
     /// No false alarm in 200 seeds of the sound configurations
@@ -77,6 +74,12 @@ enum Part {
 
 impl Options {
     /// The gate's sample.
+    pub fn redis() -> Options {
+        let only = vec![Part::Determinism, Part::Sound, Part::Unsound];
+        Options { only, server: "redis".into(), ..Options::quick() }
+    }
+
+    /// The release check's sample.
     pub fn quick() -> Options {
         Options { quick: true, ..Options::default() }
     }
@@ -94,13 +97,6 @@ impl Options {
 }
 
 pub fn run(sh: &Shell, squall: &Path, options: &Options) -> Result<()> {
-    if options.includes(Part::Lint) {
-        project::lint_python(
-            sh,
-            &["book/src/finds", "sim-core/disk/cases", "programs/servers/example"],
-            &[antithesis::PYTHON_SDK],
-        )?;
-    }
     let old_etcd = |work: &Path| {
         options.old_etcd.iter().try_for_each(|file| sh.copy_file(file, work.join("etcd-3.4.16")))
     };

@@ -1,0 +1,68 @@
+//! Formatting, lints and types of the Rust and Python code.
+
+use anyhow::Result;
+use xshell::{Shell, cmd};
+
+use crate::project;
+use crate::servers::antithesis;
+
+/// The folders of typed Python. Each has its settings for Ruff and mypy.
+const PYTHON_FOLDERS: [&str; 9] = [
+    "book/src/finds",
+    "programs/nodes/python",
+    "programs/servers/example",
+    "programs/starter/python",
+    "python",
+    "sim-core/disk/cases",
+    "tests/stories",
+    "tools/bench/peers/jobs",
+    "tools/validation",
+];
+
+/// The linters, and the packages that the code imports.
+const PYTHON_PACKAGES: [&str; 8] = [
+    "ruff==0.17.8",
+    "mypy==2.5.0",
+    antithesis::PYTHON_SDK,
+    "flask==3.1.3",
+    "pandas-stubs==3.1.2.261202",
+    "prometheus-client==0.27.0",
+    "simpy",
+    "urllib3==2.8.1",
+];
+
+pub fn formatting(sh: &Shell) -> Result<()> {
+    cmd!(sh, "cargo fmt --all --check").run()?;
+    for workspace in ["examples", "examples/async", "programs/nodes/rust", "tools/bench", "tools/bench/async"]
+    {
+        let _folder = sh.push_dir(workspace);
+        cmd!(sh, "cargo fmt --check").run()?;
+    }
+    Ok(())
+}
+
+pub fn clippy(sh: &Shell) -> Result<()> {
+    cmd!(sh, "cargo clippy --workspace --all-targets --features devtools/bins --locked -- -D warnings")
+        .run()?;
+    let _folder = sh.push_dir("tools/bench");
+    Ok(cmd!(sh, "cargo clippy --all-targets --locked -- -D warnings").run()?)
+}
+
+pub fn documentation(sh: &Shell) -> Result<()> {
+    Ok(cmd!(sh, "cargo doc --workspace --no-deps --locked").env("RUSTDOCFLAGS", "-D warnings").run()?)
+}
+
+pub fn python(sh: &Shell) -> Result<()> {
+    let work = tempfile::tempdir()?;
+    let work = work.path();
+    let programs = project::python_environment(sh, work, &PYTHON_PACKAGES)?;
+    for folder in PYTHON_FOLDERS {
+        println!("{folder}");
+        let _folder = sh.push_dir(folder);
+        cmd!(sh, "{programs}/ruff format --no-cache --check").run()?;
+        cmd!(sh, "{programs}/ruff check --no-cache").run()?;
+        cmd!(sh, "{programs}/mypy --cache-dir {work}/mypy .").run()?;
+    }
+    cmd!(sh, "{programs}/ruff format --no-cache --check --line-length 120 tests/outside/windows").run()?;
+    Ok(cmd!(sh, "{programs}/ruff check --no-cache tests/outside/windows").run()?)
+}

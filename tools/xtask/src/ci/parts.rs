@@ -1,0 +1,110 @@
+//! The parts of the release check, with their steps and their folders.
+
+use clap::ValueEnum;
+
+use super::steps::Step;
+
+/// Each part fits in half an hour on two slow cores, with its builds.
+#[derive(Clone, Copy, Debug, PartialEq, ValueEnum)]
+pub enum Part {
+    /// The player's engine, its fingerprints, and all browser tests
+    Page,
+    /// The wheel and the archive, the notebook, released Python tests, and the built book
+    Wheel,
+    /// Squall from packages and from git, with the examples, new crates, and released programs and paths
+    Packages,
+    /// Other targets, few features, API documentation, the workflows and the container's recipe
+    Platforms,
+    /// Nodes of all runtimes, etcd and Redis, Antithesis' SDKs, and stories
+    Programs,
+    /// Whole sweeps of the library, three golden seeds, published figures, real products, and all released scenarios
+    Evidence,
+    /// Long simulations with debug assertions, and the long unit tests
+    Assertions,
+    /// Slurm, the readers of exports, editors, and the benchmarks
+    Tools,
+}
+
+impl Part {
+    pub fn steps(self) -> &'static [Step] {
+        match self {
+            Part::Page => &[Step::Engine, Step::Install, Step::Browser, Step::Wasm],
+            Part::Wheel => &[Step::Engine, Step::Install, Step::Wheel, Step::Book],
+            Part::Packages => &[Step::Engine, Step::Outside],
+            Part::Platforms => &[Step::Platforms, Step::Features, Step::Doc],
+            Part::Programs => &[Step::Install, Step::Nodes, Step::Servers, Step::Stories],
+            Part::Evidence => &[Step::Install, Step::Sweeps, Step::Figures, Step::Products, Step::Compat],
+            Part::Assertions => &[Step::Assertions],
+            Part::Tools => &[Step::Install, Step::Bench, Step::Cluster, Step::Readers, Step::Editor],
+        }
+    }
+
+    /// The folders and files in which a change is likely to break this part, and not the gate.
+    pub fn folders(self) -> impl Iterator<Item = &'static str> {
+        let folders = match self {
+            Part::Page => {
+                "book/src/lessons models/src reports/player reports/src scenarios/library scenarios/src
+                sim-core/src src/commands/play tests/wasm.rs"
+            }
+            Part::Wheel => {
+                "book/book.toml pyproject.toml python tests/compat/python tools/devtools/src/book
+                tools/xtask/src/book tools/xtask/src/release"
+            }
+            Part::Packages => {
+                "Cargo.lock Cargo.toml checks/squall-checks/src/compat examples models/src/compat
+                models/src/interface scenarios/src sim-core/src squall-tokio src/templates src/testing.rs
+                tests/compat/paths tests/compat/programs tools/xtask/src/outside"
+            }
+            Part::Platforms => {
+                ".github Cargo.lock Cargo.toml checks/squall-checks/src models/src programs reports/src
+                scenarios/src sim-core/src squall-tokio src tools/container tools/xtask/src/platforms"
+            }
+            Part::Programs => {
+                "programs scenarios/library/server scenarios/src/explain scenarios/src/search sim-core/disk
+                sim-core/transport src/commands/test tests/stories tools/xtask/src/nodes tools/xtask/src/servers"
+            }
+            Part::Evidence => {
+                "book/src/accuracy.md checks/squall-checks/src models/src scenarios/library scenarios/src
+                sim-core/src tests/compat/commands tests/corrected.tsv tests/figures tests/golden tests/sweeps
+                tools/devtools tools/validation"
+            }
+            Part::Assertions => "checks/squall-checks/src/stats models/src scenarios/library scenarios/src sim-core/src",
+            Part::Tools => {
+                "scenarios/src/conversion scenarios/src/exports scenarios/src/format scenarios/src/shards
+                squall-tokio src/commands/cluster tools/bench tools/xtask/scripts"
+            }
+        };
+        folders.split_whitespace()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::ValueEnum;
+
+    use super::{Part, Step};
+    use crate::ci::names;
+    use crate::project::root;
+
+    #[test]
+    fn the_folders_exist() {
+        for folder in Part::value_variants().iter().flat_map(|part| part.folders()) {
+            assert!(root().join(folder).exists(), "{folder} is gone");
+        }
+    }
+
+    #[test]
+    fn a_part_builds_the_binary_that_it_runs() {
+        for part in Part::value_variants() {
+            let runs_binary = part.steps().iter().any(|step| step.follows(Step::Install));
+            assert_eq!(part.steps().contains(&Step::Install), runs_binary, "{part:?}");
+        }
+    }
+
+    #[test]
+    fn the_scheduled_workflow_runs_every_part() {
+        let workflow = std::fs::read_to_string(root().join(".github/workflows/release-check.yml"));
+        let matrix = format!("part: [{}]", names(Part::value_variants(), ", "));
+        assert!(workflow.expect("the workflow").contains(&matrix), "the workflow lacks `{matrix}`");
+    }
+}
