@@ -1,5 +1,5 @@
 //! Tests that every policy is used by a library scenario, and that the table in `book/src/policies.md` is accurate. Set
-//! SQUALL_UPDATE_GOLDEN=1 to regenerate the table.
+//! SQUALL_UPDATE_GOLDEN=1 and pass `--release` to regenerate the table.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;

@@ -1,8 +1,8 @@
 //! Fuzzes the fields of library scenarios with unusual values. Each run must end with a result, an error message or a
 //! reported limit, and never panic, exhaust memory or hang.
 //!
-//! A few cases run with every test run. Ten thousand take an hour or more: `SQUALL_ODD=10000 cargo test --test all
-//! odd_values -- --ignored --nocapture`.
+//! The gate runs a few cases. Ten thousand take an hour or more: `SQUALL_ODD=10000 cargo test --profile checked
+//! --test all odd_values -- --ignored --nocapture`.
 
 use std::os::unix::process::ExitStatusExt;
 use std::process::Command;

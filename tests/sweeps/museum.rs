@@ -10,8 +10,6 @@ use rayon::iter::{IntoParallelIterator, ParallelIterator};
 use scenarios::__private::{Capsule, Header, STEPS_MAX, ValidScenario, library, load, run, story};
 use scenarios::{CheckResult, RunOptions};
 
-use super::sample;
-
 /// Number of seeds to test besides the scenario's default.
 const SEEDS: u64 = 2;
 
@@ -20,12 +18,6 @@ const TAGS: [(&str, usize); 3] = [("bug", 40), ("incident", 20), ("anti-pattern"
 
 fn tagged(tag: &str) -> Vec<&'static str> {
     library::names().into_iter().filter(|name| library::tags(name).iter().any(|other| other == tag)).collect()
-}
-
-/// Returns the scenarios with this tag in this build's sample.
-fn sampled(tag: &str) -> Vec<&'static str> {
-    let sample = sample::names();
-    tagged(tag).into_iter().filter(|name| sample.contains(name)).collect()
 }
 
 /// Returns the checks that still fail after applying the scenario's fix.
@@ -47,7 +39,7 @@ fn complaints(name: &str) -> Vec<String> {
 #[test]
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn every_fix_passes_on_the_seeds_of_its_mistake() {
-    let mut names: Vec<&str> = TAGS.iter().flat_map(|(tag, _)| sampled(tag)).collect();
+    let mut names: Vec<&str> = TAGS.iter().flat_map(|(tag, _)| tagged(tag)).collect();
     names.sort_unstable();
     names.dedup();
     let complaints: Vec<String> = names.into_par_iter().flat_map_iter(complaints).collect();
@@ -70,7 +62,7 @@ const OTHER_FAILURES: [(&str, &str, &str); 2] = [
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn every_bug_is_cured_by_its_fix_on_the_capsule_of_a_hunt() {
     let searches: Vec<(&str, Search)> =
-        sampled("bug").into_par_iter().map(|name| (name, search(name, RUNS))).collect();
+        tagged("bug").into_par_iter().map(|name| (name, search(name, RUNS))).collect();
     let mut complaints = Vec::new();
     for (name, Search { find, rejected }) in &searches {
         let failures = rejected.iter().filter(|(_, reason)| matches!(reason, Rejection::Fails(_)));
@@ -93,8 +85,7 @@ fn every_bug_is_cured_by_its_fix_on_the_capsule_of_a_hunt() {
     }
     assert!(complaints.is_empty(), "\n{}\n", complaints.join("\n"));
     let hunted = searches.iter().filter_map(|(_, search)| search.find.as_ref()?.strategy).count();
-    let hunted_min = if cfg!(debug_assertions) { searches.len().div_ceil(4).max(1) } else { 15 };
-    assert!(hunted >= hunted_min, "hunts of {RUNS} runs find only {hunted} bugs");
+    assert!(hunted >= 15, "hunts of {RUNS} runs find only {hunted} bugs");
 }
 
 /// The scoreboard's ordinary scenarios pass as they are, and each bug's settings and fix apply to them.
@@ -193,7 +184,7 @@ const CAUSES: [(&str, &str); 14] = [
 #[test]
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn every_bug_has_a_short_story_with_its_cause() {
-    let complaints = sampled("bug").into_par_iter().filter_map(|name| {
+    let complaints = tagged("bug").into_par_iter().filter_map(|name| {
         let loaded = load(name, &[]).unwrap_or_else(|reason| panic!("{reason}"));
         let outcome = run(&loaded, loaded.seed(), &RunOptions::default());
         let failed = outcome.checks.iter().find(|check| check.verdict.is_fail())?;

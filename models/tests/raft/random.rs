@@ -9,14 +9,23 @@ use sim_core::{Crash, PartitionShape, Routing, SimDuration, Target};
 
 use crate::common::{Config, Sum, chaos, clients, cluster, network_chaos, not_linearizable, run};
 
-/// A dev build takes a fifth of the seeds.
-const DIVISOR: u64 = if cfg!(debug_assertions) { 5 } else { 1 };
+#[test]
+fn a_fifth_of_the_seeds_violate_nothing() {
+    check_options(30);
+    check_membership_changes(30);
+    check_leases(20);
+}
 
 /// Runs core Raft with many combinations of options.
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn nothing_is_violated_over_many_seeds() {
+    check_options(150);
+}
+
+fn check_options(seeds: u64) {
     let mut sum = Sum::default();
-    for seed in 0..150 / DIVISOR {
+    for seed in 0..seeds {
         let pick = |n: u64| (seed % n) as usize;
         let raft = Raft {
             pre_vote: pick(2) == 0,
@@ -37,7 +46,7 @@ fn nothing_is_violated_over_many_seeds() {
     }
     sum.says(&["leader elected", "stepped down", "election started", "log truncated", "retry answered"]);
     sum.says(&["snapshot taken", "snapshot sent", "snapshot installed", "quorum lost", "vote disregarded"]);
-    assert!(sum.ok * DIVISOR > 20_000 && sum.leaders_max > 3, "{sum:?}");
+    assert!(sum.ok > 20_000 * seeds / 150 && sum.leaders_max > 3, "{sum:?}");
 }
 
 #[test]
@@ -85,9 +94,14 @@ fn grow_and_shrink(seed: u64) -> Config {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn membership_changes_under_faults_violate_nothing() {
+    check_membership_changes(150);
+}
+
+fn check_membership_changes(seeds: u64) {
     let mut sum = Sum::default();
-    for seed in 0..150 / DIVISOR {
+    for seed in 0..seeds {
         sum.add(seed, run(grow_and_shrink(seed)));
     }
     sum.says(&["membership changed", "leader removed", "transfer started", "transfer taken"]);
@@ -106,9 +120,14 @@ fn membership_changes_over_thousands_of_seeds() {
 
 /// Tests lease reads under all faults except clock drift beyond the bound (dissertation §6.4.1).
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn leases_hold_while_clocks_keep_the_bound() {
+    check_leases(100);
+}
+
+fn check_leases(seeds: u64) {
     let mut sum = Sum::default();
-    for seed in 0..100 / DIVISOR {
+    for seed in 0..seeds {
         let faults = chaos();
         let tame = |line: &FaultSpec| !matches!(line.fault, Fault::ClockDrift { .. });
         let faults = faults.into_iter().filter(tame).collect();

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 
-export const READY = 'html[data-player="ready"] .l-shell[aria-busy="false"]';
+const READY = 'html[data-player="ready"] .l-shell[aria-busy="false"]';
 
 export async function follow(page, selector) {
   const url = await page

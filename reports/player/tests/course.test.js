@@ -6,7 +6,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { firefox } from 'playwright-core';
-import { firstVisit, follow, goTo, loaded, READY, solvedIn } from './course.js';
+import { firstVisit, follow, goTo, loaded, solvedIn } from './course.js';
 import { SCREENS } from './lecture.js';
 import { close, folder, installed, open, without } from './page.js';
 import { serve, serveFolder } from './server.js';

@@ -10,6 +10,8 @@ use clap::Args;
 use serde_json::Value;
 use xshell::{Shell, cmd};
 
+use crate::project::MANUAL_MODEL_TESTS;
+
 /// Each model's name in tests and scenarios, and the folder of its sources.
 const MODELS: [(&str, &str); 2] =
     [("raft", "models/src/consensus/raft/"), ("quorum", "models/src/stores/quorum/")];
@@ -97,19 +99,17 @@ fn test_mutants(
     let patterns: Vec<String> = names.iter().map(|name| exact_pattern(name)).collect();
     let config = out.join("mutants.toml");
     sh.write_file(&config, format!("examine_re = {}\n", serde_json::to_string_pretty(&patterns)?))?;
-    let tests = format!("(package(squall) & test(golden)) | (package(squall-models) & test({model}))");
+    let manual = MANUAL_MODEL_TESTS.map(|name| format!(" & !test({name})")).concat();
+    let tests =
+        format!("(package(squall) & test(golden)) | (package(squall-models) & test({model}){manual})");
     let in_place = in_place.then_some("--in-place");
     let command = cmd!(
         sh,
         "cargo mutants --workspace --file {folder}** --config {config} --output {out} --test-tool nextest
-            --test-package squall,squall-models {in_place...} -- -E {tests}"
+            --test-package squall,squall-models --profile checked {in_place...} -- --run-ignored all -E {tests}"
     )
-    // Without optimisation, a mutant compiles in seconds.
-    .envs([
-        ("CARGO_PROFILE_DEV_OPT_LEVEL", "0"),
-        ("CARGO_PROFILE_DEV_DEBUG", "0"),
-        ("CARGO_INCREMENTAL", "1"),
-    ])
+    .env("CARGO_INCREMENTAL", "1")
+    .env("SQUALL_GOLDEN_SEEDS", "1")
     .env("SQUALL_GOLDEN", format!("{model}/"));
     let status = Command::from(command).status()?;
     // 0: all were caught; 2: some were missed; 3: some timed out. Any other code means that there is no result.

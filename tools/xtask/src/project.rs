@@ -10,6 +10,9 @@ use xshell::{Cmd, Shell, cmd};
 /// The prefix of the README's command that writes a report.
 pub const RUN_COMMAND: &str = "cargo run -- run";
 
+/// Parts of the names of the models' ignored tests that take minutes in any build.
+pub const MANUAL_MODEL_TESTS: [&str; 2] = ["raft::bulk::", "thousands_of_seeds"];
+
 pub fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("xtask is in the repository")
 }

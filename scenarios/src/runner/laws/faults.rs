@@ -3,7 +3,7 @@
 //! nothing changes. A marked fault must change nothing, and no fault may cause a panic.
 //!
 //! The faults are generated from the description of [`Fault`], so new variants are covered automatically. Run the long
-//! versions with `cargo test -p squall-scenarios --lib laws -- --ignored`.
+//! versions with `cargo test --profile checked -p squall-scenarios --lib laws -- --ignored`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;

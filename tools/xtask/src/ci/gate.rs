@@ -56,7 +56,11 @@ pub fn run(sh: &Shell, options: &Options) -> Result<()> {
     }
     release_check::print_due(sh);
 
-    let left = Vec::from_iter(steps.into_iter().filter(|step| !lanes::has_passed(&ended, *step)));
+    let mut left = Vec::from_iter(steps.into_iter().filter(|step| !lanes::has_passed(&ended, *step)));
+    // A fix must reach the binary that the remaining steps run.
+    if left.iter().any(|step| step.follows(Step::Install)) && !left.contains(&Step::Install) {
+        left.insert(0, Step::Install);
+    }
     let gate = if options.install { ".ci/run" } else { "cargo xtask ci" };
     ensure!(left.is_empty(), "the gate failed; resume with: {gate} --only {}", names(&left, ","));
     Ok(())

@@ -3,6 +3,8 @@
 use anyhow::{Result, ensure};
 use xshell::{Shell, cmd};
 
+use crate::project::MANUAL_MODEL_TESTS;
+
 /// The gate's share. Only integration tests run, so no library compiles twice.
 pub fn run(sh: &Shell) -> Result<()> {
     Ok(cmd!(
@@ -32,13 +34,21 @@ pub fn with_engine(sh: &Shell) -> Result<()> {
 /// Long simulations with the debug assertions and the shared event loop, which the release build lacks.
 pub fn with_assertions(sh: &Shell) -> Result<()> {
     cmd!(sh, "cargo test --profile checked --locked -p squall-scenarios --tests").run()?;
-    // The models have the assertions, so they ignore their long tests. The skipped ones take minutes in any build.
-    cmd!(sh, "cargo test --profile checked --locked -p squall-models --test all")
-        .args(["--", "--ignored", "--skip", "raft::bulk::", "--skip", "thousands_of_seeds"])
+    // The models have the assertions, so they ignore their long tests.
+    cmd!(sh, "cargo test --profile checked --locked -p squall-models --test all -- --ignored")
+        .args(MANUAL_MODEL_TESTS.map(|name| format!("--skip={name}")))
         .run()?;
     let _seeds = sh.push_env("SQUALL_GOLDEN_SEEDS", "1");
-    of_root(sh, "checked", &["golden::"])?;
-    of_root(sh, "checked", &["sweeps::sound::"])
+    [
+        "golden::",
+        "input::",
+        "sweeps::museum::every_bug_is_cured",
+        "sweeps::seeds::a_sample",
+        "sweeps::sound::",
+        "verdicts::",
+    ]
+    .iter()
+    .try_for_each(|filter| of_root(sh, "checked", &[filter]))
 }
 
 /// Runs some of the root's tests. Cargo alone would succeed if the selection were empty.

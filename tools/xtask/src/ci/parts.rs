@@ -43,35 +43,44 @@ impl Part {
     pub fn folders(self) -> impl Iterator<Item = &'static str> {
         let folders = match self {
             Part::Page => {
-                "book/src/lessons models/src reports/player reports/src scenarios/library scenarios/src
-                sim-core/src src/commands/play tests/wasm.rs"
+                "Cargo.lock Cargo.toml book/src/lessons checks models/src reports/player reports/src
+                scenarios/library scenarios/src sim-core/src src/commands/play tests/wasm.rs
+                tools/xtask/src/browser.rs tools/xtask/src/engine.rs"
             }
             Part::Wheel => {
-                "book/book.toml pyproject.toml python tests/compat/python tools/devtools/src/book
-                tools/xtask/src/book tools/xtask/src/release"
+                "book/book.toml book/src/SUMMARY.md pyproject.toml python reports/player/tools
+                tests/compat/python tools/devtools/src/book tools/xtask/src/book tools/xtask/src/release"
             }
             Part::Packages => {
                 "Cargo.lock Cargo.toml checks/squall-checks/src/compat examples models/src/compat
-                models/src/interface scenarios/src sim-core/src squall-tokio src/templates src/testing.rs
-                tests/compat/paths tests/compat/programs tools/xtask/src/outside"
+                models/src/interface reports/player/Cargo.toml scenarios/src sim-core/src squall-tokio
+                src/commands/new src/templates src/testing.rs tests/compat/paths tests/compat/programs
+                tools/xtask/src/outside"
             }
             Part::Platforms => {
-                ".github Cargo.lock Cargo.toml checks/squall-checks/src models/src programs reports/src
-                scenarios/src sim-core/src squall-tokio src tools/container tools/xtask/src/platforms"
+                ".github Cargo.lock Cargo.toml checks/squall-checks/src models/Cargo.toml models/src programs
+                reports/Cargo.toml reports/src scenarios/Cargo.toml scenarios/import/src scenarios/src
+                sim-core/src squall-tokio src tests/few_features.rs tools/container
+                tools/xtask/src/ci/features.rs tools/xtask/src/platforms"
             }
             Part::Programs => {
                 "programs scenarios/library/server scenarios/src/explain scenarios/src/search sim-core/disk
-                sim-core/transport src/commands/test tests/stories tools/xtask/src/nodes tools/xtask/src/servers"
+                sim-core/transport src/commands/test tests/stories tools/xtask/antithesis
+                tools/xtask/src/nodes tools/xtask/src/servers tools/xtask/src/testbed"
             }
             Part::Evidence => {
                 "book/src/accuracy.md checks/squall-checks/src models/src scenarios/library scenarios/src
-                sim-core/src tests/compat/commands tests/corrected.tsv tests/figures tests/golden tests/sweeps
-                tools/devtools tools/validation"
+                sim-core/src tests/compat/commands tests/corrected.tsv tests/figures tests/golden
+                tests/sweeps tools/devtools tools/validation tools/xtask/src/compat.rs"
             }
-            Part::Assertions => "checks/squall-checks/src/stats models/src scenarios/library scenarios/src sim-core/src",
+            Part::Assertions => {
+                "checks/squall-checks/src/stats models/src scenarios/library scenarios/src sim-core/src"
+            }
             Part::Tools => {
                 "scenarios/src/conversion scenarios/src/exports scenarios/src/format scenarios/src/shards
-                squall-tokio src/commands/cluster tools/bench tools/xtask/scripts"
+                squall-tokio src/commands/cluster tools/bench tools/xtask/scripts
+                tools/xtask/src/ci/benchmarks.rs tools/xtask/src/cluster.rs tools/xtask/src/editor.rs
+                tools/xtask/src/readers.rs"
             }
         };
         folders.split_whitespace()

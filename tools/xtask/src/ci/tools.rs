@@ -88,7 +88,7 @@ impl Tool {
             Tool::Xz => ("xz", Debian("xz-utils")),
             Tool::Actionlint => ("actionlint", CondaForge { package: "actionlint", programs: "bin" }),
             Tool::Dotnet => ("dotnet", CondaForge { package: "dotnet-sdk=8", programs: "lib/dotnet" }),
-            Tool::Mdbook => ("mdbook", CondaForge { package: "mdbook", programs: "bin" }),
+            Tool::Mdbook => ("mdbook", CondaForge { package: "mdbook=0.5", programs: "bin" }),
             Tool::Edn => ("edn_format", Pip("edn_format==0.8.0")),
             Tool::PlayerPackages => ("playwright-core", Npm("reports/player")),
             Tool::WasmCompiler => (WASM, Rustup(WASM)),

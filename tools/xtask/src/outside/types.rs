@@ -1,7 +1,7 @@
 //! Type-checks the released paths and synchronous programs against the libraries of the dev build.
 //!
-//! Cargo would compile Squall again for another workspace, so this calls the compiler itself. The dev build lacks the
-//! features of squall-tokio, and most dependencies of programs; `outside` covers those, and runs the programs.
+//! Cargo would compile Squall again for another workspace, so this calls the compiler itself. The dev build lacks
+//! squall-tokio and most dependencies of programs; `outside` covers those, and runs the programs.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -17,9 +17,12 @@ use crate::project::{self, root};
 type Libraries = BTreeMap<String, PathBuf>;
 
 pub fn check(sh: &Shell) -> Result<()> {
-    let libraries = dev_libraries(sh)?;
+    let mut libraries = dev_libraries(sh)?;
     let work = tempfile::tempdir()?;
     let _folder = sh.push_dir(work.path());
+    // The binary does not depend on this other name of squall-checks.
+    rustc(sh, &libraries).arg(root().join("checks/src/lib.rs")).args(["--crate-name", "checks"]).run()?;
+    libraries.insert("checks".into(), "libchecks.rmeta".into());
     let probes = paths::probes(sh, |line| !line.contains(" squall_tokio"))?;
     rustc(sh, &libraries).arg("-").stdin(probes.concrete).run().context("a released path is broken")?;
     let generic = rustc(sh, &libraries).args(["-", "--error-format", "json"]).stdin(probes.generic);
@@ -46,7 +49,7 @@ pub fn check(sh: &Shell) -> Result<()> {
 fn dev_libraries(sh: &Shell) -> Result<Libraries> {
     let own = project::libraries(sh, root())?;
     let mut libraries = Libraries::new();
-    for artifact in project::artifacts(cmd!(sh, "cargo build --workspace --lib --locked"))? {
+    for artifact in project::artifacts(cmd!(sh, "cargo build --locked"))? {
         let package = match own.iter().find(|library| library.source == artifact.source) {
             Some(library) => library.package.replace('-', "_"),
             None if artifact.name == "serde" => artifact.name,
@@ -85,7 +88,10 @@ fn check_program(sh: &Shell, folder: &Path, mut libraries: Libraries) -> Result<
 fn rustc<'a>(sh: &'a Shell, libraries: &Libraries) -> Cmd<'a> {
     let dependencies = project::target_dir(sh, "target").join("debug/deps");
     let externs = libraries.iter().map(|(name, file)| format!("--extern={name}={}", file.display()));
-    cmd!(sh, "rustc --edition 2024 --crate-type lib --emit metadata -A warnings -L dependency={dependencies}")
-        .args(externs)
-        .quiet()
+    cmd!(
+        sh,
+        "rustc --edition 2024 --crate-type lib --emit metadata -A warnings -L . -L dependency={dependencies}"
+    )
+    .args(externs)
+    .quiet()
 }
