@@ -19,14 +19,14 @@ pub const GATE: [(Step, f64); 13] = [
     (Step::Readme, 0.35),
     (Step::Test, 0.9),
     (Step::Clippy, 0.25),
-    (Step::Scripts, 0.1),
+    (Step::Scripts, 0.05),
     (Step::Api, 0.02),
     (Step::Long, 0.7),
-    (Step::Speed, 0.15),
-    (Step::Commands, 0.1),
-    (Step::Sample, 0.06),
-    (Step::Lesson, 0.02),
-    (Step::Python, 0.04),
+    (Step::Speed, 0.22),
+    (Step::Commands, 0.11),
+    (Step::Sample, 0.08),
+    (Step::Lesson, 0.01),
+    (Step::Python, 0.03),
 ];
 
 /// Returns the table of the gate. `unit` is in CPU seconds, if it is known.
