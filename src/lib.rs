@@ -75,6 +75,8 @@ mod findings;
 mod out_dir;
 pub mod prelude;
 #[cfg(feature = "cli")]
+mod study;
+#[cfg(feature = "cli")]
 mod terminal;
 pub mod testing;
 

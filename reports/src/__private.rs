@@ -15,6 +15,8 @@ pub use crate::data::capacity::{CapacityBar, CapacityReport};
 pub use crate::data::comparison::{ComparedMetric, ComparedPolicy, Comparison};
 #[cfg(feature = "pictures")]
 pub use crate::data::courses::{Course, Courses};
+pub use crate::data::curve::{Curve, CurvePoint, Curves, Level, Line, Spacing};
+pub use crate::data::estimate::{Estimate, MetricUnit};
 pub use crate::data::phases::{Mean, Measure, PhaseTable, Unit};
 pub use crate::data::service_tables::{FigureTable, service_tables};
 #[cfg(feature = "pictures")]
@@ -42,10 +44,11 @@ pub use crate::pages::player::source::{engine_script, has_engine};
 pub use crate::pages::player::{EngineLocation, Player, PlayerData, Source};
 #[cfg(feature = "pictures")]
 pub use crate::pages::run::run_page;
+pub use crate::pages::table::Table;
 #[cfg(feature = "pictures")]
-pub use crate::pages::write_reports::{
-    is_picture, write_comparison, write_run, write_stability, write_sweep,
-};
+pub use crate::pages::write_reports::{is_picture, write_run};
+#[cfg(feature = "pictures")]
+pub use crate::pages::write_studies::{write_comparison, write_stability, write_sweep};
 
 pub mod markup {
     pub use crate::draw::markup::finish;
@@ -53,9 +56,10 @@ pub mod markup {
 
 pub mod write_reports {
     #[cfg(feature = "pictures")]
-    pub use crate::pages::write_reports::{
+    pub use crate::pages::write_reports::{write_player, write_slides, write_violation};
+    #[cfg(feature = "pictures")]
+    pub use crate::pages::write_studies::{
         write_capacity, write_comparison, write_comparison_slides, write_comparison_with,
-        write_exploration_with, write_player, write_slides, write_stability, write_sweep, write_validation,
-        write_violation,
+        write_exploration_with, write_stability, write_sweep, write_sweep_with, write_validation,
     };
 }

@@ -27,7 +27,7 @@ pub use crate::compat::released::write_run;
 pub use crate::data::{Distributions, Failure, Finding, MetricOverSeeds};
 pub use crate::pages::atomic_write::ReportError;
 #[cfg(feature = "pictures")]
-pub use crate::pages::write_reports::write_exploration;
+pub use crate::pages::write_studies::write_exploration;
 
 // The paths of released versions.
 #[doc(hidden)]

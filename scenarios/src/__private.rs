@@ -1,6 +1,7 @@
 //! The items that Squall's other crates and this crate's tests use. They are outside the promise of compatibility.
 
 pub use crate::campaigns::caveat_tally::CaveatTally;
+pub use crate::campaigns::failures::Failures;
 pub use crate::campaigns::folder::Folder;
 pub use crate::campaigns::log::{Log, RUNS, WORLDS};
 pub use crate::campaigns::manifest::{RUN_MANIFEST, RunManifest};
@@ -11,7 +12,7 @@ pub use crate::campaigns::{Candidate, MARK_PREFIX, Progress, RunKey, RunSummary,
 pub use crate::catalog::field_paths::{FieldPath, of_scenario, standard};
 pub use crate::catalog::{GLOSSARY, Item, Kind, Term, explain, list, terms_named, types_in};
 #[cfg(not(target_arch = "wasm32"))]
-pub use crate::conversion::{FileKind, Notation, convert};
+pub use crate::conversion::{FileKind, Notation, convert, source_text};
 pub use crate::decide::advise::requirements::Subject;
 pub use crate::decide::advise::requirements_file::Consistency;
 pub use crate::decide::advise::result::Evidence;
@@ -27,7 +28,8 @@ pub use crate::decide::metastable::setup::{SearchOptions, Setup};
 pub use crate::decide::metastable::{Probe, Region, StabilityMap, Threshold};
 pub use crate::decide::options::goal::Requirement;
 pub use crate::decide::options::metric::{Metric, direction_name};
-pub use crate::decide::options::parameter::{Parameter, Values};
+pub use crate::decide::options::named_check::NamedCheck;
+pub use crate::decide::options::parameter::{Parameter, Values, listed};
 pub use crate::decide::options::vary::Vary;
 pub use crate::decide::sweep::analyze::PointResult;
 pub use crate::decide::sweep::{Spec, Sweep};
@@ -177,6 +179,12 @@ pub mod shard {
 
 pub mod sweep {
     pub use crate::decide::sweep::Plan;
+    pub use crate::decide::sweep::threshold::{Onset, ThresholdSearch};
+}
+
+pub mod varied {
+    pub use crate::decide::varied::caveats::of_study;
+    pub use crate::decide::varied::{Quantity, Setting, all, varied};
 }
 #[cfg(feature = "programs")]
 pub use crate::explain::server_report::{SERVER_REPORT_TITLE, write_server_report};

@@ -5,6 +5,7 @@ use std::path::Path;
 use sim_core::__private::Shape;
 
 use crate::campaigns::manifest::RUN_MANIFEST;
+use crate::catalog::short_names;
 use crate::format::build_id::program;
 use crate::format::capsule::{CAPSULE, Capsule};
 use crate::format::error::ScenarioError;
@@ -83,11 +84,22 @@ fn nth_capsule(name: &str) -> Option<Result<Capsule, ScenarioError>> {
 }
 
 /// Loads and validates a scenario, given its library name, the path of a scenario or capsule file, or a link from the
-/// player. A file is RON, YAML or JSON, and `-` is standard input. Applies `path=value` overrides.
+/// player. A file is RON, YAML or JSON, and `-` is standard input. Applies `path=value` overrides, whose
+/// paths may be short names.
 ///
 /// # Errors
 /// The scenario is missing, unreadable or invalid.
 pub fn load(name_or_path: &str, overrides: &[String]) -> Result<ValidScenario, ScenarioError> {
+    let error = match load_with_paths(name_or_path, overrides) {
+        Err(error) if !overrides.is_empty() => error,
+        result => return result,
+    };
+    let Ok(written) = load_with_paths(name_or_path, &[]) else { return Err(error) };
+    let expanded = short_names::expand(written, overrides)?;
+    Ok(ValidScenario { short_names: expanded.names, ..load_with_paths(name_or_path, &expanded.overrides)? })
+}
+
+fn load_with_paths(name_or_path: &str, overrides: &[String]) -> Result<ValidScenario, ScenarioError> {
     if let Some(text) = library::text(name_or_path) {
         return ValidScenario::parse(name_or_path, text, overrides);
     }

@@ -61,9 +61,9 @@ pub use crate::records::{
 pub use crate::types::describe::{Description, Member, Shape};
 pub use crate::types::describe_notes::Spelling;
 pub use crate::types::number::{
-    counted, duration, fixed, instant, mean_with_interval, milliseconds, moment, number, percent,
-    percent_fixed, percent_trimmed, rough_bytes, rough_count, rough_duration, short, trimmed, ungrouped,
-    whole,
+    counted, difference_with_interval, duration, fixed, instant, mean_with_interval, milliseconds, moment,
+    number, percent, percent_fixed, percent_trimmed, rough_bytes, rough_count, rough_duration, rounded_to,
+    short, trimmed, ungrouped, whole,
 };
 pub use crate::types::peer::with_group_name;
 pub use crate::types::quantity::{cores, from_text};

@@ -8,10 +8,10 @@ use sim_core::Bytes;
 /// The scenario to run, with overrides and limits.
 #[derive(Debug, Args)]
 pub struct ScenarioArgs {
-    /// Library scenario, such as raft/healthy, scenario file, or link from the player
+    /// Library scenario, such as raft/healthy, scenario file, capsule, or link from the player
     #[arg(value_name = "SCENARIO", value_hint = ValueHint::FilePath, add = crate::cli::complete::scenarios())]
     pub scenario: String,
-    /// Override a field, as in cluster.nodes=7 or run.duration=5s, or those in @FILE; repeatable
+    /// Override a field by its path or an unambiguous name, as in run.duration=5s or nodes=7, or those in @FILE; repeatable
     #[arg(long = "set", value_name = "PATH=VALUE", add = crate::cli::complete::fields())]
     pub set: Vec<String>,
     /// Resource limits for each run.
@@ -35,6 +35,25 @@ impl LimitArgs {
     pub fn set(&self, overrides: &mut Vec<String>) {
         overrides.extend(self.max_events.map(|events| format!("run.limits.events={events}")));
         overrides.extend(self.max_memory.map(|size| format!("run.limits.memory={size}")));
+    }
+}
+
+/// The form in which a command prints its result.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Detail {
+    Screen,
+    All,
+    Json,
+}
+
+impl Detail {
+    /// Reads the flags `--json` and `--all`.
+    pub fn of(json: bool, all: bool) -> Detail {
+        match (json, all) {
+            (true, _) => Detail::Json,
+            (false, true) => Detail::All,
+            (false, false) => Detail::Screen,
+        }
     }
 }
 

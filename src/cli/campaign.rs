@@ -114,9 +114,11 @@ pub fn extent(candidates: &[Candidate], seeds: &Range<u64>) -> (u64, Vec<String>
     (runs, candidates.iter().map(|candidate| candidate.loaded.hash.clone()).collect::<Vec<_>>())
 }
 
-/// Counts the caveats of the candidates' runs.
-pub fn caveats(candidates: &[Candidate], runs: &RunTable) -> CaveatTally {
-    runs.caveats(|candidate| Some(&candidates.get(candidate)?.label))
+/// Names the report of a study. Standard output stays the same whichever folder has it.
+pub fn announce_report(folder: Option<&Path>) {
+    if let Some(folder) = folder {
+        say!("squall: the charts are in {}", folder.join(reports::__private::PAGE).display());
+    }
 }
 
 /// Adds the key `caveats` to a JSON document.

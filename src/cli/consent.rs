@@ -61,3 +61,14 @@ impl ConsentArgs {
 pub fn for_page() -> Option<String> {
     Some(format!("--{PAGE_OPTION}={}", serde_json::to_string(&Consent::in_use()?).ok()?))
 }
+
+/// Returns the options that give another process the consent of this one. The shell's own variables stay unwritten.
+pub fn arguments() -> Vec<String> {
+    let Consent { bin, is_trusted, env, .. } = Consent::granted();
+    let variables = env.iter().map(|(name, value)| match variable(name) {
+        Ok((_, own)) if own == *value => format!("--env={name}"),
+        _ => format!("--env={name}={value}"),
+    });
+    let program = bin.map(|bin| format!("--bin={bin}"));
+    program.into_iter().chain(is_trusted.then(|| "--allow-programs".into())).chain(variables).collect()
+}

@@ -16,12 +16,14 @@ use crate::findings::findings;
 const SCENARIOS_MAX: usize = 8;
 
 /// Checks one seed of a campaign's scenarios for determinism. If there are many, checks an evenly spaced sample that
-/// includes the first and the last. Also prints the notes of programs, and any limit of the model's results.
+/// includes the first and the last. Also prints the paths of short names, the notes of programs,
+/// and any limit of the model's results.
 pub fn check_sample<'a>(
     scenarios: impl IntoIterator<Item = &'a ValidScenario>,
     seed: u64,
 ) -> Option<ExitCode> {
     let all: Vec<&ValidScenario> = scenarios.into_iter().collect();
+    super::notes::short_names(all.iter().copied());
     all.iter()
         .find(|loaded| loaded.scenario.model.external().is_some())
         .inspect(|loaded| warn_of_binaries(loaded));

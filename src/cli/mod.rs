@@ -13,6 +13,7 @@ pub(crate) mod error;
 pub(crate) mod error_document;
 mod help;
 pub(crate) mod memory_guard;
+pub(crate) mod notes;
 mod override_files;
 pub(crate) mod signals;
 pub(crate) mod usage_errors;
@@ -85,7 +86,7 @@ pub enum Command {
     Compare(CompareArgs),
     /// Recommend an architecture for given requirements
     Advise(AdviseArgs),
-    /// Sweep a scenario's parameter space: best point, Pareto front, sensitivity
+    /// Plot a metric over a setting; find the best value, or where a check begins to fail
     Sweep(SweepArgs),
     /// Find the highest load that meets an objective, healthy and after each single failure
     Capacity(CapacityArgs),
@@ -155,7 +156,8 @@ impl Command {
         }
     }
 
-    /// Replaces each `@FILE` by its overrides, and converts `--max-events` and `--max-memory` into overrides.
+    /// Replaces each `@FILE` by its overrides, and converts `--max-events` and `--max-memory` into overrides. Also adds
+    /// the checks that a study names as metrics.
     pub fn complete_overrides(&mut self) -> Result<(), error::CliError> {
         match self {
             Command::Compare(args) if !args.change.is_empty() => {
@@ -188,6 +190,11 @@ impl Command {
         };
         override_files::expand(set)?;
         limits.set(set);
+        match self {
+            Command::Sweep(args) => args.resolve_checks(),
+            Command::Compare(args) => args.resolve_checks(),
+            _ => {}
+        }
         Ok(())
     }
 }

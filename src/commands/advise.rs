@@ -18,6 +18,7 @@ use crate::cli::error::{CliError, cli_error};
 use crate::cli::signals::{self, on_ctrl_c};
 use crate::out_dir::{deferred_errors, tables};
 use crate::terminal::progress::ProgressMeter;
+use crate::terminal::screen::Screen;
 use crate::terminal::table::Column::{Left, Right};
 use crate::terminal::table::Table;
 use crate::terminal::{self, phrases};
@@ -43,6 +44,9 @@ pub struct AdviseArgs {
     /// DIR; an interrupted command resumes from there
     #[arg(long, value_name = "DIR", requires = "file", value_hint = ValueHint::DirPath)]
     pub out: Option<PathBuf>,
+    /// Also print the products of every architecture, and the assumptions
+    #[arg(long)]
+    pub all: bool,
     /// Print one JSON document
     #[arg(long, requires = "file")]
     pub json: bool,
@@ -85,8 +89,9 @@ pub fn advise(args: &AdviseArgs) -> Result<ExitCode, CliError> {
     if args.json {
         terminal::print_json(&document)?;
     } else {
-        terminal::print(&summary(&study, &advice, (&ties, &caveats), &verifications))?;
-        terminal::print(&next_step(args, written))?;
+        let mut screen = summary(&study, &advice, (&ties, &caveats), &verifications, args.all);
+        suggest(args, written, &mut screen);
+        terminal::print(&screen.to_string())?;
     }
     if let Some(code) = campaign::report_incomplete(&study.plan.candidates, &worlds) {
         return Ok(code);
@@ -123,19 +128,19 @@ fn write_unless_edited(folder: &Folder, name: &str, text: &str) -> Result<(), Cl
     Ok(folder.write(name, with_checksum(text).as_bytes())?)
 }
 
-/// Returns a hint on how to rerun the scenarios behind the recommendation.
-fn next_step(args: &AdviseArgs, written: Option<&Path>) -> String {
+/// Suggests how to rerun the scenarios behind the recommendation.
+fn suggest(args: &AdviseArgs, written: Option<&Path>, screen: &mut Screen) {
     let command = |dir: &Path, name| {
         format!("{} compare {}", program(), file_argument(&dir.join(name).display().to_string()))
     };
-    match written {
-        Some(dir) => format!(
-            "\nTo rerun the failure tests: {}\nThe load tests: {}\n",
-            command(dir, "compare.ron"),
-            command(dir, "compare-load.ron")
-        ),
-        None if args.out.is_none() => "\nFor the scenarios behind these figures, add --out DIR.\n".into(),
-        None => String::new(),
+    if let Some(dir) = written {
+        screen.suggest("failures", command(dir, "compare.ron"));
+        screen.suggest("load tests", command(dir, "compare-load.ron"));
+    } else if args.out.is_none() {
+        screen.suggest("scenarios", "add --out DIR");
+    }
+    if !args.all {
+        screen.suggest("details", "add --all for the products and the assumptions");
     }
 }
 
@@ -145,10 +150,14 @@ fn summary(
     advice: &Advice,
     (ties, caveats): (&[usize], &CaveatTally),
     verifications: &[Verification],
-) -> String {
+    all: bool,
+) -> Screen {
     let runs = advice.comparison.seeds.len();
     if runs == 0 {
-        return "no result: no seed finished for all candidates\n".into();
+        return Screen {
+            answer: vec!["no result: no seed finished for all candidates".into()],
+            ..Screen::default()
+        };
     }
     let mut text = String::new();
     if advice.stopped {
@@ -170,8 +179,8 @@ fn summary(
             "It ties with {label}, which costs as much and is about as fast. Products: {products}.\n"
         ));
     }
-    text.push_str(&terminal::caveats::lines(caveats.sentences()));
-    text.push_str(&table(advice));
+    let answer = vec![text];
+    let mut text = table(advice);
     text.extend(verifications.iter().map(format_verification));
     if advice
         .choice
@@ -185,18 +194,19 @@ fn summary(
     };
     let mut products: Vec<String> = study.designs.iter().map(products).collect();
     products.dedup();
-    for (heading, lines) in [
+    let sections = [
         ("Requirements that are not met", advice.rejections(study)),
         ("Requirements that would change the answer", changes),
         ("Products that work this way (their timeouts differ from the simulated ones)", products),
         ("Assumptions", study.assumptions()),
-    ] {
+    ];
+    for (heading, lines) in sections.into_iter().take(if all { 4 } else { 2 }) {
         if !lines.is_empty() {
             let lines: Vec<String> = lines.iter().map(|line| item(line)).collect();
             text.push_str(&format!("\n{heading}:\n{}\n", lines.join("\n")));
         }
     }
-    text
+    Screen { answer, evidence: vec![text], caveats: caveats.sentences(), next: Vec::new() }
 }
 
 /// Formats a list item with a hanging indent.
@@ -256,8 +266,14 @@ mod tests {
         let needs =
             Requirements::parse(STARTER, "starter.ron", &[]).unwrap_or_else(|reason| panic!("{reason}"));
         let study = Study::of(needs, 1..2).unwrap_or_else(|reason| panic!("{reason}"));
-        let text =
-            summary(&study, &study.judge(&RunTable::default(), true), (&[], &CaveatTally::default()), &[]);
+        let text = summary(
+            &study,
+            &study.judge(&RunTable::default(), true),
+            (&[], &CaveatTally::default()),
+            &[],
+            false,
+        )
+        .to_string();
         assert_eq!(text, "no result: no seed finished for all candidates\n");
     }
 }

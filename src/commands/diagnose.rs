@@ -19,6 +19,7 @@ use crate::cli::determinism_guard;
 use crate::cli::error::CliError;
 use crate::cli::signals::{self, on_ctrl_c};
 use crate::terminal;
+use crate::terminal::screen::Screen;
 use crate::terminal::story::{self, seconds};
 
 /// Options of `diagnose`.
@@ -100,7 +101,12 @@ pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, CliError> {
         print(&summary(&diagnosis, &lines, &told))?;
         add_to(&mut document, &diagnosis, &lines);
     }
-    print(&terminal::caveats::lines(&run.outcome.caveats))?;
+    let mut end =
+        Screen { caveats: run.outcome.caveats.iter().map(Caveat::to_string).collect(), ..Screen::default() };
+    for (purpose, verb) in [("smaller", "shrink"), ("step by step", "play")] {
+        end.suggest(purpose, command(verb, &args.scenario.scenario, &args.scenario.set, seed));
+    }
+    print(&format!("\n{end}"))?;
     document["caveats"] = run.outcome.caveats.iter().map(Caveat::to_json).collect();
     if args.json {
         terminal::print_json(&document)?;

@@ -11,7 +11,7 @@ use sim_core::__private::counted;
 
 use crate::cli::error::CliError;
 use crate::cli::error_document::ErrorDetails;
-use crate::cli::usage_errors;
+use crate::cli::{notes, usage_errors};
 use crate::terminal::{print, print_json};
 
 /// The size above which a file that is not named like a scenario is taken for a history.
@@ -37,6 +37,7 @@ pub fn lint(args: &LintArgs) -> Result<ExitCode, CliError> {
     for file in &args.files {
         match load(file, &args.set) {
             Ok(loaded) => {
+                notes::short_names([&loaded]);
                 loaded.notes.iter().for_each(|note| say!("{file}: {note}"));
                 if !args.json {
                     print(&format!("{file}: valid; {}\n", summary(&loaded)))?;

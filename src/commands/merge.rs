@@ -9,8 +9,10 @@ use scenarios::__private::{
     Comparison, Folder, Log, Manifest, Merged, MergedResult, RUN_MANIFEST, RunManifest, RunTable, shard,
 };
 
+use crate::cli::arguments::Detail;
 use crate::cli::campaign;
 use crate::cli::error::CliError;
+use crate::commands::compare::findings::Findings;
 use crate::commands::compare::review::Review;
 use crate::commands::{compare, explore, hunt, sweep};
 use crate::out_dir::deferred_errors;
@@ -24,7 +26,7 @@ pub struct MergeArgs {
     /// Write the merged result to DIR
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub out: Option<PathBuf>,
-    /// For a comparison, print a table for every metric instead of a summary of one screen
+    /// Print every metric, point or changed setting instead of a summary of one screen
     #[arg(long)]
     pub all: bool,
     /// Print one JSON document
@@ -60,21 +62,24 @@ fn finish(merged: &Merged, args: &MergeArgs) -> Result<(), CliError> {
     let folder = campaign::folder_or_defer(args.out.as_deref(), None)?;
     let written =
         folder.as_ref().and_then(|dir| deferred_errors::defer(write(dir, merged)).map(|()| dir.path()));
+    let detail = Detail::of(args.json, args.all);
     match &merged.found {
         MergedResult::Exploration(loaded, found) => {
-            explore::print(loaded, found, written, args.json)?;
+            explore::print(loaded, found, written, detail)?;
         }
         MergedResult::Comparison(plan, found, runs) => {
-            compare::print(&review(plan, found, runs), args.json, args.all)?
+            compare::print(&Findings::of(&review(plan, found, runs)), written, detail)?
         }
-        MergedResult::Sweep(plan, found, runs) => sweep::print(plan, found, runs, args.json)?,
+        MergedResult::Sweep(plan, found, runs) => {
+            sweep::print(&sweep::Report::new(plan, found, runs, None), written, detail)?
+        }
         MergedResult::Hunt(loaded, found) => {
             if let Some(build) = found.bugs.iter().find_map(|bug| bug.capsule.build.as_ref()) {
                 say!(
                     "squall: squall {build} found these failures; run their capsules to see whether they still fail"
                 );
             }
-            hunt::print_merged(loaded, found, written, args.json)?;
+            hunt::print_merged(loaded, found, written, detail)?;
         }
     }
     Ok(())
@@ -91,9 +96,11 @@ fn write(folder: &Folder, merged: &Merged) -> Result<(), CliError> {
     match &merged.found {
         MergedResult::Exploration(loaded, found) => explore::write_result(folder, loaded, found),
         MergedResult::Comparison(plan, found, worlds) => {
-            compare::write_result(folder, &review(plan, found, worlds), false)
+            compare::write_result(folder, &Findings::of(&review(plan, found, worlds)), false)
         }
-        MergedResult::Sweep(plan, found, worlds) => sweep::write_result(folder, plan, found, worlds),
+        MergedResult::Sweep(plan, found, worlds) => {
+            sweep::write_result(folder, &sweep::Report::new(plan, found, worlds, None))
+        }
         // Nothing to write for a hunt. `hunt::print_merged` writes those files, because it also prints their names.
         MergedResult::Hunt(..) => Ok(()),
     }

@@ -282,6 +282,7 @@ fn open(scenario: &str, set: &[String]) -> Result<Capsule, CliError> {
         return Ok(Capsule::parse(&text, scenario)?);
     }
     let loaded = scenarios::__private::load(scenario, set)?;
+    crate::cli::notes::short_names([&loaded]);
     Ok(Capsule { seed: loaded.seed(), loaded, fingerprint: None, check: None, build: None })
 }
 

@@ -1,11 +1,9 @@
 //! `squall show`: prints a library scenario or comparison, or converts a file.
 
-use std::io::ErrorKind;
 use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
-use scenarios::__private::{Notation, convert, input, library};
-use scenarios::ScenarioError;
+use scenarios::__private::{Notation, convert, source_text};
 
 use crate::cli::error::CliError;
 use crate::terminal;
@@ -13,7 +11,8 @@ use crate::terminal;
 /// Options of `show`.
 #[derive(Debug, Args)]
 pub struct ShowArgs {
-    /// Library scenario or comparison; a file with a scenario, a comparison or requirements; or - for standard input
+    /// Library scenario or comparison; a file with a scenario, a comparison or requirements; a capsule; a link;
+    /// or - for standard input
     #[arg(add = crate::cli::complete::comparisons())]
     pub name: String,
     /// Notation to print. A conversion keeps the opening comment, and no others
@@ -45,11 +44,7 @@ impl From<Format> for Notation {
 
 /// Runs `squall show`.
 pub fn show(ShowArgs { name, format, json }: &ShowArgs) -> Result<ExitCode, CliError> {
-    let text = library::either(name).map_or_else(|| input::read(name), |text| Ok(text.into()));
-    let text = text.map_err(|why| match why.kind() {
-        ErrorKind::NotFound | ErrorKind::IsADirectory => ScenarioError::not_in_library(name),
-        _ => ScenarioError::Unreadable { path: name.clone(), why },
-    })?;
+    let text = source_text(name)?;
     let notation = if *json { Notation::Json } else { (*format).into() };
     terminal::print(&convert(&text, name, notation, None)?)?;
     Ok(ExitCode::SUCCESS)

@@ -298,9 +298,8 @@ fn write_report(
             let can_rerun = is_served || !registry::is_extended();
             let player = if can_rerun { player.live(&source).with_engine(engine) } else { player };
             let written = charts::write_run(&run, Some(&player), dir)?;
-            if !is_served {
-                let is_puzzle = teaching.get("puzzle").is_some_and(|puzzle| !puzzle.is_null());
-                page_engine::warn_if_missing(loaded, is_puzzle);
+            if !is_served && teaching.get("puzzle").is_some_and(|puzzle| !puzzle.is_null()) {
+                page_engine::warn_if_missing();
             }
             Ok(written)
         }

@@ -38,7 +38,7 @@ pub fn write_comparison<R>(_: R, _: &Path, _: bool) -> Result<(), CliError> {
     unavailable()
 }
 
-pub fn write_sweep<P, S, T>(_: P, _: S, _: T, _: &Path) -> Result<(), CliError> {
+pub fn write_sweep<R>(_: R, _: &Path) -> Result<(), CliError> {
     unavailable()
 }
 

@@ -1,5 +1,7 @@
 //! Estimates the total cost of a run or campaign by extrapolating from the work done so far, for progress messages.
 
+use std::time::Duration;
+
 use sim_core::__private::{rough_bytes, rough_count, rough_duration};
 
 use crate::cli::memory_guard;
@@ -12,6 +14,12 @@ pub struct Estimate {
     pub events: f64,
     pub bytes: f64,
     pub seconds: f64,
+}
+
+/// Returns whether `runs`, which may be a fraction of one, say enough about the rest. The start of a run is often its
+/// slowest part by far, as when servers boot.
+pub fn has_grounds(runs: f64, elapsed: Duration) -> bool {
+    runs >= 0.25 || runs > 0.0 && elapsed.as_secs_f64() >= ANNOUNCE_MIN_SECS
 }
 
 impl Estimate {
@@ -30,5 +38,17 @@ impl Estimate {
             rough_bytes(bytes),
             rough_duration(self.seconds)
         )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Duration, has_grounds};
+
+    #[test]
+    fn a_slow_start_gives_no_estimate() {
+        assert!(!has_grounds(0.0001, Duration::from_secs(7)));
+        assert!(has_grounds(1.0, Duration::from_secs(2)));
+        assert!(has_grounds(0.0001, Duration::from_secs(60)));
     }
 }

@@ -2,15 +2,16 @@
 //!
 //! Submodules format run summaries, tables, sequence diagrams and progress lines.
 
-pub(crate) mod caveats;
 pub mod colour;
 pub(crate) mod dev_build;
 mod error_budgets;
 mod estimate;
 pub(crate) mod phrases;
+pub(crate) mod plot;
 pub(crate) mod progress;
 pub(crate) mod progress_format;
 pub(crate) mod run_progress;
+pub(crate) mod screen;
 pub(crate) mod sequence_diagram;
 mod services;
 pub(crate) mod story;

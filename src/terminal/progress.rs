@@ -12,7 +12,7 @@ use sim_core::Time;
 
 use crate::cli::memory_guard::{self, MemoryGauge, MemoryPressure};
 use crate::cli::signals::{self, quietly};
-use crate::terminal::estimate::Estimate;
+use crate::terminal::estimate::{Estimate, has_grounds};
 use crate::terminal::progress_format::{self, ESTIMATE_AFTER, Update, clear, has_line, is_json, now};
 
 /// Counts a campaign's runs and periodically prints progress.
@@ -91,7 +91,7 @@ impl ProgressMeter {
             if let Some(whole) = self.estimate(total).filter(|whole| whole.should_print(terminal)) {
                 announced = true;
                 clear(terminal);
-                say!("squall: {} for {total} {}", whole.describe(), self.what);
+                say!("squall: {} for {total} {}, at the pace so far", whole.describe(), self.what);
             }
         }
     }
@@ -117,19 +117,25 @@ impl ProgressMeter {
     /// Extrapolates the cost of `total` runs from the finished runs and the progress of the active ones.
     fn estimate(&self, total: u64) -> Option<Estimate> {
         let mut work = self.done.load(Ordering::Relaxed) as f64;
+        let mut furthest = work;
         let (mut events, mut bytes) = (self.events.load(Ordering::Relaxed) as f64, 0.0);
         for (end, pulse) in self.running() {
             let (run_events, at, weight) = pulse.read();
             let share = at.0 as f64 / end.0.max(1) as f64;
             if share > 0.0 {
                 work += share;
+                furthest = furthest.max(share);
                 events += run_events as f64;
                 bytes += weight as f64 / share;
             }
         }
         let times = total as f64 / work;
         let seconds = self.started.elapsed().as_secs_f64() * times;
-        (work > 0.0).then_some(Estimate { events: events * times, bytes, seconds })
+        has_grounds(furthest, self.started.elapsed()).then_some(Estimate {
+            events: events * times,
+            bytes,
+            seconds,
+        })
     }
 
     /// Counts a finished run and refreshes the progress line.

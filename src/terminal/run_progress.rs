@@ -12,7 +12,7 @@ use sim_core::__private::{ProgressHandle, rough_count, rough_duration};
 use sim_core::Time;
 
 use crate::cli::memory_guard::{self, MemoryGauge, MemoryPressure};
-use crate::terminal::estimate::Estimate;
+use crate::terminal::estimate::{Estimate, has_grounds};
 use crate::terminal::progress_format::{
     ESTIMATE_AFTER, REFRESH_INTERVAL, Update, clear, has_line, is_json, now,
 };
@@ -84,14 +84,20 @@ fn watch(
             bytes: bytes as f64 / share,
             seconds: took.as_secs_f64() / share,
         };
-        if !announced && whole.should_print(terminal) {
+        let is_known = has_grounds(share, took);
+        if is_known && !announced && whole.should_print(terminal) {
             announced = true;
             clear(terminal);
-            say!("squall: {}{}", whole.describe(), event_limit_warning(loaded, whole.events));
+            say!(
+                "squall: {}, at the pace so far{}",
+                whole.describe(),
+                event_limit_warning(loaded, whole.events)
+            );
         }
         if terminal || is_json() {
             let left = rough_duration(whole.seconds - took.as_secs_f64());
-            let line = format!("{at} of {end} simulated, {} events, {left} left", rough_count(events as f64));
+            let left = if is_known { format!(", {left} left") } else { String::new() };
+            let line = format!("{at} of {end} simulated, {} events{left}", rough_count(events as f64));
             let [done, total] = [at, end].map(|time| time.0 / 1_000_000);
             Update { done, total: Some(total), unit: "simulated ms", text: &line }.show();
         }

@@ -23,6 +23,7 @@ pub use crate::metric::availability::in_flight::{InFlight, is_open, outcomes};
 pub use crate::metric::critical_path::{path, traces};
 pub use crate::metric::descriptor::Better;
 pub use crate::metric::direction::better;
+pub use crate::metric::failure_rate::FailureRate;
 pub use crate::metric::gossip::detection::{Suspicion, suspicions};
 pub use crate::metric::gossip::infection_curve::{Curve, SpreadKind};
 pub use crate::metric::gossip::{HEARD, broadcast_hops, first_hearings};
@@ -44,6 +45,7 @@ pub use crate::query::{
 };
 pub use crate::stats::paired::{Difference, LEVEL, holm, stein_sample_size};
 pub use crate::stats::permutation_test::sign_test;
+pub use crate::stats::proportion::Proportion;
 pub use crate::stats::sensitivity::{first_order, regression};
 pub use crate::stats::summary::wilson;
 pub use crate::stats::warm_up::{SteadyState, steady_state};
@@ -140,7 +142,7 @@ pub mod lost_writes {
 pub mod metric {
     pub use crate::metric::{
         LOST_WORK, add, all, compute, compute_for_load, descriptor, is_delivery_time, is_extended, is_known,
-        is_latency, measure,
+        is_latency, is_share, measure,
     };
 }
 

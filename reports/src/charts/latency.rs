@@ -41,7 +41,7 @@ pub fn latency(run: &Run<'_>) -> Option<String> {
     let mut canvas = Canvas::new("latency", run.width());
     let summary = subtitle(record, all);
     let top = heading(&mut canvas, "latency", &run_name(record), &summary) + 12.0;
-    let rect = Rect::new(104.0, top, canvas.width() - 104.0 - MARGIN - 14.0, 330.0);
+    let rect = Rect::new(104.0, top, canvas.width() - 104.0 - MARGIN - 14.0, 280.0);
     let x = Axis::log_durations(min as f64, greatest as f64, "latency from invocation to answer (log scale)");
     let y = Axis::nines(all.sorted.len(), "share answered within");
     let chart = Chart { rect, x, y };

@@ -41,8 +41,11 @@ pub use crate::pages::study::{CampaignReport as Study, write_campaign as write_s
 pub use crate::pages::table::Table;
 #[cfg(feature = "pictures")]
 #[doc(hidden)]
-pub use crate::pages::write_reports::{
-    is_picture, write_comparison, write_comparison_slides, write_stability, write_sweep, write_violation,
+pub use crate::pages::write_reports::{is_picture, write_violation};
+#[cfg(feature = "pictures")]
+#[doc(hidden)]
+pub use crate::pages::write_studies::{
+    write_comparison, write_comparison_slides, write_stability, write_sweep,
 };
 
 pub mod arrow {
@@ -82,9 +85,9 @@ pub mod cuts {
 pub mod entry {
     pub use crate::compat::player::{write_live, write_played};
     pub use crate::compat::released::{run_pictures, write_run, write_slides};
-    pub use crate::pages::write_reports::{
-        is_picture, write_comparison, write_comparison_slides, write_exploration, write_stability,
-        write_sweep, write_violation,
+    pub use crate::pages::write_reports::{is_picture, write_violation};
+    pub use crate::pages::write_studies::{
+        write_comparison, write_comparison_slides, write_exploration, write_stability, write_sweep,
     };
 }
 

@@ -2,6 +2,7 @@
 
 use checks::__private::summary::percentile;
 use checks::__private::{Better, is_per_client};
+use sim_core::__private::difference_with_interval;
 
 use crate::data::phases::PhaseTable;
 use crate::draw::number::{percent, short, unit_of, unit_suffix, whole};
@@ -93,13 +94,9 @@ impl Comparison {
                 vec!["baseline".into(), String::new(), String::new(), String::new(), String::new()]
             } else {
                 let share = if base == 0.0 { "–".into() } else { percent(policy.difference / base.abs()) };
-                let sign = if policy.difference > 0.0 { "+" } else { "" };
                 vec![
-                    format!(
-                        "{sign}{} ± {}{unit}",
-                        short(policy.difference / size),
-                        short(policy.ci95 / size)
-                    ),
+                    difference_with_interval(policy.difference / size, policy.ci95 / size, self.worlds)
+                        + &unit,
                     share,
                     format!("± {}{unit}", short(policy.ci95_unpaired / size)),
                     format!("{} / {}", whole(policy.smaller), whole(policy.greater)),

@@ -8,6 +8,8 @@ pub(crate) mod capacity;
 pub(crate) mod comparison;
 #[cfg(feature = "pictures")]
 pub(crate) mod courses;
+pub(crate) mod curve;
+pub(crate) mod estimate;
 pub(crate) mod infection_state;
 pub(crate) mod lanes;
 pub(crate) mod operations;

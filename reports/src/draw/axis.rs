@@ -97,6 +97,11 @@ impl Axis {
     pub fn log_durations(least_ns: f64, greatest_ns: f64, title: &str) -> Axis {
         let min = if least_ns.is_finite() { least_ns.clamp(1.0, MAX_MAGNITUDE) } else { 1.0 };
         let greatest = if greatest_ns.is_finite() { greatest_ns.clamp(min, 1e19) } else { min };
+        Axis::log(min, greatest, title, crate::draw::number::duration)
+    }
+
+    /// Creates a logarithmic axis for positive values, whose ticks `label` formats.
+    pub(crate) fn log(min: f64, greatest: f64, title: &str, label: fn(f64) -> String) -> Axis {
         let decades = libm::log10(greatest / min);
         let digits: &[f64] = match decades {
             d if d > 4.0 => &[1.0],
@@ -105,7 +110,7 @@ impl Axis {
             _ => &[1.0, 1.5, 2.0, 3.0, 4.0, 5.0, 6.0, 8.0],
         };
         let mut candidates = Vec::new();
-        let mut decade = 0.1;
+        let mut decade = libm::pow(10.0, libm::floor(libm::log10(min)).clamp(-30.0, -1.0));
         while decade <= 1e20 {
             candidates.extend(digits.iter().map(|digit| digit * decade));
             decade *= 10.0;
@@ -114,7 +119,7 @@ impl Axis {
         let to = candidates.iter().find(|c| **c >= greatest * 0.999_999).copied().unwrap_or(greatest);
         let to = if to <= from { from * 2.0 } else { to };
         let inside = candidates.into_iter().filter(|c| (from..=to).contains(c));
-        let ticks: Vec<_> = inside.map(|tick| (tick, crate::draw::number::duration(tick))).collect();
+        let ticks: Vec<_> = inside.map(|tick| (tick, label(tick))).collect();
         Axis { scale: Scale::Log, from, to, ticks, title: title.to_string() }
     }
 

@@ -4,6 +4,7 @@ use checks::verdict::Witness;
 use sim_core::__private::Record;
 
 use crate::draw::canvas::{Canvas, Paint, Rect};
+use crate::draw::distinct::fit_distinct;
 use crate::draw::style::{HEADLINE, LABEL, MARGIN, MUTED, SLIDE_WIDTH, SMALL, SUBTITLE, TITLE};
 use crate::draw::text::{fit, wrap};
 
@@ -69,8 +70,8 @@ pub fn draw_legend(canvas: &mut Canvas, left: f64, top: f64, keys: &[LegendEntry
         return top;
     }
     let (mut x, mut y) = (left, top);
-    for key in keys {
-        let word = fit(&key.word, SMALL.size, false, 300.0);
+    let words: Vec<String> = keys.iter().map(|key| key.word.clone()).collect();
+    for (key, word) in keys.iter().zip(fit_distinct(&words, SMALL, 300.0)) {
         let wide = 28.0 + SMALL.width(&word) + 22.0;
         if x + wide > canvas.width() - MARGIN + 22.0 && x > left {
             (x, y) = (left, y + 24.0);

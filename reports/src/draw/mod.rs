@@ -6,6 +6,7 @@ pub(crate) mod axis;
 pub(crate) mod canvas;
 #[cfg(feature = "pictures")]
 pub(crate) mod chart;
+pub(crate) mod distinct;
 pub(crate) mod heading;
 pub(crate) mod labels;
 pub(crate) mod markup;
@@ -14,5 +15,7 @@ pub(crate) mod paint;
 pub(crate) mod plotters_backend;
 #[cfg(feature = "pictures")]
 mod series;
+#[cfg(feature = "pictures")]
+pub(crate) mod sheets;
 pub(crate) mod style;
 pub(crate) mod text;

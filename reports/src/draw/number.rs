@@ -1,6 +1,7 @@
 //! Formats metric values with their units, and SVG coordinates. The plain number formats are in
 //! [`sim_core::types::number`].
 
+use sim_core::__private::mean_with_interval;
 pub use sim_core::__private::{duration, fixed, instant, percent, short, whole};
 
 /// Formats an SVG coordinate with at most one decimal, no trailing zero and no negative zero.
@@ -55,7 +56,7 @@ pub fn unit_of(name: &str, greatest: f64) -> (String, &'static str, f64) {
 /// Returns the unit as a suffix for a number, with a leading space where needed.
 #[must_use]
 pub fn unit_suffix(unit: &str) -> String {
-    if unit.is_empty() || unit.starts_with('/') { unit.to_string() } else { format!(" {unit}") }
+    if unit.is_empty() || unit.starts_with(['/', '%']) { unit.to_string() } else { format!(" {unit}") }
 }
 
 /// Formats a metric's value with its unit.
@@ -69,7 +70,7 @@ pub fn metric(name: &str, value: f64) -> String {
 #[must_use]
 pub fn metric_within(name: &str, mean: f64, half: f64) -> String {
     let (_, unit, size) = unit_of(name, mean);
-    format!("{} ± {}{}", short(mean / size), short(half / size), unit_suffix(unit))
+    mean_with_interval(mean / size, half / size, 2) + &unit_suffix(unit)
 }
 
 #[cfg(test)]
@@ -86,8 +87,8 @@ mod tests {
 
     #[test]
     fn an_interval_has_the_unit_of_its_mean() {
-        assert_eq!(metric_within("latency_ms_p99", 36.42, 1.2917), "36.4 ± 1.29 ms");
-        assert_eq!(metric_within("amplification", 1.2, 0.0037), "1.2 ± 0.0037");
+        assert_eq!(metric_within("latency_ms_p99", 36.42, 1.2917), "36.4 ± 1.3 ms");
+        assert_eq!(metric_within("amplification", 1.2, 0.0037), "1.2000 ± 0.0037");
     }
 
     #[test]

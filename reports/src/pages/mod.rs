@@ -8,7 +8,8 @@ pub(crate) mod player;
 pub(crate) mod run;
 #[cfg(feature = "pictures")]
 pub(crate) mod study;
-#[cfg(feature = "pictures")]
 pub(crate) mod table;
 #[cfg(feature = "pictures")]
 pub(crate) mod write_reports;
+#[cfg(feature = "pictures")]
+pub(crate) mod write_studies;

@@ -84,10 +84,15 @@ fn report(run: &Run<'_>, pictures: &[Picture]) -> Markup {
 /// Renders the HTML report of an exploration (one scenario, many seeds).
 #[must_use]
 pub fn exploration_page(input: &Distributions, pictures: &[&str]) -> String {
-    exploration_page_with(input, &Doubts::NONE, pictures)
+    exploration_page_with(input, &Doubts::NONE, pictures, &[])
 }
 
-pub(crate) fn exploration_page_with(input: &Distributions, doubts: &Doubts, pictures: &[&str]) -> String {
+pub(crate) fn exploration_page_with(
+    input: &Distributions,
+    doubts: &Doubts,
+    pictures: &[&str],
+    folded: &[&str],
+) -> String {
     let scenario = if input.scenario.is_empty() { "unnamed scenario" } else { &input.scenario };
     let title = format!("{scenario} · {}", count(input.seeds.len() as u64, "seed"));
     let failed = input.failures.len() as u64;
@@ -114,6 +119,9 @@ pub(crate) fn exploration_page_with(input: &Distributions, doubts: &Doubts, pict
         @for sentence in &doubts.sentences { p { (sentence) } }
         (replay_command(&input.replay))
         @for svg in pictures { (figure(svg, None)) }
+        @if !folded.is_empty() {
+            details { summary { "More metrics" } @for svg in folded { (figure(svg, None)) } }
+        }
         (table("Failures", &["seed", "check", "why", "replay"], &rows, &[0]))
     };
     page(&title, body)

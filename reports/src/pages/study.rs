@@ -1,5 +1,5 @@
 //! Renders and writes the HTML report of a campaign of many runs (a comparison, sweep or threshold search):
-//! conclusions, then charts, then tables.
+//! the answer and its chart, the other conclusions, the other charts, and tables.
 
 use std::path::{Path, PathBuf};
 
@@ -39,11 +39,11 @@ pub fn campaign_page(study: &CampaignReport) -> String {
     };
     let body = html! {
         h1 { (study.title) }
-        @for (index, paragraph) in study.words.iter().enumerate() {
-            p class=[(index == 0).then_some("verdict")] { (paragraph) }
-        }
+        @if let Some(answer) = study.words.first() { p class="verdict" { (answer) } }
+        (figures(study.pictures.iter().take(1), &study.narrow))
+        @for paragraph in study.words.iter().skip(1) { p { (paragraph) } }
         (replay_command(&study.replay))
-        (figures(&study.pictures, &study.narrow))
+        (figures(study.pictures.iter().skip(1), &study.narrow))
         @if study.tables.len() > TABLES_OPEN {
             details { summary { "All " (study.tables.len()) " tables" } (tables) }
         } @else {

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use crate::format::warnings::Warning;
 use crate::runner::caveats::Caveat;
 
 /// Maximum number of candidates that a sentence names.
@@ -34,6 +35,28 @@ impl CaveatTally {
             let candidates = candidate.into_iter().map(String::from).collect();
             self.add_entry(Entry { caveat, seed, runs: 1, candidates });
         }
+    }
+
+    /// Adds a caveat of the study as a whole, after its runs. `seed` is that of the first.
+    pub(crate) fn add_to_all(&mut self, seed: u64, caveat: Caveat) {
+        self.entries.push(Entry { caveat, seed, runs: self.runs, candidates: Vec::new() });
+    }
+
+    /// Returns whether the candidates differ in a setting that has no effect.
+    #[must_use]
+    pub fn has_idle_setting(&self) -> bool {
+        self.entries.iter().any(|entry| match entry.caveat {
+            Caveat::Setting(Warning::LinkBesideTopology) => entry.runs < self.runs,
+            Caveat::Setting(Warning::WithoutEffect { .. }) => true,
+            _ => false,
+        })
+    }
+
+    /// Drops the caveats that a hunt's own faults and settings cause, unless most runs have them.
+    #[must_use]
+    pub fn without_chaos(mut self) -> CaveatTally {
+        self.entries.retain(|entry| !entry.caveat.comes_with_chaos() || 2 * entry.runs > self.runs);
+        self
     }
 
     /// Drops the caveats about faults, for a study whose user has not written them.
@@ -115,7 +138,7 @@ impl CaveatTally {
                 count => format!("{} and {} more candidates: ", candidates[0], count - 1),
             };
             match caveat {
-                Caveat::NoCheck | Caveat::OnlyAssertions | Caveat::Assumed { .. } => {
+                Caveat::NoCheck | Caveat::OnlyAssertions | Caveat::Setting(_) | Caveat::Assumed { .. } => {
                     format!("{whose}{caveat}")
                 }
                 _ => format!("{whose}{caveat} ({each} {runs} of {} runs, first with seed {seed})", self.runs),

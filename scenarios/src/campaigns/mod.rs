@@ -9,6 +9,7 @@ pub(crate) mod caveat_tally;
 #[cfg(test)]
 mod crash_disk;
 pub(crate) mod disk;
+pub(crate) mod failures;
 pub(crate) mod folder;
 pub(crate) mod log;
 pub(crate) mod log_format;

@@ -3,6 +3,8 @@
 
 use std::collections::BTreeMap;
 
+use checks::__private::FailureRate;
+use checks::verdict::Verdict;
 use serde::{Deserialize, Serialize};
 
 use super::Summarize;
@@ -48,6 +50,10 @@ pub(crate) struct LoggedSummary {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) failed_checks: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) passed_checks: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) undecided_checks: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) caveats: Vec<Caveat>,
     /// The metrics that unfinished work leaves without an upper bound.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -56,7 +62,14 @@ pub(crate) struct LoggedSummary {
 
 impl From<RunSummary> for LoggedSummary {
     fn from(summary: RunSummary) -> LoggedSummary {
-        LoggedSummary { summary, failed_checks: Vec::new(), caveats: Vec::new(), unbounded: Vec::new() }
+        LoggedSummary {
+            summary,
+            failed_checks: Vec::new(),
+            passed_checks: Vec::new(),
+            undecided_checks: Vec::new(),
+            caveats: Vec::new(),
+            unbounded: Vec::new(),
+        }
     }
 }
 
@@ -64,6 +77,21 @@ impl From<RunSummary> for LoggedSummary {
 const UNFINISHED_MAX: f64 = 0.01;
 
 impl LoggedSummary {
+    /// Returns a metric's value. That of a failure rate is 1 or 0.
+    pub(crate) fn value(&self, metric: &str) -> Option<f64> {
+        match FailureRate::of_metric(metric) {
+            Some(checks) => self.fails(checks).map(f64::from),
+            None => self.summary.value(metric),
+        }
+    }
+
+    /// Returns whether one of the checks failed, or `None` if none of them has a verdict.
+    pub(crate) fn fails(&self, checks: FailureRate<'_>) -> Option<bool> {
+        let is_among = |names: &[String]| names.iter().any(|name| checks.counts(name));
+        let has_failed = is_among(&self.failed_checks);
+        (has_failed || is_among(&self.passed_checks)).then_some(has_failed)
+    }
+
     pub(crate) fn is_overloaded(&self) -> bool {
         self.caveats.iter().any(Caveat::is_overload)
     }
@@ -149,12 +177,28 @@ impl Summarize for RunSummary {
 
 impl Summarize for LoggedSummary {
     fn of(mut outcome: Outcome) -> LoggedSummary {
-        let failed = outcome.checks.iter().filter(|check| check.verdict.is_fail());
-        let failed_checks = failed.map(|check| check.name.clone()).collect();
+        let names = |has: fn(&Verdict) -> bool| {
+            outcome
+                .checks
+                .iter()
+                .filter(|check| has(&check.verdict))
+                .map(|check| check.name.clone())
+                .collect()
+        };
+        let failed_checks = names(Verdict::is_fail);
+        let passed_checks = names(|verdict| *verdict == Verdict::Pass);
+        let undecided_checks = names(|verdict| matches!(verdict, Verdict::Unknown(_)));
         let unbounded = outcome.upper_bounds.iter().filter(|(_, upper)| upper.is_infinite());
         let unbounded = unbounded.map(|(name, _)| name.clone()).collect();
         let caveats = std::mem::take(&mut outcome.caveats);
-        LoggedSummary { summary: RunSummary::of(outcome), failed_checks, caveats, unbounded }
+        LoggedSummary {
+            summary: RunSummary::of(outcome),
+            failed_checks,
+            passed_checks,
+            undecided_checks,
+            caveats,
+            unbounded,
+        }
     }
 
     fn panicked(message: String) -> LoggedSummary {
@@ -169,7 +213,7 @@ impl Summarize for LoggedSummary {
 /// Summaries of finished runs, ordered by seed and candidate regardless of completion order.
 #[derive(Clone, Debug, Default)]
 pub struct RunTable {
-    table: BTreeMap<RunKey, LoggedSummary>,
+    pub(super) table: BTreeMap<RunKey, LoggedSummary>,
 }
 
 impl RunTable {
@@ -225,9 +269,16 @@ impl RunTable {
         self.iter().filter_map(|(key, summary, _)| Some((key, summary.limit.as_deref()?)))
     }
 
+    /// Returns one run's value of `metric`, which may be a failure rate.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn value(&self, key: RunKey, metric: &str) -> Option<f64> {
+        self.logged(key)?.value(metric)
+    }
+
     /// Returns a candidate's value of `metric` for each seed, or `None` if any run lacks it.
     #[must_use]
     pub fn values(&self, seeds: &[u64], candidate: usize, metric: &str) -> Option<Vec<f64>> {
-        seeds.iter().map(|&seed| self.get(RunKey { seed, candidate })?.value(metric)).collect()
+        seeds.iter().map(|&seed| self.value(RunKey { seed, candidate }, metric)).collect()
     }
 }

@@ -5,7 +5,7 @@
 //! (`clients[0].retry.backoff=Exponential(…)`).
 
 use sim_core::__private::{Description, Member, Shape};
-use sim_core::Describe as _;
+use sim_core::{Describe as _, Distribution};
 
 use crate::catalog::first_sentence;
 use crate::format::error::ScenarioError;
@@ -13,7 +13,7 @@ use crate::format::schema::Scenario;
 use crate::format::short_forms::{self, ShortField};
 use crate::format::validated::ValidScenario;
 use crate::syntax::write::tree;
-use crate::syntax::{Document, Kind, Name, Node, keyed, nearest, standard_path};
+use crate::syntax::{Document, Kind, Name, Node, distributions, keyed, nearest, standard_path};
 
 /// A field of a scenario.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
@@ -46,7 +46,7 @@ pub fn of_scenario(
 ) -> Result<Vec<FieldPath>, ScenarioError> {
     let text = loaded.scenario.to_text();
     let document = Document::parse(&text, &loaded.name, Scenario::SHAPE, &[])?;
-    let mut walk = Walk { text: &text, found: Vec::new() };
+    let mut walk = Walk::over(&text);
     walk.field(document.root(), "", Scenario::SHAPE, "", None);
     let mut found: Vec<(FieldPath, Option<ByteRange>)> = walk.found;
     let clients = found.iter().position(|(field, _)| field.path == "clients").unwrap_or(0);
@@ -61,10 +61,28 @@ pub fn of_scenario(
     Ok(found.into_iter().map(|(field, _)| field).collect::<Vec<_>>())
 }
 
+/// The paths of a scenario that need more than a [`FieldPath`].
+#[derive(Default)]
+pub(crate) struct Outline {
+    /// The fields that hold a distribution.
+    pub(crate) durations: Vec<(String, Distribution)>,
+    /// The groups of fields, and the fields that the scenario's text omits even with its defaults.
+    pub(crate) unlisted: Vec<String>,
+}
+
+pub(crate) fn outline(scenario: &Scenario) -> Outline {
+    let text = scenario.to_text();
+    let mut walk = Walk::over(&text);
+    if let Some(root) = tree(&text) {
+        walk.field(&root, "", Scenario::SHAPE, "", None);
+    }
+    walk.outline
+}
+
 /// Returns the fields that exist only in a scenario's short form, with their defaults.
 fn short_fields(loaded: &ValidScenario) -> Vec<FieldPath> {
     let walked = |text: &str, path: &str, shape, about| {
-        let mut walk = Walk { text, found: Vec::new() };
+        let mut walk = Walk::over(text);
         tree(text).inspect(|root| walk.field(root, path, shape, about, None));
         walk.found.into_iter().map(|(field, _)| field).collect::<Vec<_>>()
     };
@@ -145,9 +163,14 @@ type ByteRange = (usize, usize);
 struct Walk<'a> {
     text: &'a str,
     found: Vec<(FieldPath, Option<ByteRange>)>,
+    outline: Outline,
 }
 
 impl Walk<'_> {
+    fn over(text: &str) -> Walk<'_> {
+        Walk { text, found: Vec::new(), outline: Outline::default() }
+    }
+
     fn add(&mut self, node: &Node, path: &str, of: Shape, about: &str, range: Option<ByteRange>) {
         let value =
             self.text[node.span.start..node.span.end].split_whitespace().collect::<Vec<_>>().join(" ");
@@ -162,6 +185,7 @@ impl Walk<'_> {
             about: first_sentence(about),
         };
         self.found.push((field, range));
+        self.outline.durations.extend(distributions::read(node, of).map(|found| (path.to_string(), found)));
     }
 
     /// Lists a syntax node and its descendants.
@@ -171,7 +195,10 @@ impl Walk<'_> {
                 let of = if let Shape::Optional(inner) = of { *inner } else { of };
                 self.field(&items[0], path, of, about, range);
             }
-            Kind::Record(None, fields) => self.fields(fields, path, of),
+            Kind::Record(None, fields) => {
+                self.outline.unlisted.push(path.to_string());
+                self.fields(fields, path, of);
+            }
             Kind::Map(entries) => {
                 let of = if let Shape::Map([_, value]) = of { *value } else { Shape::NOTHING };
                 for (key, value) in entries {
@@ -187,6 +214,16 @@ impl Walk<'_> {
     }
 
     fn fields(&mut self, fields: &[(Name, Node)], path: &str, of: Shape) {
+        for omitted in of.members().iter().filter(|own| fields.iter().all(|(name, _)| name.text != own.name))
+        {
+            let path = joined(path, omitted.name);
+            if let Some(inner) =
+                omitted.shape.description().filter(|inner| !inner.is_enum && !omitted.shape.is_list())
+            {
+                self.outline.unlisted.extend(inner.members.iter().map(|member| joined(&path, member.name)));
+            }
+            self.outline.unlisted.push(path);
+        }
         for (name, value) in fields {
             let (of, about) = member(of, name);
             self.field(value, &joined(path, &name.text), of, about, Some((name.span.start, value.span.end)));
@@ -268,7 +305,7 @@ fn default(text: &str, (start, end): ByteRange, path: &str) -> Option<String> {
     }
     let full = scenario.to_text();
     let document = Document::parse(&full, "", Scenario::SHAPE, &[]).ok()?;
-    let mut walk = Walk { text: &full, found: Vec::new() };
+    let mut walk = Walk::over(&full);
     walk.field(document.root(), "", Scenario::SHAPE, "", None);
     let found = walk.found.into_iter().find(|(field, _)| field.path == path);
     Some(found.map_or_else(|| "none".to_string(), |(field, _)| field.value))

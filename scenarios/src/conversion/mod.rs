@@ -3,6 +3,8 @@
 mod defaults;
 mod json_schema;
 
+use std::io::ErrorKind;
+
 use sim_core::__private::Shape;
 use sim_core::Describe as _;
 
@@ -10,8 +12,10 @@ use crate::decide::advise::Requirements;
 use crate::decide::compare;
 use crate::format::capsule::Capsule;
 use crate::format::error::ScenarioError;
-use crate::format::schema::FILE_SHAPE;
+use crate::format::schema::{FILE_SHAPE, Scenario};
 use crate::format::validated::ValidScenario;
+use crate::format::{input, library};
+use crate::resolve::load;
 use crate::syntax::Document;
 use crate::syntax::comment::{MODELINE, marked};
 use crate::syntax::data::write::Data;
@@ -99,8 +103,25 @@ impl FileKind {
     }
 }
 
-/// Validates a file and writes it in a notation, with its opening comment. A capsule gives its scenario. YAML and JSON
-/// point to `schema`, if that is given.
+/// Returns the text of a library entry or a file. One of several saved runs, or a link, gives its scenario and seed.
+///
+/// # Errors
+/// The input is missing, unreadable or invalid.
+pub fn source_text(name: &str) -> Result<String, ScenarioError> {
+    match library::either(name).map_or_else(|| input::read(name), |text| Ok(text.into())) {
+        Ok(text) => Ok(text),
+        Err(why) if why.kind() == ErrorKind::IsADirectory => Err(ScenarioError::not_in_library(name)),
+        Err(_) => Ok(with_seed(&load(name, &[])?)),
+    }
+}
+
+/// Returns a scenario file that repeats the run of a capsule or a link.
+fn with_seed(loaded: &ValidScenario) -> String {
+    Scenario { seed: Some(loaded.seed()), ..loaded.scenario.clone() }.to_short_text()
+}
+
+/// Validates a file and writes it in a notation, with its opening comment. A capsule gives its scenario and seed. YAML
+/// and JSON point to `schema`, if that is given.
 ///
 /// # Errors
 /// The file is invalid.
@@ -111,7 +132,7 @@ pub fn convert(
     schema: Option<&str>,
 ) -> Result<String, ScenarioError> {
     if Capsule::is_capsule(text) {
-        return convert(&Capsule::parse(text, name)?.loaded.text, name, notation, schema);
+        return convert(&with_seed(&Capsule::parse(text, name)?.loaded), name, notation, schema);
     }
     let kind = FileKind::of(text, name);
     kind.validate(text, name)?;

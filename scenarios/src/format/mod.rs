@@ -19,4 +19,5 @@ pub(crate) mod teaching;
 pub(crate) mod unsupported_calls;
 mod validate_names;
 pub(crate) mod validated;
+pub(crate) mod warnings;
 pub(crate) mod world_config;

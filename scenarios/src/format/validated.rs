@@ -7,12 +7,11 @@ use crate::format::arrivals::{Arrivals, Layout, has_many_times, serialize_apart}
 use crate::format::error::ScenarioError;
 use crate::format::header_comment::Header;
 use crate::format::library::comment_of;
-use crate::format::schema::{CheckSpec, Expect, FILE_SHAPE, LimitsSpec, NetworkSpec, Scenario, plain_link};
+use crate::format::schema::{CheckSpec, Expect, FILE_SHAPE, LimitsSpec, Scenario};
 use crate::format::teaching::{self, scenario_document, with_teaching_of};
+use crate::format::warnings::{self, Warning};
 use crate::format::{presets, short_forms, world_config};
-use crate::syntax::{
-    Diagnostic, Document, Source, brief, is_data, standard_path, standard_text, with_former_names,
-};
+use crate::syntax::{Diagnostic, Document, Source, brief, is_data, standard_text, with_former_names};
 
 /// A parsed and validated scenario, ready to run.
 #[derive(Clone, Debug)]
@@ -34,6 +33,10 @@ pub struct ValidScenario {
     pub changed: bool,
     /// The capsule's seed, if the scenario was loaded from a capsule.
     pub seed: Option<u64>,
+    /// The settings that are probably mistakes. Each is among the `notes`, and is a caveat of every run.
+    pub warnings: Vec<Warning>,
+    /// The short names in the user's overrides, each with the full path that `overrides` has in its place.
+    pub short_names: Vec<(String, String)>,
 }
 
 impl ValidScenario {
@@ -41,6 +44,11 @@ impl ValidScenario {
     #[must_use]
     pub fn seed(&self) -> u64 {
         self.seed.or(self.scenario.seed).unwrap_or(1)
+    }
+
+    /// Returns the path for which a name in the user's overrides stands.
+    pub(crate) fn full_path<'a>(&'a self, name: &'a str) -> &'a str {
+        self.short_names.iter().find(|(short, _)| short == name).map_or(name, |(_, path)| path)
     }
 
     /// Parses `text`, applies `overrides` and validates the result. `name` identifies the scenario in results and
@@ -96,15 +104,19 @@ impl ValidScenario {
         };
         let end = scenario.run.duration;
         let understood = arrivals.iter().map(|arrivals| arrivals.note(end));
+        let warnings = warnings::of(&scenario);
+        let doubts = warnings.iter().map(Warning::to_string).chain(warnings::ignored_durations(&scenario));
         Ok(ValidScenario {
             name: name.to_string(),
             text,
             overrides: overrides.to_vec(),
             hash,
-            notes: understood.chain(warnings(&scenario)).chain(skipped).collect(),
+            notes: understood.chain(doubts).chain(skipped).collect(),
             scenario,
             changed,
             seed: None,
+            warnings,
+            short_names: Vec::new(),
         })
     }
 }
@@ -137,6 +149,8 @@ impl ValidScenario {
             notes: Vec::new(),
             changed: false,
             seed: None,
+            warnings: Vec::new(),
+            short_names: Vec::new(),
         }
     }
 
@@ -198,48 +212,6 @@ fn drop_shows(scenario: &mut Scenario) -> Option<String> {
             names.join(", ")
         )
     })
-}
-
-pub(crate) const BOOTS_AT_ONCE: &str =
-    "this model boots at once after a Restart; Crash(KeepAll) keeps a node down";
-
-/// Returns warnings for valid settings that are probably mistakes, because they have no effect or defeat the model's
-/// purpose.
-fn warnings(scenario: &Scenario) -> Vec<String> {
-    let mut found = Vec::new();
-    let network = &scenario.network;
-    if network.topology.is_some() && ![plain_link(), NetworkSpec::usual().link].contains(&network.link) {
-        found.push(
-            "network.link has no effect beside network.topology, whose links are within_zone, within_region and \
-             between_regions"
-                .into(),
-        );
-    }
-    for (i, line) in scenario.faults.iter().enumerate() {
-        let (keep_up, nodes) = (line.keep_up, scenario.cluster.nodes);
-        if keep_up >= nodes && keep_up > 0 {
-            found.push(format!(
-                "faults[{i}].min_running: {keep_up} of {nodes} nodes: the fault can never be injected"
-            ));
-        }
-    }
-    let (model, name) = (scenario.model.get(), scenario.model.name());
-    let path = |field| standard_path(&format!("model.{name}.{field}"), None, Scenario::SHAPE);
-    found.extend(model.doubtful().map(|(field, reason)| format!("{}: {reason}", path(field))));
-    let unrepeatable = scenario.model.external().and_then(|model| model.unrepeatable());
-    found.extend(unrepeatable.map(|reason| {
-        format!("the programs run on the wall clock, so this run is not reproducible: {reason}")
-    }));
-    let cluster = scenario.cluster.machines();
-    for (i, line) in scenario.faults.iter().enumerate() {
-        let reason = model.doubtful_fault(&cluster, &line.fault);
-        found.extend(reason.map(|reason| format!("faults[{i}].fault: {reason}")));
-        if scenario.ignores_duration(line) {
-            found.push(format!("faults[{i}].duration has no effect, because {BOOTS_AT_ONCE}"));
-        }
-    }
-    found.extend(crate::format::unsupported_calls::unsupported(scenario));
-    found
 }
 
 /// Reads a scenario with overrides, which may address fields that the text omits.

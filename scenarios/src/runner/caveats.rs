@@ -11,7 +11,7 @@ use sim_core::__private::{Escape, Record, milliseconds, whole};
 use sim_core::{Entry, Load, SimDuration, Time};
 
 use crate::format::schema::Scenario;
-use crate::format::validated::BOOTS_AT_ONCE;
+use crate::format::warnings::{BOOTS_AT_ONCE, Warning};
 use crate::runner::verdicts::load_interval;
 
 /// Maximum number of faults or services that a sentence names.
@@ -74,6 +74,7 @@ pub enum Caveat {
     },
     /// Async code has done something that the simulation does not cover.
     Escape(Escape),
+    Setting(Warning),
     NoCheck,
     /// The scenario has no checks, but its async code may have assertions.
     OnlyAssertions,
@@ -166,6 +167,18 @@ impl Caveat {
         matches!(self, Caveat::UnfinishedWork { overload: true, .. })
     }
 
+    /// Returns whether random faults and settings cause this caveat in some runs of any system.
+    pub(crate) fn comes_with_chaos(&self) -> bool {
+        matches!(
+            self,
+            Caveat::UnfinishedWork { .. }
+                | Caveat::ClientsBlocked { .. }
+                | Caveat::NoReadAfterWrite
+                | Caveat::FaultNeverInjected { .. }
+                | Caveat::FaultWithoutEffect { .. }
+        )
+    }
+
     /// Encodes the caveat with its sentence, as `detail`.
     #[must_use]
     pub fn to_json(&self) -> Value {
@@ -204,6 +217,10 @@ impl Caveat {
                 faults == others
             }
             (Caveat::Lapse { name, .. }, Caveat::Lapse { name: other, .. }) => name == other,
+            (
+                Caveat::Setting(Warning::Doubtful { setting, .. }),
+                Caveat::Setting(Warning::Doubtful { setting: other, .. }),
+            ) => setting == other,
             (Caveat::Escape(own), Caveat::Escape(other)) => {
                 (&own.node, &own.name) == (&other.node, &other.name)
             }
@@ -312,6 +329,7 @@ impl fmt::Display for Caveat {
             Caveat::Limit { reason } => write!(f, "a limit cut the run short: it {reason}"),
             Caveat::Lapse { name, finding } => write!(f, "{name}: {finding}"),
             Caveat::Escape(escape) => escape.fmt(f),
+Caveat::Setting(warning) => warning.fmt(f),
             Caveat::NoVerdict => f.write_str("no check could decide, so the run has tested nothing"),
             Caveat::OnlyAssertions => f.write_str("the scenario has no checks, so only a panic can fail a run"),
             Caveat::NoCheck => {

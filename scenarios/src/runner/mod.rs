@@ -81,7 +81,13 @@ impl Outcome {
             .then(|| format!("but \"{check}\" is expected to fail on {} of seeds", format_range(*min, *max)))
     }
 
-    pub(crate) fn of(loaded: &ValidScenario, mut record: Record, options: &RunOptions) -> Outcome {
+    pub(crate) fn of(loaded: &ValidScenario, record: Record, options: &RunOptions) -> Outcome {
+        let mut outcome = Outcome::judged(loaded, record, options);
+        outcome.caveats.extend(loaded.warnings.iter().cloned().map(Caveat::Setting));
+        outcome
+    }
+
+    fn judged(loaded: &ValidScenario, mut record: Record, options: &RunOptions) -> Outcome {
         let scenario = &loaded.scenario;
         Roles::store(&scenario.model.get().terminology(), &mut record);
         record.methods = scenario.model.get().methods();

@@ -216,6 +216,10 @@ impl<'a> NodeDeserializer<'a> {
             Kind::Text(text) if variants.contains(&"Fixed") && !variants.contains(&text.as_str()) => {
                 ("Fixed", node.span, Some(NodeDeserializer::of(node)))
             }
+            // So that a study can count through quorum sizes: `r=1..3`.
+            Kind::Number(_) if self.is_override() && variants.contains(&"Replicas") => {
+                ("Replicas", node.span, Some(NodeDeserializer::of(node)))
+            }
             Kind::Text(text) if self.is_override() => (text.as_str(), node.span, None),
             Kind::Text(text) if variants.contains(&text.as_str()) => {
                 let problem = ParseError::new(format!("expected a name, found \"{text}\"")).at(node.span);

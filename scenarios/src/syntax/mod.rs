@@ -12,6 +12,7 @@ pub(crate) mod comment;
 pub(crate) mod data;
 mod de;
 mod diagnostic;
+pub(crate) mod distributions;
 mod edit;
 mod error;
 mod foreign_syntax;

@@ -7,7 +7,7 @@ use crate::syntax::aliases::{standardize_tree, target_shape};
 use crate::syntax::error::{ParseError, nearest};
 use crate::syntax::path::{self, Segment, Step};
 use crate::syntax::tree::{Kind, Name, Node, SourceSpan};
-use crate::syntax::{data, parse};
+use crate::syntax::{data, distributions, parse};
 
 /// Sentinel index that means "append to the list".
 const APPEND: usize = usize::MAX;
@@ -63,6 +63,10 @@ fn insert(
     });
     let value = value.map_err(|problem| problem.within(line[..end].trim()))?;
     if !adds {
+        if let Some(distribution) = distributions::with_mean_at(root, shape, &mut segments) {
+            segments.pop();
+            return put(root, &segments, 0, distributions::scaled(&distribution, &value)?, source, line);
+        }
         return put(root, &segments, 0, value, source, line);
     }
     let start = segments.last().map_or(0, |segment| segment.start);

@@ -147,10 +147,50 @@ pub fn ungrouped(value: f64) -> String {
     format!("{value:.decimals$}")
 }
 
-/// A mean and the half-width of its confidence interval: `12.35 ± 0.5000`. A single run has no interval: `12.35 ± ?`.
+/// Rounds `value` to the second significant digit of its `error`, or without an error to four digits. The text has no
+/// thousands separators.
 #[must_use]
-pub fn mean_with_interval(mean: f64, half_width: f64, runs: u64, format: fn(f64) -> String) -> String {
-    format!("{} ± {}", format(mean), if runs > 1 { format(half_width) } else { "?".into() })
+pub fn rounded_to(value: f64, error: f64) -> String {
+    let is_exact = is_negligible(error, value);
+    let exponent = |size: f64| libm::floor(libm::log10(size.abs())) as i32;
+    let last_digit = match value {
+        _ if !value.is_finite() => return "–".into(),
+        0.0 if is_exact => return "0".into(),
+        _ if is_exact => (exponent(value) - 3).min(0),
+        // 0.0996 rounds to 0.10.
+        _ => exponent(error / 0.995) - 1,
+    };
+    let step = libm::pow(10.0, last_digit.into());
+    // Adding zero removes the sign of a negative zero.
+    let rounded = libm::round(value / step) * step + 0.0;
+    let text = format!("{rounded:.*}", usize::try_from(-last_digit).unwrap_or(0));
+    if is_exact { without_trailing_zeros(text) } else { text }
+}
+
+/// Returns whether an error is absent, or only that of floating-point arithmetic.
+fn is_negligible(error: f64, value: f64) -> bool {
+    !error.is_finite() || error <= 1e-12 * value.abs().max(1e-3)
+}
+
+/// A mean, rounded to the half-width of its confidence interval: `12.35 ± 0.50`. A single run has no interval:
+/// `12.35 ± ?`. Nor have runs that all agree: `12.35`.
+#[must_use]
+pub fn mean_with_interval(mean: f64, half_width: f64, runs: u64) -> String {
+    let rounded = rounded_to(mean, half_width);
+    if runs < 2 {
+        format!("{rounded} ± ?")
+    } else if is_negligible(half_width, mean) {
+        rounded
+    } else {
+        format!("{rounded} ± {}", rounded_to(half_width, half_width))
+    }
+}
+
+/// Like [`mean_with_interval`], with a sign: `+0.110 ± 0.062`.
+#[must_use]
+pub fn difference_with_interval(mean: f64, half_width: f64, runs: u64) -> String {
+    let sign = if mean > 0.0 { "+" } else { "" };
+    format!("{sign}{}", mean_with_interval(mean, half_width, runs))
 }
 
 /// A count and its noun: `1 run`, `1,200 runs`.
@@ -262,8 +302,23 @@ mod tests {
 
     #[test]
     fn a_single_run_has_no_interval() {
-        assert_eq!(mean_with_interval(1200.0, 0.5, 2, number), "1,200 ± 0.5000");
-        assert_eq!(mean_with_interval(1200.0, 0.0, 1, ungrouped), "1200 ± ?");
+        assert_eq!(ungrouped(1200.0), "1200");
+    }
+
+    #[test]
+    fn a_mean_is_rounded_to_its_interval() {
+        for (mean, half_width, text) in [
+            (0.11, 0.062_397, "0.110 ± 0.062"),
+            (12_345.6, 642.0, "12350 ± 640"),
+            (1.234_56, 0.099_7, "1.23 ± 0.10"),
+            (-0.001, 3.0, "0.0 ± 3.0"),
+            (0.0, 0.0, "0"),
+            (0.3, 1e-17, "0.3"),
+            (123_456.0, 0.0, "123456"),
+        ] {
+            assert_eq!(mean_with_interval(mean, half_width, 20), text);
+        }
+        assert_eq!(mean_with_interval(1200.0, 0.0, 1), "1200 ± ?");
     }
 
     #[test]

@@ -48,6 +48,14 @@ pub fn cluster(args: &ClusterArgs) -> Result<ExitCode, CliError> {
     let (options, rest) = words.split_at(end);
     let [json, all] = ["--json", "--all"].map(|flag| options.iter().any(|word| word == flag));
     let words: Vec<String> = options.iter().filter(|word| *word != "--json").chain(rest).cloned().collect();
+    #[cfg(feature = "programs")]
+    let words = {
+        let mut consent = crate::cli::consent::arguments();
+        let is_repeated =
+            |own: &String| words.iter().any(|word| word.split('=').next() == own.split('=').next());
+        consent.retain(|own| own.starts_with("--env") || !is_repeated(own));
+        [consent, words].concat()
+    };
     let planned = plan_command(name, &words)?;
     if args.stop_after.is_some() && name != "explore" {
         return Err(cli_error(format!(

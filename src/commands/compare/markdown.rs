@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use scenarios::__private::{command, visible};
 use sim_core::__private::counted;
 
+use super::findings::Findings;
 use super::review::{REGRESSIONS_MAX, Review, caveats, name, regression};
 
 /// Most caveats on the page.
@@ -78,13 +79,16 @@ fn verdict(review: &Review) -> String {
         format!("Undecided: {note}")
     } else if review.usual().shown().next().is_none() {
         "Undecided: select metrics with --metric".into()
+    } else if review.days.iter().all(|day| caveats(day).has_idle_setting()) {
+        "Undecided: a setting has no effect on the runs".into()
     } else {
         format!("No regression found{days}")
     }
 }
 
 /// `change` has the overrides of `--change`.
-pub(super) fn page(review: &Review, change: &[String]) -> String {
+pub(super) fn page(findings: &Findings<'_>, change: &[String]) -> String {
+    let review = findings.review;
     let usual = review.usual();
     let mut text = format!("## {}\n\n{}\n\n", escaped(&verdict(review)), escaped(&usual.found.title));
     if !change.is_empty() {
@@ -128,9 +132,10 @@ pub(super) fn page(review: &Review, change: &[String]) -> String {
     } else {
         usual.found.conclusions.clone()
     };
+    let as_written = [findings.cures(), findings.checks.sentences("candidates"), as_written].concat();
     let as_written = review.as_written(&as_written);
     section("Findings", as_written.chain(review.findings()).chain(review.answer()).collect());
-    section("Caveats", all_caveats(review));
+    section("Caveats", findings.doubt().into_iter().chain(all_caveats(review)).collect());
     let _ = write!(text, "\n{}", code(&usual.found.command));
     if let Some((day, one)) = regressions.first() {
         let loaded = &day.plan.candidates[one.candidate].loaded;

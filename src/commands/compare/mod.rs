@@ -1,6 +1,7 @@
 //! `squall compare`: runs candidates on the same seeds and reports which is better, by how much, and with what
 //! confidence.
 
+pub(crate) mod findings;
 mod junit;
 mod markdown;
 mod overview;
@@ -9,24 +10,28 @@ mod plan;
 pub(crate) mod review;
 mod summary;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Args, ValueHint};
 use scenarios::__private::compare::{Judged, has_unknowns, on_bad_days};
-use scenarios::__private::{Folder, Gate, Manifest, Requirement, SeedShard, Vary, WORLDS, quoted};
+use scenarios::__private::{
+    Folder, Gate, Manifest, Requirement, SeedShard, Vary, WORLDS, listed, quoted, sources,
+};
 use scenarios::Campaign;
 use serde_json::Value;
 use sim_core::Ratio;
 
-use crate::cli::arguments::{LimitArgs, Seeds, seeds};
+use crate::cli::arguments::{Detail, LimitArgs, Seeds, seeds};
 use crate::cli::error::CliError;
 use crate::cli::signals::{self, on_ctrl_c, quietly};
 use crate::cli::{campaign, determinism_guard};
 use crate::out_dir::atomic_write::write_atomic;
 use crate::out_dir::{charts, deferred_errors, tables};
+use crate::study::metric_names;
 use crate::terminal;
 use crate::terminal::progress::ProgressMeter;
+use findings::Findings;
 use plan::{plan, refuse_ranges};
 use review::Review;
 
@@ -46,10 +51,12 @@ pub struct CompareArgs {
     /// Resource limits for each run.
     #[command(flatten)]
     pub limits: LimitArgs,
-    /// Create a candidate for each value of a field; repeat for a grid over several fields
-    #[arg(long, value_name = "PATH=V1,V2,…", add = crate::cli::complete::fields())]
+    /// Create a candidate for each value of a field, as in pre_vote=true,false or loss=0%..20%. Numbers give a curve;
+    /// repeat for a grid over several fields
+    #[arg(long, value_name = "PATH=V1,V2,…", value_parser = listed, add = crate::cli::complete::fields())]
     pub vary: Vec<Vary>,
-    /// Compare the scenario before and after this override, or those in @FILE; repeatable
+    /// Compare the scenario before and after this override, or those in @FILE; repeatable. For a capsule,
+    /// also says whether the change cures its run
     #[arg(long, value_name = "PATH=VALUE", conflicts_with_all = ["vary", "shard"], add = crate::cli::complete::fields())]
     pub change: Vec<String>,
     /// Also compare under each single failure: an instance, a zone, a slow dependency, a failover. Gates apply to each
@@ -58,8 +65,8 @@ pub struct CompareArgs {
     /// Write a short report for a pull request to FILE: verdict, before and after, causes, caveats
     #[arg(long, value_name = "FILE", conflicts_with = "shard", value_hint = ValueHint::FilePath)]
     pub markdown: Option<PathBuf>,
-    /// Metrics to compare; write least:NAME (lower is better) or most:NAME (higher is better) if squall does not know
-    /// which is better [default: the comparison's, else a summary of all]
+    /// Metrics to compare, or checks for their failure rates; write least:NAME (lower is better) or most:NAME (higher is
+    /// better) if squall does not know which is better [default: the comparison's, else a summary of all]
     #[arg(long, value_name = "NAME", value_delimiter = ',', add = crate::cli::complete::metrics())]
     pub metric: Vec<String>,
     /// Print a table for every metric, instead of a summary of one screen
@@ -111,6 +118,15 @@ pub struct CompareArgs {
     pub json: bool,
 }
 
+impl CompareArgs {
+    /// Replaces the names of checks by those of their failure rates.
+    pub fn resolve_checks(&mut self) {
+        let sources = sources(&self.scenarios).map(|(all, _)| all).unwrap_or_default();
+        let scenarios: Vec<String> = sources.into_iter().map(|source| source.scenario).collect();
+        metric_names::resolve(&scenarios, &mut self.set, &mut self.metric);
+    }
+}
+
 /// Runs `squall compare`.
 pub fn compare(args: &CompareArgs) -> Result<ExitCode, CliError> {
     let plan = plan(args)?;
@@ -147,14 +163,16 @@ pub fn compare(args: &CompareArgs) -> Result<ExitCode, CliError> {
         return folder
             .map_or(Ok(ExitCode::SUCCESS), |folder| campaign::end_shard(&folder, &manifest, stopped));
     };
-    campaign::finish(&mut campaign, folder.as_ref(), |item| write_result(item, review, args.slides));
+    let findings = Findings::of(review);
+    let written =
+        campaign::finish(&mut campaign, folder.as_ref(), |item| write_result(item, &findings, args.slides));
     if let Some(path) = &args.junit {
         deferred_errors::defer(junit::write(path, review));
     }
     if let Some(path) = &args.markdown {
-        deferred_errors::defer(write_atomic(path, markdown::page(review, &args.change).as_bytes()));
+        deferred_errors::defer(write_atomic(path, markdown::page(&findings, &args.change).as_bytes()));
     }
-    print(review, args.json, args.all)?;
+    print(&findings, written, Detail::of(args.json, args.all))?;
     Ok(exit_code(review))
 }
 
@@ -223,24 +241,25 @@ pub fn planned(args: &CompareArgs) -> Result<(Option<u64>, Vec<String>), CliErro
 }
 
 /// Writes `compare.json`, `runs.csv` and the comparison's report to `folder`.
-pub fn write_result(folder: &Folder, review: &Review, slides: bool) -> Result<(), CliError> {
-    let Judged { plan, runs, .. } = review.usual();
-    folder.write("compare.json", format!("{:#}\n", document(review)).as_bytes())?;
+pub fn write_result(folder: &Folder, findings: &Findings<'_>, slides: bool) -> Result<(), CliError> {
+    let Judged { plan, runs, .. } = findings.review.usual();
+    folder.write("compare.json", format!("{:#}\n", document(findings)).as_bytes())?;
     let asked: Vec<String> = plan.all_metrics().into_iter().map(|metric| metric.name).collect();
     tables::write_candidates(folder.path(), &plan.candidates, &asked, runs);
-    charts::write_comparison(review, folder.path(), slides)
+    charts::write_comparison(findings, folder.path(), slides)
 }
 
-/// Prints a comparison as text or JSON. With `all`, the text has a table for each of its metrics.
-pub fn print(review: &Review, json: bool, all: bool) -> Result<(), CliError> {
-    if json {
-        terminal::print_json(&document(review))
-    } else {
-        terminal::print(&summary::summary(review, all))
+/// Prints a comparison. `out` is the folder that has its files.
+pub fn print(findings: &Findings<'_>, out: Option<&Path>, detail: Detail) -> Result<(), CliError> {
+    if detail == Detail::Json {
+        return terminal::print_json(&document(findings));
     }
+    campaign::announce_report(out);
+    terminal::print(&summary::summary(findings, out.is_some(), detail == Detail::All))
 }
 
-fn document(review: &Review) -> Value {
+fn document(findings: &Findings<'_>) -> Value {
+    let review = findings.review;
     let of_day = |day: &Judged| {
         let mut document = campaign::with_caveats(day.found.to_json(), &review::caveats(day));
         for candidate in 0..day.found.labels.len() {
@@ -254,6 +273,7 @@ fn document(review: &Review) -> Value {
         document
     };
     let mut document = of_day(review.usual());
+    findings.add_to(&mut document);
     if review.has_bad_days() {
         document["bad_days"] = review.days[1..].iter().map(of_day).collect();
         (document["regressions"], document["conclusions"]) =

@@ -1,11 +1,9 @@
 //! The one-screen summary that `compare` prints if neither `--metric` nor the comparison file selects metrics.
 
-use std::fmt::Write as _;
-
 use checks::__private::{Better, is_per_client};
 use scenarios::__private::compare::Plan;
 use scenarios::__private::{Comparison, MetricComparison};
-use sim_core::__private::{counted, number};
+use sim_core::__private::{counted, rounded_to};
 
 use crate::terminal::phrases;
 use crate::terminal::summary::metrics::MainMetrics;
@@ -21,44 +19,51 @@ const WARNINGS_MAX: usize = 4;
 
 type Named<'a> = (&'a str, &'a MetricComparison);
 
-/// Formats the means of the most important metrics that differ, the warnings, and the options that show more.
-pub(super) fn overview(plan: &Plan, result: &Comparison, caveats: &str) -> String {
+/// Splits the metrics into those that differ between the candidates, and the others.
+fn partition(result: &Comparison) -> (Vec<Named<'_>>, Vec<Named<'_>>) {
+    let all = result.metrics.iter().map(|(name, metric)| (name.as_str(), metric));
+    all.partition(|(_, metric)| (0..result.labels.len()).any(|candidate| differs(metric, candidate)))
+}
+
+/// Returns the names of the most important metrics that differ significantly.
+pub(super) fn leading(plan: &Plan, result: &Comparison, count: usize) -> Vec<String> {
+    let main = MainMetrics::of(&plan.candidates[result.baseline].loaded);
+    let (mut differing, _) = partition(result);
+    differing.retain(|(_, metric)| (0..result.labels.len()).any(|candidate| metric.is_different(candidate)));
+    most_important(&differing, &main, count).into_iter().map(|(name, _)| name.into()).collect()
+}
+
+/// Returns the name of the most important metric, preferably of one that seems to differ.
+pub(super) fn first_main(plan: &Plan, result: &Comparison) -> Option<String> {
+    let main = MainMetrics::of(&plan.candidates[result.baseline].loaded);
+    let (differing, alike) = partition(result);
+    [differing, alike].iter().find_map(|metrics| Some(most_important(metrics, &main, 1).pop()?.0.into()))
+}
+
+/// Formats the means of the most important metrics that differ, the warnings, and the option that shows more.
+pub(super) fn overview(plan: &Plan, result: &Comparison) -> String {
     let main = MainMetrics::of(&plan.candidates[result.baseline].loaded);
     let has_columns = result.labels.len() <= CANDIDATE_COLUMNS_MAX;
-    let all = result.metrics.iter().map(|(name, metric)| (name.as_str(), metric));
-    let (differing, alike): (Vec<Named<'_>>, Vec<Named<'_>>) =
-        all.partition(|(_, metric)| (0..result.labels.len()).any(|candidate| differs(metric, candidate)));
+    let (differing, alike) = partition(result);
     let shown = most_important(&differing, &main, if has_columns { METRICS_MAX.0 } else { METRICS_MAX.1 });
-    let mut text = String::from("\n");
-    // Writing to a string does not fail.
+    let mut lines = Vec::new();
     if !shown.is_empty() {
         let table = if has_columns { by_metric(result, &shown) } else { by_candidate(result, &shown) };
-        let _ = writeln!(text, "{table}  means of all seeds; * differs significantly from the baseline\n");
+        let seeds = counted(result.seeds.len() as u64, "seed");
+        lines.push(format!("{table}  means of {seeds}; * differs significantly from the baseline\n"));
     }
-    text.push_str(caveats);
     let warnings = result.warnings();
-    warnings.iter().take(WARNINGS_MAX).for_each(|warning| _ = writeln!(text, "{warning}"));
+    lines.extend(warnings.iter().take(WARNINGS_MAX).cloned());
     if warnings.len() > WARNINGS_MAX {
-        let _ = writeln!(
-            text,
+        lines.push(format!(
             "({} with --all)",
             counted((warnings.len() - WARNINGS_MAX) as u64, "more warning")
-        );
+        ));
     }
-    if let Some(note) = result.few_seeds_note() {
-        let _ = writeln!(text, "{note}");
-    }
-    let _ =
-        writeln!(text, "{}", phrases::wrapped(&omitted(differing.len() - shown.len(), &alike, &main), ""));
-    let example: Vec<&str> = shown.iter().take(2).map(|(name, _)| *name).collect();
-    let example = if example.is_empty() {
-        "NAME,NAME".into()
-    } else {
-        scenarios::__private::quoted(&example.join(","))
-    };
-    let _ = writeln!(text, "For intervals and a recommendation, select metrics: --metric {example}");
-    let _ = writeln!(text, "For all {}: --all, or --json", counted(result.metrics.len() as u64, "metric"));
-    text
+    lines.extend(result.few_seeds_note());
+    lines.push(phrases::wrapped(&omitted(differing.len() - shown.len(), &alike, &main), ""));
+    lines.push(format!("For all {}: --all, or --json", counted(result.metrics.len() as u64, "metric")));
+    lines.join("\n")
 }
 
 /// Returns whether a candidate differs significantly from the baseline, or at least by more than its own interval.
@@ -99,10 +104,17 @@ fn spread(metric: &MetricComparison) -> f64 {
     metric.differences.iter().map(|difference| difference.mean.abs() / largest).fold(0.0, f64::max)
 }
 
+/// Returns the error to which a mean is rounded: its own, or the smaller one of the differences between candidates.
+pub(super) fn error(metric: &MetricComparison, candidate: usize) -> f64 {
+    let of_differences = metric.differences.iter().map(|difference| difference.ci95).fold(0.0, f64::max);
+    let own = metric.candidates[candidate].ci95;
+    if of_differences > 0.0 { own.min(of_differences) } else { own }
+}
+
 /// Formats a mean and its mark of significance. A no-break space replaces a missing mark, to keep the digits aligned.
 fn cell(metric: &MetricComparison, candidate: usize) -> String {
     let mark = if metric.is_different(candidate) { '*' } else { '\u{a0}' };
-    format!("{}{mark}", number(metric.candidates[candidate].mean))
+    format!("{}{mark}", rounded_to(metric.candidates[candidate].mean, error(metric, candidate)))
 }
 
 fn label(result: &Comparison, candidate: usize) -> String {

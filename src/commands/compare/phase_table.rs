@@ -98,12 +98,14 @@ pub fn trade_off(table: &PhaseTable) -> String {
     format!("{}: {}.", if faulty { "During the fault" } else { "Without a fault" }, systems.join("; "))
 }
 
-/// Formats the table as text, with a line for each measure and system.
+/// Formats the table as text, with a line for each measure and system. Systems that all agree share a line.
 pub fn format_table(table: &PhaseTable) -> String {
     let mut lines = Table::new(2, &[Left(0), Left(0), Right(12)]);
     lines.row(["", ""].into_iter().chain(table.phases.iter().map(String::as_str)));
     for measure in &table.measures {
-        for (index, (system, values)) in table.systems.iter().zip(&measure.values).enumerate() {
+        let is_common = measure.values.windows(2).all(|pair| pair[0] == pair[1]);
+        let systems = if is_common { &vec!["all".to_string()] } else { &table.systems };
+        for (index, (system, values)) in systems.iter().zip(&measure.values).enumerate() {
             let heading = if index == 0 { measure.name.clone() } else { String::new() };
             let cells = values
                 .iter()

@@ -7,6 +7,7 @@ use scenarios::__private::{
 
 use super::CompareArgs;
 use crate::cli::error::{CliError, cli_error};
+use crate::study::saved_run::AFTER;
 
 /// Builds the plan from the command line, with defaults from the comparison file.
 pub(super) fn plan(args: &CompareArgs) -> Result<Plan, CliError> {
@@ -136,7 +137,7 @@ fn before_and_after(args: &CompareArgs, sources: &[Source]) -> Result<Vec<Candid
             loaded: load(scenario, &[overrides, &args.set, change].concat())?,
         })
     };
-    [candidate("before", &[]), candidate("after", &args.change)].into_iter().collect()
+    [candidate("before", &[]), candidate(AFTER, &args.change)].into_iter().collect()
 }
 
 fn check_precision(

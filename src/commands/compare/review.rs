@@ -1,7 +1,7 @@
 //! A comparison as written and on its bad days, and the tables and sentences that cover them all.
 
 use scenarios::__private::compare::{Judged, Regression, Reservations, on_all_days};
-use scenarios::__private::{CaveatTally, MetricComparison};
+use scenarios::__private::{CaveatTally, MetricComparison, varied};
 use serde_json::{Value, json};
 use sim_core::__private::{milliseconds, number, percent_trimmed};
 
@@ -170,7 +170,7 @@ impl Review {
 pub(super) const REGRESSIONS_MAX: usize = 3;
 
 pub(super) fn caveats(day: &Judged) -> CaveatTally {
-    let all = crate::cli::campaign::caveats(&day.plan.candidates, &day.runs);
+    let all = varied::of_study(&day.plan.candidates, &day.runs);
     if day.reservations.are_tried() { all.without_assumptions() } else { all }
 }
 

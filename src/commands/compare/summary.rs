@@ -1,17 +1,19 @@
 //! Formats a comparison for the terminal.
 
-use std::fmt::Write as _;
-
 use checks::__private::metric::is_latency;
+use reports::__private::Estimate;
 use scenarios::__private::compare::Judged;
-use scenarios::__private::{Comparison, RunTable, direction_name};
-use sim_core::__private::{mean_with_interval, number, percent_trimmed};
+use scenarios::__private::{Comparison, MetricComparison, RunTable, command, direction_name, quoted};
+use sim_core::__private::{counted, difference_with_interval, percent_trimmed, rounded_to};
 
+use super::findings::Findings;
 use super::review::Review;
 use super::{overview, phase_table};
+use crate::study::curves::estimate;
+use crate::terminal::plot::plot;
+use crate::terminal::screen::Screen;
 use crate::terminal::table::Column::{Left, Right};
 use crate::terminal::table::Table;
-use crate::terminal::{self, phrases};
 
 /// Returns the mean share of a candidate's operations that did not succeed.
 pub(super) fn error_rate(result: &Comparison, runs: &RunTable, candidate: usize) -> Option<f64> {
@@ -20,82 +22,121 @@ pub(super) fn error_rate(result: &Comparison, runs: &RunTable, candidate: usize)
 }
 
 /// Formats a comparison: in detail with selected metrics or `all`, and otherwise as a summary.
-pub(super) fn summary(review: &Review, all: bool) -> String {
-    as_written(review, all) + &if review.has_bad_days() { bad_days(review) } else { String::new() }
-}
-
-fn as_written(review: &Review, all: bool) -> String {
+pub(super) fn summary(findings: &Findings<'_>, has_files: bool, all: bool) -> String {
+    let review = findings.review;
     let Judged { plan, found: result, runs, reservations, .. } = review.usual();
-    let caveats = terminal::caveats::lines(review.caveats().sentences());
-    let with_ranges = || caveats.clone() + &terminal::caveats::lines(reservations.sentences(result));
-    let mut text = String::new();
-    // Writing to a string does not fail.
-    let _ =
-        writeln!(text, "{} seeds, each run with all {} candidates", result.seeds.len(), result.labels.len());
+    let mut screen =
+        Screen { answer: findings.answer(), caveats: review.caveats().sentences(), ..Screen::default() };
+    screen.caveats.extend(findings.doubt());
     if result.stopped {
-        let _ =
-            writeln!(text, "stopped early: the results cover only the seeds before the first unfinished one");
-    }
-    if let Some(table) = phase_table::table(result).filter(|_| !all) {
-        let sentence = phrases::wrapped(&phase_table::trade_off(&table), "");
-        let (words, count) = (phase_table::format_table(&table), result.metrics.len());
-        let _ = write!(
-            text,
-            "\n{words}\n{sentence}\n{}\n{count} metrics in detail: add --metric NAME, or --json\n",
-            with_ranges()
+        screen.answer.insert(
+            0,
+            "stopped early: the results cover only the seeds before the first unfinished one".into(),
         );
-        return text;
     }
-    text.push_str(&if plan.metrics.is_empty() && !all {
-        overview::overview(plan, result, &with_ranges())
+    screen.evidence.extend(findings.curves.all.first().filter(|curve| curve.levels.len() > 2).map(plot));
+    let seeds = format!(
+        "  {}, each run with all {} candidates",
+        counted(result.seeds.len() as u64, "seed"),
+        result.labels.len()
+    );
+    if all || !plan.metrics.is_empty() {
+        let tables: Vec<String> =
+            result.metrics.iter().map(|(name, metric)| details(result, runs, name, metric)).collect();
+        let others = result.conclusions.iter().filter(|sentence| !screen.answer.contains(sentence));
+        let others: Vec<String> = others.cloned().chain(findings.checks.bound("candidate")).collect();
+        screen.evidence.extend([tables.join("\n") + &seeds, failures(findings), others.join("\n")]);
     } else {
-        details(result, runs, &caveats)
-    });
-    if let Some(command) = result.metastable_command() {
-        let _ = writeln!(text, "With more load or longer faults: {command}");
+        screen.caveats.extend(reservations.sentences(result));
+        let is_about_failure = findings.saved_run.as_ref().is_some_and(|run| run.fails_with(result.baseline));
+        match phase_table::table(result).filter(|_| findings.curves.all.is_empty()) {
+            _ if is_about_failure => screen
+                .evidence
+                .extend([failures(findings), findings.checks.bound("candidate").unwrap_or_default()]),
+            Some(table) => screen.evidence.push(phase_table::format_table(&table) + &seeds),
+            None => screen.evidence.push(overview::overview(plan, result)),
+        }
+        let example =
+            if findings.metrics.is_empty() { "NAME".into() } else { quoted(&findings.metrics.join(",")) };
+        screen.suggest("to choose", format!("add --metric {example}"));
     }
-    text
+    suggest(findings, has_files, &mut screen);
+    // Scripts read the recommendation for all days from the last line.
+    screen.to_string() + &if review.has_bad_days() { bad_days(review) } else { String::new() }
 }
 
-/// Formats a table for each metric, and the conclusions.
-fn details(result: &Comparison, runs: &RunTable, caveats: &str) -> String {
-    let mut text = String::new();
+fn suggest(findings: &Findings<'_>, has_files: bool, screen: &mut Screen) {
+    let Judged { plan, found: result, .. } = findings.review.usual();
+    if let Some(cure) = findings.saved_run.as_ref().and_then(|run| run.first_cure(result.baseline)) {
+        let loaded = &plan.candidates[cure].loaded;
+        screen.suggest("test the fix", command("hunt", &loaded.name, &loaded.overrides, None));
+    } else {
+        findings.checks.suggest_run(&plan.candidates, screen);
+    }
+    if let Some(command) = result.metastable_command() {
+        screen.suggest("more load", command);
+    }
+    if !has_files {
+        screen.suggest_report(None);
+    }
+}
+
+/// Formats each candidate's failure rates, if a check fails.
+fn failures(findings: &Findings<'_>) -> String {
+    let columns = findings.checks.columns(&findings.metrics);
+    if columns.is_empty() {
+        return String::new();
+    }
+    let mut table = Table::new(2, &[Left(0), Right(0)]);
+    table.row(["candidate"].into_iter().chain(columns.iter().map(|(head, _)| head.as_str())));
+    for (index, label) in findings.review.usual().found.labels.iter().enumerate() {
+        table.row([label].into_iter().chain(columns.iter().map(|(_, cells)| &cells[index])));
+    }
+    table.render()
+}
+
+/// Formats the table of one metric.
+fn details(result: &Comparison, runs: &RunTable, name: &str, metric: &MetricComparison) -> String {
     let error_rates: Vec<f64> =
         (0..result.labels.len()).map(|c| error_rate(result, runs, c).unwrap_or(0.0)).collect();
-    for (name, metric) in &result.metrics {
-        let better = match direction_name(metric.better) {
-            "unknown" => String::new(),
-            way => format!(" ({way} is better)"),
-        };
-        let _ = writeln!(text, "\n{name}{better}");
-        let mut table = Table::new(2, &[Left(0), Right(11), Right(10), Right(10), Right(0)]);
-        // A latency leaves out the operations that failed.
-        let shows_failures = is_latency(name) && error_rates.iter().any(|rate| *rate > 0.0);
-        let head = ["candidate", "mean", "p50", "p99", "difference from baseline", "less / more"];
-        table.row(head.into_iter().chain(shows_failures.then_some("failed")));
-        for (c, label) in result.labels.iter().enumerate() {
-            let stats = &metric.candidates[c];
-            let [mean, p50, p99] = [stats.mean, stats.p50, stats.p99].map(number);
-            let (difference, worlds) = if c == result.baseline {
-                ("baseline".to_string(), String::new())
-            } else {
-                let d = &metric.differences[c];
-                let sign = if d.mean > 0.0 { "+" } else { "" };
-                (
-                    format!("{sign}{}", mean_with_interval(d.mean, d.ci95, d.worlds, number)),
-                    format!("{} / {}", d.smaller, d.greater),
-                )
-            };
-            let failed = shows_failures.then(|| percent_trimmed(error_rates[c], 3));
-            table.row([label, &mean, &p50, &p99, &difference, &worlds].into_iter().chain(&failed));
+    let better = match direction_name(metric.better) {
+        "unknown" => String::new(),
+        way => format!(" ({way} is better)"),
+    };
+    let mut table = Table::new(2, &[Left(0), Right(8)]);
+    // A latency leaves out the operations that failed.
+    let shows_failures = is_latency(name) && error_rates.iter().any(|rate| *rate > 0.0);
+    for (c, label) in result.labels.iter().enumerate() {
+        let stats = &metric.candidates[c];
+        let error = overview::error(metric, c);
+        let quantile = |value: f64| rounded_to(value, if value.fract() == 0.0 { 0.0 } else { error });
+        let mut cells = vec![("candidate", label.clone())];
+        match estimate(name, stats) {
+            Estimate::Rate(rate) => cells.push(("fails in", rate.to_string())),
+            Estimate::Mean { mean, .. } => {
+                cells.extend([
+                    ("mean", rounded_to(mean, error)),
+                    ("p50", quantile(stats.p50)),
+                    ("p99", quantile(stats.p99)),
+                ]);
+            }
         }
-        text.push_str(&table.render());
+        let own = &metric.differences[c];
+        let [difference, seeds] = match c == result.baseline {
+            true => ["baseline".into(), String::new()],
+            false => [
+                difference_with_interval(own.mean, own.ci95, own.worlds),
+                format!("{} / {}", own.smaller, own.greater),
+            ],
+        };
+        cells.extend([("difference from baseline", difference), ("seeds with less / more", seeds)]);
+        cells.extend(shows_failures.then(|| ("failed", percent_trimmed(error_rates[c], 3))));
+        if c == 0 {
+            table.row(cells.iter().map(|(head, _)| head));
+        }
+        table.row(cells.iter().map(|(_, cell)| cell));
     }
-    let _ = write!(text, "\n{caveats}");
-    for sentence in &result.conclusions {
-        let _ = writeln!(text, "{sentence}");
-    }
-    text
+    format!("{name}{better}\n{}", table.render())
 }
 
 /// Formats the table of all days, and their conclusions.

@@ -13,12 +13,12 @@ use clap::{Args, ValueEnum, ValueHint};
 use scenarios::__private::exhaustive::Search;
 use scenarios::__private::{
     Bug, Expect, Failing, HUNTS, Hunt, HuntOptions, Log, MANIFEST, Manifest, RUN_MANIFEST, Regressions,
-    Review, RunManifest, SeedShard, Strategy, ValidScenario, exhaustive, hunt_with, seeds_of,
+    Review, RunManifest, SeedShard, Strategy, ValidScenario, command, exhaustive, hunt_with, seeds_of,
 };
 use sim_core::__private::counted;
 use sim_core::{Fingerprint, SimDuration};
 
-use crate::cli::arguments::ScenarioArgs;
+use crate::cli::arguments::{Detail, ScenarioArgs};
 use crate::cli::error::{CliError, cli_error, file_error};
 use crate::cli::signals::{self, on_ctrl_c};
 use crate::cli::{campaign, determinism_guard};
@@ -77,6 +77,9 @@ pub struct HuntArgs {
     /// Exits 0 even if it finds a failure
     #[arg(long, value_name = "I/N", requires = "out", conflicts_with = "first")]
     pub shard: Option<SeedShard>,
+    /// Print every changed setting, added fault and caveat, instead of a summary of one screen
+    #[arg(long)]
+    pub all: bool,
     /// Print one JSON document
     #[arg(long)]
     pub json: bool,
@@ -86,6 +89,20 @@ pub struct HuntArgs {
 }
 
 impl HuntArgs {
+    /// Returns the command that makes the same runs, and writes their failures.
+    fn command_to_keep(&self, loaded: &ValidScenario, found: &Hunt) -> String {
+        // The seed of a capsule need not be 1.
+        let seed = Some(found.seed).filter(|seed| *seed != 1 || loaded.seed.is_some());
+        let mut words = vec![command("hunt", &self.scenario.scenario, &self.scenario.set, seed)];
+        words.push(match self.exhaustive {
+            Some(changes) => format!("--exhaustive {changes}{}", if self.first { " --first" } else { "" }),
+            None => format!("--runs {}", found.runs),
+        });
+        words.extend(self.by.map(|StrategyArg(strategy)| format!("--by {}", strategy.name_and_help().0)));
+        words.extend(self.keep_settings.then(|| "--keep-settings".into()));
+        words.join(" ") + " --out found"
+    }
+
     fn options(&self, seed: u64) -> HuntOptions {
         let by = self.by.map(|StrategyArg(strategy)| strategy);
         HuntOptions { by, seed, keeps_settings: self.keep_settings, lists_runs: self.out.is_some() }
@@ -164,15 +181,25 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
     let is_interrupted = stop.load(Ordering::Relaxed);
     let stopped = if is_interrupted { Some(Stop::Signal) } else { (!is_finished).then_some(Stop::Time) };
     let (name, files) = (&args.scenario.scenario, &findings.files());
-    let report =
-        Report { name, loaded: &loaded, found: &found, files, extent, stopped, undecided: &undecided };
+    let report = Report {
+        name,
+        loaded: &loaded,
+        found: &found,
+        files,
+        extent,
+        stopped,
+        undecided: &undecided,
+        all: args.all,
+    };
     if args.json {
         terminal::print_json(&report.document(&failing))?;
     } else {
         let is_by_clock =
             args.exhaustive.is_none() && found.runs > 0 && (args.time.is_some() || is_interrupted);
         let again = is_by_clock.then(|| format!("again: --seed {seed} --runs {}\n", found.runs));
-        terminal::print(&(report.summary(beside) + &again.unwrap_or_default()))?;
+        terminal::print(
+            &(report.summary(beside, &args.command_to_keep(&loaded, &found)) + &again.unwrap_or_default()),
+        )?;
     }
     if is_interrupted {
         say!(
@@ -311,7 +338,7 @@ pub fn print_merged(
     loaded: &ValidScenario,
     found: &Hunt,
     out: Option<&Path>,
-    json: bool,
+    detail: Detail,
 ) -> Result<(), CliError> {
     let mut findings = Findings::open(out);
     findings.write(&found.bugs);
@@ -324,8 +351,13 @@ pub fn print_merged(
         extent: SearchScope::Sample,
         stopped: None,
         undecided: &[],
+        all: detail == Detail::All,
     };
-    if json { terminal::print_json(&report.document(&[])) } else { terminal::print(&report.summary(None)) }
+    if detail == Detail::Json {
+        terminal::print_json(&report.document(&[]))
+    } else {
+        terminal::print(&report.summary(None, "add --out DIR"))
+    }
 }
 
 /// Returns exit code 1 if a run failed, if no run has a verdict, or if none satisfied a required property. Otherwise 0.

@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use indexmap::IndexSet;
 use scenarios::__private::hunt::Cause;
 use scenarios::__private::{
     Bug, Changed, Failing, Hunt, Scenario, Unjudged, ValidScenario, file_argument, is_hunted, judges,
@@ -10,10 +11,14 @@ use scenarios::program;
 use serde_json::{Value, json};
 use sim_core::__private::{counted, number};
 
-use crate::terminal::{caveats, phrases};
+use crate::terminal::phrases;
+use crate::terminal::screen::Screen;
 
 /// Length at which the list of changed settings wraps.
 const WIDTH: usize = 116;
+
+/// Most changed settings that a summary names.
+const SETTINGS_SHOWN: usize = 3;
 
 /// A finished hunt.
 pub struct Report<'a> {
@@ -28,6 +33,8 @@ pub struct Report<'a> {
     pub stopped: Option<Stop>,
     /// Names of the kept runs that have no result because of that end.
     pub undecided: &'a [String],
+    /// Whether the text lists every change and caveat.
+    pub all: bool,
 }
 
 /// The cause of a hunt's early end.
@@ -59,16 +66,25 @@ pub struct RegressionFile {
 
 // Writing to a string does not fail.
 impl Report<'_> {
-    pub fn summary(&self, regressions: Option<RegressionFile>) -> String {
+    /// `keep` says how to write the failures that have no file.
+    pub fn summary(&self, regressions: Option<RegressionFile>, keep: &str) -> String {
         let Report { name, found, files, .. } = self;
         let failing = regressions.as_ref().map_or(0, |regressions| regressions.failing);
+        let mut screen = Screen::default();
         let mut text = format!("{name}: {}\n", self.headline(failing));
+        let mut is_kept = true;
         for (index, bug) in found.bugs.iter().enumerate() {
+            text.push_str(&self.failure(bug));
             let kept = regressions.as_ref().and_then(|regressions| regressions.names.get(index)?.as_ref());
-            text.push_str(&self.failure(bug, files.get(index).or(kept)));
+            match files.get(index).or(kept) {
+                Some(file) => {
+                    screen.suggest("smaller", format!("{} shrink {}", program(), file_argument(file)))
+                }
+                None => is_kept = false,
+            }
         }
-        if !found.bugs.is_empty() && files.is_empty() && regressions.is_none() {
-            text.push_str("  --out DIR writes these runs, faults included\n");
+        if !is_kept {
+            screen.suggest("keep it", keep);
         }
         let new = regressions.as_ref().map_or(0, |regressions| regressions.names.iter().flatten().count());
         if let Some(RegressionFile { path, failing, .. }) =
@@ -92,9 +108,19 @@ impl Report<'_> {
                 let _ = writeln!(text, "{check} has no verdict in any run, so this hunt has not tested it");
             }
         }
-        text.push_str(&found.properties.summary());
-        text.push_str(&caveats::lines(found.caveats.sentences()));
-        if found.runs == 0 { text } else { text + &self.scope() + &self.coverage() }
+        screen.answer.push(text + &found.properties.summary());
+        screen.caveats = if self.all {
+            found.caveats.sentences()
+        } else {
+            found.caveats.clone().without_chaos().sentences()
+        };
+        if found.runs > 0 {
+            screen.evidence.push(self.changed_settings() + &self.scope() + &self.coverage());
+            if !self.all {
+                screen.suggest("details", "add --all");
+            }
+        }
+        screen.to_string()
     }
 
     /// Formats the numbers of runs and failures, or the reason why there are no runs. `failing` counts kept runs.
@@ -112,7 +138,7 @@ impl Report<'_> {
         format!("no new runs{reason}")
     }
 
-    fn failure(&self, bug: &Bug, file: Option<&String>) -> String {
+    fn failure(&self, bug: &Bug) -> String {
         let Bug { check, anomaly, first, detail, .. } = bug;
         let mut text =
             format!("  {check}, {anomaly}: in {}, first in run {first}\n", counted(bug.count, "run"));
@@ -121,20 +147,48 @@ impl Report<'_> {
         if changed.is_empty() {
             text.push_str("    no setting changed\n");
         }
+        if !self.all {
+            return text + &self.brief_changes(bug, &changed);
+        }
         for Changed { setting, from, to, .. } in changed {
             let _ = match from {
                 Some(from) => writeln!(text, "    changed {setting} from {from} to {to}"),
                 None => writeln!(text, "    added to {setting}: {to}"),
             };
         }
-        if let Some(file) = file {
-            let _ = writeln!(text, "    {} shrink {}", program(), file_argument(file));
+        text
+    }
+
+    /// Names the kinds of the faults that a failing run has gained, and its first changed settings.
+    fn brief_changes(&self, bug: &Bug, changed: &[Changed]) -> String {
+        let mut text = String::new();
+        let faults = bug.capsule.loaded.scenario.faults.iter();
+        let added = faults.filter(|line| !self.loaded.scenario.faults.contains(line));
+        let kinds: IndexSet<_> = added.map(|line| line.fault.name()).collect();
+        if !kinds.is_empty() {
+            let _ = writeln!(text, "    added to faults: {}", Vec::from_iter(kinds).join(", "));
+        }
+        let brief = |own: &Changed| {
+            if own.to.contains('(') { own.setting.into() } else { format!("{}={}", own.setting, own.to) }
+        };
+        let settings: Vec<String> = changed.iter().filter(|own| own.from.is_some()).map(brief).collect();
+        if !settings.is_empty() {
+            let _ = writeln!(text, "    changed {}", first_of(&settings));
         }
         text
     }
 
-    /// Formats the settings that the hunt changed, the checks that it skipped, and the runs without a verdict.
-    fn scope(&self) -> String {
+    /// Formats the settings that the hunt changed in any run.
+    fn changed_settings(&self) -> String {
+        if !self.all && !self.found.changed.is_empty() {
+            let parts: IndexSet<&str> =
+                self.found.changed.keys().filter_map(|path| path.split(['.', '[']).next()).collect();
+            return format!(
+                "changed settings: {} in the whole hunt, under {}\n",
+                self.found.changed.len(),
+                Vec::from_iter(parts).join(", ")
+            );
+        }
         let mut text = String::new();
         let mut width = 0;
         for (setting, runs) in &self.found.changed {
@@ -150,6 +204,12 @@ impl Report<'_> {
         if width > 0 {
             text.push('\n');
         }
+        text
+    }
+
+    /// Formats the checks that the hunt skipped, and the runs without a verdict.
+    fn scope(&self) -> String {
+        let mut text = String::new();
         let skipped = self.skipped_checks();
         if !skipped.is_empty() {
             let _ = writeln!(
@@ -195,7 +255,7 @@ impl Report<'_> {
     }
 
     pub fn document(&self, failing: &[Failing]) -> Value {
-        let Report { name, loaded, found, files, extent, stopped, undecided } = self;
+        let Report { name, loaded, found, files, extent, stopped, undecided, .. } = self;
         let bug = |(index, bug): (usize, &Bug)| {
             json!({
                 "check": bug.check,
@@ -235,5 +295,12 @@ impl Report<'_> {
             document["exhaustive"] = json!({ "changes": changes, "orders": orders, "complete": is_complete });
         }
         document
+    }
+}
+
+fn first_of(names: &[String]) -> String {
+    match names.split_at_checked(SETTINGS_SHOWN) {
+        Some((first, more @ [_, ..])) => format!("{} and {} more", first.join(", "), more.len()),
+        _ => names.join(", "),
     }
 }

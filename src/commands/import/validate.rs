@@ -97,11 +97,12 @@ pub fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     let input = reading::read(&args.against)?;
     let observation = Observation::of(input, args.sampling.share(), &choice).map_err(reading::error)?;
     let folder = campaign::folder_or_defer(args.out.as_deref(), None)?;
+    crate::cli::notes::short_names([&loaded]);
     let recorded = observation.load.as_ref().filter(|_| !args.keep_load);
     let is_replaced = |line: &&String| {
         ["load", "clients", "run.duration"].iter().any(|field| line.trim_start().starts_with(field))
     };
-    if let Some(line) = overrides.iter().find(is_replaced).filter(|_| recorded.is_some()) {
+    if let Some(line) = loaded.overrides.iter().find(is_replaced).filter(|_| recorded.is_some()) {
         return Err(cli_error(format!(
             "--set {line} requires --keep-load, because the recorded load replaces the scenario's"
         )));
@@ -118,7 +119,7 @@ pub fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
             all.join(", ")
         )));
     }
-    let caveats = terminal::caveats::lines(simulated.caveats.sentences()).lines().map(String::from).collect();
+    let caveats = simulated.caveats.sentences().iter().map(|caveat| format!("caveat: {caveat}")).collect();
     let notes = [observation.notes, simulated.notes, caveats, missing].concat();
     let result = Validation {
         scenario: loaded.name.clone(),

@@ -4,12 +4,13 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use import::validation::{Curve, Figure, Row, Tolerance};
-use reports::__private::{PAGE, RouteCurves, ValidationReport};
+use reports::__private::{RouteCurves, ValidationReport};
 use scenarios::__private::CaveatTally;
 use serde_json::{Value, json};
 use sim_core::__private::{counted, duration, percent_trimmed, short, trimmed, whole};
 
 use crate::terminal::phrases;
+use crate::terminal::screen::Screen;
 use crate::terminal::table::{Column, Table};
 
 const HEAD: [&str; 7] = ["route", "", "observed", "interval", "predicted", "error", ""];
@@ -109,15 +110,15 @@ impl Validation {
         let mut table = Table::new(2, &[left, left, right, right, right, right, left]);
         table.row(HEAD);
         self.cells().into_iter().for_each(|cells| table.row(cells));
-        let mut text = format!("{}\n\n{}\n{}", self.method(), table.render(), bars(&self.rows[0]));
-        self.notes
-            .iter()
-            .for_each(|note| _ = writeln!(text, "- {}", phrases::wrapped(note, "  ").trim_start()));
-        let _ = match out {
-            Some(folder) => writeln!(text, "\nCharts of all routes: {}", folder.join(PAGE).display()),
-            None => writeln!(text, "\nFor charts of all routes, add --out DIR"),
+        let notes =
+            self.notes.iter().map(|note| format!("- {}\n", phrases::wrapped(note, "  ").trim_start()));
+        let mut screen = Screen {
+            answer: vec![self.sentence()],
+            evidence: vec![self.method(), table.render(), bars(&self.rows[0]), notes.collect()],
+            ..Screen::default()
         };
-        text + &self.sentence() + "\n"
+        screen.suggest_report(out);
+        screen.to_string()
     }
 
     pub(super) fn report(&self) -> ValidationReport {

@@ -1,17 +1,17 @@
 //! The result of `capacity` as sentences, as a table, and as the input of its report.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 use std::path::Path;
 
-use reports::__private::{CapacityBar, CapacityReport, PAGE};
+use reports::__private::{CapacityBar, CapacityReport};
 use scenarios::__private::compare::with_range;
 use scenarios::__private::{Capacity, Caveat, CaveatTally, DayCapacity, Demand};
 use sim_core::__private::{counted, duration, short, trimmed};
 
+use crate::terminal::phrases;
+use crate::terminal::screen::Screen;
 use crate::terminal::table::Column::{Left, Right};
 use crate::terminal::table::Table;
-use crate::terminal::{self, phrases};
 
 fn rate(rate: f64) -> String {
     format!("{}/s", short(rate))
@@ -253,12 +253,14 @@ pub(super) fn text(found: &Capacity, out: Option<&Path>) -> String {
         sentences.iter().map(|line| phrases::wrapped(line, "") + "\n").collect::<String>()
     };
     let method = method(found);
-    let mut text = format!("{}\n{}\n{}", lines(&method[..1]), table.render(), lines(&method[1..]));
-    let _ = match out {
-        Some(folder) => writeln!(text, "Chart: {}", folder.join(PAGE).display()),
-        None => writeln!(text, "For a chart, add --out DIR"),
+    let mut screen = Screen {
+        answer: vec![lines(&conclusions(found))],
+        evidence: vec![table.render(), lines(&method)],
+        caveats: caveats(found).sentences(),
+        next: Vec::new(),
     };
-    text + "\n" + &terminal::caveats::lines(caveats(found).sentences()) + &lines(&conclusions(found))
+    screen.suggest_report(out);
+    screen.to_string()
 }
 
 pub(super) fn report(found: &Capacity) -> CapacityReport {

@@ -1,15 +1,15 @@
 //! `squall metastable`: finds the smallest trigger (a temporary disturbance, such as a fault) from which a scenario
 //! does not recover, and the loads at which such a trigger exists.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use checks::__private::wilson;
+use checks::__private::Proportion;
 use clap::{Args, ValueHint};
 use scenarios::__private::metastable::Search;
 use scenarios::__private::{
-    CaveatTally, Folder, Parameter, Region, Requirement, SearchOptions, Setup, StabilityMap, Threshold,
-    WORLDS,
+    Caveat, CaveatTally, Folder, Parameter, Region, Requirement, SearchOptions, Setup, StabilityMap,
+    Threshold, WORLDS,
 };
 use sim_core::Ratio;
 
@@ -18,8 +18,12 @@ use crate::cli::error::CliError;
 use crate::cli::signals::{self, on_ctrl_c};
 use crate::cli::{campaign, determinism_guard};
 use crate::out_dir::{charts, tables};
+use crate::study::failed_checks::FailedChecks;
 use crate::terminal;
 use crate::terminal::progress::ProgressMeter;
+use crate::terminal::screen::Screen;
+use crate::terminal::table::Column::Left;
+use crate::terminal::table::Table;
 
 /// Options of `metastable`.
 #[derive(Debug, Args)]
@@ -76,6 +80,13 @@ pub fn metastable(args: &MetastableArgs) -> Result<ExitCode, CliError> {
     ) {
         return Ok(code);
     }
+    for (typed, full) in [(&args.size, &setup.size), (&args.load, &setup.load)] {
+        if let (Some(typed), Some((path, _))) = (typed, full)
+            && typed.path != *path
+        {
+            say!("squall: {} is {path}", typed.path);
+        }
+    }
     setup.tolerance = args.tolerance.get().max(0.001);
     say!(
         "squall: {}: {} from {} to {}; a run has recovered if {}",
@@ -98,32 +109,31 @@ pub fn metastable(args: &MetastableArgs) -> Result<ExitCode, CliError> {
     let (probes, runs) = search.into_runs();
     let labels: Vec<String> = probes.iter().map(|probe| probe.settings.join(" ")).collect();
     let caveats = runs.caveats(|probe| Some(labels.get(probe)?));
+    let checks = FailedChecks::of(labels, &runs);
+    let found = found.map(|mut found| {
+        found.conclusions.extend(checks.sentences("trials"));
+        found
+    });
+    let document = |found: &StabilityMap| {
+        let mut document = campaign::with_caveats(found.to_json(&setup), &caveats);
+        document["failed_checks"] = checks.to_json();
+        document
+    };
     let write = |out_dir: &Folder| {
         tables::write_probes(out_dir.path(), &probes, &setup.recovered.metric, &runs);
-        found.iter().try_for_each(|found| write_result(out_dir, &setup, found, &caveats))
+        let Ok(found) = &found else { return Ok(()) };
+        out_dir.write("metastable.json", format!("{:#}\n", document(found)).as_bytes())?;
+        charts::write_metastable(&setup, found, &caveats, out_dir.path())
     };
-    campaign::finish(&mut campaign, folder.as_ref(), write);
+    let written = campaign::finish(&mut campaign, folder.as_ref(), write);
     let found = found?;
     if args.json {
-        terminal::print_json(&campaign::with_caveats(found.to_json(&setup), &caveats))?;
+        terminal::print_json(&document(&found))?;
     } else {
-        terminal::print(&(summary(&setup, &found) + &terminal::caveats::lines(caveats.sentences())))?;
+        terminal::print(&summary(&setup, &found, caveats, written).to_string())?;
     }
     let otherwise = || if found.stopped { signals::stopped_code() } else { ExitCode::SUCCESS };
     Ok(panicked.unwrap_or_else(otherwise))
-}
-
-fn write_result(
-    folder: &Folder,
-    setup: &Setup,
-    found: &StabilityMap,
-    caveats: &CaveatTally,
-) -> Result<(), CliError> {
-    folder.write(
-        "metastable.json",
-        format!("{:#}\n", campaign::with_caveats(found.to_json(setup), caveats)).as_bytes(),
-    )?;
-    charts::write_metastable(setup, found, caveats, folder.path())
 }
 
 /// Formats " (stuck in N of M runs)", or nothing if none or all of the runs got stuck.
@@ -163,46 +173,33 @@ pub fn describe_threshold(setup: &Setup, threshold: &Threshold) -> String {
     }
 }
 
-/// The normal quantile (z) for a one-sided 95% confidence bound.
-const Z_95_ONE_SIDED: f64 = 1.645;
-
-/// Formats how many runs never recover at the worst load and trigger size, with an upper confidence bound.
-fn worst_case_line(setup: &Setup, found: &StabilityMap) -> String {
-    let share = |threshold: &Threshold| match threshold {
-        Threshold::Overloaded => 1.0,
-        Threshold::Never => 0.0,
-        Threshold::Shortest { stuck_share, .. } | Threshold::Between { stuck_share, .. } => *stuck_share,
-    };
-    let worst = found.columns.iter().max_by(|a, b| share(&a.threshold).total_cmp(&share(&b.threshold)));
-    let Some(worst) = worst else { return String::new() };
-    let runs = setup.seeds.end - setup.seeds.start;
-    let stuck = (share(&worst.threshold) * runs as f64).round() as u64;
-    let max = 100.0 * wilson(stuck, runs, Z_95_ONE_SIDED).1;
-    let load = worst.load.as_ref().map_or(String::new(), |(_, load)| format!(" at load {load}"));
-    format!("never recovers: {stuck} of {runs} worlds{load}, at most {max:.0}% of all (95% confidence)\n\n")
-}
-
-fn summary(setup: &Setup, found: &StabilityMap) -> String {
+fn summary(setup: &Setup, found: &StabilityMap, caveats: CaveatTally, out: Option<&Path>) -> Screen {
     let name = |value: &Option<(f64, String)>| {
         value.as_ref().map_or("unchanged".to_string(), |(_, text)| text.clone())
     };
-    let mut text = worst_case_line(setup, found);
+    let mut table = Table::new(2, &[Left(0)]);
     for (load, region) in &found.regions {
-        text.push_str(&format!("load {}: {}\n", name(load), region_name(*region)));
-        let at_load = found.columns.iter().filter(|column| column.load == *load);
-        for column in at_load {
+        for column in found.columns.iter().filter(|column| column.load == *load) {
             let size = column.size.as_ref().map_or(String::new(), |(_, size)| format!("size {size}: "));
-            text.push_str(&format!("  {size}{}\n", describe_threshold(setup, &column.threshold)));
+            table.row([
+                format!("load {}: {}", name(load), region_name(*region)),
+                size + &describe_threshold(setup, &column.threshold),
+            ]);
         }
     }
+    // Recovery is the check of this search.
+    let mut caveats = caveats.without(&Caveat::NoCheck).sentences();
+    if found.regions.iter().any(|(_, region)| *region == Region::Stable) {
+        let stuck = Proportion { hits: 0, runs: setup.seeds.end - setup.seeds.start };
+        caveats.push(format!("a stable load is stuck in {stuck}; more --seeds lower that bound"));
+    }
+    let mut answer = found.conclusions.clone();
     if found.stopped && !found.regions.is_empty() {
-        text.push_str("\nstopped early: the thresholds are less precise than --tolerance\n");
+        answer.insert(0, "stopped early: the thresholds are less precise than --tolerance".into());
     }
-    text.push('\n');
-    for sentence in &found.conclusions {
-        text.push_str(&format!("{sentence}\n"));
-    }
-    text
+    let mut screen = Screen { answer, evidence: vec![table.render()], caveats, next: Vec::new() };
+    screen.suggest_report(out);
+    screen
 }
 
 /// Returns the display name of a load region.

@@ -9,8 +9,8 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Args, ValueEnum as _, ValueHint};
-use scenarios::__private::{FileKind, Notation, convert, file_argument, library};
-use scenarios::{ScenarioError, program};
+use scenarios::__private::{FileKind, Notation, convert, file_argument, library, load, source_text};
+use scenarios::program;
 
 use crate::cli::error::{CliError, cli_error};
 use crate::commands::show::Format;
@@ -28,7 +28,7 @@ pub struct NewArgs {
     /// name. With --crate or --node: the folder
     #[arg(value_name = "NAME", value_hint = ValueHint::FilePath)]
     pub name: PathBuf,
-    /// Library scenario to copy
+    /// Scenario to copy: from the library, a file, a capsule or a link
     #[arg(long, value_name = "SCENARIO", default_value = STARTER)]
     pub from: String,
     /// Create a Rust crate with a sample protocol, a scenario and a test. The crate depends on the source directory
@@ -62,7 +62,13 @@ pub fn new(args: &NewArgs) -> Result<ExitCode, CliError> {
         name.push(".ron");
         name.into()
     };
-    let text = library::either(&args.from).ok_or_else(|| ScenarioError::not_in_library(&args.from))?;
+    let text = &match library::either(&args.from) {
+        Some(text) => text.into(),
+        None => convert(&source_text(&args.from)?, &args.from, Notation::Ron, None)?,
+    };
+    // The copy is RON by now, whatever the ending of its source.
+    let origin = format!("{}.ron", args.from);
+    let kind = FileKind::of(text, &origin);
     if path.exists() {
         return Err(cli_error(format!("{}: this file exists; choose another name", path.display())));
     }
@@ -73,13 +79,17 @@ pub fn new(args: &NewArgs) -> Result<ExitCode, CliError> {
     let text = match notation {
         None | Some(Notation::Ron) => text,
         Some(notation) => {
-            let schema = write_schema(&path, FileKind::of(&text, &args.from))?;
-            convert(&text, &args.from, notation, Some(&schema))?
+            let schema = write_schema(&path, kind)?;
+            convert(&text, &origin, notation, Some(&schema))?
         }
     };
     atomic_write::write_atomic(&path, text.as_bytes())?;
-    let command = if library::comparison(&args.from).is_some() { "compare" } else { "run" };
-    let starts_servers = command == "run" && !library::names().contains(&args.from.as_str());
+    let command = match kind {
+        FileKind::Scenario => "run",
+        FileKind::Comparison => "compare",
+        FileKind::Requirements => "advise",
+    };
+    let starts_servers = load(&args.from, &[]).is_ok_and(|loaded| loaded.scenario.model.external().is_some());
     let consent = if starts_servers { " --allow-programs" } else { "" };
     terminal::print(&format!(
         "{} is a copy of {}; edit it, then run\n  {} {command} {}{consent}\n",

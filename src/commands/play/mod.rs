@@ -74,6 +74,7 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
         && args.seed.is_none()
         && args.from.is_none();
     let loaded = scenarios::__private::load(&args.scenario.scenario, &args.scenario.set)?;
+    crate::cli::notes::short_names([&loaded]);
     loaded.notes.iter().for_each(|note| say!("squall: {note}"));
     let seed = args.seed.unwrap_or_else(|| loaded.seed());
     say!("squall: {} with seed {seed}", loaded.name);

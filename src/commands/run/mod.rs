@@ -22,7 +22,7 @@ use sim_core::SimDuration;
 use crate::cli::arguments::ScenarioArgs;
 use crate::cli::error::CliError;
 use crate::cli::signals::{self, Waiting, on_ctrl_c_with};
-use crate::cli::{campaign, determinism_guard};
+use crate::cli::{campaign, determinism_guard, notes};
 use crate::out_dir::{self, atomic_write, deferred_errors};
 use crate::terminal;
 use crate::terminal::run_progress::{self, StopConditions};
@@ -56,8 +56,8 @@ pub struct RunArgs {
     /// Print one JSON document
     #[arg(long)]
     pub json: bool,
-    /// Print all metrics
-    #[arg(long)]
+    /// Print all metrics, and all changes that the scenario suggests
+    #[arg(long, visible_alias = "all")]
     pub metrics: bool,
     /// Run twice and compare the runs event by event
     #[arg(long)]
@@ -78,7 +78,8 @@ fn warn_unapplied(loaded: &ValidScenario, outcome: &Outcome) {
 /// Runs a scenario once.
 pub fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     let (loaded, attempt) = attempt::load(args)?;
-    loaded.notes.iter().for_each(|note| say!("squall: {note}"));
+    notes::short_names([&loaded]);
+    notes::beside_caveats(&loaded, args.json);
     let seed = args.seed.unwrap_or_else(|| loaded.seed());
     say!("squall: {} with seed {seed}", loaded.name);
     if args.check_determinism

@@ -250,9 +250,9 @@ fn run_seeds(
         return Ok(Err(nondeterminism));
     }
     let mut text = if result.as_expected {
-        explore::summary(loaded, &explored, None)
+        explore::text::summary(loaded, &explored, false).to_string()
     } else {
-        explore::verdicts(loaded, &explored)
+        explore::text::verdicts(loaded, &explored, false).to_string()
     };
     let undecided = result
         .runs

@@ -8,17 +8,19 @@ use reports::__private::{
 };
 use reports::{Distributions, Failure, MetricOverSeeds};
 use scenarios::__private::compare::{Judged, Regression};
-use scenarios::__private::sweep::Plan;
 use scenarios::__private::{
     Candidate, CaveatTally, Comparison, Explored, MetricComparison, Region, RunKey, Setup, StabilityMap,
-    Sweep, Threshold, ValidScenario, Values, file_argument, quoted,
+    Threshold, ValidScenario, Values, file_argument, quoted,
 };
 use scenarios::{RunOptions, program};
 
 use crate::cli::error::CliError;
+use crate::commands::compare::findings::Findings;
 use crate::commands::compare::phase_table;
 use crate::commands::compare::review::{AS_WRITTEN, Review};
 use crate::commands::limits::metastable::region_name;
+use crate::commands::sweep;
+use crate::terminal::summary::metrics::MainMetrics;
 
 /// Writes an exploration's charts and report to `dir`.
 pub fn write_exploration(loaded: &ValidScenario, explored: &Explored, dir: &Path) -> Result<(), CliError> {
@@ -44,11 +46,14 @@ pub fn write_exploration(loaded: &ValidScenario, explored: &Explored, dir: &Path
     let sets: String = loaded.overrides.iter().map(|set| format!(" --set {}", quoted(set))).collect();
     let bounds = found.runs.first().zip(found.runs.last());
     let seeds = bounds.map_or_else(String::new, |(first, last)| format!("{}..{}", first.seed, last.seed + 1));
+    let main = MainMetrics::of(loaded);
+    let mut names: Vec<&String> = found.metrics.keys().collect();
+    names.sort_by_key(|name| main.rank(name).unwrap_or(usize::MAX));
     let distributions = Distributions {
         scenario: found.scenario.clone(),
         seeds: finished.iter().map(|(run, _)| run.seed).collect(),
         failures,
-        metrics: found.metrics.keys().map(metric).collect(),
+        metrics: names.into_iter().map(metric).collect(),
         curves: finished.iter().filter_map(|(_, summary)| summary.curve.clone()).collect(),
         replay: format!("{} explore {}{sets} --seeds {seeds}", program(), file_argument(&loaded.name)),
     };
@@ -65,7 +70,8 @@ pub fn write_exploration(loaded: &ValidScenario, explored: &Explored, dir: &Path
 }
 
 /// Writes a comparison's charts and report to `dir`, and also slides if `slides` is set.
-pub fn write_comparison(review: &Review, dir: &Path, slides: bool) -> Result<(), CliError> {
+pub fn write_comparison(findings: &Findings<'_>, dir: &Path, slides: bool) -> Result<(), CliError> {
+    let review = findings.review;
     let (found, caveats) = (&review.usual().found, &review.caveats());
     let phases = phase_table::table(found);
     let metric = |(name, metric): (&String, &MetricComparison)| {
@@ -89,7 +95,7 @@ pub fn write_comparison(review: &Review, dir: &Path, slides: bool) -> Result<(),
         }
     };
     // A chart holds only the first metrics, so begin with those of the trade-off.
-    let first = phases.as_ref().map(phase_table::metric_names).unwrap_or_default();
+    let first = phases.as_ref().map(phase_table::metric_names).unwrap_or_else(|| findings.metrics.clone());
     let mut metrics: Vec<ComparedMetric> = found.metrics.iter().map(metric).collect();
     metrics.sort_by_key(|metric| first.iter().position(|name| *name == metric.name).unwrap_or(first.len()));
     let input = reports::__private::Comparison {
@@ -98,16 +104,12 @@ pub fn write_comparison(review: &Review, dir: &Path, slides: bool) -> Result<(),
         baseline: found.baseline,
         worlds: found.seeds.len() as u64,
         metrics,
-        conclusions: match &phases {
-            _ if review.has_bad_days() => beside_answer(&answer_first(&review.conclusions()), caveats),
-            Some(table) => beside_answer(&[phase_table::trade_off(table)], caveats),
-            None => beside_answer(&answer_first(&found.conclusions), caveats),
-        },
+        conclusions: beside_answer(&findings.conclusions(), caveats),
         origin: origin(found),
         replay: found.command.clone(),
         phases,
     };
-    write_reports::write_comparison_with(&input, &courses(review), dir)
+    write_reports::write_comparison_with(&input, &findings.curves, &courses(review), dir)
         .context("cannot write the pictures")?;
     if slides {
         let written = write_reports::write_comparison_slides(&input, &dir.join("slides"))
@@ -150,12 +152,6 @@ fn courses(review: &Review) -> Vec<Courses> {
     shown.filter(|_| !review.is_stopped()).filter_map(courses).collect()
 }
 
-/// Moves the last conclusion, which is the recommendation, to the front.
-fn answer_first(conclusions: &[String]) -> Vec<String> {
-    let (others, answer) = conclusions.split_at(conclusions.len().saturating_sub(1));
-    answer.iter().chain(others).cloned().collect()
-}
-
 fn paragraphs(caveats: &CaveatTally) -> impl Iterator<Item = String> {
     caveats.sentences().into_iter().map(|sentence| format!("Caveat: {sentence}"))
 }
@@ -174,12 +170,8 @@ fn origin(found: &Comparison) -> String {
 }
 
 /// Writes a sweep's charts and report to `dir`.
-pub fn write_sweep(
-    plan: &Plan,
-    found: &Sweep,
-    (metrics, caveats): (&[String], &CaveatTally),
-    dir: &Path,
-) -> Result<(), CliError> {
+pub fn write_sweep(report: &sweep::Report<'_>, dir: &Path) -> Result<(), CliError> {
+    let sweep::Report { plan, result: found, metrics, caveats, .. } = report;
     let point = |item: &scenarios::__private::PointResult| reports::__private::Point {
         label: item.label.clone(),
         values: item.values.clone(),
@@ -219,10 +211,11 @@ pub fn write_sweep(
                 parameters: item.coefficients.iter().copied().zip(item.first_order.iter().copied()).collect(),
             })
             .collect(),
-        conclusions: beside_answer(&found.conclusions, caveats),
+        conclusions: beside_answer(&report.conclusions(), caveats),
         metrics: metrics.to_vec(),
     };
-    write_reports::write_sweep(&input, dir).context("cannot write the pictures")?;
+    write_reports::write_sweep_with(&input, &report.curves, report.table(&report.order()), dir)
+        .context("cannot write the pictures")?;
     Ok(())
 }
 

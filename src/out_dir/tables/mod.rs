@@ -10,7 +10,9 @@ mod settings;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use scenarios::__private::{Candidate, Hunt, Probe, RunTable, Study, TIMESERIES_HEAD, ValidScenario, export};
+use scenarios::__private::{
+    Candidate, Hunt, Probe, RunTable, Study, TIMESERIES_HEAD, ValidScenario, export, varied,
+};
 use scenarios::Exploration;
 use sim_core::__private::Record;
 
@@ -35,21 +37,21 @@ pub fn write_exploration(dir: &Path, result: &Exploration) {
 /// Writes the runs of a comparison or a sweep. The metrics in `asked` come first.
 pub fn write_candidates(dir: &Path, candidates: &[Candidate], asked: &[String], table: &RunTable) {
     let labels = candidates.iter().map(|candidate| candidate.label.clone()).collect();
-    let candidates = Candidates { labels, settings: settings::varied(candidates) };
-    write_runs(dir, |out| runs::write(&candidates, asked, table.iter(), out));
+    let candidates = Candidates { labels, settings: varied::varied(candidates) };
+    write_runs(dir, |out| runs::write(&candidates, asked, runs::rows(table), out));
 }
 
 /// Writes the runs of a search for metastable failures. `metric` decides whether a run recovered.
 pub fn write_probes(dir: &Path, probes: &[Probe], metric: &str, table: &RunTable) {
     let overrides: Vec<&[String]> = probes.iter().map(|probe| probe.settings.as_slice()).collect();
     let labels = overrides.iter().map(|settings| settings.join(" ")).collect();
-    let candidates = Candidates { labels, settings: settings::all(&overrides) };
-    write_runs(dir, |out| runs::write(&candidates, &[metric.to_string()], table.iter(), out));
+    let candidates = Candidates { labels, settings: varied::all(&overrides) };
+    write_runs(dir, |out| runs::write(&candidates, &[metric.to_string()], runs::rows(table), out));
 }
 
 /// Writes the runs behind an advice, judged by its requirements.
 pub fn write_advice(dir: &Path, study: &Study, table: &RunTable) {
-    let column = |path: &str, values| settings::Setting { path: path.into(), values };
+    let column = |path: &str, values| varied::Setting { path: path.into(), values };
     let settings = vec![
         column(
             "architecture",
@@ -60,7 +62,7 @@ pub fn write_advice(dir: &Path, study: &Study, table: &RunTable) {
     let labels = study.plan.candidates.iter().map(|candidate| candidate.label.clone()).collect();
     let asked: Vec<String> = study.plan.metrics.iter().map(|metric| metric.name.clone()).collect();
     let judged = study.judged_runs(table);
-    write_runs(dir, |out| runs::write(&Candidates { labels, settings }, &asked, judged.iter(), out));
+    write_runs(dir, |out| runs::write(&Candidates { labels, settings }, &asked, runs::rows(&judged), out));
 }
 
 /// Writes the runs of a hunt. Writes nothing for shards of an earlier release, which do not list their runs.

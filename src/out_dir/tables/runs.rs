@@ -5,9 +5,12 @@ use std::io::{self, Write};
 
 use checks::__private::cell;
 use indexmap::IndexSet;
-use scenarios::__private::{ColumnNames, MARK_PREFIX, PANIC, RunKey, RunSummary, SeedRun, snake_case};
+use scenarios::__private::varied::Setting;
+use scenarios::__private::{
+    ColumnNames, MARK_PREFIX, PANIC, RunKey, RunSummary, RunTable, SeedRun, snake_case,
+};
 
-use super::settings::Setting;
+use super::settings;
 
 /// The columns that follow the settings in every `runs.csv`.
 pub const VERDICT_COLUMNS: &str = "seed,verdict,failed_checks,fingerprint";
@@ -65,7 +68,7 @@ pub fn write(
         .collect();
     let mut starts: Vec<String> = candidates.labels.iter().map(|label| text_cell(label)).collect();
     for setting in &candidates.settings {
-        let (name, cells) = setting.column();
+        let (name, cells) = settings::column(setting);
         let name = if after.contains(&snake_case(&name)) { format!("{name} setting") } else { name };
         header.push(names.add(&name));
         starts.iter_mut().zip(cells).for_each(|(start, cell)| *start = format!("{start},{cell}"));
@@ -100,9 +103,21 @@ pub fn list_cell<'a>(names: impl Iterator<Item = &'a str>) -> String {
     cell(&names.collect::<Vec<_>>().join(";"))
 }
 
-impl Row for (RunKey, &RunSummary, &[String]) {
+/// A run of a table.
+struct TableRow<'a> {
+    table: &'a RunTable,
+    key: RunKey,
+    summary: &'a RunSummary,
+    failed: &'a [String],
+}
+
+pub fn rows(table: &RunTable) -> impl Iterator<Item: Row> + Clone {
+    table.iter().map(|(key, summary, failed)| TableRow { table, key, summary, failed })
+}
+
+impl Row for TableRow<'_> {
     fn head(&self) -> RowHead<'_> {
-        let (key, summary, failed) = *self;
+        let TableRow { key, summary, failed, .. } = *self;
         RowHead {
             key,
             verdict: &summary.verdict,
@@ -113,11 +128,11 @@ impl Row for (RunKey, &RunSummary, &[String]) {
     }
 
     fn visit_names(&self, visit: &mut dyn FnMut(&str)) {
-        self.1.metrics.keys().for_each(|name| visit(name));
+        self.summary.metrics.keys().for_each(|name| visit(name));
     }
 
     fn value(&self, metric: &str) -> Option<f64> {
-        self.1.value(metric)
+        self.summary.value(metric).or_else(|| self.table.value(self.key, metric))
     }
 }
 

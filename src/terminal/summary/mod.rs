@@ -10,14 +10,15 @@ use checks::__private::findings::actions;
 use checks::verdict::{Verdict, Witness};
 use reports::__private::{Run, story};
 use reports::Finding;
-use scenarios::__private::{Header, Outcome, ValidScenario, command};
+use scenarios::__private::{Header, Outcome, ValidScenario};
 use scenarios::CheckResult;
 use sim_core::__private::{moment, number};
 
 use crate::terminal::colour::{self, verdict_word};
+use crate::terminal::screen::Screen;
 use crate::terminal::table::Column::{Left, Right};
 use crate::terminal::table::Table;
-use crate::terminal::{caveats, error_budgets, phrases, services};
+use crate::terminal::{error_budgets, phrases, services};
 use faults::faults;
 use metrics::metrics;
 
@@ -31,16 +32,50 @@ pub struct SummaryOptions {
 
 /// Formats a run's summary for the terminal.
 pub fn summary(loaded: &ValidScenario, outcome: &Outcome, options: &SummaryOptions) -> String {
-    let colour = colour::is_enabled();
     let seed = outcome.record.seed;
-    let header = loaded.opening();
     let heading = format!("{} · seed {seed}\n{}", loaded.name, loaded.about());
-    let mut text = format!("{}\n", heading.trim_end());
-    text.push_str(&key_moments(outcome));
+    let mut screen = Screen {
+        answer: vec![heading.trim_end().into(), verdict(loaded, outcome)],
+        evidence: vec![
+            key_moments(outcome),
+            faults(outcome),
+            error_budgets::summary(loaded, outcome),
+            services::summary(outcome),
+            metrics(loaded, outcome, options.all_metrics),
+            marks(loaded, outcome),
+        ],
+        caveats: outcome.caveats.iter().map(ToString::to_string).collect(),
+        next: Vec::new(),
+    };
     // Skip the hints from the file's header comment if the scenario was modified, because they may not apply.
     if !loaded.changed {
-        text.push_str(&hints(loaded, &header, Some(seed).filter(|seed| *seed != loaded.seed())));
+        screen.evidence.push(hints(
+            loaded,
+            &loaded.opening(),
+            Some(seed).filter(|seed| *seed != loaded.seed()),
+            options.all_metrics,
+        ));
     }
+    // A run stopped by `--max-time` has no reproducible fingerprint to print. If `--out` stored the partial run, that
+    // copy has its own replay command.
+    if outcome.record.events > 0 {
+        let twice = if options.compared { ", identical in two runs" } else { "" };
+        let events = number(outcome.record.events as f64);
+        screen.suggest("fingerprint", format!("{} ({events} events{twice})", outcome.record.fingerprint));
+        screen.suggest_run("again", "run", loaded, seed);
+        if outcome.verdict() == "fail" {
+            screen.suggest_run("why it fails", "diagnose", loaded, seed);
+        }
+        screen.suggest_run("step by step", "play", loaded, seed);
+        screen.suggest_run("every event", "replay", loaded, seed);
+    }
+    screen.to_string()
+}
+
+/// Formats the verdict, the checks, and the witnesses of those that fail.
+fn verdict(loaded: &ValidScenario, outcome: &Outcome) -> String {
+    let colour = colour::is_enabled();
+    let mut text = String::new();
     let word = verdict_word(outcome.verdict(), colour);
     let expected = match outcome.verdict() {
         // The verdict can be `unknown` in a run that went as expected, for example if a mark was not reached or the
@@ -59,7 +94,6 @@ pub fn summary(loaded: &ValidScenario, outcome: &Outcome, options: &SummaryOptio
         checks.row([&check.name, &verdict_word(check.verdict.word(), colour), &check.detail]);
     }
     text.push_str(&checks.render());
-    text.push_str(&caveats::lines(&outcome.caveats));
     for check in &outcome.checks {
         match &check.verdict {
             Verdict::Fail(witness) => text.push_str(&violation(witness)),
@@ -73,21 +107,6 @@ pub fn summary(loaded: &ValidScenario, outcome: &Outcome, options: &SummaryOptio
     if let Some(keys) = outcome.violated_keys(loaded) {
         let _ = writeln!(text, "\n{keys}");
     }
-    text.push_str(&faults(outcome));
-    text.push_str(&error_budgets::summary(loaded, outcome));
-    text.push_str(&services::summary(outcome));
-    text.push_str(&metrics(loaded, outcome, options.all_metrics));
-    text.push_str(&marks(loaded, outcome));
-    // A run stopped by `--max-time` has no reproducible fingerprint to print. If `--out` stored the partial run, that
-    // copy has its own replay command.
-    if outcome.record.events == 0 {
-        return text;
-    }
-    let twice = if options.compared { ", identical in two runs" } else { "" };
-    let events = number(outcome.record.events as f64);
-    let _ = writeln!(text, "\nfingerprint  {} ({events} events{twice})", outcome.record.fingerprint);
-    let _ = writeln!(text, "again        {}", command("run", &loaded.name, &loaded.overrides, seed));
-    let _ = writeln!(text, "step by step {}", command("replay", &loaded.name, &loaded.overrides, seed));
     text
 }
 
@@ -136,7 +155,7 @@ fn key_moments(outcome: &Outcome) -> String {
 }
 
 /// Formats the "look for" and "change next" hints from the scenario's header comment.
-fn hints(loaded: &ValidScenario, header: &Header, seed: Option<u64>) -> String {
+fn hints(loaded: &ValidScenario, header: &Header, seed: Option<u64>, all: bool) -> String {
     let mut text = String::new();
     if !header.look_for.is_empty() {
         // The hint quotes times and values from the scenario's default seed, so name that seed if another was used.
@@ -146,12 +165,16 @@ fn hints(loaded: &ValidScenario, header: &Header, seed: Option<u64>) -> String {
     if !header.changes.is_empty() {
         text.push_str("\nchange next\n");
     }
-    for change in &header.changes {
+    let shown = if all { header.changes.len() } else { 1 };
+    for change in header.changes.iter().take(shown) {
         if let Some(command) = change.command("run", &loaded.name, seed) {
             text.push_str(&format!("  {command}\n"));
         }
         text.push_str(&phrases::wrapped(&change.effect, "    "));
         text.push('\n');
+    }
+    if header.changes.len() > shown {
+        text.push_str(&format!("  ({} more with --all)\n", header.changes.len() - shown));
     }
     text
 }

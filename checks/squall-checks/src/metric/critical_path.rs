@@ -16,7 +16,8 @@ use crate::metric::descriptor::{MetricDescriptor, Metrics};
 pub(crate) const METRICS: &[MetricDescriptor] = &[MetricDescriptor::neutral(
     "critical_<part>_share",
     "share of traced request time that a part of the critical path takes by itself",
-)];
+)
+.share()];
 
 /// One span on a critical path, with its self time.
 #[derive(Clone, Debug, PartialEq, Eq)]

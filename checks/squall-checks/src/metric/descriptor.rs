@@ -26,25 +26,31 @@ pub struct MetricDescriptor {
     /// A short description.
     pub text: &'static str,
     pub better: Better,
+    pub(crate) is_share: bool,
 }
 
 impl MetricDescriptor {
     /// Describes a metric where higher is better.
     #[must_use]
     pub const fn more(name: &'static str, text: &'static str) -> MetricDescriptor {
-        MetricDescriptor { name, text, better: Better::More }
+        MetricDescriptor { name, text, better: Better::More, is_share: false }
     }
 
     /// Describes a metric where lower is better.
     #[must_use]
     pub const fn less(name: &'static str, text: &'static str) -> MetricDescriptor {
-        MetricDescriptor { name, text, better: Better::Less }
+        MetricDescriptor { name, text, better: Better::Less, is_share: false }
     }
 
     /// Describes a metric with no preferred direction.
     #[must_use]
     pub const fn neutral(name: &'static str, text: &'static str) -> MetricDescriptor {
-        MetricDescriptor { name, text, better: Better::Unknown }
+        MetricDescriptor { name, text, better: Better::Unknown, is_share: false }
+    }
+
+    /// Declares the metric to be a fraction from 0 to 1, which charts show in percent.
+    pub(crate) const fn share(self) -> MetricDescriptor {
+        MetricDescriptor { is_share: true, ..self }
     }
 
     /// Returns true if `name` matches this descriptor, treating `<…>` as a wildcard.

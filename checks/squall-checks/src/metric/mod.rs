@@ -7,6 +7,7 @@ pub(crate) mod critical_path;
 pub(crate) mod custom;
 pub(crate) mod descriptor;
 pub(crate) mod direction;
+pub(crate) mod failure_rate;
 pub(crate) mod gossip;
 mod latency;
 pub(crate) mod maelstrom;
@@ -120,7 +121,7 @@ fn share_of(some: u64, all: u64) -> Option<f64> {
 }
 
 /// The metrics that each module declares and computes.
-const DECLARED: [&[MetricDescriptor]; 20] = [
+const DECLARED: [&[MetricDescriptor]; 21] = [
     availability::METRICS,
     latency::METRICS,
     availability::recovery::METRICS,
@@ -141,6 +142,7 @@ const DECLARED: [&[MetricDescriptor]; 20] = [
     messaging::jobs::METRICS,
     messaging::backlog::METRICS,
     maelstrom::METRICS,
+    failure_rate::METRICS,
 ];
 
 const COUNT: usize = descriptor::count(&DECLARED);
@@ -162,6 +164,12 @@ pub fn descriptor(name: &str) -> Option<&'static MetricDescriptor> {
 #[must_use]
 pub fn is_known(name: &str) -> bool {
     descriptor(name).is_some()
+}
+
+/// Returns true for a metric that is a fraction from 0 to 1.
+#[must_use]
+pub fn is_share(name: &str) -> bool {
+    descriptor(name).is_some_and(|metric| metric.is_share)
 }
 
 /// Returns true for the time that messages take, which leaves out dead letters.

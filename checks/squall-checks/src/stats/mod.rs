@@ -4,6 +4,7 @@
 
 pub(crate) mod paired;
 pub(crate) mod permutation_test;
+pub(crate) mod proportion;
 pub(crate) mod sensitivity;
 pub(crate) mod summary;
 pub(crate) mod t_distribution;

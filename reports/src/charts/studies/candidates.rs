@@ -5,32 +5,52 @@ use crate::data::comparison::{ComparedMetric, Comparison, METRICS_MAX};
 use crate::draw::axis::Axis;
 use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::Chart;
+use crate::draw::distinct::fit_distinct;
 use crate::draw::heading::heading;
 use crate::draw::number::{short, unit_of, unit_suffix};
+use crate::draw::sheets::{Paging, Sheets};
 use crate::draw::style::{BLUE, Color, INK, LABEL, MARGIN, MUTED, SMALL, WIDTH};
 use crate::draw::text::{count, fit};
 
 const ROW_HEIGHT: f64 = 46.0;
 const LABELS_WIDTH: f64 = 210.0;
 const NUMBERS: f64 = 330.0;
+/// Most rows that fit a slide.
+const ROWS_MAX: usize = 9;
 const BINS: usize = 80;
 
 /// Draws the distributions of a comparison's candidates.
 #[must_use]
 pub fn candidates(input: &Comparison) -> String {
-    let mut canvas = Canvas::new("candidates", WIDTH);
+    sheets(input, Paging::Whole).remove(0)
+}
+
+pub(crate) fn sheets(input: &Comparison, paging: Paging) -> Vec<String> {
     let subtitle = format!(
         "each metric in {} under each candidate · line: median · bracket: middle 95% of the runs",
         count(input.worlds, "run")
     );
-    let mut y = heading(&mut canvas, "distributions per candidate", &input.title, &subtitle) + 10.0;
+    let head =
+        |canvas: &mut Canvas| heading(canvas, "distributions per candidate", &input.title, &subtitle) + 10.0;
+    let mut sheets = Sheets::new("candidates", WIDTH, paging, &head);
+    let rows: Vec<_> =
+        fit_distinct(&input.labels, SMALL.bold(), LABELS_WIDTH - 12.0).into_iter().enumerate().collect();
     for metric in input.shown().take(METRICS_MAX) {
-        y = panel(&mut canvas, input, metric, y);
+        for rows in rows.chunks(ROWS_MAX) {
+            sheets.add(&|canvas, top| panel(canvas, input, metric, rows, top));
+        }
     }
-    canvas.finish(y + 8.0, &format!("Distributions per candidate of {}", input.title), &subtitle)
+    sheets.finish(&format!("Distributions per candidate of {}", input.title), &subtitle)
 }
 
-fn panel(canvas: &mut Canvas, input: &Comparison, metric: &ComparedMetric, top: f64) -> f64 {
+/// `rows` has the index and the label of each candidate to draw.
+fn panel(
+    canvas: &mut Canvas,
+    input: &Comparison,
+    metric: &ComparedMetric,
+    rows: &[(usize, String)],
+    top: f64,
+) -> f64 {
     let all = || metric.policies.iter().flat_map(|policy| policy.values.iter().copied());
     let (min, max) = (all().fold(f64::INFINITY, f64::min), all().fold(f64::NEG_INFINITY, f64::max));
     let (name, unit, size) = unit_of(&metric.name, min.abs().max(max.abs()));
@@ -40,16 +60,16 @@ fn panel(canvas: &mut Canvas, input: &Comparison, metric: &ComparedMetric, top: 
         MARGIN + LABELS_WIDTH,
         top + 26.0,
         WIDTH - 2.0 * MARGIN - LABELS_WIDTH - NUMBERS,
-        ROW_HEIGHT * metric.policies.len() as f64,
+        ROW_HEIGHT * rows.len() as f64,
     );
     let chart = Chart { rect, x: Axis::spanning(min / size, max / size, 6, ""), y: Axis::unlabelled(1.0) };
     chart.grid(canvas);
-    let rows: Vec<Vec<f64>> = metric.policies.iter().map(|policy| sorted(&policy.values, size)).collect();
-    for (index, values) in rows.iter().enumerate() {
-        let bottom = rect.y + ROW_HEIGHT * (index as f64 + 1.0);
-        let label = fit(&input.labels[index], SMALL.size, index == input.baseline, LABELS_WIDTH - 12.0);
-        let look = if index == input.baseline { SMALL.bold() } else { SMALL };
-        canvas.text(MARGIN, bottom - 14.0, &label, &look);
+    for (position, (index, label)) in rows.iter().enumerate() {
+        let values =
+            &metric.policies.get(*index).map_or_else(Vec::new, |policy| sorted(&policy.values, size));
+        let bottom = rect.y + ROW_HEIGHT * (position as f64 + 1.0);
+        let look = if *index == input.baseline { SMALL.bold() } else { SMALL };
+        canvas.text(MARGIN, bottom - 14.0, label, &look);
         if values.is_empty() {
             continue;
         }

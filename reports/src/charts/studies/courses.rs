@@ -5,54 +5,55 @@ use crate::draw::axis::Axis;
 use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::{Chart, Stroke};
 use crate::draw::heading::{LegendEntry, draw_legend, heading};
-use crate::draw::style::{LABEL, MARGIN, SERIES, SMALL};
+use crate::draw::sheets::{Paging, Sheets};
+use crate::draw::style::{LABEL, MARGIN, SERIES, WIDTH};
 use crate::draw::text::fit;
 
-const WIDTH: f64 = 900.0;
 const LEFT: f64 = 104.0;
-const HEIGHT: f64 = 150.0;
+const HEIGHT: f64 = 170.0;
 
 type Lines = Vec<Vec<(f64, Option<f64>)>>;
 
 #[must_use]
-pub(crate) fn courses(title: &str, all: &[Courses]) -> String {
-    let mut canvas = Canvas::new("courses", WIDTH);
+pub(crate) fn courses(title: &str, all: &[Courses]) -> Vec<String> {
     let summary = "One run of each candidate, by the time at which operations began. Faults are shaded.";
-    let top = heading(&mut canvas, "latency and availability over time", title, summary) + 8.0;
     let runs = all.first().map_or(&[][..], |first| &first.runs);
-    let word = |label: &str| fit(label, SMALL.size, false, WIDTH - 2.0 * LEFT);
-    let keys = runs
+    let keys: Vec<LegendEntry> = runs
         .iter()
         .zip(SERIES)
-        .map(|(run, (color, _))| LegendEntry { paint: Paint::solid(color), word: word(&run.label) });
-    let mut top = draw_legend(&mut canvas, LEFT, top, &keys.collect::<Vec<_>>());
+        .map(|(run, (color, _))| LegendEntry { paint: Paint::solid(color), word: run.label.clone() })
+        .collect();
+    let head = |canvas: &mut Canvas| {
+        let top = heading(canvas, "latency and availability over time", title, summary) + 8.0;
+        draw_legend(canvas, LEFT, top, &keys)
+    };
+    let mut sheets = Sheets::new("courses", WIDTH, Paging::Slides, &head);
     for courses in all {
-        canvas.text(
-            LEFT,
-            top + 28.0,
-            &fit(&courses.title, LABEL.size, true, WIDTH - LEFT - MARGIN),
-            &LABEL.bold(),
-        );
-        let latencies: Lines = courses.runs.iter().map(|run| run.latency.clone()).collect();
-        let times = || latencies.iter().flatten().filter_map(|(_, time)| *time);
-        let most = times().fold(1e3, f64::max);
-        let y = Axis::log_durations(times().fold(most, f64::min), most, "p99 of successes");
-        panel(&mut canvas, courses, top + 42.0, y, &latencies);
-        let shares: Lines = courses
-            .runs
-            .iter()
-            .map(|run| run.availability.iter().map(|(at, share)| (*at, Some(100.0 * share))).collect())
-            .collect();
-        let chart = panel(
-            &mut canvas,
-            courses,
-            top + 66.0 + HEIGHT,
-            Axis::from_zero(100.0, 4, "availability, %"),
-            &shares,
-        );
-        top = chart.x_axis(&mut canvas);
+        sheets.add(&|canvas, top| day(canvas, courses, top));
     }
-    canvas.finish(top + 16.0, &format!("Latency and availability of {title} over time"), summary)
+    sheets.finish(&format!("Latency and availability of {title} over time"), summary)
+}
+
+fn day(canvas: &mut Canvas, courses: &Courses, top: f64) -> f64 {
+    canvas.text(
+        LEFT,
+        top + 28.0,
+        &fit(&courses.title, LABEL.size, true, WIDTH - LEFT - MARGIN),
+        &LABEL.bold(),
+    );
+    let latencies: Lines = courses.runs.iter().map(|run| run.latency.clone()).collect();
+    let times = || latencies.iter().flatten().filter_map(|(_, time)| *time);
+    let most = times().fold(1e3, f64::max);
+    let y = Axis::log_durations(times().fold(most, f64::min), most, "p99 of successes");
+    panel(canvas, courses, top + 42.0, y, &latencies);
+    let shares: Lines = courses
+        .runs
+        .iter()
+        .map(|run| run.availability.iter().map(|(at, share)| (*at, Some(100.0 * share))).collect())
+        .collect();
+    let chart =
+        panel(canvas, courses, top + 66.0 + HEIGHT, Axis::from_zero(100.0, 4, "availability, %"), &shares);
+    chart.x_axis(canvas)
 }
 
 fn panel(canvas: &mut Canvas, courses: &Courses, top: f64, y: Axis, lines: &Lines) -> Chart {

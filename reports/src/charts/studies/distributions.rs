@@ -1,17 +1,18 @@
 //! Charts each metric's distribution over many seeds: a histogram with the median, the middle 95% of runs, and failed
 //! runs marked.
 //!
-//! The heading gives the failure rate with its 95% Wilson interval. Means are omitted because they hide the tails.
+//! The heading gives the failure rate with its 95% binomial interval. Means are omitted because they hide the tails.
 //! Constant metrics and per-client metrics are skipped.
 
-use checks::__private::is_per_client;
+use checks::__private::{Proportion, is_per_client};
 
 use crate::data::{Distributions, MetricOverSeeds};
 use crate::draw::axis::Axis;
 use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::Chart;
 use crate::draw::heading::heading;
-use crate::draw::number::{percent, short, unit_of, unit_suffix, whole};
+use crate::draw::number::{short, unit_of, unit_suffix, whole};
+use crate::draw::sheets::{Paging, Sheets};
 use crate::draw::style::{
     ALARM, BLUE, Color, GREEN, INK, LABEL, MARGIN, MUTED, PAPER, SMALL, VERMILLION, WIDTH,
 };
@@ -20,7 +21,7 @@ use crate::draw::text::{count, fit};
 /// Number of panels per row.
 const COLUMNS: usize = 3;
 /// The height of a panel with its heading and axis.
-const PANEL_HEIGHT: f64 = 252.0;
+const PANEL_HEIGHT: f64 = 228.0;
 /// The gap between panels.
 const GAP: f64 = 34.0;
 /// Maximum number of metrics drawn.
@@ -29,12 +30,18 @@ const METRICS_MAX: usize = 30;
 /// Draws the metric distributions of an exploration (one scenario run with many seeds).
 #[must_use]
 pub fn distributions(input: &Distributions) -> String {
-    let mut canvas = Canvas::new("distributions", WIDTH);
+    sheets(input, Paging::Whole).remove(0)
+}
+
+pub(crate) fn sheets(input: &Distributions, paging: Paging) -> Vec<String> {
     let scenario = if input.scenario.is_empty() { "unnamed scenario" } else { &input.scenario };
     let name = format!("{scenario} · {}", count(input.seeds.len() as u64, "seed"));
     let summary_line = subtitle(input);
-    let mut y = heading(&mut canvas, "distributions over seeds", &name, &summary_line) + 4.0;
-    y = verdicts(&mut canvas, input, y);
+    let head = |canvas: &mut Canvas| {
+        let top = heading(canvas, "distributions over seeds", &name, &summary_line) + 4.0;
+        verdicts(canvas, input, top)
+    };
+    let mut sheets = Sheets::new("distributions", WIDTH, paging, &head);
     let shown: Vec<(&MetricOverSeeds, Vec<f64>)> = input
         .metrics
         .iter()
@@ -42,19 +49,19 @@ pub fn distributions(input: &Distributions) -> String {
         .filter(|(metric, values)| varies(values) && !is_per_client(&metric.name))
         .collect();
     let width = (WIDTH - 2.0 * MARGIN - GAP * (COLUMNS - 1) as f64) / COLUMNS as f64;
-    for (i, (metric, values)) in shown.iter().take(METRICS_MAX).enumerate() {
-        let x = MARGIN + (i % COLUMNS) as f64 * (width + GAP);
-        let top = y + (i / COLUMNS) as f64 * PANEL_HEIGHT;
-        panel(&mut canvas, input, metric, values, Rect::new(x, top, width, PANEL_HEIGHT - 20.0));
+    for row in shown[..shown.len().min(METRICS_MAX)].chunks(COLUMNS) {
+        sheets.add(&|canvas, top| {
+            for (column, (metric, values)) in row.iter().enumerate() {
+                let x = MARGIN + column as f64 * (width + GAP);
+                panel(canvas, input, metric, values, Rect::new(x, top, width, PANEL_HEIGHT - 20.0));
+            }
+            top + PANEL_HEIGHT
+        });
     }
-    let rows = shown.len().min(METRICS_MAX).div_ceil(COLUMNS);
-    y += rows as f64 * PANEL_HEIGHT;
     if shown.len() > METRICS_MAX {
-        let text = format!("and {} more metrics", shown.len() - METRICS_MAX);
-        canvas.text(MARGIN, y, &text, &SMALL.color(MUTED));
-        y += 22.0;
+        sheets.note(&format!("and {} more metrics", shown.len() - METRICS_MAX));
     }
-    canvas.finish(y + 8.0, &format!("Distributions over seeds of {scenario}"), &summary_line)
+    sheets.finish(&format!("Distributions over seeds of {scenario}"), &summary_line)
 }
 
 /// Returns true if the values are worth plotting: they differ, or there is exactly one.
@@ -72,14 +79,6 @@ fn finite(metric: &MetricOverSeeds) -> Vec<f64> {
 /// Returns the nearest-rank quantile of a sorted list.
 fn quantile(sorted: &[f64], share: f64) -> f64 {
     checks::__private::summary::percentile(sorted, share).expect("a distribution has values")
-}
-
-/// Returns the 95% Wilson score interval of the proportion `hits / runs`.
-fn wilson(hits: usize, runs: usize) -> (f64, f64) {
-    let (n, p, z) = (runs as f64, hits as f64 / runs as f64, 1.959_964);
-    let middle = (p + z * z / (2.0 * n)) / (1.0 + z * z / n);
-    let half = z / (1.0 + z * z / n) * libm::sqrt(p * (1.0 - p) / n + z * z / (4.0 * n * n));
-    ((middle - half).max(0.0), (middle + half).min(1.0))
 }
 
 /// Returns the indexes of the failed runs, sorted and deduplicated.
@@ -195,17 +194,15 @@ fn subtitle(input: &Distributions) -> String {
         return "no runs".into();
     }
     let bad = failed(input).len();
-    let (low, high) = wilson(bad, runs);
-    let share = percent(bad as f64 / runs as f64);
     let counts = format!("{} of {} failed", whole(bad as u64), count(runs as u64, "run"));
-    let interval = format!("{share}; 95% interval {} to {}", percent(low), percent(high));
+    let interval = Proportion { hits: bad as u64, runs: runs as u64 }.bounds();
     let triangles = if bad == 0 { "" } else { " · triangles: failed runs" };
-    format!("{counts} ({interval}) · dot: median · bracket: middle 95%{triangles}")
+    format!("{counts} ({interval}, with 95% confidence) · dot: median · bracket: middle 95%{triangles}")
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{quantile, wilson};
+    use super::quantile;
 
     #[test]
     fn quantiles_are_values_of_the_list() {
@@ -214,14 +211,5 @@ mod tests {
         assert_eq!(quantile(&values, 0.025), 3.0);
         assert_eq!(quantile(&values, 0.975), 98.0);
         assert_eq!(quantile(&[4.0], 0.975), 4.0);
-    }
-
-    #[test]
-    fn wilson_agrees_with_the_textbook() {
-        // The Wilson interval for 10 of 100 is 5.5% to 17.4% (Brown, Cai and DasGupta 2001).
-        let (low, high) = wilson(10, 100);
-        assert!((low - 0.0552).abs() < 5e-4 && (high - 0.1744).abs() < 5e-4, "{low} {high}");
-        assert_eq!(wilson(0, 50).0, 0.0);
-        assert!((wilson(50, 50).1 - 1.0).abs() < 1e-12);
     }
 }

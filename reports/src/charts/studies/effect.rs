@@ -2,17 +2,22 @@
 //! baseline, its 95% confidence interval, and how many runs each side won.
 
 use checks::__private::Better;
+use sim_core::__private::difference_with_interval;
 
 use crate::data::comparison::{ComparedMetric, ComparedPolicy, Comparison, METRICS_MAX};
 use crate::draw::axis::Axis;
 use crate::draw::canvas::{Canvas, Fill, Hatch, Paint, Rect};
 use crate::draw::chart::Chart;
+use crate::draw::distinct::fit_distinct;
 use crate::draw::heading::heading;
 use crate::draw::number::{percent, short, unit_of, unit_suffix, whole};
+use crate::draw::sheets::{Paging, Sheets};
 use crate::draw::style::{BLUE, Color, GREEN, INK, LABEL, MARGIN, MUTED, PAPER, SMALL, VERMILLION, WIDTH};
 use crate::draw::text::{count, fit};
 
 const ROW_HEIGHT: f64 = 34.0;
+/// Most rows that fit a slide.
+const ROWS_MAX: usize = 12;
 /// Width of the label column, in pixels.
 const LABELS: f64 = 210.0;
 const CHART: f64 = 370.0;
@@ -23,37 +28,53 @@ const NOT_SIGNIFICANT: Color = MUTED;
 /// Draws the effect plot of a comparison.
 #[must_use]
 pub fn effect(input: &Comparison) -> String {
-    let mut canvas = Canvas::new("effect", WIDTH);
+    sheets(input, Paging::Whole).remove(0)
+}
+
+pub(crate) fn sheets(input: &Comparison, paging: Paging) -> Vec<String> {
     let base = input.labels.get(input.baseline).map_or("", String::as_str);
     let subtitle = format!(
         "mean difference to {base} in the same {}, with 95% intervals; filled: significant (Holm-adjusted); \
          bars: share of runs with a smaller and with a greater value",
         count(input.worlds, "run")
     );
-    let mut y = heading(&mut canvas, "paired differences", &input.title, &subtitle) + 10.0;
+    let head = |canvas: &mut Canvas| heading(canvas, "paired differences", &input.title, &subtitle) + 10.0;
+    let mut sheets = Sheets::new("effect", WIDTH, paging, &head);
+    let labels = fit_distinct(&input.labels, SMALL, LABELS - 12.0);
     let shown: Vec<&ComparedMetric> = input.shown().collect();
     for metric in shown.iter().take(METRICS_MAX) {
-        y = panel(&mut canvas, input, metric, y);
+        let rows = labels.iter().zip(&metric.policies).enumerate();
+        let others: Vec<_> = rows.filter(|(index, _)| *index != input.baseline).map(|(_, row)| row).collect();
+        for others in others.chunks(ROWS_MAX) {
+            sheets.add(&|canvas, top| panel(canvas, input, metric, others, top));
+        }
     }
     if shown.is_empty() {
-        canvas.text(MARGIN, y + 16.0, "no metric differs between the candidates", &LABEL.color(MUTED));
-        y += 30.0;
+        sheets.note("no metric differs between the candidates");
     }
     if shown.len() > METRICS_MAX {
-        let text = format!("and {} more metrics in the tables", shown.len() - METRICS_MAX);
-        canvas.text(MARGIN, y + 4.0, &text, &SMALL.color(MUTED));
-        y += 22.0;
+        sheets.note(&format!("and {} more metrics in the tables", shown.len() - METRICS_MAX));
     }
-    canvas.finish(y + 8.0, &format!("Paired differences of {}", input.title), &subtitle)
+    sheets.finish(&format!("Paired differences of {}", input.title), &subtitle)
 }
 
-/// Draws one metric's panel, with a row for each candidate except the baseline. Returns the y coordinate below it.
-fn panel(canvas: &mut Canvas, input: &Comparison, metric: &ComparedMetric, top: f64) -> f64 {
-    let others: Vec<(usize, &ComparedPolicy)> =
-        metric.policies.iter().enumerate().filter(|(index, _)| *index != input.baseline).collect();
+/// Draws one metric's panel, with a row for each of `others`. Returns the y coordinate below it.
+fn panel(
+    canvas: &mut Canvas,
+    input: &Comparison,
+    metric: &ComparedMetric,
+    others: &[(&String, &ComparedPolicy)],
+    top: f64,
+) -> f64 {
     let ends = |p: &ComparedPolicy| [p.difference - p.ci95, p.difference + p.ci95];
     let (mut min, mut max) = (0.0f64, 0.0f64);
-    for end in others.iter().flat_map(|(_, policy)| ends(policy)) {
+    for end in metric
+        .policies
+        .iter()
+        .enumerate()
+        .filter(|(index, _)| *index != input.baseline)
+        .flat_map(|(_, policy)| ends(policy))
+    {
         (min, max) = (min.min(end), max.max(end));
     }
     let (name, unit, size) = unit_of(&metric.name, min.abs().max(max.abs()));
@@ -72,19 +93,17 @@ fn panel(canvas: &mut Canvas, input: &Comparison, metric: &ComparedMetric, top: 
     chart.grid(canvas);
     direction(canvas, &chart, metric.better);
     chart.vertical_rule(canvas, 0.0, Paint::line(INK, 1.6));
-    for (row, (index, policy)) in others.iter().enumerate() {
+    for (row, (label, policy)) in others.iter().enumerate() {
         let y = rect.y + ROW_HEIGHT * (row as f64 + 0.5);
-        let label = fit(&input.labels[*index], SMALL.size, false, LABELS - 12.0);
-        canvas.text(MARGIN, y + 5.0, &label, &SMALL);
+        canvas.text(MARGIN, y + 5.0, label, &SMALL);
         interval(canvas, &chart, metric.better, policy, (y, size));
         let share = if base == 0.0 {
             String::new()
         } else {
             format!(" ({})", signed_percent(policy.difference / base.abs()))
         };
-        let sign = if policy.difference > 0.0 { "+" } else { "" };
-        let numbers =
-            format!("{sign}{} ± {}{unit}{share}", short(policy.difference / size), short(policy.ci95 / size));
+        let difference = difference_with_interval(policy.difference / size, policy.ci95 / size, input.worlds);
+        let numbers = format!("{}{unit}{share}", difference.replace('-', "−"));
         canvas.text(rect.right() + 18.0, y + 5.0, &fit(&numbers, SMALL.size, false, NUMBERS - 14.0), &SMALL);
         wins(canvas, metric.better, policy, input.worlds, y);
     }
@@ -223,7 +242,7 @@ mod tests {
     #[test]
     fn the_picture_tells_its_numbers() {
         let svg = effect(&sample());
-        for part in ["b &amp; c", "← better", "−2 ± 0.1", "2 less", "baseline 10"] {
+        for part in ["b &amp; c", "← better", "−2.00 ± 0.10", "2 less", "baseline 10"] {
             assert!(svg.contains(part), "{part}");
         }
         let mut empty = sample();

@@ -4,36 +4,42 @@
 //! Each cell also shows its value, so readers need not distinguish shades. With more than two parameters, a cell is the
 //! mean over the remaining parameters. Points are not interpolated.
 
+use crate::data::estimate::MetricUnit;
 use crate::data::sweep::{Point, Sweep};
 use crate::draw::axis::{Axis, Scale};
 use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::Chart;
+use crate::draw::distinct::fit_distinct;
 use crate::draw::heading::heading;
-use crate::draw::number::{short, unit_of, unit_suffix};
+use crate::draw::number::{short, unit_suffix};
+use crate::draw::sheets::{Paging, Sheets};
 use crate::draw::style::{Color, INK, LABEL, MARGIN, MUTED, ORANGE, PAPER, SMALL, WIDTH};
 use crate::draw::text::fit;
 
 const LEFT: f64 = 150.0;
 const ROW: f64 = 36.0;
+const ROWS_HEIGHT_MAX: f64 = 420.0;
 const METRICS_MAX: usize = 6;
 const LEVELS_MAX: usize = 24;
 
 /// Draws a heat map of each metric over the first two parameters. Returns `None` if there are fewer than two.
 #[must_use]
 pub fn heatmap(input: &Sweep) -> Option<String> {
-    let [x, y, ..] = input.parameters.as_slice() else { return None };
-    let mut canvas = Canvas::new("heatmap", WIDTH);
+    sheets(input, Paging::Whole).pop()
+}
+
+pub(crate) fn sheets(input: &Sweep, paging: Paging) -> Vec<String> {
+    let [x, y, ..] = input.parameters.as_slice() else { return Vec::new() };
+    let best = if input.best.is_some() { " · outlined: the best point" } else { "" };
     let others = if input.parameters.len() > 2 { ", mean over the other parameters" } else { "" };
-    let subtitle = format!("each metric over {} and {}{others} · outlined: the best point", x.path, y.path);
-    let mut top = heading(&mut canvas, "heatmap", &input.title, &subtitle) + 10.0;
+    let subtitle = format!("each metric over {} and {}{others}{best}", x.path, y.path);
+    let head = |canvas: &mut Canvas| heading(canvas, "heatmap", &input.title, &subtitle) + 10.0;
+    let mut sheets = Sheets::new("heatmap", WIDTH, paging, &head);
+    let panel = if input.grid { cells } else { dots };
     for (index, name) in input.metrics.iter().enumerate().take(METRICS_MAX) {
-        top = if input.grid {
-            cells(&mut canvas, input, index, name, top)
-        } else {
-            dots(&mut canvas, input, index, name, top)
-        };
+        sheets.add(&|canvas, top| panel(canvas, input, index, name, top));
     }
-    Some(canvas.finish(top + 8.0, &format!("Heatmap of {}", input.title), &subtitle))
+    sheets.finish(&format!("Heatmap of {}", input.title), &subtitle)
 }
 
 /// Maps a fraction from 0 to 1 to a color from light to dark.
@@ -67,10 +73,9 @@ fn bounds(values: impl Iterator<Item = f64>) -> (f64, f64) {
 
 /// Draws the metric's name above its heat map. Returns the unit suffix and the divisor for values.
 fn title(canvas: &mut Canvas, name: &str, greatest: f64, top: f64) -> (String, f64) {
-    let (words, unit, size) = unit_of(name, greatest);
-    let text = if unit.is_empty() { words } else { format!("{words} ({unit})") };
-    canvas.text(MARGIN, top + 16.0, &text, &LABEL.bold());
-    (unit_suffix(unit), size)
+    let unit = MetricUnit::of(name, greatest);
+    canvas.text(MARGIN, top + 16.0, &unit.title(), &LABEL.bold());
+    (unit_suffix(unit.symbol), unit.size)
 }
 
 fn cells(canvas: &mut Canvas, input: &Sweep, index: usize, name: &str, top: f64) -> f64 {
@@ -88,9 +93,10 @@ fn cells(canvas: &mut Canvas, input: &Sweep, index: usize, name: &str, top: f64)
     let (unit, size) = title(canvas, name, min.abs().max(max.abs()), top);
     let wide = ((WIDTH - 2.0 * MARGIN - LEFT) / columns.len().max(1) as f64).min(150.0);
     let (left, up) = (MARGIN + LEFT, top + 28.0);
-    let bottom = up + ROW * rows.len() as f64;
+    let bottom = up + ROWS_HEIGHT_MAX.min(ROW * rows.len() as f64);
     let axis = |levels: &[(f64, String)], padding: f64| {
-        Axis::categories(levels.iter().map(|(_, level)| fit(level, SMALL.size, false, padding)))
+        let labels: Vec<String> = levels.iter().map(|(_, level)| level.clone()).collect();
+        Axis::categories(fit_distinct(&labels, SMALL, padding).into_iter())
     };
     let rect = Rect::new(left, up, wide * columns.len() as f64, bottom - up);
     let chart = Chart { rect, x: axis(&columns, wide - 9.0), y: axis(&rows, LEFT - 30.0) };

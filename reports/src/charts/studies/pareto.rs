@@ -4,11 +4,12 @@ use crate::data::sweep::Sweep;
 use crate::draw::axis::Axis;
 use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::{Chart, Stroke};
+use crate::draw::distinct::fit_distinct;
 use crate::draw::heading::heading;
 use crate::draw::labels::LabelLayout;
 use crate::draw::number::unit_of;
 use crate::draw::style::{BLUE, Color, GRID, INK, MARGIN, MUTED, ORANGE, PAPER, SMALL, WIDTH};
-use crate::draw::text::{count, fit};
+use crate::draw::text::count;
 
 /// Draws the Pareto chart. Returns `None` if the sweep did not request one.
 #[must_use]
@@ -85,9 +86,9 @@ pub fn pareto(input: &Sweep) -> Option<String> {
 
 /// Labels the points on the Pareto front, where the text fits.
 fn labels(canvas: &mut Canvas, input: &Sweep, taken: &mut LabelLayout, at: impl Fn(usize) -> (f64, f64)) {
-    for index in &input.front {
+    let labels: Vec<String> = input.front.iter().map(|index| input.points[*index].label.clone()).collect();
+    for (index, text) in input.front.iter().zip(fit_distinct(&labels, SMALL, 380.0)) {
         let (x, y) = at(*index);
-        let text = fit(&input.points[*index].label, SMALL.size, false, 380.0);
         let look = SMALL.color(Color(INK.0)).halo();
         let spots =
             [(12.0, -10.0, look), (-12.0, -10.0, look.end()), (12.0, 20.0, look), (-12.0, 20.0, look.end())];

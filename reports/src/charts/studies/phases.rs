@@ -8,6 +8,7 @@ use crate::draw::axis::Axis;
 use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::Chart;
 use crate::draw::heading::{LegendEntry, draw_legend, heading};
+use crate::draw::sheets::{ASPECT, Paging, Sheets};
 use crate::draw::style::{
     BLUE, GREEN, INK, LABEL, LANE_BG, MARGIN, MUTED, ORANGE, PLUM, SKY, SLIDE_WIDTH, SMALL, VERMILLION, WIDTH,
 };
@@ -16,22 +17,26 @@ use crate::draw::text::fit;
 const COLUMNS: usize = 2;
 const GAP: f64 = 40.0;
 const PANEL: f64 = 190.0;
+const PANEL_MIN: f64 = 120.0;
 const COLORS: [crate::draw::style::Color; 6] = [BLUE, ORANGE, GREEN, PLUM, SKY, VERMILLION];
 
 /// Draws the chart of all measures for a report.
 #[must_use]
 pub fn phases(table: &PhaseTable) -> String {
-    render(table, WIDTH, COLUMNS)
+    render(table, WIDTH, COLUMNS, Paging::Whole).remove(0)
+}
+
+pub(crate) fn sheets(table: &PhaseTable) -> Vec<String> {
+    render(table, WIDTH, COLUMNS, Paging::Slides)
 }
 
 /// Draws the chart at slide width. A single measure's name becomes the title.
 #[must_use]
 pub fn slide(table: &PhaseTable) -> String {
-    render(table, SLIDE_WIDTH, 1)
+    render(table, SLIDE_WIDTH, 1, Paging::Whole).remove(0)
 }
 
-fn render(table: &PhaseTable, canvas_width: f64, columns: usize) -> String {
-    let mut canvas = Canvas::new("phases", canvas_width);
+fn render(table: &PhaseTable, canvas_width: f64, columns: usize, paging: Paging) -> Vec<String> {
     let title = match table.measures.as_slice() {
         [only] => only.name.clone(),
         _ => table.systems.join("  ·  "),
@@ -41,23 +46,36 @@ fn render(table: &PhaseTable, canvas_width: f64, columns: usize) -> String {
         table.seeds
     );
     let phases = if table.phases.len() > 1 { "by phase of the run" } else { "over the whole run" };
-    let mut y = heading(&mut canvas, phases, &title, &subtitle) + 8.0;
     let legend: Vec<LegendEntry> = table
         .systems
         .iter()
         .enumerate()
         .map(|(i, system)| LegendEntry { paint: paint(i), word: system.clone() })
         .collect();
-    y = draw_legend(&mut canvas, MARGIN, y, &legend) + 14.0;
+    let head = |canvas: &mut Canvas| {
+        let top = heading(canvas, phases, &title, &subtitle) + 8.0;
+        draw_legend(canvas, MARGIN, top, &legend) + 6.0
+    };
+    let mut sheets = Sheets::new("phases", canvas_width, paging, &head);
     let width = (canvas_width - 2.0 * MARGIN - GAP * (columns as f64 - 1.0)) / columns as f64;
-    for (i, measure) in table.measures.iter().enumerate() {
-        let (row, column) = (i / columns, i % columns);
-        let left = MARGIN + column as f64 * (width + GAP);
-        let top = y + row as f64 * (PANEL + GAP);
-        panel(&mut canvas, table, measure, Rect::new(left, top, width, PANEL));
+    for row in table.measures.chunks(columns) {
+        sheets.add(&|canvas, top| {
+            let (height, gap) = match table.measures.len() {
+                1 => ((canvas_width * ASPECT - top - 10.0).clamp(PANEL_MIN, PANEL), 0.0),
+                _ => (PANEL, GAP / 2.0),
+            };
+            for (column, measure) in row.iter().enumerate() {
+                panel(
+                    canvas,
+                    table,
+                    measure,
+                    Rect::new(MARGIN + column as f64 * (width + GAP), top, width, height),
+                );
+            }
+            top + height + gap
+        });
     }
-    let rows = table.measures.len().div_ceil(columns);
-    canvas.finish(y + rows as f64 * (PANEL + GAP), &title, &description(table))
+    sheets.finish(&title, &description(table))
 }
 
 fn paint(system: usize) -> Paint {

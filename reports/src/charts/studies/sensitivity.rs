@@ -7,34 +7,41 @@ use crate::data::sweep::{Sensitivity, Sweep};
 use crate::draw::axis::Axis;
 use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::Chart;
+use crate::draw::distinct::fit_distinct;
 use crate::draw::heading::heading;
 use crate::draw::number::{fixed, unit_of};
+use crate::draw::sheets::{Paging, Sheets};
 use crate::draw::style::{Color, INK, LABEL, MARGIN, MUTED, ORANGE, PAPER, SMALL, WIDTH};
 use crate::draw::text::fit;
 
 const ROW: f64 = 30.0;
+const ROWS_HEIGHT_MAX: f64 = 440.0;
 const LABELS: f64 = 330.0;
 const NUMBERS: f64 = 210.0;
 
 /// Draws the sensitivity chart. Returns `None` if there are no estimates.
 #[must_use]
 pub fn sensitivity(input: &Sweep) -> Option<String> {
+    sheets(input, Paging::Whole).pop()
+}
+
+pub(crate) fn sheets(input: &Sweep, paging: Paging) -> Vec<String> {
     let shown: Vec<&Sensitivity> = input
         .sensitivity
         .iter()
         .filter(|entry| entry.parameters.iter().any(|(line, share)| line.is_some() || share.is_some()))
         .collect();
     if shown.is_empty() {
-        return None;
+        return Vec::new();
     }
-    let mut canvas = Canvas::new("sensitivity", WIDTH);
-    let subtitle = "bar: share of the variance that the parameter explains alone (first-order effect) · diamond: standardized \
+    let subtitle = "bar: share of the variance of all runs that the parameter explains alone (first-order effect) · diamond: standardized \
                 regression coefficient, left of zero where the metric falls as the parameter rises";
-    let mut top = heading(&mut canvas, "sensitivity", &input.title, subtitle) + 10.0;
+    let head = |canvas: &mut Canvas| heading(canvas, "sensitivity", &input.title, subtitle) + 10.0;
+    let mut sheets = Sheets::new("sensitivity", WIDTH, paging, &head);
     for entry in shown {
-        top = panel(&mut canvas, input, entry, top);
+        sheets.add(&|canvas, top| panel(canvas, input, entry, top));
     }
-    Some(canvas.finish(top + 8.0, &format!("Sensitivity of {}", input.title), subtitle))
+    sheets.finish(&format!("Sensitivity of {}", input.title), subtitle)
 }
 
 fn panel(canvas: &mut Canvas, input: &Sweep, entry: &Sensitivity, top: f64) -> f64 {
@@ -43,17 +50,19 @@ fn panel(canvas: &mut Canvas, input: &Sweep, entry: &Sensitivity, top: f64) -> f
     let line =
         entry.r_squared.map_or("no regression line".into(), |r| format!("the line explains {}", share_of(r)));
     canvas.text(WIDTH - MARGIN, top + 16.0, &line, &SMALL.color(MUTED).end());
+    let row_height = ROW.min(ROWS_HEIGHT_MAX / entry.parameters.len() as f64);
     let rect = Rect::new(
         MARGIN + LABELS,
         top + 26.0,
         WIDTH - 2.0 * MARGIN - LABELS - NUMBERS,
-        ROW * entry.parameters.len() as f64,
+        row_height * entry.parameters.len() as f64,
     );
     let chart = Chart { rect, x: Axis::spanning(-1.0, 1.0, 4, ""), y: Axis::unlabelled(1.0) };
     chart.grid(canvas);
-    for (row, (parameter, (line, share))) in input.parameters.iter().zip(&entry.parameters).enumerate() {
-        let y = rect.y + ROW * (row as f64 + 0.5);
-        canvas.text(MARGIN, y + 5.0, &shorten_path(&parameter.path, LABELS - 12.0), &SMALL);
+    let paths: Vec<String> = input.parameters.iter().map(|parameter| parameter.path.clone()).collect();
+    for (row, (label, (line, share))) in labels(&paths).iter().zip(&entry.parameters).enumerate() {
+        let y = rect.y + row_height * (row as f64 + 0.5);
+        canvas.text(MARGIN, y + 5.0, label, &SMALL);
         if let Some(share) = share {
             let corners = [(0.0, 0.0), (share.max(1.5 * chart.pixel_size().0), 1.0)];
             chart.strip(y - 8.0, 16.0, 1.0).bar(canvas, corners, Paint::solid(Color(0xa9d2ef)));
@@ -72,6 +81,16 @@ fn panel(canvas: &mut Canvas, input: &Sweep, entry: &Sensitivity, top: f64) -> f
     }
     chart.vertical_rule(canvas, 0.0, Paint::line(INK, 1.4));
     chart.x_axis(canvas) + 14.0
+}
+
+/// Returns the ends of the paths, or their differing parts if the ends are alike.
+fn labels(paths: &[String]) -> Vec<String> {
+    let ends: Vec<String> = paths.iter().map(|path| shorten_path(path, LABELS - 12.0)).collect();
+    if (0..ends.len()).all(|index| !ends[..index].contains(&ends[index])) {
+        return ends;
+    }
+    let spaced: Vec<String> = paths.iter().map(|path| path.replace('.', " ")).collect();
+    fit_distinct(&spaced, SMALL, LABELS - 12.0)
 }
 
 /// Shortens a setting's path from the left to fit the given width, because paths differ mostly at the end.

@@ -5,25 +5,28 @@ use crate::draw::axis::Axis;
 use crate::draw::canvas::{Canvas, Paint, Rect};
 use crate::draw::chart::{Chart, Stroke};
 use crate::draw::heading::{LegendEntry, draw_legend, heading};
-use crate::draw::style::{LABEL, MARGIN, SERIES};
+use crate::draw::sheets::{Paging, Sheets};
+use crate::draw::style::{LABEL, MARGIN, SERIES, WIDTH};
 use crate::draw::text::fit;
 
 const PANELS_MAX: usize = 24;
-const WIDTH: f64 = 900.0;
 const LEFT: f64 = 104.0;
 
 #[must_use]
-pub(crate) fn validation(report: &ValidationReport) -> String {
-    let mut canvas = Canvas::new("validation", WIDTH);
+pub(crate) fn validation(report: &ValidationReport) -> Vec<String> {
     let summary = report.sentences.first().map_or("", String::as_str);
-    let top = heading(&mut canvas, "observed and predicted latency", &report.scenario, summary) + 8.0;
     let key =
         |(word, (color, _)): (&str, (_, &str))| LegendEntry { paint: Paint::solid(color), word: word.into() };
     let keys: Vec<LegendEntry> = ["observed", "predicted"].into_iter().zip(SERIES).map(key).collect();
-    let top = draw_legend(&mut canvas, LEFT, top, &keys);
-    let routes = report.routes.iter().filter(|route| !route.observed.is_empty()).take(PANELS_MAX);
-    let bottom = routes.fold(top, |top, route| panel(&mut canvas, route, top));
-    canvas.finish(bottom + 16.0, &format!("Validation of {}", report.scenario), summary)
+    let head = |canvas: &mut Canvas| {
+        let top = heading(canvas, "observed and predicted latency", &report.scenario, summary) + 8.0;
+        draw_legend(canvas, LEFT, top, &keys)
+    };
+    let mut sheets = Sheets::new("validation", WIDTH, Paging::Slides, &head);
+    for route in report.routes.iter().filter(|route| !route.observed.is_empty()).take(PANELS_MAX) {
+        sheets.add(&|canvas, top| panel(canvas, route, top));
+    }
+    sheets.finish(&format!("Validation of {}", report.scenario), summary)
 }
 
 /// Draws one route below `top`, and returns the y coordinate below it.
@@ -45,7 +48,7 @@ fn panel(canvas: &mut Canvas, route: &RouteCurves, top: f64) -> f64 {
         times().fold(0.0, f64::max),
         "latency (log scale)",
     );
-    let chart = Chart { rect: Rect::new(LEFT, top + 42.0, width, 210.0), x, y };
+    let chart = Chart { rect: Rect::new(LEFT, top + 42.0, width, 154.0), x, y };
     chart.grid(canvas);
     for (points, (color, dash)) in curves.into_iter().zip(SERIES) {
         if let [point] = points[..] {

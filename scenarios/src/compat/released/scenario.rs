@@ -288,7 +288,7 @@ frozen_struct! {
         pub changed: bool,
         /// The capsule's seed, if the scenario was loaded from a capsule.
         pub seed: Option<u64>,
-    }
+    } added { warnings, short_names }
 }
 
 #[doc(hidden)]

@@ -1,7 +1,6 @@
 //! Statistical analysis of a comparison's finished runs. [`super::summary`] turns the results into sentences.
 
 use checks::__private::{Better, Difference, holm};
-use checks::Summary;
 use indexmap::IndexMap;
 
 use super::answers::Answers;
@@ -11,6 +10,7 @@ use super::reservations::Reservations;
 use super::summary::Standing;
 use super::undone::{Undone, may_win};
 use super::{Plan, RunKey, RunSummary, RunTable, dominance, outage, summary};
+use crate::decide::intervals;
 use crate::decide::options::goal::Requirement;
 use crate::decide::options::metric::Metric;
 
@@ -125,8 +125,7 @@ fn bound(
             .get(&requirement.metric)
             .map(|m| m.candidates[candidate])
             .filter(|summary| summary.runs > 1)?;
-        let ends =
-            [summary.mean - summary.ci95, summary.mean + summary.ci95].map(|end| requirement.holds(end));
+        let ends = intervals::ends(&requirement.metric, &summary).map(|end| requirement.holds(end));
         (ends[0] == ends[1]).then_some(ends[0])
     };
     let broken = |candidate: usize| {
@@ -168,11 +167,16 @@ fn metric(plan: &Plan, runs: &RunTable, seeds: &[u64], wanted: &Metric) -> Optio
     // If the first batch of seeds decides how many more run, the confidence interval is valid only with that batch's
     // variance.
     let first = plan.precision.map(|_| seeds.iter().filter(|seed| **seed < plan.seeds.end).count());
-    let difference = |samples: &Vec<f64>, other: &Vec<f64>| difference(samples, other, first);
+    let difference = |samples: &Vec<f64>, other: &Vec<f64>| {
+        intervals::of_difference(&wanted.name, difference(samples, other, first))
+    };
     let base = &values[plan.baseline];
     Some(MetricComparison {
         missing,
-        candidates: values.iter().filter_map(|samples| Summary::of(samples.clone())).collect(),
+        candidates: values
+            .iter()
+            .filter_map(|samples| intervals::summary(&wanted.name, samples.clone()))
+            .collect(),
         differences: values.iter().map(|samples| difference(samples, base)).collect(),
         p_adjusted: vec![1.0; count],
         values,

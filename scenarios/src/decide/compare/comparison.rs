@@ -6,6 +6,7 @@ use indexmap::IndexMap;
 use serde_json::{Value, json};
 
 use super::gate_result::GateResult;
+use crate::decide::intervals;
 use crate::decide::options::metric::direction_name;
 use crate::format::build_id::VERSION;
 
@@ -147,8 +148,11 @@ impl Comparison {
                         "outages": outages.len(), "outages_first": outages.first() })
             })
             .collect();
-        let metrics: serde_json::Map<String, Value> =
-            self.metrics.iter().map(|(name, metric)| (name.clone(), self.metric_json(metric))).collect();
+        let metrics: serde_json::Map<String, Value> = self
+            .metrics
+            .iter()
+            .map(|(name, metric)| (name.clone(), self.metric_json(name, metric)))
+            .collect();
         json!({
             "schema": 1,
             "version": VERSION,
@@ -174,7 +178,7 @@ impl Comparison {
                 "broken_worlds": bound.broken_worlds })
     }
 
-    fn metric_json(&self, metric: &MetricComparison) -> Value {
+    fn metric_json(&self, name: &str, metric: &MetricComparison) -> Value {
         let pairs: Vec<Value> = (0..self.labels.len())
             .filter(|c| *c != self.baseline)
             .map(|c| {
@@ -201,7 +205,7 @@ impl Comparison {
             .labels
             .iter()
             .zip(&metric.candidates)
-            .map(|(label, summary)| (label.clone(), summary_json(summary)))
+            .map(|(label, summary)| (label.clone(), summary_json(name, summary)))
             .collect();
         let label = |index: &usize| self.labels[*index].clone();
         json!({
@@ -215,9 +219,12 @@ impl Comparison {
     }
 }
 
-/// Encodes a summary as JSON. `ci95` is null with fewer than two runs.
-pub(crate) fn summary_json(summary: &Summary) -> Value {
+/// Encodes a summary as JSON. `ci95` is null with fewer than two runs. A failure rate also has its `interval`.
+pub(crate) fn summary_json(metric: &str, summary: &Summary) -> Value {
     let mut all = json!(summary);
+    if let Some(rate) = intervals::proportion(metric, summary) {
+        all["interval"] = json!(rate.interval());
+    }
     if summary.runs < 2 {
         all["ci95"] = Value::Null;
     }

@@ -12,11 +12,12 @@ use sim_core::{Describe, Ratio};
 use super::grid::Source;
 use crate::decide::options::goal::Requirement;
 use crate::decide::options::metric::Metric;
-use crate::decide::options::vary::Vary;
+use crate::decide::options::parameter::listed;
 use crate::format::error::ScenarioError;
 use crate::format::{input, library};
 use crate::resolve::compared_scenarios;
 use crate::syntax::Document;
+use crate::teaching::Link;
 
 /// Schema of a comparison file.
 pub const SHAPE: Shape = ComparisonFile::SHAPE;
@@ -116,7 +117,7 @@ fn comparison_text(name: &str) -> Result<Option<String>, ScenarioError> {
     if let Some(text) = library::comparison(name) {
         return Ok(Some(text.to_string()));
     }
-    if library::text(name).is_some() {
+    if library::text(name).is_some() || Link::of_argument(name).is_some() {
         return Ok(None);
     }
     match input::read(name) {
@@ -131,7 +132,7 @@ pub(crate) fn read(name: &str, text: &str) -> Result<(Vec<Source>, Settings), Sc
     let file: ComparisonFile = document.read()?;
     let mut vary = Vec::new();
     for (i, field) in file.vary.iter().enumerate() {
-        let parsed = field.parse::<Vary>();
+        let parsed = listed(field);
         vary.push(parsed.map_err(|reason| document.error_at(&format!("vary[{i}]"), &reason, &[]))?);
     }
     let mut bounds = Vec::new();

@@ -7,12 +7,13 @@
 
 use std::str::FromStr;
 
-use checks::__private::{Better, Difference, better};
+use checks::__private::{Better, Difference, FailureRate, better};
 
 use super::comparison::Comparison;
 pub use super::gate_result::GateResult;
 use super::undone::Undone;
 use super::{RunKey, RunTable};
+use crate::decide::intervals;
 use crate::decide::options::goal::Requirement;
 
 /// A limit on how much worse than the baseline a candidate may be on one metric.
@@ -116,7 +117,7 @@ impl Gate {
     fn evaluate(&self, found: &Comparison, runs: &RunTable, candidate: usize) -> GateResult {
         let value = |seed: u64, candidate| {
             // Ignore runs that hit a limit: their metrics are incomplete.
-            let whole = runs.get(RunKey { seed, candidate }).filter(|world| world.limit.is_none());
+            let whole = runs.logged(RunKey { seed, candidate }).filter(|world| world.summary.limit.is_none());
             whole.and_then(|world| world.value(&self.metric))
         };
         let (mut values, mut base, mut lacks, mut gains) = (Vec::new(), Vec::new(), 0, 0);
@@ -136,7 +137,11 @@ impl Gate {
         let allowed = |base: f64| base + if self.relative { self.bound * base } else { self.bound };
         let sign = if self.is_upper_bound { 1.0 } else { -1.0 };
         let beyond: Vec<f64> = values.iter().zip(&base).map(|(a, b)| sign * (a - allowed(*b))).collect();
-        let excess = Difference::of(&beyond, &vec![0.0; beyond.len()]);
+        let difference = intervals::of_difference(&self.metric, Difference::of(&values, &base));
+        let mut excess = Difference::of(&beyond, &vec![0.0; beyond.len()]);
+        if FailureRate::of_metric(&self.metric).is_some() {
+            excess.ci95 = excess.ci95.max(difference.ci95);
+        }
         let baseline = base.iter().sum::<f64>() / (base.len() as f64).max(1.0);
         // Tolerate floating-point rounding error.
         let epsilon = 1e-9 * baseline.abs();
@@ -161,7 +166,7 @@ impl Gate {
                 || excess.worlds > 1 && (excess.mean.abs() > excess.ci95 || excess.ci95 == 0.0),
             lacks,
             gains,
-            difference: Difference::of(&values, &base),
+            difference,
             baseline,
         }
     }

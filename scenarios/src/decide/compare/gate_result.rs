@@ -2,6 +2,7 @@
 
 use checks::__private::Difference;
 use serde_json::{Value, json};
+use sim_core::__private::{difference_with_interval, rounded_to};
 
 /// The result of evaluating one gate for one candidate.
 #[derive(Clone, Debug, PartialEq)]
@@ -47,11 +48,12 @@ impl GateResult {
             0.0 => String::new(),
             _ => format!("{:+.2}%, ", 100.0 * difference.mean / baseline),
         };
-        let interval = if difference.worlds > 1 { format!("{:.4}", difference.ci95) } else { "?".into() };
         let doubt = if self.is_sure { "" } else { "; the interval includes the bound: add seeds to be sure" };
         format!(
-            "gate {gate}: {candidate} {verdict}: {share}{:+.4} ± {interval} against {baseline:.4} ({} runs{doubt})",
-            difference.mean, difference.worlds
+            "gate {gate}: {candidate} {verdict}: {share}{} against {} ({} runs{doubt})",
+            difference_with_interval(difference.mean, difference.ci95, difference.worlds),
+            rounded_to(*baseline, difference.ci95),
+            difference.worlds
         )
     }
 

@@ -57,6 +57,7 @@ pub fn candidates(
             let mut all: Vec<String> = source.overrides.iter().chain(overrides).cloned().collect();
             all.extend(combination.iter().map(|(path, value)| format!("{path}={value}")));
             let loaded = load(&source.scenario, &all)?;
+            validate_varied(&paths.iter().map(|path| loaded.full_path(path)).collect::<Vec<_>>())?;
             let values: Vec<String> = combination
                 .iter()
                 .map(|(path, value)| format!("{}={value}", short_path(path, &paths)))

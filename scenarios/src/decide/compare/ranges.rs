@@ -82,7 +82,7 @@ impl Prober<'_, '_> {
             .chain(MAIN_METRICS.map(String::from))
             .collect();
         let is_same = |key: RunKey, name: &String| match [&runs, self.runs]
-            .map(|runs| runs.get(key).and_then(|run| run.value(name)))
+            .map(|runs| runs.logged(key).and_then(|run| run.value(name)))
         {
             [Some(own), Some(usual)] if name.starts_with("availability") => {
                 (own - usual).abs() <= 0.01 * (1.0 - usual)

@@ -1,13 +1,14 @@
 //! Summarizes a comparison in sentences: the result for each metric, any caveats, and a recommendation.
 
 use checks::__private::{Better, LEVEL, sign_test};
-use sim_core::__private::{mean_with_interval, ungrouped};
+use sim_core::__private::{difference_with_interval, rounded_to, ungrouped};
 
 use super::Plan;
 use super::answers::Question;
 use super::comparison::{Bound, Comparison, MetricComparison, pairs};
 use super::reservations::Reservations;
 use super::undone::{ALL_BEHIND, Undone, failures_beside};
+use crate::decide::intervals;
 
 /// The facts beside the metrics that decide which candidates may be recommended.
 pub(super) struct Standing<'a> {
@@ -258,7 +259,6 @@ fn precision_note(plan: &Plan, name: &str, metric: &MetricComparison) -> Option<
 fn difference(found: &Comparison, metric: &MetricComparison, candidate: usize) -> String {
     let diff = &metric.differences[candidate];
     let base = metric.candidates[found.baseline].mean;
-    let sign = if diff.mean > 0.0 { "+" } else { "" };
     let share = if base == 0.0 { String::new() } else { format!(", {:+.1}%", 100.0 * diff.mean / base) };
     // The sign test can establish a winner even when the interval of the mean includes zero.
     let always = match (diff.smaller, diff.greater) {
@@ -266,7 +266,7 @@ fn difference(found: &Comparison, metric: &MetricComparison, candidate: usize) -
         (0, greater) => format!(", greater for all {greater} seeds that differ, by widely varying amounts"),
         (smaller, _) => format!(", less for all {smaller} seeds that differ, by widely varying amounts"),
     };
-    format!("{sign}{}{share}{always}", mean_with_interval(diff.mean, diff.ci95, diff.worlds, ungrouped))
+    format!("{}{share}{always}", difference_with_interval(diff.mean, diff.ci95, diff.worlds))
 }
 
 /// Returns the recommendation for one metric, or says that the data is inconclusive.
@@ -353,7 +353,7 @@ fn no_difference(found: &Comparison, name: &str, metric: &MetricComparison) -> S
     let but = mostly.or_else(|| multiple_tests_note(found, metric)).unwrap_or_default();
     format!(
         "{name}: no significant difference from {base} ({seed_count} seeds, ± {}){but}",
-        ungrouped(widest)
+        rounded_to(widest, widest)
     )
 }
 
@@ -522,7 +522,7 @@ fn best_within_bounds(plan: &Plan, found: &Comparison, standing: &Standing) -> O
     Some(format!(
         "Overall: choose {}, which meets the bounds: {name} {}{against}{but}{}",
         found.labels[best],
-        mean_with_interval(summary.mean, summary.ci95, summary.runs, ungrouped),
+        intervals::text(name, summary),
         standing.failures(found, name, Some(best))
     ))
 }

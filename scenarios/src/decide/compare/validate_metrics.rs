@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use checks::__private::{FailureRate, is_per_client};
+
 use crate::campaigns::run_summary::{AVAILABILITY, ERROR_RATE};
 use crate::campaigns::{Candidate, RunSummary, Summarize};
 use crate::catalog::{self, Kind};
@@ -27,8 +29,17 @@ pub(crate) fn check_metrics(
     let known = |name: &String| catalog::list(Kind::Metrics).iter().any(|item| item.name == *name);
     let seed = seeds.start;
     let mut available: BTreeSet<String> = BTreeSet::new();
-    let missing = |available: &BTreeSet<String>| wanted.iter().find(|name| !available.contains(*name));
-    let worlds = seeds.flat_map(|seed| candidates.iter().map(move |candidate| (seed, candidate)));
+    let mut failure_rates = BTreeSet::new();
+    for check in candidates.iter().flat_map(|candidate| candidate.loaded.scenario.all_checks()) {
+        failure_rates.extend([FailureRate::AnyCheck.metric(), FailureRate::Check(&check.name()).metric()]);
+    }
+    let missing = |available: &BTreeSet<String>| {
+        wanted.iter().find(|name| !available.contains(*name) && !failure_rates.contains(*name))
+    };
+    // Some metrics occur only at one end of a range, so the trials alternate between the ends.
+    let from_both_ends =
+        candidates.iter().zip(candidates.iter().rev()).flat_map(<[_; 2]>::from).take(candidates.len());
+    let worlds = seeds.flat_map(|seed| from_both_ends.clone().map(move |candidate| (seed, candidate)));
     for (seed_now, candidate) in worlds.take(MAX_TRIAL_RUNS) {
         if seed_now > seed && !missing(&available).is_some_and(known) {
             break;
@@ -50,19 +61,32 @@ pub(crate) fn check_metrics(
         }
     }
     let Some(missing) = missing(&available).filter(|_| !available.is_empty()) else { return Ok(()) };
-    let near = nearest(missing, available.iter().map(String::as_str));
-    let hint = near.map_or("run `squall list metrics` for all names".to_string(), |near| {
-        format!("did you mean \"{near}\"?")
-    });
     let hint = match missing.split_once(':') {
         Some((_, name)) => {
             format!("use least:{name} or most:{name}, which only compare and --pareto accept")
         }
-        None => hint,
+        None => suggestion(missing, &(&available | &failure_rates)),
     };
     let name = &candidates[0].loaded.name;
     let message = format!("{name} has no metric \"{missing}\" in its first runs (from seed {seed}); {hint}");
     Err(ScenarioError::Comparison(message))
+}
+
+/// Names the metric with the nearest spelling, or else those that share the most words with `missing`.
+fn suggestion(missing: &str, available: &BTreeSet<String>) -> String {
+    const NAMED_MAX: usize = 6;
+    let names = || available.iter().map(String::as_str).filter(|name| !is_per_client(name));
+    let shared =
+        |name: &str| missing.split(['_', ' ']).filter(|word| word.len() > 2 && name.contains(word)).count();
+    let most = names().map(shared).max().unwrap_or(0).max(1);
+    let near: Vec<&str> = match nearest(missing, names()) {
+        Some(name) => vec![name],
+        None => names().filter(|name| shared(name) == most).take(NAMED_MAX).collect(),
+    };
+    if near.is_empty() {
+        return "run `squall list metrics` for all names".into();
+    }
+    format!("did you mean \"{}\"?", near.join("\", \""))
 }
 
 /// Maximum number of trial runs used to discover the available metrics.

@@ -21,7 +21,8 @@ use indexmap::IndexMap;
 
 use crate::campaigns::seeds::Seeds;
 use crate::campaigns::{Campaign, LoggedSummary, RunKey, RunTable};
-use crate::decide::options::parameter::three_digits;
+use crate::decide::bisection;
+use crate::decide::options::parameter::{Range, three_digits};
 use crate::format::error::ScenarioError;
 use crate::format::validated::{ValidScenario, erased};
 use crate::resolve::load;
@@ -137,24 +138,29 @@ impl<'a, 'b> Search<'a, 'b> {
         if self.campaign.is_stopped() {
             return Ok(stability_map::stopped());
         }
-        while !self.campaign.is_stopped() {
-            let wanted: Vec<(usize, Option<f64>)> = (0..brackets.len())
-                .filter_map(|i| Some((i, Some(brackets[i].middle(self.setup)?))))
-                .collect();
-            if wanted.is_empty() {
-                break;
-            }
-            let shares = self.probe(&brackets, &wanted)?;
-            if shares.len() < wanted.len() {
-                break;
-            }
-            for ((i, share), (_, duration)) in shares.into_iter().zip(&wanted) {
-                brackets[i].narrow(duration.unwrap_or_default(), share);
-            }
-        }
+        self.bisect_durations(&mut brackets)?;
         let min_sizes =
             if self.campaign.is_stopped() { Vec::new() } else { self.size_thresholds(&brackets)? };
         Ok(stability_map::map(self.setup, &brackets, min_sizes, self.campaign.is_stopped()))
+    }
+
+    /// Narrows each bracket that has both ends.
+    fn bisect_durations(&mut self, brackets: &mut [Bracket]) -> Result<(), ScenarioError> {
+        let ends = |(index, own): (usize, &Bracket)| {
+            Some((index, bisection::Bracket { good: own.recovers?.0, bad: own.stuck?.0 }))
+        };
+        let (indexes, mut ends): (Vec<usize>, Vec<_>) = brackets.iter().enumerate().filter_map(ends).unzip();
+        let range = Range { log: true, whole: false, ..self.setup.duration.clone() };
+        bisection::narrow(&mut ends, &range, self.setup.tolerance, |trials| {
+            let wanted: Vec<_> =
+                trials.iter().map(|(index, duration)| (indexes[*index], Some(*duration))).collect();
+            let mut are_stuck = Vec::new();
+            for ((index, share), (_, duration)) in self.probe(brackets, &wanted)?.into_iter().zip(trials) {
+                brackets[index].narrow(*duration, share);
+                are_stuck.push(Some(share >= brackets[index].threshold));
+            }
+            Ok(are_stuck)
+        })
     }
 
     /// Tries shorter triggers wherever the system recovers from the longest, since recovery need not be monotonic in
@@ -289,15 +295,5 @@ impl Bracket {
         } else {
             self.recovers = Some((duration, share));
         }
-    }
-
-    /// Returns the next duration to probe, or `None` if `recovers` and `stuck` are close enough or either is unknown.
-    fn middle(&self, setup: &Setup) -> Option<f64> {
-        let ((recovers, _), (stuck, _)) = (self.recovers?, self.stuck?);
-        if stuck / recovers <= 1.0 + setup.tolerance {
-            return None;
-        }
-        let middle = three_digits(libm::sqrt(recovers * stuck));
-        (middle > recovers && middle < stuck).then_some(middle)
     }
 }

@@ -71,13 +71,22 @@ impl Setup {
     pub fn new(
         scenario: &str,
         overrides: &[String],
-        wanted: SearchOptions,
+        mut wanted: SearchOptions,
         seeds: Seeds<u64>,
     ) -> Result<Setup, ScenarioError> {
         if seeds.is_empty() {
             return refuse("`metastable` requires at least one seed");
         }
         let base = load(scenario, overrides)?.scenario;
+        for parameter in [&mut wanted.duration, &mut wanted.size, &mut wanted.load].into_iter().flatten() {
+            let (name, values) = values(parameter.clone());
+            let first = values.iter().take(1).map(|(_, value)| format!("{name}={value}"));
+            let set: Vec<String> = overrides.iter().cloned().chain(first).collect();
+            // The search reports an invalid value, after the more specific errors below.
+            if let Ok(loaded) = load(scenario, &set) {
+                parameter.path = loaded.full_path(&name).into();
+            }
+        }
         let duration = match wanted.duration {
             Some(parameter) => parameter,
             None => default_duration(&base)?,

@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use super::setup::Setup;
 use super::{Bracket, GridPoint, MAJORITY, Search, Value};
-use crate::decide::options::parameter::{Range, three_digits};
+use crate::decide::bisection;
 use crate::format::error::ScenarioError;
 
 /// Bounds on the smallest trigger size that prevents recovery at one load, using the longest duration tried.
@@ -32,32 +32,21 @@ impl Search<'_, '_> {
         let Some(range) = &setup.size_range else { return Ok(Vec::new()) };
         let (mut found, thresholds): (Vec<SizeThreshold>, Vec<f64>) =
             initial_brackets(brackets).into_iter().unzip();
-        while !self.campaign.is_stopped() {
-            let midpoints: Vec<(usize, Value)> = found
-                .iter()
-                .enumerate()
-                .filter_map(|(i, search)| Some((i, search.middle(range, setup.tolerance)?)))
-                .collect();
-            if midpoints.is_empty() {
-                break;
-            }
-            let at = |(i, size): &(usize, Value)| {
-                Bracket::at(GridPoint { load: found[*i].load.clone(), size: Some(size.clone()) })
+        let mut ends: Vec<_> =
+            found.iter().map(|own| bisection::Bracket { good: own.recovers.0, bad: own.stuck.0 }).collect();
+        let value = |size: f64| (size, range.text(size));
+        bisection::narrow::<ScenarioError>(&mut ends, range, setup.tolerance, |trials| {
+            let at = |(i, size): &(usize, f64)| {
+                Bracket::at(GridPoint { load: found[*i].load.clone(), size: Some(value(*size)) })
             };
-            let probes: Vec<Bracket> = midpoints.iter().map(at).collect();
-            let longest: Vec<(usize, Option<f64>)> =
-                (0..probes.len()).map(|i| (i, Some(setup.duration.high))).collect();
+            let probes: Vec<Bracket> = trials.iter().map(at).collect();
+            let longest: Vec<_> = (0..probes.len()).map(|i| (i, Some(setup.duration.high))).collect();
             let shares = self.probe(&probes, &longest)?;
-            for ((i, size), (_, share)) in midpoints.into_iter().zip(&shares) {
-                if *share >= thresholds[i] {
-                    found[i].stuck = size;
-                } else {
-                    found[i].recovers = size;
-                }
-            }
-            if shares.len() < probes.len() {
-                break;
-            }
+            Ok(trials.iter().zip(shares).map(|((i, _), (_, share))| Some(share >= thresholds[*i])).collect())
+        })?;
+        for (threshold, ends) in found.iter_mut().zip(ends) {
+            threshold.recovers = value(ends.good);
+            threshold.stuck = value(ends.bad);
         }
         Ok(found)
     }
@@ -94,19 +83,6 @@ fn initial_brackets(brackets: &[Bracket]) -> Vec<(SizeThreshold, f64)> {
         number(a).total_cmp(&number(b))
     });
     found
-}
-
-impl SizeThreshold {
-    /// Returns the next size to probe, or `None` if the bracket is narrow enough.
-    fn middle(&self, range: &Range, tolerance: f64) -> Option<Value> {
-        let (recovers, stuck) = (self.recovers.0, self.stuck.0);
-        if recovers > 0.0 && stuck / recovers <= 1.0 + tolerance {
-            return None;
-        }
-        let raw = if range.log { libm::sqrt(recovers * stuck) } else { (recovers + stuck) / 2.0 };
-        let middle = if range.whole { libm::round(raw) } else { three_digits(raw) };
-        (middle > recovers && middle < stuck).then(|| (middle, range.text(middle)))
-    }
 }
 
 #[cfg(test)]

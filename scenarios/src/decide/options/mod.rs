@@ -3,5 +3,6 @@
 
 pub(crate) mod goal;
 pub(crate) mod metric;
+pub(crate) mod named_check;
 pub(crate) mod parameter;
 pub(crate) mod vary;

@@ -73,13 +73,33 @@ impl FromStr for Parameter {
     }
 }
 
+/// Parses the values of a field in a comparison: a list, or the levels of a range of numbers.
+///
+/// # Errors
+/// Describes the expected format.
+pub fn listed(text: &str) -> Result<Vary, String> {
+    let mut vary: Vary = text.parse()?;
+    let begins_with_number = vary.values[0].split_once("..").is_some_and(|(low, _)| quantity(low).is_ok());
+    if begins_with_number && let Values::Range(range) = text.parse::<Parameter>()?.values {
+        vary.values = range.grid().into_iter().map(|(_, value)| value).collect();
+    }
+    Ok(vary)
+}
+
 fn range(text: &str) -> Result<Range, String> {
     let mut parts = text.split(':');
     let bounds = parts.next().unwrap_or_default();
     let (low_text, high_text) = bounds.split_once("..").unwrap_or_default();
-    let ((low, unit), (high, high_unit)) = (quantity(low_text)?, quantity(high_text)?);
-    if unit != high_unit {
+    let (mut low, mut unit) = quantity(low_text)?;
+    let (mut high, high_unit) = quantity(high_text)?;
+    if low_text.trim() == "0" {
+        unit = high_unit;
+    } else if unit != high_unit {
         return Err(format!("\"{low_text}\" and \"{high_text}\" have different units"));
+    }
+    // People write a growing negative amount from zero outwards.
+    if high < low && low <= 0.0 {
+        std::mem::swap(&mut low, &mut high);
     }
     if low >= high {
         return Err(format!("the range {bounds} is empty; write the lower bound first"));
@@ -179,6 +199,8 @@ mod tests {
         assert_eq!(grid("a=0%..1%:3"), ["0%", "0.5%", "1%"]);
         assert_eq!(grid("a=0.5..1.0:2"), ["0.5", "1"]);
         assert_eq!(grid("a=900us..1.2s:2"), ["900us", "1.2s"]);
+        assert_eq!(grid("a=0..10%:2"), ["0%", "10%"]);
+        assert_eq!(grid("a=0..-10:3"), ["-10", "-5", "0"]);
     }
 
     #[test]

@@ -3,19 +3,21 @@
 
 use std::ops::Range;
 
-use checks::__private::{Better, Difference, first_order, regression};
+use checks::__private::{Better, Difference};
 use checks::Summary;
 use indexmap::IndexMap;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
+use sim_core::__private::{difference_with_interval, rounded_to};
 
 use super::Plan;
-use super::design::numbers;
+pub use super::sensitivity::Sensitivity;
+use super::sensitivity::{self, sensitivity};
 use crate::decide::compare::comparison::{is_sound, summary_json};
 use crate::decide::compare::undone::{ALL_BEHIND, Undone, failures_beside, may_win};
 use crate::decide::compare::{RunKey, RunSummary, RunTable, dominance};
+use crate::decide::intervals;
 use crate::decide::options::goal::{Objective, Requirement};
-use crate::decide::options::parameter::Values;
 use crate::format::build_id::VERSION;
 
 /// The results of a sweep.
@@ -60,24 +62,9 @@ pub struct PointResult {
     pub failed: u64,
 }
 
-/// How strongly a metric depends on each parameter, computed from the points' means.
-#[derive(Clone, Debug, Serialize)]
-pub struct Sensitivity {
-    /// Standardized regression coefficient of each parameter. `None` for non-numeric parameters or if no regression
-    /// could be fitted.
-    pub coefficients: Vec<Option<f64>>,
-    /// Fraction of the variance that the linear regression explains.
-    pub r_squared: Option<f64>,
-    /// First-order effect of each parameter: the fraction of the variance that it explains alone.
-    pub first_order: Vec<Option<f64>>,
-}
-
 fn summaries<S: Serializer>(metrics: &IndexMap<String, Summary>, serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.collect_map(metrics.iter().map(|(name, summary)| (name, summary_json(summary))))
+    serializer.collect_map(metrics.iter().map(|(name, summary)| (name, summary_json(name, summary))))
 }
-
-/// Maximum number of bins for a many-valued parameter when estimating its first-order effect.
-const LEVELS_MAX: usize = 8;
 
 fn mean(known: &RunTable, seeds: &Range<u64>, candidate: usize, metric: &str) -> Option<f64> {
     let values = values(known, seeds, candidate, metric);
@@ -171,7 +158,7 @@ pub(super) fn judge(plan: &Plan, known: &RunTable, until: u64, fresh: Range<u64>
         let current = values(known, &fresh, best, &objective.metric);
         let others = values(known, &fresh, other, &objective.metric);
         (current.len() > 1 && current.len() == others.len())
-            .then(|| (other, Difference::of(&current, &others)))
+            .then(|| (other, intervals::of_difference(&objective.metric, Difference::of(&current, &others))))
     });
     let front = plan
         .pareto
@@ -185,7 +172,7 @@ pub(super) fn judge(plan: &Plan, known: &RunTable, until: u64, fresh: Range<u64>
         .collect();
     let mut sweep = Sweep { points, best, confirmed, front, sensitivity, conclusions: Vec::new(), stopped };
     if !stopped {
-        sweep.conclusions = conclude(plan, &sweep, &undone, &may_win);
+        sweep.conclusions = conclude(plan, known, &sweep, &undone, &may_win);
     }
     sweep
 }
@@ -197,7 +184,9 @@ fn point(
     seeds: Range<u64>,
     metrics: &[String],
 ) -> PointResult {
-    let summary = |name: &String| Some((name.clone(), Summary::of(values(known, &seeds, candidate, name))?));
+    let summary = |name: &String| {
+        Some((name.clone(), intervals::summary(name, values(known, &seeds, candidate, name))?))
+    };
     let metrics: IndexMap<String, Summary> = metrics.iter().filter_map(summary).collect();
     let broken = |r: &&Requirement| metrics.get(&r.metric).is_none_or(|stats| !r.holds(stats.mean));
     let (unexpected, failed) = failure_counts(known, &seeds, candidate);
@@ -238,56 +227,14 @@ fn pareto_front(points: &[PointResult], may_win: &[bool], a: &Objective, b: &Obj
     front.into_iter().map(|(index, _)| *index).collect()
 }
 
-/// Computes a metric's sensitivity from the first round's seeds, which every point has run.
-fn sensitivity(plan: &Plan, known: &RunTable, metric: &str) -> Option<Sensitivity> {
-    let count = plan.points.len();
-    // Skip seeds that never ran.
-    let seeds = plan.seeds.start..plan.seeds.end.min(known.end());
-    let outcome: Vec<f64> = (0..count).map(|c| mean(known, &seeds, c, metric)).collect::<Option<_>>()?;
-    let column = |i: usize| plan.points.iter().map(|point| point.coordinates[i]).collect::<Vec<_>>();
-    let is_number = |i: &usize| match &plan.parameters[*i].values {
-        Values::Range(_) => true,
-        Values::List(list) => numbers(list).is_some(),
-    };
-    let balanced = plan.spec.latin.is_none();
-    let indexes: Vec<usize> = (0..plan.parameters.len()).filter(is_number).collect();
-    let line = regression(&indexes.iter().map(|i| column(*i)).collect::<Vec<_>>(), &outcome);
-    let mut coefficients = vec![None; plan.parameters.len()];
-    if let Some(line) = &line {
-        for (index, coefficient) in indexes.iter().zip(&line.coefficients) {
-            coefficients[*index] = Some(*coefficient);
-        }
-    }
-    Some(Sensitivity {
-        coefficients,
-        r_squared: line.map(|line| line.r_squared),
-        first_order: (0..plan.parameters.len())
-            .map(|i| first_order(&levels(&column(i), balanced), &outcome, balanced))
-            .collect(),
-    })
-}
-
-/// Groups a parameter's values and returns the group (level) of each. In a grid, or with few distinct values, each
-/// distinct value is a level. Otherwise values go into equal-frequency bins.
-fn levels(column: &[f64], grid: bool) -> Vec<usize> {
-    let mut distinct = column.to_vec();
-    distinct.sort_by(f64::total_cmp);
-    let sorted = distinct.clone();
-    distinct.dedup();
-    let few = grid || distinct.len() * 2 <= column.len();
-    let parts = LEVELS_MAX.min((column.len() / 3).max(1));
-    let level = |value: &f64| {
-        if few {
-            distinct.partition_point(|other| other < value)
-        } else {
-            sorted.partition_point(|other| other < value) * parts / sorted.len()
-        }
-    };
-    column.iter().map(level).collect()
-}
-
 /// Returns the summary sentences: the recommended point or why there is none, with caveats and sensitivities.
-fn conclude(plan: &Plan, sweep: &Sweep, undone: &[Undone], may_win: &[bool]) -> Vec<String> {
+fn conclude(
+    plan: &Plan,
+    known: &RunTable,
+    sweep: &Sweep,
+    undone: &[Undone],
+    may_win: &[bool],
+) -> Vec<String> {
     let mut sentences = Vec::new();
     if sweep.is_infeasible(plan) {
         let reason = if may_win.contains(&true) { "no point keeps all bounds" } else { ALL_BEHIND };
@@ -301,12 +248,11 @@ fn conclude(plan: &Plan, sweep: &Sweep, undone: &[Undone], may_win: &[bool]) -> 
     let behind = sweep.points.iter().zip(may_win).filter(|(_, may_win)| !**may_win);
     if let labels @ [first, ..] = behind.map(|(point, _)| &point.label).collect::<Vec<_>>().as_slice() {
         let (count, all) = (labels.len(), sweep.points.len());
-        sentences.push(format!(
-            "{count} of {all} points, such as {first}, leave work undone; they are not recommended"
-        ));
+        let effect = if plan.decisive_metrics().is_empty() { "" } else { "; they are not recommended" };
+        sentences.push(format!("{count} of {all} points, such as {first}, leave work undone{effect}"));
     }
     let unsound = sweep.points.iter().filter(|point| point.unexpected > 0).count();
-    if unsound > 0 {
+    if unsound > 0 && plan.spec.objective.is_some() {
         sentences.push(format!(
             "at {unsound} of {} points some runs had an unexpected result; only the points with the fewest can be the best",
             sweep.points.len()
@@ -321,7 +267,7 @@ fn conclude(plan: &Plan, sweep: &Sweep, undone: &[Undone], may_win: &[bool]) -> 
     }
     sentences.extend(plan.metrics().iter().filter_map(|metric| missing_metric_note(sweep, metric)));
     if let Some((other, difference)) = &sweep.confirmed {
-        let words = format!("{:+.4} ± {:.4}", difference.mean, difference.ci95);
+        let words = difference_with_interval(difference.mean, difference.ci95, difference.worlds);
         let other = &sweep.points[*other].label;
         sentences.push(if difference.is_significant() {
             format!("on {} new seeds, the best point differs from {other} by {words}", difference.worlds)
@@ -332,18 +278,8 @@ fn conclude(plan: &Plan, sweep: &Sweep, undone: &[Undone], may_win: &[bool]) -> 
             )
         });
     }
-    for (metric, effects) in &sweep.sensitivity {
-        let greatest = effects.first_order.iter().enumerate().filter_map(|(i, share)| share.map(|s| (i, s)));
-        if let Some((i, share)) =
-            greatest.max_by(|a, b| a.1.total_cmp(&b.1)).filter(|(_, share)| *share > 0.0)
-        {
-            let path = &plan.parameters[i].path;
-            sentences.push(format!(
-                "{metric} depends most on {path}, which explains {:.0}% of its variance",
-                100.0 * share
-            ));
-        }
-    }
+    let strongest = |(metric, effects): (&String, _)| sensitivity::sentence(plan, known, metric, effects);
+    sentences.extend(sweep.sensitivity.iter().filter_map(strongest));
     if plan.pareto.is_some() {
         sentences.push(format!(
             "{} of {} points are on the Pareto front",
@@ -397,16 +333,27 @@ fn smaller_point_note(
         dominance::smaller(plan.candidates.iter().map(|item| &item.loaded), &plan.candidates[best].loaded);
     // Points are ordered by value, so the first match is the smallest.
     let index = all.into_iter().find(near)?;
-    Some(format!("{} is smaller and nearly as good: {:.4}", sweep.points[index].label, mean(index)?))
+    let summary = sweep.points[index].metrics.get(&objective.metric)?;
+    Some(format!(
+        "{} is smaller and nearly as good: {}",
+        sweep.points[index].label,
+        rounded_to(summary.mean, summary.ci95)
+    ))
 }
 
 fn recommendation(plan: &Plan, sweep: &Sweep, objective: &Objective, best: usize) -> String {
     let point = &sweep.points[best];
-    let stats = point.metrics.get(&objective.metric).map_or((0.0, 0.0), |stats| (stats.mean, stats.ci95));
+    let stats = point
+        .metrics
+        .get(&objective.metric)
+        .map_or("–".into(), |stats| intervals::text(&objective.metric, stats));
     let kept: Vec<&str> = plan.requirements.iter().map(|r| r.text.as_str()).collect();
     let under = if kept.is_empty() { String::new() } else { format!(" under {}", kept.join(", ")) };
     let unclear = |r: &&Requirement| {
-        let ends = |stats: &Summary| r.holds(stats.mean - stats.ci95) != r.holds(stats.mean + stats.ci95);
+        let ends = |stats: &Summary| {
+            let [low, high] = intervals::ends(&r.metric, stats);
+            r.holds(low) != r.holds(high)
+        };
         point.metrics.get(&r.metric).is_some_and(ends)
     };
     let unclear: Vec<&str> = plan.requirements.iter().filter(unclear).map(|r| r.text.as_str()).collect();
@@ -431,11 +378,9 @@ fn recommendation(plan: &Plan, sweep: &Sweep, objective: &Objective, best: usize
         ""
     };
     format!(
-        "{}{under}: {} ({:.4} ± {:.4}, {} runs{perhaps}{rare}{chosen})",
+        "{}{under}: {} ({stats}, {} runs{perhaps}{rare}{chosen})",
         objective.words(),
         point.label,
-        stats.0,
-        stats.1,
         point.worlds
     )
 }

@@ -68,7 +68,9 @@ fn coordinate_of(list: &[String], i: usize) -> f64 {
 pub fn numbers(list: &[String]) -> Option<Vec<f64>> {
     let all: Vec<_> =
         list.iter().map(|value| quantity(value.trim_matches('"')).ok()).collect::<Option<_>>()?;
-    let same = all.windows(2).all(|pair| pair[0].1 == pair[1].1);
+    // Zero needs no unit.
+    let units: Vec<_> = all.iter().filter(|(number, _)| *number != 0.0).map(|(_, unit)| unit).collect();
+    let same = units.windows(2).all(|pair| pair[0] == pair[1]);
     same.then(|| all.into_iter().map(|(number, _)| number).collect::<Vec<_>>())
 }
 

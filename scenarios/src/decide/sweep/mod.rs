@@ -1,13 +1,15 @@
 //! Parameter sweeps: run one scenario at many points of a parameter space, all with the same seeds.
 //!
 //! `options::parameter` defines what varies, `design` chooses the points, `options::goal` defines the objective and
-//! bounds, and `analyze` analyzes the results.
+//! bounds, and `analyze` analyzes the results. `threshold` adds points where a check begins to fail.
 //!
 //! With successive halving (Karnin, Koren and Somekh 2013; Jamieson and Talwalkar 2016), every point first runs on a
 //! few seeds. The better half continues with twice as many seeds, until one point is left.
 
 pub(crate) mod analyze;
 pub(crate) mod design;
+mod sensitivity;
+pub(crate) mod threshold;
 
 use std::ops::Range;
 
@@ -17,6 +19,7 @@ use serde::{Deserialize, Serialize};
 use crate::campaigns::run_summary::{AVAILABILITY, ERROR_RATE};
 use crate::campaigns::seeds::{SeedShard, Seeds};
 use crate::campaigns::{Campaign, Candidate, RunTable};
+use crate::decide::compare::grid::validate_varied;
 use crate::decide::compare::validate_metrics::check_metrics;
 use crate::decide::compare::variants;
 use crate::decide::options::goal::{Objective, Requirement};
@@ -92,7 +95,7 @@ impl Plan {
             return refuse("`sweep` requires at least one seed");
         }
         let read = |text: &String| text.parse::<Parameter>();
-        let parameters: Vec<Parameter> =
+        let mut parameters: Vec<Parameter> =
             spec.parameters.iter().map(read).collect::<Result<_, _>>().or_else(refuse)?;
         let requirements: Vec<Requirement> =
             spec.requirements.iter().map(|text| text.parse()).collect::<Result<_, _>>().or_else(refuse)?;
@@ -108,6 +111,12 @@ impl Plan {
             None => design::grid(&parameters),
         };
         let (points, candidates) = design::candidates(scenario, overrides, &parameters, points)?;
+        if let Some(first) = candidates.first() {
+            for parameter in &mut parameters {
+                parameter.path = first.loaded.full_path(&parameter.path).into();
+            }
+        }
+        validate_varied(&parameters.iter().map(|parameter| parameter.path.as_str()).collect::<Vec<_>>())?;
         let (halving, confirm, part) = (false, 0, SeedShard::WHOLE);
         let scenario = scenario.to_string();
         let plan = Plan {
@@ -124,7 +133,7 @@ impl Plan {
             part,
         };
         if plan.metrics().is_empty() {
-            return refuse("`sweep` requires --metric, --minimize or --maximize");
+            return refuse("`sweep` requires --metric, --minimize or --maximize, or --threshold");
         }
         Ok(plan)
     }

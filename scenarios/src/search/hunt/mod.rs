@@ -342,9 +342,10 @@ impl Hunt {
         let own = outcome
             .caveats
             .iter()
-            .filter(|caveat| **caveat != Caveat::NoVerdict)
+            .filter(|caveat| !matches!(caveat, Caveat::NoVerdict | Caveat::Setting(_)))
             .cloned()
-            .filter_map(|caveat| caveat.of_first_faults(loaded.scenario.faults.len()));
+            .filter_map(|caveat| caveat.of_first_faults(loaded.scenario.faults.len()))
+            .chain(loaded.warnings.iter().cloned().map(Caveat::Setting));
         self.caveats.add(trial.seed, None, &own.collect::<Vec<_>>());
         let is_unknown = |check: &CheckResult| matches!(check.verdict, Verdict::Unknown(_));
         let unknown = outcome.checks.iter().filter(|check| is_unknown(check) && check.name != limits::CHECK);

@@ -32,7 +32,8 @@ pub(crate) const METRICS: &[MetricDescriptor] = &[
     MetricDescriptor::less(
         "leaderless_share",
         "share of the time without a live leader, after the first one",
-    ),
+    )
+    .share(),
 ];
 
 /// Returns whether `role` is one of the conventional names for a leader. To also recognize the roles that a run's model

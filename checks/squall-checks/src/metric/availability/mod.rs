@@ -31,25 +31,31 @@ pub(super) const METRICS: &[MetricDescriptor] = &[
     MetricDescriptor::more(
         "availability",
         "share of operations that succeeded, without those in flight at the end",
-    ),
+    )
+    .share(),
     MetricDescriptor::more(
         "availability_before",
         "availability of operations invoked before the first fault",
-    ),
+    )
+    .share(),
     MetricDescriptor::more(
         "availability_during",
         "availability of operations invoked while a fault was active",
-    ),
-    MetricDescriptor::more("availability_after", "availability of operations invoked after the last fault"),
+    )
+    .share(),
+    MetricDescriptor::more("availability_after", "availability of operations invoked after the last fault")
+        .share(),
     MetricDescriptor::more(
         "availability_calm",
         "availability in the quiet period, when the faults have healed and the system has settled",
-    ),
-    MetricDescriptor::less("error_rate", "1 − availability, in `compare` and `sweep`"),
+    )
+    .share(),
+    MetricDescriptor::less("error_rate", "1 − availability, in `compare` and `sweep`").share(),
     MetricDescriptor::less(
         "error_rate_<part>",
         "error rate by time of invocation: before, during, after and calm",
-    ),
+    )
+    .share(),
     MetricDescriptor::more(
         "throughput_per_s",
         "successful operations per second, from the start of the first clients until the last are done",

@@ -38,7 +38,8 @@ pub(crate) const METRICS: &[MetricDescriptor] = &[
     MetricDescriptor::more(
         "accuracy",
         "detectors: share of the observation time in which a live node is trusted",
-    ),
+    )
+    .share(),
     MetricDescriptor::less("false_positives", "membership: declarations of death of live members"),
     MetricDescriptor::less(
         "false_positives_healthy",
@@ -68,7 +69,8 @@ pub(crate) const METRICS: &[MetricDescriptor] = &[
     MetricDescriptor::neutral(
         "disseminated",
         "membership: share of the other nodes that declared the crashed node dead",
-    ),
+    )
+    .share(),
 ];
 
 /// Downtime intervals in time order, keyed by node index. Nodes that never went down are absent.

@@ -19,7 +19,7 @@ use crate::stats::summary::percentile;
 use detection::{Outages, outages};
 
 pub(super) const METRICS: &[MetricDescriptor] = &[
-    MetricDescriptor::less("residue", "gossip: share of nodes that a rumor never reached"),
+    MetricDescriptor::less("residue", "gossip: share of nodes that a rumor never reached").share(),
     MetricDescriptor::less("traffic", "gossip: rumor messages sent per node"),
     MetricDescriptor::less("rounds_mean", "gossip: mean round in which a node first heard the rumor"),
     MetricDescriptor::less("rounds_last", "gossip: round in which the last node heard the rumor"),
@@ -32,19 +32,21 @@ pub(super) const METRICS: &[MetricDescriptor] = &[
         "gossip: 99th percentile of the time until a node heard the rumor",
     ),
     MetricDescriptor::less("delay_ms_last", "gossip: time until the last node heard the rumor"),
-    MetricDescriptor::more("coverage", "gossip: mean share of nodes that an update reached"),
-    MetricDescriptor::more("coverage_min", "gossip: smallest share of nodes that an update reached"),
+    MetricDescriptor::more("coverage", "gossip: mean share of nodes that an update reached").share(),
+    MetricDescriptor::more("coverage_min", "gossip: smallest share of nodes that an update reached").share(),
     MetricDescriptor::more(
         "reliability",
         "gossip: mean share of nodes that received an update, among those up throughout its spread",
-    ),
-    MetricDescriptor::more("reliability_min", "gossip: lowest reliability of any update"),
+    )
+    .share(),
+    MetricDescriptor::more("reliability_min", "gossip: lowest reliability of any update").share(),
     MetricDescriptor::less("average_error", "averages: mean relative error of the nodes' last estimates"),
     MetricDescriptor::less("average_error_max", "averages: largest relative error of a node's last estimate"),
     MetricDescriptor::more(
         "settled_share",
         "averages: share of nodes within the tolerance at the end of the run",
-    ),
+    )
+    .share(),
     MetricDescriptor::less(
         "settled_ms_last",
         "averages: time until all nodes stayed within the tolerance; absent if some did not",

@@ -26,7 +26,8 @@ pub(crate) const METRICS: &[MetricDescriptor] = &[
     MetricDescriptor::less(
         "jobs_undone_share",
         "share of requested jobs that nobody did by the end of the run, the backlog included",
-    ),
+    )
+    .share(),
 ];
 
 /// Names of the measures that nodes record, with the job's value, when they finish a job.

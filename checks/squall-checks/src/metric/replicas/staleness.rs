@@ -12,23 +12,28 @@ use crate::metric::phases::fault_phases;
 use crate::metric::{MetricDescriptor, Metrics};
 
 pub(crate) const METRICS: &[MetricDescriptor] = &[
-    MetricDescriptor::less("stale_share", "share of reads that missed a write completed before they began"),
+    MetricDescriptor::less("stale_share", "share of reads that missed a write completed before they began")
+        .share(),
     MetricDescriptor::less(
         "stale_share_before",
         "share of stale reads among those invoked before the first fault",
-    ),
+    )
+    .share(),
     MetricDescriptor::less(
         "stale_share_during",
         "share of stale reads among those invoked from the first fault until the last fault ended",
-    ),
+    )
+    .share(),
     MetricDescriptor::less(
         "stale_share_after",
         "share of stale reads among those invoked after the last fault",
-    ),
+    )
+    .share(),
     MetricDescriptor::neutral(
         "within_<k>_versions",
         "share of reads that returned one of the last k versions, for k from 1 to 3",
-    ),
+    )
+    .share(),
     MetricDescriptor::less(
         "stale_ms_max",
         "maximum age of a stale read: time since the first write that it missed completed",
@@ -36,7 +41,8 @@ pub(crate) const METRICS: &[MetricDescriptor] = &[
     MetricDescriptor::less(
         "stale_<client>_share",
         "share of stale reads by client (c0, c1 …), for up to 16 clients",
-    ),
+    )
+    .share(),
     MetricDescriptor::less("stale_<client>_ms_max", "maximum age of a stale read by client"),
 ];
 

@@ -10,7 +10,8 @@ pub(crate) const METRICS: &[MetricDescriptor] = &[
     MetricDescriptor::neutral(
         "consistent_at_once",
         "share of measuring reads, started when a write was acknowledged, that saw the write",
-    ),
+    )
+    .share(),
     MetricDescriptor::neutral(
         "visibility_ms_p50",
         "median time after a write until a new read is sure to see it",

@@ -9,15 +9,17 @@ use crate::metric::{MetricDescriptor, Metrics};
 
 pub(crate) const METRICS: &[MetricDescriptor] = &[
     MetricDescriptor::less("amplification_<edge>", "attempts per call on an edge between services"),
-    MetricDescriptor::neutral("failures_<edge>", "share of calls on an edge that failed"),
+    MetricDescriptor::neutral("failures_<edge>", "share of calls on an edge that failed").share(),
     MetricDescriptor::neutral(
         "lesser_<edge>",
         "share of calls on an edge that got a degraded reply from a fallback",
-    ),
+    )
+    .share(),
     MetricDescriptor::neutral(
         "error_share_<service>",
         "share of a service's requests that ended in an error",
-    ),
+    )
+    .share(),
 ];
 
 pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {

@@ -13,7 +13,8 @@ pub(crate) const METRICS: &[MetricDescriptor] = &[
     MetricDescriptor::more(
         "availability_of_<entry point>",
         "availability of one entry point of a service graph",
-    ),
+    )
+    .share(),
     MetricDescriptor::less("latency_of_<entry point>_p50", "median latency of one entry point, in ms"),
     MetricDescriptor::less(
         "latency_of_<entry point>_p99",

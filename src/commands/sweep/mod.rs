@@ -1,35 +1,43 @@
 //! `squall sweep`: runs one scenario at many points in its parameter space.
 
-use std::fmt::Write as _;
-use std::path::PathBuf;
+mod report;
+mod text;
+mod thresholds;
+
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
+use checks::__private::FailureRate;
+use clap::builder::ArgPredicate;
 use clap::{Args, ValueHint};
 use scenarios::__private::goal::Objective;
-use scenarios::__private::sweep::Plan;
+use scenarios::__private::sweep::{Plan, ThresholdSearch};
 use scenarios::__private::{
     Folder, Manifest, Parameter, Requirement, RunTable, SeedShard, Spec, Sweep, WORLDS,
 };
-use sim_core::__private::{mean_with_interval, number};
+use scenarios::Campaign;
+use sim_core::Ratio;
 
-use crate::cli::arguments::{ScenarioArgs, Seeds, seeds};
+use crate::cli::arguments::{Detail, ScenarioArgs, Seeds, seeds};
 use crate::cli::error::{CliError, cli_error};
 use crate::cli::signals::{self, on_ctrl_c, quietly};
 use crate::cli::{campaign, determinism_guard};
 use crate::out_dir::{charts, tables};
+use crate::study::metric_names;
 use crate::terminal;
 use crate::terminal::progress::ProgressMeter;
-use crate::terminal::table::Column::{Left, Right};
-use crate::terminal::table::Table;
+pub use report::Report;
+use thresholds::Thresholds;
 
 /// Options of `sweep`.
 #[derive(Debug, Args)]
+#[command(after_help = include_str!("examples.txt"))]
 pub struct SweepArgs {
     /// The scenario to run.
     #[command(flatten)]
     pub scenario: ScenarioArgs,
-    /// Field to vary, with a range, as in path=5ms..50ms, or a list of values. Append :7 to a range for seven values,
-    /// or :log for a logarithmic scale
+    /// Setting to vary, by its path or an unambiguous name, as in loss=0%..20% or r=1,2,3. A range has five values;
+    /// append :7 for seven, or :log for a logarithmic scale. A second --vary draws a line for each of its values
     #[arg(long, value_name = "PATH=LOW..HIGH|V1,V2,…", required = true, add = crate::cli::complete::fields())]
     pub vary: Vec<Parameter>,
     /// Number of points in a Latin hypercube [default: the full grid]
@@ -38,10 +46,16 @@ pub struct SweepArgs {
     /// Random seed for sampling the Latin hypercube
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub design_seed: u64,
-    /// Additional metrics to report. Without --minimize or --maximize, least:NAME also minimizes that metric and
-    /// most:NAME maximizes it
+    /// Metrics to draw; the name of a check gives its failure rate. Without --minimize or --maximize, least:NAME also
+    /// minimizes that metric and most:NAME maximizes it
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     pub metric: Vec<String>,
+    /// Search for the value of the first --vary at which CHECK begins to fail [default: the check in --metric, else any]
+    #[arg(long, value_name = "CHECK", conflicts_with_all = ["latin", "halving", "confirm", "shard"])]
+    pub threshold: Option<Option<String>>,
+    /// Relative precision of --threshold
+    #[arg(long, value_name = "SHARE", default_value = "5%", requires = "threshold")]
+    pub tolerance: Ratio,
     /// Metric to minimize
     #[arg(long, value_name = "NAME", conflicts_with = "maximize")]
     pub minimize: Option<String>,
@@ -62,8 +76,9 @@ pub struct SweepArgs {
     #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
     pub confirm: u64,
     /// Number of seeds per point, starting at 1, or a range A..B that excludes B. With --halving: the seeds of the
-    /// first round
-    #[arg(long, value_name = "N|A..B", default_value = "20", value_parser = seeds)]
+    /// first round [default: 20, or 100 with --threshold]
+    #[arg(long, value_name = "N|A..B", default_value = "20", hide_default_value = true)]
+    #[arg(default_value_if("threshold", ArgPredicate::IsPresent, "100"), value_parser = seeds)]
     pub seeds: Seeds,
     /// Number of parallel runs [default: number of processors]
     #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
@@ -74,14 +89,48 @@ pub struct SweepArgs {
     /// Store finished runs, their table (runs.csv), the result and the charts in DIR; an interrupted sweep resumes from there
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub out: Option<PathBuf>,
+    /// Print every point, and the sensitivity to each setting
+    #[arg(long)]
+    pub all: bool,
     /// Print one JSON document
     #[arg(long)]
     pub json: bool,
 }
 
+impl SweepArgs {
+    /// Replaces the names of checks by those of their failure rates. That of `--threshold` becomes the first metric.
+    pub fn resolve_checks(&mut self) {
+        let names =
+            self.metric.iter_mut().chain(&mut self.minimize).chain(self.threshold.iter_mut().flatten());
+        metric_names::resolve(std::slice::from_ref(&self.scenario.scenario), &mut self.scenario.set, names);
+        if let Some(named) = &mut self.threshold {
+            let listed = self.metric.iter().find(|name| FailureRate::of_metric(name).is_some());
+            let rate = named
+                .get_or_insert_with(|| listed.cloned().unwrap_or_else(|| FailureRate::AnyCheck.metric()));
+            self.metric.insert(0, rate.clone());
+        }
+    }
+
+    fn search(&self, plan: &Plan) -> Result<Option<ThresholdSearch<'_>>, CliError> {
+        let Some(Some(name)) = &self.threshold else { return Ok(None) };
+        let known: Vec<String> =
+            plan.candidates[0].loaded.scenario.checks.iter().map(|check| check.name()).collect();
+        let Some(checks) = FailureRate::of_metric(name).filter(|_| !known.is_empty()) else {
+            let known =
+                if known.is_empty() { "none".into() } else { format!("\"{}\"", known.join("\", \"")) };
+            return Err(cli_error(format!(
+                "--threshold requires one of the scenario's checks, and it has {known}; to bound a metric, add one: \
+                 --set 'checks+=Metric(\"NAME\",MIN,MAX)'"
+            )));
+        };
+        Ok(Some(ThresholdSearch::new(plan, &self.scenario.set, checks, self.tolerance.get())?))
+    }
+}
+
 /// Runs `squall sweep`.
 pub fn sweep(args: &SweepArgs) -> Result<ExitCode, CliError> {
-    let plan = plan(args)?;
+    let mut plan = plan(args)?;
+    let search = args.search(&plan)?;
     if let Some(code) =
         determinism_guard::check_sample(plan.candidates.iter().map(|item| &item.loaded), plan.seeds.start)
     {
@@ -98,17 +147,32 @@ pub fn sweep(args: &SweepArgs) -> Result<ExitCode, CliError> {
     let stopping = on_ctrl_c()?;
     let folder = campaign::folder_or_defer(args.out.as_deref(), args.shard)?;
     let meter = ProgressMeter::new("runs");
-    let mine = |hash: &str| plan.candidates.iter().any(|item| item.loaded.hash == hash);
+    // The points of a search are not known in advance.
+    let mine = |hash: &str| search.is_some() || plan.candidates.iter().any(|item| item.loaded.hash == hash);
     let mut campaign =
         campaign::open((folder.as_ref(), args.shard), WORLDS, (args.jobs, &meter, stopping), mine)?;
-    let (result, worlds) = meter.follow(|| plan.run(&mut campaign));
+    let (result, worlds, thresholds) = meter.follow(|| execute(&mut plan, search.as_ref(), &mut campaign))?;
     if let Some(folder) = folder.as_ref().filter(|_| plan.part != SeedShard::WHOLE) {
         campaign.close()?;
         return campaign::end_shard(folder, &Manifest::of_sweep(&args.scenario.set, &plan), result.stopped);
     }
-    campaign::finish(&mut campaign, folder.as_ref(), |item| write_result(item, &plan, &result, &worlds));
-    print(&plan, &result, &worlds, args.json)?;
+    let report = Report::new(&plan, &result, &worlds, thresholds);
+    let written = campaign::finish(&mut campaign, folder.as_ref(), |item| write_result(item, &report));
+    print(&report, written, Detail::of(args.json, args.all))?;
     Ok(exit_code(&plan, &result, &worlds))
+}
+
+/// Runs the plan's points, and then those that the search adds to it.
+fn execute<'a>(
+    plan: &mut Plan,
+    search: Option<&ThresholdSearch<'a>>,
+    campaign: &mut Campaign<'_>,
+) -> Result<(Sweep, RunTable, Option<Thresholds<'a>>), CliError> {
+    let (result, mut runs) = plan.run(campaign);
+    let Some(search) = search.filter(|_| !result.stopped) else { return Ok((result, runs, None)) };
+    let onsets = search.run(plan, &mut runs, campaign)?;
+    let thresholds = Thresholds::new(search.checks, onsets, plan, &runs);
+    Ok((Sweep { stopped: campaign.is_stopped(), ..plan.judge(&runs) }, runs, Some(thresholds)))
 }
 
 /// Returns the exit code: 3 if a run panicked. 1 if runs are missing, no point meets the bounds, or the best point had
@@ -194,87 +258,18 @@ fn plan(args: &SweepArgs) -> Result<Plan, CliError> {
 }
 
 /// Writes `sweep.json`, `runs.csv` and the sweep's report to `folder`.
-pub fn write_result(folder: &Folder, plan: &Plan, result: &Sweep, worlds: &RunTable) -> Result<(), CliError> {
-    let caveats = campaign::caveats(&plan.candidates, worlds);
-    folder.write(
-        "sweep.json",
-        format!("{:#}\n", campaign::with_caveats(result.document(plan), &caveats)).as_bytes(),
-    )?;
-    tables::write_candidates(folder.path(), &plan.candidates, &plan.metrics(), worlds);
-    charts::write_sweep(plan, result, (&plan.listed_metrics(worlds), &caveats), folder.path())
+pub fn write_result(folder: &Folder, report: &Report<'_>) -> Result<(), CliError> {
+    folder.write("sweep.json", format!("{:#}\n", report.document()).as_bytes())?;
+    tables::write_candidates(folder.path(), &report.plan.candidates, &report.plan.metrics(), report.runs);
+    charts::write_sweep(report, folder.path())
 }
 
-/// Prints a sweep as text or JSON.
-pub fn print(plan: &Plan, result: &Sweep, runs: &RunTable, json: bool) -> Result<(), CliError> {
-    let caveats = campaign::caveats(&plan.candidates, runs);
-    if json {
-        terminal::print_json(&campaign::with_caveats(result.document(plan), &caveats))
-    } else {
-        terminal::print(&(summary(plan, result, runs) + &terminal::caveats::lines(caveats.sentences())))
+/// Prints a sweep. `out` is the folder that has its files.
+pub fn print(report: &Report<'_>, out: Option<&Path>, detail: Detail) -> Result<(), CliError> {
+    if detail == Detail::Json {
+        return terminal::print_json(&report.document());
     }
-}
-
-/// Maximum number of points listed. The rest are only counted.
-const POINTS_SHOWN: usize = 40;
-
-/// Formats a table of the first `POINTS_SHOWN` points, with each point's runs, metrics and remarks.
-fn point_table(metrics: &[String], result: &Sweep) -> String {
-    let columns = [vec![Left(0), Right(7)], vec![Right(26); metrics.len()], vec![Left(0)]].concat();
-    let mut table = Table::new(0, &columns);
-    table.row(["point", "runs"].into_iter().chain(metrics.iter().map(String::as_str)));
-    for (index, point) in result.points.iter().enumerate().take(POINTS_SHOWN) {
-        let mut row = vec![point.label.clone(), point.worlds.to_string()];
-        row.extend(metrics.iter().map(|metric| match point.metrics.get(metric) {
-            Some(value) => mean_with_interval(value.mean, value.ci95, value.runs, number),
-            None => "–".into(),
-        }));
-        let remarks = [
-            (result.best == Some(index)).then(|| "best".to_string()),
-            result.front.contains(&index).then(|| "Pareto front".to_string()),
-            (!point.breaks.is_empty()).then(|| format!("misses {}", point.breaks.join(", "))),
-            (point.unexpected > 0).then(|| format!("{} unexpected results", point.unexpected)),
-        ];
-        row.push(remarks.into_iter().flatten().collect::<Vec<String>>().join("  "));
-        table.row(row);
-    }
-    table.render()
-}
-
-fn summary(plan: &Plan, result: &Sweep, runs: &RunTable) -> String {
-    let mut text = point_table(&plan.listed_metrics(runs), result);
-    // Writing to a string does not fail.
-    if result.points.len() > POINTS_SHOWN {
-        let _ = writeln!(
-            text,
-            "… and {} more points; use --json or --out for the full list",
-            result.points.len() - POINTS_SHOWN
-        );
-    }
-    for (metric, effects) in &result.sensitivity {
-        let _ = writeln!(
-            text,
-            "\n{metric} by parameter: standardized regression coefficient, first-order effect{}",
-            effects.r_squared.map_or(String::new(), |r| format!(
-                " (the linear fit explains {:.0}% of the variance)",
-                100.0 * r
-            ))
-        );
-        let mut table = Table::new(2, &[Left(0), Right(8), Right(6)]);
-        for (parameter, (coefficient, share)) in
-            plan.parameters.iter().zip(effects.coefficients.iter().zip(&effects.first_order))
-        {
-            let coefficient = coefficient.map_or("–".to_string(), |value| format!("{value:+.3}"));
-            let share = share.map_or("–".to_string(), |share| format!("{share:.3}"));
-            table.row([&parameter.path, &coefficient, &share]);
-        }
-        text.push_str(&table.render());
-    }
-    if result.stopped {
-        text.push_str("\nstopped early: too few runs for a conclusion\n");
-    }
-    text.push('\n');
-    for sentence in &result.conclusions {
-        let _ = writeln!(text, "{sentence}");
-    }
-    text
+    terminal::print(&text::screen(report, out.is_some(), detail == Detail::All).to_string())?;
+    campaign::announce_report(out);
+    Ok(())
 }

@@ -1,0 +1,80 @@
+//! Stacks the panels of a chart on as many 16:9 slides as they need.
+
+use crate::draw::canvas::Canvas;
+use crate::draw::style::{MARGIN, MUTED, SMALL};
+
+/// The height of a slide as a fraction of its width.
+pub(crate) const ASPECT: f64 = 9.0 / 16.0;
+const BOTTOM_MARGIN: f64 = 8.0;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Paging {
+    /// One sheet of any height.
+    Whole,
+    Slides,
+}
+
+/// A chart whose sheets all begin with the same heading.
+pub(crate) struct Sheets<'a> {
+    name: &'a str,
+    width: f64,
+    paging: Paging,
+    /// Draws the heading, and returns the y coordinate below it.
+    head: &'a dyn Fn(&mut Canvas) -> f64,
+    /// Each sheet with the y coordinate below its last panel.
+    sheets: Vec<(Canvas, f64)>,
+}
+
+impl<'a> Sheets<'a> {
+    pub(crate) fn new(
+        name: &'a str,
+        width: f64,
+        paging: Paging,
+        head: &'a dyn Fn(&mut Canvas) -> f64,
+    ) -> Sheets<'a> {
+        Sheets { name, width, paging, head, sheets: Vec::new() }
+    }
+
+    /// Adds a panel. `draw` gets the y coordinate of its top, and returns that of its bottom.
+    pub(crate) fn add(&mut self, draw: &dyn Fn(&mut Canvas, f64) -> f64) {
+        if let Some((canvas, top)) = self.sheets.last_mut() {
+            let mut longer = canvas.clone();
+            let bottom = draw(&mut longer, *top);
+            if self.paging == Paging::Whole || bottom + BOTTOM_MARGIN <= self.width * ASPECT {
+                *canvas = longer;
+                *top = bottom;
+                return;
+            }
+        }
+        let mut canvas = Canvas::new(&numbered(self.name, self.sheets.len()), self.width);
+        let top = (self.head)(&mut canvas);
+        let bottom = draw(&mut canvas, top);
+        self.sheets.push((canvas, bottom));
+    }
+
+    /// Writes a remark into the space that the last panel leaves below itself.
+    pub(crate) fn note(&mut self, text: &str) {
+        if self.sheets.is_empty() {
+            self.add(&|_, top| top + 20.0);
+        }
+        if let Some((canvas, bottom)) = self.sheets.last_mut() {
+            canvas.text(MARGIN, *bottom, text, &SMALL.color(MUTED));
+        }
+    }
+
+    /// Returns the SVG of each sheet. There is at least one.
+    pub(crate) fn finish(mut self, title: &str, description: &str) -> Vec<String> {
+        if self.sheets.is_empty() {
+            self.add(&|_, top| top);
+        }
+        self.sheets
+            .into_iter()
+            .map(|(canvas, bottom)| canvas.finish(bottom + BOTTOM_MARGIN, title, description))
+            .collect()
+    }
+}
+
+/// Returns the name of a chart's sheet: `effect`, `effect-2`, …
+pub(crate) fn numbered(name: &str, index: usize) -> String {
+    if index == 0 { name.into() } else { format!("{name}-{}", index + 1) }
+}

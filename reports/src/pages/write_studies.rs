@@ -1,0 +1,253 @@
+//! Writes the SVG charts and the HTML report of a study to a folder. The chart that answers the study comes first.
+
+use std::path::{Path, PathBuf};
+
+use crate::charts::gossip::infection::infection;
+use crate::charts::studies::capacity::capacity;
+use crate::charts::studies::courses::courses;
+use crate::charts::studies::curve::curves;
+use crate::charts::studies::pareto::pareto;
+use crate::charts::studies::phases::slide;
+use crate::charts::studies::stability::stability;
+use crate::charts::studies::validation::validation;
+use crate::charts::studies::{candidates, distributions, effect, heatmap, phases, sensitivity};
+use crate::data::capacity::CapacityReport;
+use crate::data::comparison::Comparison;
+use crate::data::courses::Courses;
+use crate::data::curve::{Curve, Curves};
+use crate::data::phases::PhaseTable;
+use crate::data::stability::Stability;
+use crate::data::sweep::Sweep;
+use crate::data::validation::ValidationReport;
+use crate::data::{Distributions, Doubts};
+use crate::draw::paint::to_dark_theme;
+use crate::draw::sheets::{Paging, numbered};
+use crate::draw::text::count;
+use crate::pages::atomic_write::{PAGE, ReportError, make_folder, remove_stale, write_file};
+use crate::pages::run::{Picture, exploration_page_with};
+use crate::pages::study::{CampaignReport, write_campaign};
+use crate::pages::table::Table;
+
+const CHARTS: [&str; 13] = [
+    "candidates",
+    "capacity",
+    "courses",
+    "curve",
+    "distributions",
+    "effect",
+    "heatmap",
+    "infection",
+    "pareto",
+    "phases",
+    "sensitivity",
+    "stability",
+    "validation",
+];
+
+/// Returns whether a study can write a chart with this file stem, such as `effect` or `effect-2`.
+pub(super) fn is_study_chart(stem: &str) -> bool {
+    let sheet =
+        stem.split_once('-').filter(|(_, number)| number.parse::<usize>().is_ok_and(|number| number > 1));
+    CHARTS.contains(&sheet.map_or(stem, |(name, _)| name))
+}
+
+/// Gives the sheets of each chart their file names, and removes any further sheets of an earlier study.
+fn named(charts: Vec<(&str, Vec<String>)>, folder: &Path) -> Result<Vec<Picture>, ReportError> {
+    let mut pictures = Vec::new();
+    for (name, sheets) in charts {
+        let file = |index| format!("{}.svg", numbered(name, index));
+        for stale in (sheets.len()..).map(file).take_while(|stale| folder.join(stale).exists()) {
+            remove_stale(folder, &stale)?;
+        }
+        pictures.extend((0..).map(file).zip(sheets));
+    }
+    Ok(pictures)
+}
+
+/// Writes an exploration's `report.html`, `distributions.svg` and, if there are infection curves, `infection.svg`.
+/// Creates `folder` if needed. Returns the paths, `report.html` first.
+///
+/// # Errors
+/// Fails if a file cannot be written. Each file is written atomically.
+pub fn write_exploration(input: &Distributions, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
+    write_exploration_with(input, &Doubts::NONE, folder)
+}
+
+/// Like [`write_exploration`], with the reasons for doubt.
+pub fn write_exploration_with(
+    input: &Distributions,
+    doubts: &Doubts,
+    folder: &Path,
+) -> Result<Vec<PathBuf>, ReportError> {
+    make_folder(folder)?;
+    let spread = Vec::from_iter(infection(input));
+    let open = spread.len() + 1;
+    let pictures = named(
+        vec![("infection", spread), ("distributions", distributions::sheets(input, Paging::Slides))],
+        folder,
+    )?;
+    let svgs: Vec<&str> = pictures.iter().map(|(_, svg)| svg.as_str()).collect();
+    let page = exploration_page_with(input, doubts, &svgs[..open], &svgs[open..]);
+    let mut paths = vec![write_file(folder, PAGE, &page)?];
+    for (name, svg) in &pictures {
+        paths.push(write_file(folder, name, svg)?);
+    }
+    Ok(paths)
+}
+
+/// Writes a comparison's `report.html`, `effect.svg` and `candidates.svg`. Creates `folder` if needed. Returns the
+/// paths, `report.html` first.
+///
+/// # Errors
+/// Fails if a file cannot be written. Each file is written atomically.
+pub fn write_comparison(input: &Comparison, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
+    write_comparison_with(input, &Curves::default(), &[], folder)
+}
+
+/// Like [`write_comparison`], with `curve.svg` and `courses.svg`.
+///
+/// # Errors
+/// See [`write_comparison`].
+pub fn write_comparison_with(
+    input: &Comparison,
+    over_settings: &Curves,
+    runs: &[Courses],
+    folder: &Path,
+) -> Result<Vec<PathBuf>, ReportError> {
+    let mut charts = vec![
+        ("curve", curves(over_settings)),
+        ("phases", input.phases.iter().flat_map(phases::sheets).collect()),
+        ("effect", effect::sheets(input, Paging::Slides)),
+        ("candidates", candidates::sheets(input, Paging::Slides)),
+    ];
+    // The course of a bad day shows its regression best. Otherwise a single run only illustrates the means.
+    let position = if runs.len() > 1 { 1 } else { 3 };
+    charts.insert(
+        position,
+        ("courses", if runs.is_empty() { Vec::new() } else { courses(&input.title, runs) }),
+    );
+    let pictures = named(charts, folder)?;
+    let study = CampaignReport {
+        title: format!("{} · {} · {}", input.title, count(input.worlds, "run"), input.origin),
+        words: input.conclusions.clone(),
+        replay: input.replay.clone(),
+        pictures,
+        narrow: input.phases.iter().map(|table| ("phases.svg".into(), slide(table))).collect(),
+        tables: input.shown().map(|metric| input.table(metric)).collect(),
+    };
+    write_campaign(&study, folder)
+}
+
+/// Writes a light and a dark slide for each measure in the comparison's phase table. Creates `folder` if needed.
+/// Returns the number of measures, or 0 if there is no phase table.
+///
+/// # Errors
+/// Fails if a file cannot be written.
+pub fn write_comparison_slides(input: &Comparison, folder: &Path) -> Result<usize, ReportError> {
+    let Some(table) = &input.phases else { return Ok(0) };
+    make_folder(folder)?;
+    for (index, measure) in table.measures.iter().enumerate() {
+        let svg = slide(&PhaseTable { measures: vec![measure.clone()], ..table.clone() });
+        write_file(folder, &format!("phases-{}.svg", index + 1), &svg)?;
+        write_file(folder, &format!("phases-{}-dark.svg", index + 1), &to_dark_theme(&svg))?;
+    }
+    Ok(table.measures.len())
+}
+
+/// Writes a sweep's `report.html` and, where there is data for them, `heatmap.svg`, `pareto.svg` and `sensitivity.svg`.
+/// Creates `folder` if needed. Returns the paths, `report.html` first.
+///
+/// # Errors
+/// Fails if a file cannot be written. Each file is written atomically.
+pub fn write_sweep(input: &Sweep, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
+    write_sweep_with(input, &Curves::default(), input.table(), folder)
+}
+
+/// Like [`write_sweep`], with `curve.svg` and another table of points.
+///
+/// # Errors
+/// See [`write_sweep`].
+pub fn write_sweep_with(
+    input: &Sweep,
+    over_settings: &Curves,
+    points: Table,
+    folder: &Path,
+) -> Result<Vec<PathBuf>, ReportError> {
+    let mut charts = vec![
+        ("pareto", Vec::from_iter(pareto(input))),
+        ("curve", curves(over_settings)),
+        ("heatmap", heatmap::sheets(input, Paging::Slides)),
+    ];
+    if over_settings.all.iter().any(|curve| curve.lines.len() > Curve::LINES_MAX) {
+        charts.swap(1, 2);
+    }
+    let mut study = CampaignReport {
+        narrow: Vec::new(),
+        title: format!("{} · {}", input.title, count(input.points.len() as u64, "point")),
+        words: input.conclusions.clone(),
+        replay: String::new(),
+        pictures: named(charts, folder)?,
+        tables: vec![points],
+    };
+    // With one parameter there is nothing to rank, so that chart is only a file.
+    let mut files = named(vec![("sensitivity", sensitivity::sheets(input, Paging::Slides))], folder)?;
+    if input.parameters.len() > 1 {
+        study.pictures.append(&mut files);
+        study.tables.extend(input.sensitivity.iter().map(|entry| input.sensitivity_table(entry)));
+    }
+    let mut paths = write_campaign(&study, folder)?;
+    for (name, svg) in &files {
+        paths.push(write_file(folder, name, svg)?);
+    }
+    Ok(paths)
+}
+
+/// Writes a threshold search's `report.html` and `stability.svg`. Creates `folder` if needed. Returns the paths,
+/// `report.html` first.
+///
+/// # Errors
+/// Fails if a file cannot be written. Each file is written atomically.
+pub fn write_stability(input: &Stability, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
+    let study = CampaignReport {
+        narrow: Vec::new(),
+        title: format!("{} · tipping points", input.title),
+        words: input.conclusions.clone(),
+        replay: String::new(),
+        pictures: vec![("stability.svg".into(), stability(input))],
+        tables: vec![input.table()],
+    };
+    write_campaign(&study, folder)
+}
+
+/// Writes a validation's `report.html` and `validation.svg`. Creates `folder` if needed.
+///
+/// # Errors
+/// Fails if a file cannot be written. Each file is written atomically.
+pub fn write_validation(input: &ValidationReport, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
+    let (head, rows) = (input.head.clone(), input.cells.clone());
+    let study = CampaignReport {
+        narrow: Vec::new(),
+        title: format!("{} · validation", input.scenario),
+        words: input.sentences.clone(),
+        replay: String::new(),
+        pictures: named(vec![("validation", validation(input))], folder)?,
+        tables: vec![Table { title: "Observed and predicted".into(), head, rows, numbers: vec![2, 3, 4, 5] }],
+    };
+    write_campaign(&study, folder)
+}
+
+/// Writes the `report.html` and `capacity.svg` of a study of capacity. Creates `folder` if needed.
+///
+/// # Errors
+/// Fails if a file cannot be written. Each file is written atomically.
+pub fn write_capacity(input: &CapacityReport, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
+    let (head, rows) = (input.head.clone(), input.cells.clone());
+    let study = CampaignReport {
+        title: format!("{} · capacity", input.scenario),
+        words: input.sentences.clone(),
+        pictures: named(vec![("capacity", capacity(input))], folder)?,
+        tables: vec![Table { title: "Capacity".into(), head, rows, numbers: vec![1, 2] }],
+        ..CampaignReport::default()
+    };
+    write_campaign(&study, folder)
+}

@@ -1,0 +1,196 @@
+//! Finds the path for which a short name in an override stands: `loss` for `network.link.loss`.
+//!
+//! A name has the last step of the path, and any earlier ones in their order. A path that the scenario accepts is
+//! never a short name.
+
+use sim_core::Routing;
+
+use crate::catalog::field_paths::{self, standard};
+use crate::format::build_id::program;
+use crate::format::error::ScenarioError;
+use crate::format::escape::file_argument;
+use crate::format::validated::ValidScenario;
+use crate::syntax::distributions::MEAN;
+use crate::syntax::{Diagnostic, nearest, path_steps};
+
+/// Most settings that an error lists.
+const LISTED_MAX: usize = 12;
+
+/// Overrides with full paths.
+#[derive(Default)]
+pub(crate) struct Expanded {
+    pub(crate) overrides: Vec<String>,
+    /// Each short name with its path.
+    pub(crate) names: Vec<(String, String)>,
+}
+
+struct Setting {
+    path: String,
+    steps: Vec<String>,
+    about: String,
+    /// Whether a name means this setting only if it fits no other.
+    is_secondary: bool,
+}
+
+/// Replaces the short names in overrides of `scenario`. Leaves errors in values for the caller to find.
+pub(crate) fn expand(mut scenario: ValidScenario, overrides: &[String]) -> Result<Expanded, ScenarioError> {
+    let mut expanded = Expanded::default();
+    // Some overrides are valid only together with later ones.
+    let mut pending: Vec<String> = Vec::new();
+    for line in overrides {
+        let name = line.split_once('=').map_or("", |(path, _)| path.trim_end_matches('+'));
+        let mut full = line.clone();
+        let with = |line: &String| scenario.with(&[&pending[..], std::slice::from_ref(line)].concat());
+        let mut changed = with(line);
+        if let Err(ScenarioError::Invalid(error)) = &changed
+            && error.text == *line
+            && error.column <= name.chars().count()
+            && let Some(path) = path_of(&scenario, name.trim(), error)?
+        {
+            full = format!("{path}{}", &line[name.len()..]);
+            changed = with(&full);
+            expanded.names.push((name.trim().to_string(), path));
+        }
+        match changed {
+            Ok(changed) => {
+                scenario = changed;
+                pending.clear();
+            }
+            Err(_) => pending.push(full.clone()),
+        }
+        expanded.overrides.push(full);
+    }
+    Ok(expanded)
+}
+
+/// Returns the only path that fits `name`, or `None` if `error` already has the best advice.
+fn path_of(
+    scenario: &ValidScenario,
+    name: &str,
+    error: &Diagnostic,
+) -> Result<Option<String>, ScenarioError> {
+    let all = settings(scenario)?;
+    if all.iter().any(|setting| setting.path == name) {
+        return Ok(None);
+    }
+    let (message, candidates) = match matching(&all, name) {
+        found if found.len() == 1 => return Ok(Some(found[0].path.clone())),
+        found if !found.is_empty() => {
+            (format!("`{name}` is ambiguous: it fits {} settings", found.len()), found)
+        }
+        _ if error.help.is_some() || error.column > 1 => return Ok(None),
+        _ => (
+            format!("unknown field `{name}`: no setting of this scenario has that name"),
+            related(&all, name),
+        ),
+    };
+    let line = |setting: &&Setting| match shortest_name(&all, setting) {
+        Some(short) => format!("\n  {short}, for {}", setting.path),
+        None => format!("\n  {}", setting.path),
+    };
+    let lines: String = candidates.iter().take(LISTED_MAX).map(line).collect();
+    Err(ScenarioError::Invalid(Box::new(Diagnostic {
+        message,
+        column: 1,
+        width: name.chars().count(),
+        expected: (!lines.is_empty()).then(|| format!("one of{lines}")),
+        help: Some(format!(
+            "`{} explain path --of {}` lists all settings",
+            program(),
+            file_argument(&scenario.name)
+        )),
+        ..error.clone()
+    })))
+}
+
+fn settings(loaded: &ValidScenario) -> Result<Vec<Setting>, ScenarioError> {
+    let fields = field_paths::of_scenario(loaded, "", false)?;
+    let mut secondary = ["checks", "demonstrates", "expect"].map(String::from).to_vec();
+    if fields.iter().any(|field| field.path.starts_with("load")) {
+        secondary.push("clients".into());
+    }
+    if loaded.scenario.network.topology.is_some() {
+        secondary.push("network.link".into());
+    }
+    for (index, group) in loaded.scenario.clients.iter().enumerate() {
+        // Such a group only hands its requests to a node, whose calls have the policies.
+        if matches!(group.routing, Routing::Own | Routing::OwnFrom(_)) && group.retry.attempts == 1 {
+            secondary.push(format!("clients[{index}].retry"));
+        }
+    }
+    let setting = |path: String, about: String, is_listed: bool| Setting {
+        is_secondary: !is_listed || secondary.iter().any(|start| path.starts_with(start)),
+        steps: path_steps(&path),
+        path,
+        about,
+    };
+    let mut all: Vec<Setting> =
+        fields.into_iter().map(|field| setting(field.path, field.about, true)).collect();
+    let outline = field_paths::outline(&loaded.scenario);
+    let means = outline.durations.iter().map(|(path, _)| format!("{path}.{MEAN}"));
+    all.extend(means.chain(outline.unlisted).map(|path| setting(path, String::new(), false)));
+    Ok(all)
+}
+
+fn matching<'a>(all: &'a [Setting], name: &str) -> Vec<&'a Setting> {
+    let steps = path_steps(name);
+    let mut found: Vec<&Setting> =
+        all.iter().filter(|own| own.fits(&steps, str::eq_ignore_ascii_case)).collect();
+    if found.is_empty() {
+        found = all.iter().filter(|setting| setting.has_alias(name)).collect();
+    }
+    let mut prefer = |is_better: &dyn Fn(&Setting) -> bool| {
+        if found.iter().any(|setting| is_better(setting)) {
+            found.retain(|setting| is_better(setting));
+        }
+    };
+    if name.contains(char::is_uppercase) {
+        prefer(&|setting| setting.fits(&steps, |a, b| a == b));
+    }
+    prefer(&|setting| !setting.is_secondary);
+    found
+}
+
+/// Returns the settings that an unknown name may mean: by their spelling, or else by their description.
+fn related<'a>(all: &'a [Setting], name: &str) -> Vec<&'a Setting> {
+    let name = name.to_lowercase();
+    let primary = || all.iter().filter(|setting| !setting.is_secondary);
+    let words: Vec<&str> = name.split(['.', '_', '-']).filter(|word| word.len() > 2).collect();
+    let near = nearest(&name, primary().filter_map(|setting| setting.steps.last()).map(String::as_str));
+    let score = |setting: &Setting| {
+        let hits = |text: &str| words.iter().filter(|word| text.to_lowercase().contains(**word)).count();
+        let is_near = setting.steps.last().map(String::as_str) == near;
+        (is_near, hits(&setting.path), hits(&setting.path) == 0 && hits(&setting.about) > 0)
+    };
+    let best = primary().map(score).max().filter(|best| *best != (false, 0, false));
+    primary().filter(|setting| Some(score(setting)) == best).collect()
+}
+
+/// Returns a name of one or two fields that fits only `setting`.
+fn shortest_name(all: &[Setting], setting: &Setting) -> Option<String> {
+    let (above, last) = setting.path.rsplit_once('.')?;
+    let mut names: Vec<String> = above.split('.').map(|step| format!("{step}.{last}")).collect();
+    names.sort_by_key(|name| name.contains('['));
+    let is_own = |name: &String| matches!(matching(all, name)[..], [only] if only.path == setting.path);
+    // A name that begins like a path may be the path of another setting.
+    names.retain(|name| !name.starts_with("model.") && *name != setting.path);
+    [last.to_string()].into_iter().chain(names).find(is_own)
+}
+
+impl Setting {
+    fn fits(&self, name: &[String], is_equal: fn(&str, &str) -> bool) -> bool {
+        // A field with its indexes is one part. A name may leave out the indexes, except in its last part.
+        let is_index = |_: &String, step: &String| step.starts_with('[');
+        let begins = |own: &[String], part: &[String]| {
+            own.len() >= part.len() && own.iter().zip(part).all(|(a, b)| is_equal(a, b))
+        };
+        let mut own = self.steps.chunk_by(is_index).rev();
+        let mut parts = name.chunk_by(is_index).rev();
+        own.next().zip(parts.next()).is_some_and(|(own, last)| own.len() == last.len() && begins(own, last))
+            && parts.all(|part| own.any(|own| begins(own, part)))
+    }
+
+    fn has_alias(&self, name: &str) -> bool {
+        self.path.rsplit_once('.').is_some_and(|(above, _)| standard(&format!("{above}.{name}")) == self.path)
+    }
+}

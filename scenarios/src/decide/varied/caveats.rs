@@ -1,0 +1,88 @@
+//! The caveats of a study: those of its runs, and those that only the candidates together show.
+
+use std::collections::BTreeMap;
+
+use indexmap::IndexSet;
+use sim_core::{Distribution, SimDuration};
+
+use super::{Setting, varied};
+use crate::campaigns::caveat_tally::CaveatTally;
+use crate::campaigns::{Candidate, RunKey, RunTable};
+use crate::catalog::field_paths::outline;
+use crate::format::validated::ValidScenario;
+use crate::format::warnings::Warning;
+use crate::runner::caveats::Caveat;
+
+#[must_use]
+pub fn of_study(candidates: &[Candidate], runs: &RunTable) -> CaveatTally {
+    let mut tally = runs.caveats(|candidate| Some(&candidates.get(candidate)?.label));
+    let seeds: IndexSet<u64> = runs.iter().map(|(key, ..)| key.seed).collect();
+    let Some(first) = seeds.first() else { return tally };
+    let settings = varied(candidates);
+    let are_identical = |a: usize, b: usize| {
+        let result = |seed: u64, candidate| {
+            let run =
+                runs.logged(RunKey { seed, candidate }).filter(|run| !run.summary.metrics.is_empty())?;
+            Some((&run.summary.fingerprint, &run.summary.metrics, &run.failed_checks))
+        };
+        let is_shared =
+            |seed: &&u64| [a, b].iter().all(|&candidate| runs.contains(RunKey { seed: **seed, candidate }));
+        let mut shared = seeds.iter().filter(is_shared).peekable();
+        shared.peek().is_some()
+            && shared.all(|seed| result(*seed, a).is_some() && result(*seed, a) == result(*seed, b))
+    };
+    let are_all_identical = (1..candidates.len()).all(|other| are_identical(0, other));
+    let ignores_link =
+        candidates.iter().any(|own| own.loaded.warnings.contains(&Warning::LinkBesideTopology));
+    for setting in &settings {
+        let pairs = pairs_that_differ_in(setting, &settings, candidates);
+        let is_idle =
+            are_all_identical || !pairs.is_empty() && pairs.iter().all(|(a, b)| are_identical(*a, *b));
+        let warning = match is_idle {
+            true if ignores_link && setting.path.starts_with("network.link") => None,
+            true => Some(Warning::WithoutEffect { setting: setting.path.clone() }),
+            false => loses_randomness(setting, candidates)
+                .then(|| Warning::NotRandom { setting: setting.path.clone() }),
+        };
+        if let Some(warning) = warning {
+            tally.add_to_all(*first, Caveat::Setting(warning));
+        }
+    }
+    tally
+}
+
+/// Pairs each candidate with the first one that has the same scenario and the same values of the other settings.
+fn pairs_that_differ_in(setting: &Setting, all: &[Setting], candidates: &[Candidate]) -> Vec<(usize, usize)> {
+    let mut firsts = BTreeMap::new();
+    let mut pairs = Vec::new();
+    for (index, candidate) in candidates.iter().enumerate() {
+        let others = all.iter().filter(|other| other.path != setting.path);
+        let others: Vec<_> = others.map(|other| other.value(index)).collect();
+        let first = *firsts.entry((&candidate.loaded.name, others)).or_insert(index);
+        if setting.value(first) != setting.value(index) {
+            pairs.push((first, index));
+        }
+    }
+    pairs
+}
+
+/// Returns whether a plain duration replaces a random one. A user who writes `Fixed(…)` means it.
+fn loses_randomness(setting: &Setting, candidates: &[Candidate]) -> bool {
+    let is_plain = |line: &String| {
+        line.split_once('=').is_some_and(|(path, value)| {
+            path.trim() == setting.path && value.trim().trim_matches('"').parse::<SimDuration>().is_ok()
+        })
+    };
+    let random = |loaded: &ValidScenario| {
+        let durations = outline(&loaded.scenario).durations;
+        durations.iter().filter(|(_, duration)| !matches!(duration, Distribution::Fixed(_))).count()
+    };
+    let mut examples: Vec<_> =
+        candidates.iter().map(|own| &own.loaded).filter(|own| own.overrides.iter().any(is_plain)).collect();
+    examples.dedup_by_key(|loaded| &loaded.name);
+    examples.into_iter().any(|loaded| {
+        let others: Vec<String> = loaded.overrides.iter().filter(|line| !is_plain(line)).cloned().collect();
+        ValidScenario::embedded(&loaded.name, &loaded.text, &others)
+            .is_ok_and(|before| random(&before) > random(loaded))
+    })
+}

@@ -1,0 +1,22 @@
+//! Prints on standard error how Squall has read a scenario and its overrides.
+
+use indexmap::IndexSet;
+use scenarios::__private::ValidScenario;
+
+/// Prints the path of each short name.
+pub fn short_names<'a>(scenarios: impl IntoIterator<Item = &'a ValidScenario>) {
+    let names: IndexSet<_> = scenarios.into_iter().flat_map(|loaded| &loaded.short_names).collect();
+    for (name, path) in names {
+        say!("squall: {name} is {path}");
+    }
+}
+
+/// Prints a scenario's notes, for a command whose text has the warnings among its caveats.
+pub fn beside_caveats(loaded: &ValidScenario, is_json: bool) {
+    // A program can run for long, so its user should know beforehand.
+    let repeats = is_json || loaded.scenario.model.external().is_some();
+    let warnings: Vec<String> = loaded.warnings.iter().map(ToString::to_string).collect();
+    for note in loaded.notes.iter().filter(|note| repeats || !warnings.contains(note)) {
+        say!("squall: {note}");
+    }
+}

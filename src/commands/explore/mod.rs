@@ -1,0 +1,122 @@
+//! `squall explore`: runs many seeds, and reports failures and metric distributions.
+
+pub(crate) mod text;
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use clap::{Args, ValueHint};
+use scenarios::__private::{
+    Explored, Folder, Manifest, RUNS, SeedShard, ValidScenario, command, explore_with_caveats, is_hunted,
+};
+use scenarios::{Exploration, Seeds};
+
+use crate::cli::arguments::{self, Detail, ScenarioArgs};
+use crate::cli::error::CliError;
+use crate::cli::signals::{self, on_ctrl_c};
+use crate::cli::{campaign, determinism_guard, notes};
+use crate::out_dir::{charts, tables};
+use crate::terminal;
+use crate::terminal::progress::ProgressMeter;
+use text::summary;
+
+/// Options of `explore`.
+#[derive(Debug, Args)]
+pub struct ExploreArgs {
+    /// The scenario to run.
+    #[command(flatten)]
+    pub scenario: ScenarioArgs,
+    /// Number of seeds, starting at 1, or a range A..B that excludes B
+    #[arg(long, value_name = "N|A..B", default_value = "100", value_parser = arguments::seeds)]
+    pub seeds: arguments::Seeds,
+    /// Number of parallel runs [default: number of processors]
+    #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
+    pub jobs: usize,
+    /// Run shard I of N, counted from 0; `squall merge` combines the shards. Exits 0 even if a check fails
+    #[arg(long, value_name = "I/N", requires = "out")]
+    pub shard: Option<SeedShard>,
+    /// Write the summary of each run (runs.csv) and the distributions to DIR
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
+    pub out: Option<PathBuf>,
+    /// Print every metric, mark and failure, instead of a summary of one screen
+    #[arg(long)]
+    pub all: bool,
+    /// Print one JSON document
+    #[arg(long)]
+    pub json: bool,
+}
+
+/// Runs a scenario with many seeds.
+pub fn explore(args: &ExploreArgs) -> Result<ExitCode, CliError> {
+    let loaded = scenarios::__private::load(&args.scenario.scenario, &args.scenario.set)?;
+    // `check_sample` prints those of programs.
+    if loaded.scenario.model.external().is_none() {
+        notes::beside_caveats(&loaded, args.json);
+    }
+    let range = args.seeds.from..args.seeds.until;
+    say!("squall: {} with seeds {} to {}", loaded.name, range.start, range.end - 1);
+    if let Some(code) = determinism_guard::check_sample([&loaded], range.start) {
+        return Ok(code);
+    }
+    let part = args.shard.unwrap_or(SeedShard::WHOLE);
+    let seeds = Seeds::of(part, range.start, range.clone());
+    let stopping = on_ctrl_c()?;
+    let folder = campaign::folder_or_defer(args.out.as_deref(), args.shard)?;
+    let meter = ProgressMeter::new("runs");
+    let runner = (args.jobs, &meter, stopping);
+    let mut campaign =
+        campaign::open((folder.as_ref(), args.shard), RUNS, runner, |hash| hash == loaded.hash)?;
+    let result = meter.follow(|| explore_with_caveats(&loaded, &seeds, &mut campaign));
+    if let Some(code) = determinism_guard::confirm_exploration(&loaded, &result.found) {
+        return Ok(code);
+    }
+    if let Some(folder) = folder.as_ref().filter(|_| part != SeedShard::WHOLE) {
+        campaign.close()?;
+        let manifest = Manifest::of_exploration(&args.scenario.scenario, &loaded, range, part);
+        return campaign::end_shard(folder, &manifest, result.found.stopped);
+    }
+    let written =
+        campaign::finish(&mut campaign, folder.as_ref(), |out_dir| write_result(out_dir, &loaded, &result));
+    print(&loaded, &result, written, Detail::of(args.json, args.all))?;
+    Ok(exit_code(&result.found))
+}
+
+/// Returns the exit code: 3 if a run panicked, 1 if the results are unexpected or incomplete.
+pub fn exit_code(result: &Exploration) -> ExitCode {
+    if result.runs.iter().any(|run| run.result.is_err()) {
+        return ExitCode::from(3);
+    }
+    if result.stopped { signals::stopped_code() } else { ExitCode::from(u8::from(!result.as_expected)) }
+}
+
+/// Writes `explore.json`, `runs.csv` and the exploration's report to `folder`.
+pub fn write_result(folder: &Folder, loaded: &ValidScenario, result: &Explored) -> Result<(), CliError> {
+    folder.write("explore.json", format!("{:#}\n", result.to_json()).as_bytes())?;
+    tables::write_exploration(folder.path(), &result.found);
+    charts::write_exploration(loaded, result, folder.path())
+}
+
+/// Prints an exploration as text or JSON.
+pub fn print(
+    loaded: &ValidScenario,
+    result: &Explored,
+    out: Option<&Path>,
+    detail: Detail,
+) -> Result<(), CliError> {
+    if detail == Detail::Json {
+        return terminal::print_json(&result.to_json());
+    }
+    let mut screen = summary(loaded, result, detail == Detail::All);
+    match result.found.runs.iter().find(|run| run.is_failure()) {
+        Some(run) => screen.suggest_run("why it fails", "diagnose", loaded, run.seed),
+        None if loaded.scenario.checks.iter().any(is_hunted) => {
+            screen.suggest("rarer bugs", command("hunt", &loaded.name, &loaded.overrides, None));
+        }
+        None => {}
+    }
+    if detail == Detail::Screen {
+        screen.suggest("details", "add --all for every metric, or --out DIR for charts");
+    }
+    let written = out.map_or(String::new(), |dir| format!("Written: {}\n", dir.display()));
+    terminal::print(&(screen.to_string() + &written))
+}

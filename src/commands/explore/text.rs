@@ -1,0 +1,184 @@
+//! Formats an exploration for the terminal.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use checks::__private::{Proportion, is_per_client};
+use scenarios::__private::{CHECK, CheckSpec, Explored, SeedRun, ValidScenario, command};
+use scenarios::Exploration;
+use sim_core::__private::{counted, mean_with_interval, rounded_to};
+
+use crate::terminal::phrases;
+use crate::terminal::screen::Screen;
+use crate::terminal::summary::metrics::MainMetrics;
+use crate::terminal::table::Column::{Left, Right};
+use crate::terminal::table::Table;
+
+/// Maximum number of failures listed. The rest are only counted.
+const FAILURES_SHOWN: usize = 3;
+/// Number of metrics that a summary fills up to, if the scenario has fewer main ones.
+const METRICS_MIN: usize = 5;
+
+/// Selects the failed runs to list, sorted by seed. Each check's first failure has priority, so that common failures do
+/// not hide rare ones.
+fn failures_to_list(result: &Exploration, all: bool) -> Vec<&SeedRun> {
+    let mut known: BTreeSet<&str> = BTreeSet::new();
+    let (mut first, mut others) = (Vec::new(), Vec::new());
+    for run in result.runs.iter().filter(|run| run.is_failure()) {
+        let is_first = match &run.result {
+            Err(_) => known.insert("panic"),
+            Ok(summary) => {
+                let failed = summary.failed.iter().filter(|check| check.is_fail());
+                failed.map(|check| known.insert(&check.name)).max() == Some(true)
+            }
+        };
+        if is_first { first.push(run) } else { others.push(run) }
+    }
+    let count = if all { usize::MAX } else { FAILURES_SHOWN.max(first.len()) };
+    let mut shown: Vec<&SeedRun> = first.into_iter().chain(others).take(count).collect();
+    shown.sort_by_key(|run| run.seed);
+    shown
+}
+
+/// Formats each check that was undecided in some runs, with a count and a reason.
+fn undecided(result: &Exploration) -> String {
+    let mut checks: BTreeMap<&str, (u64, &str)> = BTreeMap::new();
+    for summary in result.runs.iter().filter_map(|run| run.result.as_ref().ok()) {
+        // Skip the resource limit check, which is listed separately. Also skip `sometimes` checks, which need just one
+        // of the runs to reach their mark.
+        let open = summary.failed.iter().filter(|check| !check.is_fail());
+        for check in
+            open.filter(|check| check.name != CHECK && CheckSpec::sometimes_mark(&check.name).is_none())
+        {
+            checks.entry(&check.name).or_insert((0, &check.detail)).0 += 1;
+        }
+    }
+    let runs = result.runs.len();
+    let line = |(name, (count, reason)): (&str, (u64, &str))| {
+        format!("  {name}: unknown in {count} of {runs} runs: {reason}\n")
+    };
+    checks.into_iter().map(line).collect()
+}
+
+/// Returns the numbers of runs that failed or are undecided, with the first of them.
+pub fn verdicts(loaded: &ValidScenario, explored: &Explored, all: bool) -> Screen {
+    let Explored { found: result, caveats, properties } = explored;
+    let is_open = |run: &&SeedRun| {
+        let failed = run.result.as_ref().map(|summary| summary.failed.as_slice()).unwrap_or_default();
+        !failed.is_empty() && !failed.iter().any(|check| check.is_fail())
+    };
+    let open = result.runs.iter().filter(is_open).count();
+    let undecided_runs = if open == 0 { String::new() } else { format!(", {open} undecided") };
+    let expected = loaded.expectation(result.as_expected);
+    let mut answer = vec![format!(
+        "{}: {} runs, {} failed{undecided_runs} ({expected})",
+        loaded.name,
+        result.runs.len(),
+        result.failed()
+    )];
+    answer.extend(failure_rates(result));
+    let decided = Proportion { hits: 0, runs: (result.runs.len() - open) as u64 };
+    if result.failed() == 0 && decided.runs > 0 && loaded.scenario.all_checks().next().is_some() {
+        answer.push(format!("  the failure rate is {}, with 95% confidence", decided.bounds()));
+    }
+    answer.extend(result.unexpected.iter().map(|reason| format!("  {reason}")));
+    answer.extend(result.stopped.then(|| "stopped early: the results cover only the finished runs".into()));
+    let evidence =
+        failures(loaded, result, all) + &at_limits(result) + &undecided(result) + &properties.summary();
+    let mut screen =
+        Screen { answer, evidence: vec![evidence], caveats: caveats.sentences(), next: Vec::new() };
+    if let Some(seed) = loaded.seed.filter(|seed| result.runs.iter().all(|run| run.seed != *seed)) {
+        screen.caveats.push(format!("the saved run has seed {seed}, which is not among these"));
+        screen.suggest_run("saved run", "run", loaded, seed);
+    }
+    screen
+}
+
+/// Formats the rate of each check that fails, among the runs in which it has a verdict.
+fn failure_rates(result: &Exploration) -> Vec<String> {
+    let finished = || result.runs.iter().filter_map(|run| run.result.as_ref().ok());
+    let rate = |name: &String| {
+        let not_passed = || {
+            finished().filter_map(|run| {
+                run.failed.iter().filter(|check| check.name == *name).max_by_key(|check| check.is_fail())
+            })
+        };
+        let hits = not_passed().filter(|check| check.is_fail()).count() as u64;
+        let runs = (finished().count() - not_passed().count()) as u64 + hits;
+        format!("  {name} fails in {}", Proportion { hits, runs })
+    };
+    result.shares.keys().map(rate).collect()
+}
+
+fn failures(loaded: &ValidScenario, result: &Exploration, all: bool) -> String {
+    let listed = failures_to_list(result, all);
+    let lines = |run: &&SeedRun| {
+        let reasons = match &run.result {
+            Err(panic) => vec![format!("panic: {panic}")],
+            Ok(summary) => {
+                let failed = summary.failed.iter().filter(|check| check.is_fail());
+                failed.map(|check| format!("{}: {}", check.name, check.detail)).collect::<Vec<_>>()
+            }
+        };
+        let again = command("run", &loaded.name, &loaded.overrides, run.seed);
+        format!("  seed {}: {}\n    {again}\n", run.seed, reasons.join("; "))
+    };
+    let more = result.failed() - listed.len() as u64;
+    let more = (more > 0).then(|| format!("  … and {more} more; use --json or --out for the full list\n"));
+    listed.iter().map(lines).chain(more).collect()
+}
+
+/// Returns the verdicts, and the distributions of the main metrics or of `all`.
+pub fn summary(loaded: &ValidScenario, explored: &Explored, all: bool) -> Screen {
+    let result = &explored.found;
+    let mut screen = verdicts(loaded, explored, all);
+    screen.evidence.push(table(loaded, result, all));
+    let plain = result.marks.iter().filter(|(name, _)| loaded.scenario.model.property(name).is_none());
+    let marks: Vec<String> = plain.map(|(name, count)| format!("{name} {count}")).collect();
+    if all && !marks.is_empty() {
+        let (behaviours, chance) = result.behaviours();
+        let behaviours = phrases::behaviours(behaviours, chance, result.runs.len() as u64, "seed");
+        screen.evidence.push(format!("marks  {}\n{behaviours}", marks.join(", ")));
+    }
+    screen
+}
+
+/// Lists the seeds whose runs stopped at a resource limit.
+fn at_limits(result: &Exploration) -> String {
+    let ended = result.runs.iter().filter_map(|run| {
+        let checks = &run.result.as_ref().ok()?.failed;
+        checks.iter().find(|check| check.name == CHECK).map(|limit| (run.seed, &limit.detail))
+    });
+    let ended: Vec<_> = ended.collect();
+    let line = |(seed, reason): &(u64, &String)| format!("  seed {seed}: UNKNOWN, {reason}\n");
+    let more = ended.len().saturating_sub(FAILURES_SHOWN);
+    let more = if more > 0 { format!("  … and {more} more stopped at a limit\n") } else { String::new() };
+    ended.iter().take(FAILURES_SHOWN).map(line).collect::<String>() + &more
+}
+
+/// Formats the table of metric distributions, omitting per-client metrics and metrics that are always zero, except
+/// availability.
+fn table(loaded: &ValidScenario, result: &Exploration, all: bool) -> String {
+    let (zero, other): (Vec<_>, Vec<_>) = result
+        .metrics
+        .iter()
+        .partition(|(name, s)| s.min == 0.0 && s.max == 0.0 && !name.starts_with("availability"));
+    let (clients, mut shown): (Vec<_>, Vec<_>) = other.into_iter().partition(|(name, _)| is_per_client(name));
+    let mut note = phrases::omitted_note(0, zero.len(), clients.len());
+    if !all {
+        let main = MainMetrics::of(loaded);
+        shown.sort_by_key(|(name, _)| main.rank(name).unwrap_or(usize::MAX));
+        shown.truncate(shown.iter().filter(|(name, _)| main.rank(name).is_some()).count().max(METRICS_MIN));
+        note = format!("  ({} of {})", shown.len(), counted(result.metrics.len() as u64, "metric"));
+    }
+    if shown.is_empty() {
+        return String::new();
+    }
+    let mut table = Table::new(0, &[Left(0), Right(8)]);
+    table.row(["metric", "mean ± 95%", "min", "p50", "p90", "p99", "max"]);
+    for (name, own) in shown {
+        let quantile = |value: f64| rounded_to(value, if value.fract() == 0.0 { 0.0 } else { own.ci95 });
+        let quantiles = [own.min, own.p50, own.p90, own.p99, own.max].map(quantile);
+        table.row([name, &mean_with_interval(own.mean, own.ci95, own.runs)].into_iter().chain(&quantiles));
+    }
+    table.render() + &note
+}

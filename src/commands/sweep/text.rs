@@ -1,0 +1,102 @@
+//! Formats a sweep for the terminal.
+
+use reports::__private::Spacing;
+use scenarios::__private::quoted;
+use sim_core::__private::percent_fixed;
+
+use super::report::Report;
+use crate::terminal::plot::plot;
+use crate::terminal::screen::Screen;
+use crate::terminal::table::Column::{Left, Right};
+use crate::terminal::table::Table;
+
+/// Most points that the table has without `--all`.
+const POINTS_SHOWN: usize = 20;
+
+pub(super) fn screen(report: &Report<'_>, has_files: bool, all: bool) -> Screen {
+    let mut screen =
+        Screen { answer: report.conclusions(), caveats: report.caveats.sentences(), ..Screen::default() };
+    if report.result.stopped {
+        screen.answer.insert(0, "stopped early: too few runs for a conclusion".into());
+    }
+    let curve = report.curves.all.first();
+    let plot = curve.map(plot).unwrap_or_default();
+    let ranks_settings = report.plan.parameters.len() > 1 && (all || plot.is_empty());
+    screen.evidence = vec![plot, points(report, all)];
+    if ranks_settings {
+        screen.evidence.extend(sensitivity(report));
+    }
+    if let Some(found) = &report.thresholds {
+        if let Some(command) = found.onsets.iter().find_map(|onset| found.command(report.plan, onset)) {
+            screen.suggest("a failure", command);
+        }
+        if found.onsets.iter().any(|onset| onset.passes.is_some()) {
+            screen.suggest("rarer ones", format!("add --seeds {}", 10 * report.result.points[0].worlds));
+        }
+    } else {
+        report.checks.suggest_run(&report.plan.candidates, &mut screen);
+        let can_search = report.plan.spec.latin.is_none()
+            && report.plan.spec.objective.is_none()
+            && curve.is_some_and(|own| {
+                own.spacing != Spacing::Names && own.path == report.plan.parameters[0].path
+            });
+        if let Some(check) = report.checks.with_threshold().filter(|_| can_search) {
+            screen.suggest("its onset", format!("add --threshold {}", quoted(check)));
+        }
+    }
+    if !has_files {
+        screen.suggest_report(None);
+    }
+    screen
+}
+
+/// Formats the table of points. A short one has the points that the answer names, and an even sample of the others.
+fn points(report: &Report<'_>, all: bool) -> String {
+    let order = report.order();
+    let onsets =
+        report.thresholds.iter().flat_map(|found| &found.onsets).flat_map(|own| [own.passes, own.fails]);
+    let named: Vec<usize> =
+        onsets.chain([report.result.best]).flatten().chain(report.result.front.clone()).collect();
+    let sampled = |position: usize| {
+        (0..POINTS_SHOWN).any(|step| position == step * (order.len() - 1) / (POINTS_SHOWN - 1))
+    };
+    let shown = order
+        .iter()
+        .enumerate()
+        .filter(|(position, point)| all || sampled(*position) || named.contains(point));
+    let shown: Vec<usize> = shown.map(|(_, point)| *point).collect();
+    let cells = report.table(&shown);
+    let mut table =
+        Table::new(0, &[vec![Left(0)], vec![Right(0); cells.numbers.len()], vec![Left(0)]].concat());
+    for row in [cells.head].into_iter().chain(cells.rows) {
+        table.row(row);
+    }
+    let more = match order.len() - shown.len() {
+        0 => String::new(),
+        count => format!("; {count} more points with --all"),
+    };
+    format!("{}  (with 95% intervals{more})", table.render())
+}
+
+fn sensitivity(report: &Report<'_>) -> Vec<String> {
+    let mut tables = Vec::new();
+    for (metric, effects) in &report.result.sensitivity {
+        let fit = effects
+            .r_squared
+            .map_or(String::new(), |share| format!(" (the linear fit explains {})", percent_fixed(share, 0)));
+        let mut table = Table::new(0, &[Left(0), Right(0), Left(0)]);
+        table.row([
+            format!("{metric} by setting"),
+            "share of the variance".into(),
+            format!("standardized coefficient{fit}"),
+        ]);
+        for (index, parameter) in report.plan.parameters.iter().enumerate() {
+            let share = effects.first_order[index].map_or("–".to_string(), |share| percent_fixed(share, 0));
+            let coefficient =
+                effects.coefficients[index].map_or("–".to_string(), |value| format!("{value:+.2}"));
+            table.row([&parameter.path, &share, &coefficient]);
+        }
+        tables.push(table.render());
+    }
+    tables
+}

@@ -1,0 +1,86 @@
+//! The result of `sweep --threshold`, as sentences and as JSON.
+
+use checks::__private::FailureRate;
+use scenarios::__private::sweep::{Onset, Plan};
+use scenarios::__private::{Failures, RunTable, command};
+use serde_json::{Value, json};
+
+use crate::study::failed_checks::labelled;
+
+pub struct Thresholds<'a> {
+    checks: FailureRate<'a>,
+    pub onsets: Vec<Onset>,
+    /// The failures of each point.
+    failures: Vec<Failures>,
+}
+
+impl<'a> Thresholds<'a> {
+    pub fn new(checks: FailureRate<'a>, onsets: Vec<Onset>, plan: &Plan, runs: &RunTable) -> Thresholds<'a> {
+        Thresholds { checks, onsets, failures: Failures::of(runs, checks, plan.points.len()) }
+    }
+
+    pub fn sentences(&self, plan: &Plan) -> Vec<String> {
+        let check = self.checks.subject();
+        if self.onsets.is_empty() {
+            return vec![format!("{check} has no verdict in any run, so its threshold is unknown")];
+        }
+        let label = |point: usize| &plan.candidates[point].label;
+        let rate = |point: usize| self.failures[point].rate;
+        let others = |point: usize| -> String {
+            let all = plan.parameters.iter().zip(&plan.points[point].values).skip(1);
+            all.map(|(parameter, value)| format!(", with {}={value}", parameter.path)).collect()
+        };
+        let sentence = |onset: &Onset| {
+            Some(match (onset.passes, onset.fails) {
+                (Some(passes), Some(fails)) => format!(
+                    "{check} begins to fail between {} and {}: in {} at the first, and in {} at the second, as with seed {}",
+                    label(passes),
+                    label(fails),
+                    rate(passes),
+                    rate(fails),
+                    self.failures[fails].first_seed?
+                ),
+                (Some(point), None) => {
+                    format!(
+                        "no threshold in this range{}: at each value, {check} fails in {}",
+                        others(point),
+                        rate(point)
+                    )
+                }
+                (None, point) => {
+                    format!(
+                        "no threshold in this range: {check} fails at every value, even with {} in {}",
+                        label(point?),
+                        rate(point?)
+                    )
+                }
+            })
+        };
+        self.onsets.iter().filter_map(sentence).collect()
+    }
+
+    /// Returns the command that repeats a run on the failing side.
+    pub fn command(&self, plan: &Plan, onset: &Onset) -> Option<String> {
+        let loaded = &plan.candidates[onset.fails?].loaded;
+        Some(command("run", &loaded.name, &loaded.overrides, self.failures[onset.fails?].first_seed))
+    }
+
+    /// Returns the value of the key `thresholds`.
+    pub fn to_json(&self, plan: &Plan) -> Value {
+        let side = |point: usize| {
+            let mut side = labelled(&plan.candidates[point].label, self.failures[point]);
+            side["value"] = plan.points[point].values[0].as_str().into();
+            side
+        };
+        let entry = |onset: &Onset| {
+            json!({
+                "metric": self.checks.metric(),
+                "setting": plan.parameters[0].path,
+                "passes": onset.passes.map(side),
+                "fails": onset.fails.map(side),
+                "command": self.command(plan, onset),
+            })
+        };
+        self.onsets.iter().map(entry).collect()
+    }
+}

@@ -1,0 +1,7 @@
+//! The findings that `sweep` and `compare` share: curves, failed checks, and the result of a saved run.
+
+pub(crate) mod curves;
+pub(crate) mod failed_checks;
+pub(crate) mod metric_names;
+pub(crate) mod saved_run;
+mod trend;

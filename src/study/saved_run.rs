@@ -1,0 +1,156 @@
+//! Runs the seed of a capsule or a link with each candidate. That seed was chosen, so it stays out of the statistics.
+
+use checks::__private::{FailureRate, LEVEL, sign_test};
+use checks::verdict::Verdict;
+use scenarios::__private::{Candidate, Failures, RunTable, attempt};
+use scenarios::CheckResult;
+use serde_json::{Value, json};
+
+/// The label of the candidate with the overrides of `--change`.
+pub const AFTER: &str = "after";
+
+pub struct SavedRun {
+    seed: u64,
+    candidates: Vec<Rerun>,
+}
+
+struct Rerun {
+    label: String,
+    verdict: &'static str,
+    checks: Vec<CheckResult>,
+    /// The names of the scenario's own checks. Others, such as a panic, have a result only if they fail.
+    declared: Vec<String>,
+}
+
+/// The effect of a change on a run that fails.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Effect {
+    Cured,
+    StillFails,
+    FailsOtherwise,
+    Undecided,
+}
+
+impl Rerun {
+    fn failed(&self) -> impl Iterator<Item = &CheckResult> {
+        self.checks.iter().filter(|check| check.verdict.is_fail())
+    }
+
+    /// Returns `None` if the run did not fail `before`.
+    fn effect(&self, before: &Rerun) -> Option<Effect> {
+        before.failed().next()?;
+        let passes = |old: &CheckResult| match self.checks.iter().find(|check| check.name == old.name) {
+            Some(check) => check.verdict == Verdict::Pass,
+            None => !before.declared.contains(&old.name) && self.verdict == "pass",
+        };
+        Some(if self.failed().any(|check| before.failed().any(|old| old.name == check.name)) {
+            Effect::StillFails
+        } else if self.failed().next().is_some() {
+            Effect::FailsOtherwise
+        } else if before.failed().all(passes) {
+            Effect::Cured
+        } else {
+            Effect::Undecided
+        })
+    }
+}
+
+impl SavedRun {
+    /// Returns `None` unless all candidates have the seed of one saved run.
+    pub fn of(candidates: &[Candidate]) -> Option<SavedRun> {
+        let seed = candidates.first()?.loaded.seed;
+        let seed = seed.filter(|_| candidates.iter().all(|candidate| candidate.loaded.seed == seed))?;
+        let rerun = |Candidate { label, loaded }: &Candidate| {
+            let outcome = attempt(loaded, seed);
+            let declared = loaded.scenario.all_checks().map(|check| check.name()).collect();
+            Rerun { label: label.clone(), verdict: outcome.verdict(), checks: outcome.checks, declared }
+        };
+        Some(SavedRun { seed, candidates: candidates.iter().map(rerun).collect() })
+    }
+
+    /// Names the candidates with which the run fails.
+    pub fn sentence(&self) -> String {
+        let part = |(verdict, verb): (&str, &str)| {
+            let with_verdict = self.candidates.iter().filter(|own| own.verdict == verdict);
+            let labels: Vec<&str> = with_verdict.map(|own| own.label.as_str()).collect();
+            match labels.len() {
+                0 => None,
+                count if count == self.candidates.len() => Some(format!("{verb} in every case")),
+                _ => Some(format!("{verb} with {}", labels.join(", "))),
+            }
+        };
+        let verbs = [("fail", "fails"), ("pass", "passes"), ("unknown", "is undecided")];
+        let parts: Vec<String> = verbs.into_iter().filter_map(part).collect();
+        format!("the saved run (seed {}) {}", self.seed, parts.join("; it "))
+    }
+
+    /// Says for each other candidate whether it cures the baseline's failure, and what the seeds in `runs` add.
+    pub fn cures(&self, baseline: usize, runs: &RunTable) -> Vec<String> {
+        let before = &self.candidates[baseline];
+        let Some(check) = before.failed().next().map(|check| FailureRate::Check(&check.name)) else {
+            return vec![self.sentence()];
+        };
+        let rates = Failures::of(runs, check, self.candidates.len());
+        let run = format!("the saved run (seed {})", self.seed);
+        let sentence = |(index, own): (usize, &Rerun)| {
+            let change =
+                if self.candidates.len() == 2 && own.label == AFTER { "the change" } else { &own.label };
+            let failure = own.failed().next().map(|check| format!("{}: {}", check.name, check.detail));
+            let rate = rates[index].rate;
+            Some(match own.effect(before)? {
+                Effect::StillFails => {
+                    format!("{change} does not cure {run}, which still fails: {}", failure?)
+                }
+                Effect::FailsOtherwise => format!("{change} makes {run} fail another check: {}", failure?),
+                Effect::Undecided => {
+                    format!("{change} leaves {run} undecided: {} has no verdict", check.subject())
+                }
+                Effect::Cured if rate.hits > 0 => format!(
+                    "{change} cures {run}, but with other seeds {} still fails in {rate}",
+                    check.subject()
+                ),
+                Effect::Cured => format!("{change} cures {run}: {} passes", check.subject()),
+            })
+        };
+        self.candidates
+            .iter()
+            .enumerate()
+            .filter(|(index, _)| *index != baseline)
+            .filter_map(sentence)
+            .collect()
+    }
+
+    pub fn fails_with(&self, candidate: usize) -> bool {
+        self.candidates[candidate].failed().next().is_some()
+    }
+
+    /// Returns the first candidate that cures the run.
+    pub fn first_cure(&self, baseline: usize) -> Option<usize> {
+        self.candidates.iter().position(|own| own.effect(&self.candidates[baseline]) == Some(Effect::Cured))
+    }
+
+    /// Returns a caveat if too few other seeds fail to tell a cure from a change of timing.
+    pub fn doubt(&self, baseline: usize, runs: &RunTable) -> Option<String> {
+        self.first_cure(baseline)?;
+        let check = FailureRate::Check(&self.candidates[baseline].failed().next()?.name);
+        let rate = Failures::of(runs, check, self.candidates.len())[baseline].rate;
+        (sign_test(rate.hits, 0) >= LEVEL).then(|| {
+            format!(
+                "any change of timing can hide a rare failure, and without the change only {} of {} seeds show this one",
+                rate.hits, rate.runs
+            )
+        })
+    }
+
+    /// Returns the value of the key `saved_run`. A sweep has no baseline, and so no `cured`.
+    pub fn to_json(&self, baseline: Option<usize>) -> Value {
+        let entry = |own: &Rerun| {
+            let effect = baseline.and_then(|baseline| own.effect(&self.candidates[baseline]));
+            let cured =
+                effect.filter(|effect| *effect != Effect::Undecided).map(|effect| effect == Effect::Cured);
+            let failed: Vec<&String> = own.failed().map(|check| &check.name).collect();
+            json!({ "label": own.label, "verdict": own.verdict, "failed_checks": failed, "cured": cured })
+        };
+        json!({ "seed": self.seed, "candidates": self.candidates.iter().map(entry).collect::<Value>() })
+    }
+}

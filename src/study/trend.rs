@@ -1,0 +1,96 @@
+//! Says in a sentence how a curve runs. A rise or a fall counts only if it stands out from the noise between seeds.
+
+use checks::__private::{Difference, FailureRate, LEVEL};
+use reports::__private::{Curve, CurvePoint, Estimate, Line, Spacing};
+use scenarios::__private::{RunKey, RunTable};
+use sim_core::__private::percent_trimmed;
+
+pub(super) fn headline(curve: &Curve, runs: &RunTable) -> String {
+    let subject = match FailureRate::of_metric(&curve.metric) {
+        Some(_) => format!("the share of {}", curve.unit().words),
+        None => curve.metric.clone(),
+    };
+    let all: Vec<&CurvePoint> = curve.points().collect();
+    let Some([lowest, highest]) = extremes(&all) else { return String::new() };
+    let differ = |a: &CurvePoint, b: &CurvePoint| differ(curve, runs, a, b);
+    let at = |point: &CurvePoint| {
+        let line =
+            curve.lines.iter().find(|line| line.points.contains(point)).filter(|line| !line.label.is_empty());
+        let line = line.map_or(String::new(), |line| format!(" {}", line.label));
+        format!("{} at {}={}{line}", amount(curve, point), curve.setting, point.level.text)
+    };
+    let range = format!("{subject} ranges from {} to {}", at(lowest), at(highest));
+    let has_effect = || all.iter().any(|point| differ(lowest, point) || differ(point, highest));
+    if let [only] = all[..] {
+        format!("{subject} is {}", at(only))
+    } else if all.iter().all(|point| point.estimate == lowest.estimate) {
+        format!("{subject} is {} at every point", amount(curve, lowest))
+    } else if all.iter().all(|point| point.estimate.runs() < 2) {
+        format!("{range}; one seed cannot tell that from noise")
+    } else if !has_effect() {
+        let [low, high] = [lowest, highest].map(|point| amount(curve, point));
+        format!(
+            "{subject} shows no clear change with {}: {low} to {high}, within the noise between seeds",
+            curve.setting
+        )
+    } else if let [line] = &curve.lines[..]
+        && curve.spacing != Spacing::Names
+        && let turns @ [first, _, ..] = &turns(line, &differ)[..]
+    {
+        let leg = |(index, pair): (usize, &[&CurvePoint])| {
+            let verb = if pair[1].estimate.mean() > pair[0].estimate.mean() { "rises" } else { "falls" };
+            let start = if index == 0 { format!(" from {}", at(first)) } else { String::new() };
+            format!("{verb}{start} to {} at {}", amount(curve, pair[1]), pair[1].level.text)
+        };
+        format!("{subject} {}", turns.windows(2).enumerate().map(leg).collect::<Vec<_>>().join(", then "))
+    } else {
+        range
+    }
+}
+
+fn amount(curve: &Curve, point: &CurvePoint) -> String {
+    match point.estimate {
+        Estimate::Rate(rate) if rate.hits == 0 || rate.hits == rate.runs => rate.bounds(),
+        Estimate::Rate(rate) => {
+            percent_trimmed(rate.share(), (rate.runs.ilog10() as usize).saturating_sub(1))
+        }
+        Estimate::Mean { mean, ci95, .. } => curve.unit().value(mean, ci95),
+    }
+}
+
+/// Returns the first points with the lowest and the highest mean.
+fn extremes<'a>(points: &[&'a CurvePoint]) -> Option<[&'a CurvePoint; 2]> {
+    let by_mean = |a: &&CurvePoint, b: &&CurvePoint| a.estimate.mean().total_cmp(&b.estimate.mean());
+    Some([points.iter().copied().min_by(by_mean)?, points.iter().copied().rev().max_by(by_mean)?])
+}
+
+/// Returns a line's ends, and between them its peak and its valley if they differ from both. Returns nothing if the
+/// line has neither, and its ends are alike.
+fn turns<'a>(line: &'a Line, differ: &dyn Fn(&CurvePoint, &CurvePoint) -> bool) -> Vec<&'a CurvePoint> {
+    let [first, .., last] = &line.points[..] else { return Vec::new() };
+    let inner = extremes(&Vec::from_iter(&line.points)).into_iter().flatten();
+    let mut turns: Vec<&CurvePoint> =
+        inner.filter(|point| differ(point, first) && differ(point, last)).collect();
+    if !turns.is_empty() || differ(first, last) {
+        turns.extend([first, last]);
+    }
+    turns.sort_by(|a, b| a.level.x.total_cmp(&b.level.x));
+    turns
+}
+
+/// Tests the difference on the seeds that both points have, corrected for all pairs of points. That test needs several
+/// seeds, so it is also enough if the intervals are apart and every seed agrees.
+fn differ(curve: &Curve, runs: &RunTable, a: &CurvePoint, b: &CurvePoint) -> bool {
+    let value = |seed: u64, point: &CurvePoint| {
+        runs.value(RunKey { seed, candidate: point.candidate }, &curve.metric)
+    };
+    let seeds = runs.iter().filter(|(key, ..)| key.candidate == a.candidate).map(|(key, ..)| key.seed);
+    let (left, right): (Vec<f64>, Vec<f64>) =
+        seeds.filter_map(|seed| value(seed, a).zip(value(seed, b))).unzip();
+    let difference = Difference::of(&left, &right);
+    let intervals = a.estimate.interval().zip(b.estimate.interval());
+    let are_apart = intervals.is_some_and(|(a, b)| a[1] < b[0] || b[1] < a[0]);
+    let points = curve.points().count() as f64;
+    are_apart && difference.smaller.min(difference.greater) == 0
+        || difference.p_value * points * (points - 1.0) / 2.0 < LEVEL
+}

@@ -1,0 +1,50 @@
+//! The shape of a command's text: the answer, its evidence, the caveats, and what to type next.
+
+use std::fmt::{self, Display};
+use std::path::Path;
+
+use reports::__private::PAGE;
+use scenarios::__private::{ValidScenario, command};
+
+#[derive(Clone, Debug, Default)]
+pub struct Screen {
+    /// One sentence for each line.
+    pub answer: Vec<String>,
+    /// Blocks of lines, such as tables.
+    pub evidence: Vec<String>,
+    pub caveats: Vec<String>,
+    /// A purpose of up to twelve characters, and the command or the option for it.
+    pub next: Vec<(&'static str, String)>,
+}
+
+impl Screen {
+    pub fn suggest(&mut self, purpose: &'static str, text: impl Into<String>) {
+        self.next.push((purpose, text.into()));
+    }
+
+    /// Names the report in the folder `out`, or the option that writes one.
+    pub fn suggest_report(&mut self, out: Option<&Path>) {
+        self.suggest(
+            "a chart",
+            out.map_or("add --out DIR".into(), |folder| folder.join(PAGE).display().to_string()),
+        );
+    }
+
+    /// Suggests the command `verb` for one run.
+    pub fn suggest_run(&mut self, purpose: &'static str, verb: &str, loaded: &ValidScenario, seed: u64) {
+        self.suggest(purpose, command(verb, &loaded.name, &loaded.overrides, seed));
+    }
+}
+
+impl Display for Screen {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let answer = self.answer.join("\n");
+        let caveats: String = self.caveats.iter().map(|caveat| format!("caveat: {caveat}\n")).collect();
+        let next: String =
+            self.next.iter().map(|(purpose, text)| format!("{purpose:<12} {text}\n")).collect();
+        let blocks = [&answer].into_iter().chain(&self.evidence).chain([&caveats, &next]);
+        let blocks: Vec<&str> =
+            blocks.map(|block| block.trim_matches('\n')).filter(|block| !block.is_empty()).collect();
+        writeln!(f, "{}", blocks.join("\n\n"))
+    }
+}
