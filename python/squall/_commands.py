@@ -26,7 +26,7 @@ from ._errors import SquallError
 from ._planning import Capacity, Import, Validation
 from ._process import Command, Reply, temporary_folder
 from ._progress import ProgressOption
-from ._results import Check, Comparison, Exploration, Hunt, Run, RunFiles, Sweep, read_if_present
+from ._results import Check, Comparison, Exploration, Hunt, Run, RunFiles, Sweep, read_charts, read_if_present
 
 
 def run(
@@ -150,6 +150,8 @@ def sweep(
     set: Settings | None = None,
     seeds: Seeds | None = None,
     metric: Names | None = None,
+    threshold: str | bool = False,
+    tolerance: str | float | None = None,
     minimize: str | None = None,
     maximize: str | None = None,
     require: Names | None = None,
@@ -169,12 +171,14 @@ def sweep(
 ) -> Sweep:
     """Runs a scenario at many points. A value of `vary` is a list, or a range as a string.
 
-        squall.sweep("raft/leader-crash", vary={"model.heartbeat": "10ms..100ms:4"}, minimize="latency_ms_p99")
+        squall.sweep("raft/leader-crash", vary={"loss": "0%..20%"}, metric="latency_ms_p99")
+        squall.sweep("raft/lease-clock-drift", vary={"ppm": "0..-600000"}, threshold="linearizable")
 
     `squall sweep --help` describes the options.
     """
     flags = options(vary=variations(vary), seeds=seed_range(seeds), metric=metric, require=require, pareto=pareto)
     flags += options(minimize=minimize, maximize=maximize, latin=latin, design_seed=design_seed)
+    flags += options(threshold=threshold, tolerance=tolerance)
     flags += options(halving=halving, confirm=confirm) + _campaign_options(set, jobs, max_events, max_memory)
     flags += _program_options(bin, allow_programs, env)
     return Sweep(*_campaign(Command.on(scenario, "sweep", flags), out, progress))
@@ -349,11 +353,12 @@ def _campaign_options(
     return options(json=True, set=overrides(settings), jobs=jobs, max_events=max_events, max_memory=max_memory)
 
 
-def _campaign(command: Command, out: StrPath | None, progress: ProgressOption) -> tuple[Reply, bytes | None]:
-    """Runs a campaign, and also returns its table of runs."""
+def _campaign(command: Command, out: StrPath | None, progress: ProgressOption) -> tuple[Reply, bytes | None, list[str]]:
+    """Runs a campaign, and also returns its table of runs and the charts of its curves."""
     with temporary_folder() as work:
         folder = work if out is None else Path(out)
-        return command.call(progress, options(out=folder)), read_if_present(folder / "runs.csv")
+        reply = command.call(progress, options(out=folder))
+        return reply, read_if_present(folder / "runs.csv"), read_charts(folder)
 
 
 def _comparison(scenarios: Sequence[Scenario], labels: Sequence[str] | None, folder: Path) -> dict[str, Any]:

@@ -17,6 +17,11 @@ def summary(lines: Sequence[str]) -> str:
     return f'<div class="tex2jax_ignore mathjax_ignore"><b>{headline}</b><ul>{items}</ul></div>'
 
 
+def chart(svg: str) -> str:
+    """Returns a chart that is at most as wide as the cell."""
+    return svg.replace("<svg ", '<svg class="tex2jax_ignore mathjax_ignore" style="max-width: 100%; height: auto" ', 1)
+
+
 def player(page: str, lines: Sequence[str]) -> str:
     """Returns a frame that holds the whole page, so that it needs no file, server or kernel.
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import io
 from abc import ABC, abstractmethod
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from types import ModuleType
@@ -145,9 +145,10 @@ class Run(Result):
 
 
 class _Campaign(Result):
-    def __init__(self, reply: Reply, runs: bytes | None) -> None:
+    def __init__(self, reply: Reply, runs: bytes | None, charts: Sequence[str] = ()) -> None:
         super().__init__(reply)
         self._runs = runs
+        self._charts = charts
 
     def to_pandas(self) -> DataFrame:
         """Returns one row per run: its candidate, varied settings, seed, verdict and metrics. Requires pandas."""
@@ -181,8 +182,21 @@ class _Study(_Campaign):
         """The findings, as sentences."""
         return cast("list[str]", self["conclusions"])
 
+    @property
+    def curves(self) -> list[dict[str, Any]]:
+        """Each metric over the varied setting, with its `headline`, its `lines` and their `points`."""
+        return cast("list[dict[str, Any]]", self.json.get("curves", []))
+
+    @property
+    def charts(self) -> list[str]:
+        """The charts of the curves, as SVG. A notebook shows them."""
+        return list(self._charts)
+
+    def _repr_html_(self) -> str:
+        return "".join(map(_notebook.chart, self._charts)) + super()._repr_html_()
+
     def _details(self) -> list[str]:
-        return list(self.conclusions)
+        return [*self.json.get("saved_run", {}).get("conclusions", []), *self.conclusions]
 
 
 class Comparison(_Study):
@@ -238,6 +252,14 @@ class Check(Result):
 
 def read_if_present(path: Path) -> bytes | None:
     return path.read_bytes() if path.is_file() else None
+
+
+def read_charts(folder: Path) -> list[str]:
+    """Returns `curve.svg`, `curve-2.svg` and so on."""
+    charts: list[str] = []
+    while svg := read_if_present(folder / (f"curve-{len(charts) + 1}.svg" if charts else "curve.svg")):
+        charts.append(svg.decode())
+    return charts
 
 
 def _pandas() -> ModuleType:

@@ -236,3 +236,18 @@ def test_from_traces_to_a_capacity() -> None:
     assert not squall.validate(imported.scenario, against=["traces.json"], set={"api.steps": "[Work(30ms)]"}, seeds=1)
     found = squall.capacity(imported.scenario, set={"model.services.api.workers": 2}, healthy=True, seeds=1)
     assert found.to_pandas()["capacity"][0] == pytest.approx(200, rel=0.06)
+
+
+def test_studies_have_the_curves_of_the_command_line():
+    options = {"vary": {"nodes": [10, 100, 1000]}, "metric": "rounds_last", "seeds": 3}
+    swept = squall.sweep("gossip/ten-vs-thousand", out="swept", **options)
+    compared = squall.compare("gossip/ten-vs-thousand", **options)
+    assert [point["x"] for point in swept.curves[0]["lines"][0]["points"]] == [10, 100, 1000]
+    assert compared.curves == swept.curves
+    assert compared.charts == swept.charts == [Path("swept/curve.svg").read_text(encoding="utf-8")]
+    assert compared._repr_html_().startswith("<svg ")
+
+
+def test_sweep_finds_a_threshold():
+    result = squall.sweep("quorum/r1w1-stale", vary={"n": "1..3"}, threshold="linearizable", tolerance="10%", seeds=3)
+    assert [result["thresholds"][0][side]["value"] for side in ("passes", "fails")] == ["1", "2"]

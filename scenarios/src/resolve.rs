@@ -110,7 +110,14 @@ fn load_with_paths(name_or_path: &str, overrides: &[String]) -> Result<ValidScen
         ));
     }
     if let Some(link) = Link::of_argument(name_or_path) {
-        return link.load(None, overrides);
+        let mut loaded = link.load(None, overrides)?;
+        if library::text(&loaded.name).is_none() {
+            loaded.notes.push(format!(
+                "the link holds {}; in a command, write the link in place of that name",
+                loaded.name
+            ));
+        }
+        return Ok(loaded);
     }
     if Path::new(name_or_path).is_dir() {
         return Err(ScenarioError::Folder(directory_message(name_or_path)));

@@ -15,6 +15,7 @@ pub struct Layout<'a> {
     candidates: &'a [Candidate],
     pub path: String,
     name: String,
+    other_names: Vec<String>,
     pub spacing: Spacing,
     /// Each candidate's value of the setting.
     pub levels: Vec<Level>,
@@ -58,6 +59,11 @@ impl<'a> Layout<'a> {
             candidates,
             path: axis.path.clone(),
             name: name(axis, &settings),
+            other_names: settings
+                .iter()
+                .filter(|other| other.path != axis.path)
+                .map(|other| name(other, &settings))
+                .collect(),
             spacing,
             levels,
             lines,
@@ -95,6 +101,7 @@ impl<'a> Layout<'a> {
                 setting: self.name.clone(),
                 levels: distinct_levels(&self.levels),
                 spacing: self.spacing,
+                line_settings: self.other_names.clone(),
                 lines: self.lines.iter().map(line).collect(),
                 headline: String::new(),
             };
@@ -105,7 +112,15 @@ impl<'a> Layout<'a> {
         let mut overrides = self.candidates[0].loaded.overrides.clone();
         overrides.retain(|line| self.candidates.iter().all(|own| own.loaded.overrides.contains(line)));
         let all = metrics.iter().filter_map(curve).collect();
-        Curves { scenario: Vec::from_iter(scenarios).join(", "), overrides, all, ..Curves::default() }
+        let failed_checks =
+            Failures::by_check(runs, self.candidates.len()).into_iter().map(|(name, _)| name).collect();
+        Curves {
+            scenario: Vec::from_iter(scenarios).join(", "),
+            overrides,
+            failed_checks,
+            all,
+            ..Curves::default()
+        }
     }
 }
 
@@ -119,8 +134,7 @@ fn distinct_levels(all: &[Level]) -> Vec<Level> {
 }
 
 fn numbers(setting: &Setting) -> Option<Vec<f64>> {
-    let quantity = setting.quantity()?;
-    (0..setting.values.len()).map(|index| quantity.parse(setting.value(index)?)).collect()
+    (0..setting.values.len()).map(|index| setting.number(index)).collect()
 }
 
 /// Returns the end of a setting's path, with the step that tells it from another setting.

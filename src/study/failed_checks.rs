@@ -3,7 +3,7 @@
 use checks::__private::{FailureRate, Proportion};
 use scenarios::__private::{Candidate, Failures, RunTable};
 use serde_json::{Value, json};
-use sim_core::__private::whole;
+use sim_core::__private::{counted, whole};
 
 use crate::terminal::screen::Screen;
 
@@ -16,15 +16,22 @@ pub struct FailedChecks {
     by_check: Vec<(String, Vec<Failures>)>,
     /// Each candidate's failures of any check.
     any: Vec<Failures>,
+    /// Each check without a verdict in some runs, with their number.
+    undecided: Vec<(String, u64)>,
 }
 
 impl FailedChecks {
     pub fn of(labels: Vec<String>, runs: &RunTable) -> FailedChecks {
         let any = Failures::of(runs, FailureRate::AnyCheck, labels.len());
-        FailedChecks { by_check: Failures::by_check(runs, labels.len()), any, labels }
+        FailedChecks {
+            by_check: Failures::by_check(runs, labels.len()),
+            undecided: Failures::undecided(runs),
+            any,
+            labels,
+        }
     }
 
-    /// Returns a sentence for each check that fails. `noun` is the plural for the candidates.
+    /// Returns a sentence for each check that fails or is undecided. `noun` is the plural for the candidates.
     pub fn sentences(&self, noun: &str) -> Vec<String> {
         let sentence = |(check, all): &(String, Vec<Failures>)| {
             let failed = whole(all.iter().map(|own| own.rate.hits).sum());
@@ -42,7 +49,10 @@ impl FailedChecks {
             };
             format!("{} fails in {failed} of {runs} runs, {place}", FailureRate::Check(check).subject())
         };
-        self.by_check.iter().map(sentence).collect()
+        let undecided = self.undecided.iter().map(|(check, runs)| {
+            format!("{} has no verdict in {}", FailureRate::Check(check).subject(), counted(*runs, "run"))
+        });
+        self.by_check.iter().map(sentence).chain(undecided).collect()
     }
 
     /// Returns the bound on the failure rate, if no check fails.
@@ -53,7 +63,7 @@ impl FailedChecks {
             .map(|own| own.rate.runs)
             .min()
             .filter(|runs| *runs > 0 && self.by_check.is_empty())?;
-        Some(format!("no check fails: {} for each {noun}", Proportion { hits: 0, runs }))
+        Some(format!("checks fail in {} for each {noun}", Proportion { hits: 0, runs }))
     }
 
     /// Returns the head and the cells of a column for each check that fails, unless `metrics` has its rate.

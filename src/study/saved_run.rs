@@ -136,7 +136,7 @@ impl SavedRun {
         let rate = Failures::of(runs, check, self.candidates.len())[baseline].rate;
         (sign_test(rate.hits, 0) >= LEVEL).then(|| {
             format!(
-                "any change of timing can hide a rare failure, and without the change only {} of {} seeds show this one",
+                "any change of timing can hide a rare failure, and the other seeds prove little: {} of {} fail without the change",
                 rate.hits, rate.runs
             )
         })

@@ -1,6 +1,7 @@
 //! Tests of the files that commands write, of errors and progress as JSON, and of runs that end early.
 
 mod curves;
+mod experiments;
 mod folders;
 mod interrupted;
 mod json_errors;

@@ -14,6 +14,8 @@ pub struct Curve {
     /// The setting's values, in the order in which the study tried them.
     pub levels: Vec<Level>,
     pub spacing: Spacing,
+    /// The names of the settings that tell the lines apart.
+    pub line_settings: Vec<String>,
     /// One line for each combination of the other settings.
     pub lines: Vec<Line>,
     /// The answer, in a sentence.
@@ -70,6 +72,8 @@ pub struct Curves {
     /// The overrides that all points have.
     pub overrides: Vec<String>,
     pub caveats: Vec<String>,
+    /// The names of the checks that fail at some point.
+    pub failed_checks: Vec<String>,
     /// The values of `x` between which a check begins to fail.
     pub brackets: Vec<[f64; 2]>,
     pub all: Vec<Curve>,

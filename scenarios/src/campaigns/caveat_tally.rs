@@ -59,6 +59,14 @@ impl CaveatTally {
         self
     }
 
+    /// Drops the caveats that bear only on metrics, or on single faults among many.
+    #[must_use]
+    pub fn of_verdicts(mut self) -> CaveatTally {
+        self.entries
+            .retain(|entry| !entry.caveat.comes_with_chaos() || entry.caveat == Caveat::NoReadAfterWrite);
+        self.without_chaos()
+    }
+
     /// Drops the caveats about faults, for a study whose user has not written them.
     #[must_use]
     pub fn without_faults(mut self) -> CaveatTally {

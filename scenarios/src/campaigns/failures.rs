@@ -1,7 +1,7 @@
 //! Counts the runs of each candidate that fail a check, whether or not the scenario expects that.
 
 use checks::__private::{FailureRate, Proportion};
-use indexmap::IndexSet;
+use indexmap::{IndexMap, IndexSet};
 use serde_json::{Value, json};
 
 use super::RunTable;
@@ -47,6 +47,17 @@ impl Failures {
             .into_iter()
             .map(|name| (name.clone(), Failures::of(runs, FailureRate::Check(name), candidates)))
             .collect()
+    }
+
+    /// Returns each check that has no verdict in some runs, with their number.
+    #[must_use]
+    pub fn undecided(runs: &RunTable) -> Vec<(String, u64)> {
+        let mut counts = IndexMap::new();
+        // A failure can end a run before the other checks decide.
+        for run in runs.table.values().filter(|run| run.failed_checks.is_empty()) {
+            run.undecided_checks.iter().for_each(|name| *counts.entry(name.clone()).or_default() += 1);
+        }
+        counts.into_iter().collect()
     }
 
     #[must_use]

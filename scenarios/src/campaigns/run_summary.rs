@@ -85,11 +85,13 @@ impl LoggedSummary {
         }
     }
 
-    /// Returns whether one of the checks failed, or `None` if none of them has a verdict.
+    /// Returns whether one of the checks failed, or `None` if that is undecided.
     pub(crate) fn fails(&self, checks: FailureRate<'_>) -> Option<bool> {
         let is_among = |names: &[String]| names.iter().any(|name| checks.counts(name));
         let has_failed = is_among(&self.failed_checks);
-        (has_failed || is_among(&self.passed_checks)).then_some(has_failed)
+        // A scenario may expect a check to have no verdict.
+        let is_open = is_among(&self.undecided_checks) && !self.summary.as_expected;
+        (has_failed || is_among(&self.passed_checks) && !is_open).then_some(has_failed)
     }
 
     pub(crate) fn is_overloaded(&self) -> bool {

@@ -16,6 +16,9 @@ use crate::syntax::{Diagnostic, nearest, path_steps};
 /// Most settings that an error lists.
 const LISTED_MAX: usize = 12;
 
+/// Common words, each with the words that the scenario format has in its place.
+const SYNONYMS: [(&str, &str); 3] = [("skew", "clock.offset"), ("retries", "attempts"), ("drop", "loss")];
+
 /// Overrides with full paths.
 #[derive(Default)]
 pub(crate) struct Expanded {
@@ -153,7 +156,7 @@ fn matching<'a>(all: &'a [Setting], name: &str) -> Vec<&'a Setting> {
 
 /// Returns the settings that an unknown name may mean: by their spelling, or else by their description.
 fn related<'a>(all: &'a [Setting], name: &str) -> Vec<&'a Setting> {
-    let name = name.to_lowercase();
+    let name = SYNONYMS.iter().fold(name.to_lowercase(), |name, (word, own)| name.replace(word, own));
     let primary = || all.iter().filter(|setting| !setting.is_secondary);
     let words: Vec<&str> = name.split(['.', '_', '-']).filter(|word| word.len() > 2).collect();
     let near = nearest(&name, primary().filter_map(|setting| setting.steps.last()).map(String::as_str));
@@ -169,8 +172,8 @@ fn related<'a>(all: &'a [Setting], name: &str) -> Vec<&'a Setting> {
 /// Returns a name of one or two fields that fits only `setting`.
 fn shortest_name(all: &[Setting], setting: &Setting) -> Option<String> {
     let (above, last) = setting.path.rsplit_once('.')?;
-    let mut names: Vec<String> = above.split('.').map(|step| format!("{step}.{last}")).collect();
-    names.sort_by_key(|name| name.contains('['));
+    let mut names: Vec<String> = above.rsplit('.').map(|step| format!("{step}.{last}")).collect();
+    names.sort_by_key(|name| (name.contains('['), name.starts_with(char::is_uppercase)));
     let is_own = |name: &String| matches!(matching(all, name)[..], [only] if only.path == setting.path);
     // A name that begins like a path may be the path of another setting.
     names.retain(|name| !name.starts_with("model.") && *name != setting.path);

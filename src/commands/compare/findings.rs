@@ -71,7 +71,9 @@ impl<'a> Findings<'a> {
         } else if sentences.is_empty() && self.curves.all.is_empty() {
             sentences.push(match phase_table::table(found) {
                 Some(table) => phase_table::trade_off(&table),
-                None if self.metrics.is_empty() => "no metric differs clearly between the candidates".into(),
+                None if self.metrics.is_empty() => found
+                    .few_seeds_note()
+                    .unwrap_or("no metric differs clearly between the candidates".into()),
                 None => format!("the candidates differ in {}", self.metrics.join(", ")),
             });
         }

@@ -41,7 +41,7 @@ pub(super) fn first_main(plan: &Plan, result: &Comparison) -> Option<String> {
 }
 
 /// Formats the means of the most important metrics that differ, the warnings, and the option that shows more.
-pub(super) fn overview(plan: &Plan, result: &Comparison) -> String {
+pub(super) fn overview(plan: &Plan, result: &Comparison, answer: &[String]) -> String {
     let main = MainMetrics::of(&plan.candidates[result.baseline].loaded);
     let has_columns = result.labels.len() <= CANDIDATE_COLUMNS_MAX;
     let (differing, alike) = partition(result);
@@ -60,7 +60,7 @@ pub(super) fn overview(plan: &Plan, result: &Comparison) -> String {
             counted((warnings.len() - WARNINGS_MAX) as u64, "more warning")
         ));
     }
-    lines.extend(result.few_seeds_note());
+    lines.extend(result.few_seeds_note().filter(|note| !answer.contains(note)));
     lines.push(phrases::wrapped(&omitted(differing.len() - shown.len(), &alike, &main), ""));
     lines.push(format!("For all {}: --all, or --json", counted(result.metrics.len() as u64, "metric")));
     lines.join("\n")

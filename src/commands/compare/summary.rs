@@ -25,8 +25,11 @@ pub(super) fn error_rate(result: &Comparison, runs: &RunTable, candidate: usize)
 pub(super) fn summary(findings: &Findings<'_>, has_files: bool, all: bool) -> String {
     let review = findings.review;
     let Judged { plan, found: result, runs, reservations, .. } = review.usual();
-    let mut screen =
-        Screen { answer: findings.answer(), caveats: review.caveats().sentences(), ..Screen::default() };
+    let is_brief = !all && plan.metrics.is_empty();
+    let is_about_failure =
+        is_brief && findings.saved_run.as_ref().is_some_and(|run| run.fails_with(result.baseline));
+    let caveats = if is_about_failure { review.caveats().of_verdicts() } else { review.caveats() };
+    let mut screen = Screen { answer: findings.answer(), caveats: caveats.sentences(), ..Screen::default() };
     screen.caveats.extend(findings.doubt());
     if result.stopped {
         screen.answer.insert(
@@ -40,21 +43,20 @@ pub(super) fn summary(findings: &Findings<'_>, has_files: bool, all: bool) -> St
         counted(result.seeds.len() as u64, "seed"),
         result.labels.len()
     );
-    if all || !plan.metrics.is_empty() {
+    if !is_brief {
         let tables: Vec<String> =
             result.metrics.iter().map(|(name, metric)| details(result, runs, name, metric)).collect();
         let others = result.conclusions.iter().filter(|sentence| !screen.answer.contains(sentence));
         let others: Vec<String> = others.cloned().chain(findings.checks.bound("candidate")).collect();
         screen.evidence.extend([tables.join("\n") + &seeds, failures(findings), others.join("\n")]);
+    } else if is_about_failure {
+        let bound = findings.checks.bound("candidate").map(|bound| format!("with other seeds, {bound}"));
+        screen.evidence.extend([failures(findings), bound.unwrap_or_default()]);
     } else {
         screen.caveats.extend(reservations.sentences(result));
-        let is_about_failure = findings.saved_run.as_ref().is_some_and(|run| run.fails_with(result.baseline));
         match phase_table::table(result).filter(|_| findings.curves.all.is_empty()) {
-            _ if is_about_failure => screen
-                .evidence
-                .extend([failures(findings), findings.checks.bound("candidate").unwrap_or_default()]),
             Some(table) => screen.evidence.push(phase_table::format_table(&table) + &seeds),
-            None => screen.evidence.push(overview::overview(plan, result)),
+            None => screen.evidence.push(overview::overview(plan, result, &screen.answer)),
         }
         let example =
             if findings.metrics.is_empty() { "NAME".into() } else { quoted(&findings.metrics.join(",")) };

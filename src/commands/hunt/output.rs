@@ -6,10 +6,11 @@ use indexmap::IndexSet;
 use scenarios::__private::hunt::Cause;
 use scenarios::__private::{
     Bug, Changed, Failing, Hunt, Scenario, Unjudged, ValidScenario, file_argument, is_hunted, judges,
+    standard,
 };
 use scenarios::program;
 use serde_json::{Value, json};
-use sim_core::__private::{counted, number};
+use sim_core::__private::{Fault, counted, number};
 
 use crate::terminal::phrases;
 use crate::terminal::screen::Screen;
@@ -164,7 +165,7 @@ impl Report<'_> {
         let mut text = String::new();
         let faults = bug.capsule.loaded.scenario.faults.iter();
         let added = faults.filter(|line| !self.loaded.scenario.faults.contains(line));
-        let kinds: IndexSet<_> = added.map(|line| line.fault.name()).collect();
+        let kinds: IndexSet<_> = added.map(|line| fault_name(&line.fault)).collect();
         if !kinds.is_empty() {
             let _ = writeln!(text, "    added to faults: {}", Vec::from_iter(kinds).join(", "));
         }
@@ -296,6 +297,12 @@ impl Report<'_> {
         }
         document
     }
+}
+
+/// Returns the name of a fault's kind as the manual writes it.
+fn fault_name(fault: &Fault) -> String {
+    const PARENT: &str = "faults[0].fault.";
+    standard(&format!("{PARENT}{}", fault.name())).replace(PARENT, "")
 }
 
 fn first_of(names: &[String]) -> String {

@@ -19,7 +19,7 @@ pub struct Report<'a> {
     pub curves: Curves,
     pub caveats: CaveatTally,
     pub(super) checks: FailedChecks,
-    pub(super) thresholds: Option<Thresholds<'a>>,
+    pub thresholds: Option<Thresholds<'a>>,
     saved_run: Option<SavedRun>,
 }
 
@@ -121,8 +121,7 @@ impl<'a> Report<'a> {
     fn remarks(&self, index: usize) -> String {
         let point = &self.result.points[index];
         // The columns of the checks show the failures. Unexpected ones matter for the choice of the best point.
-        let is_news =
-            point.unexpected > point.failed || point.unexpected > 0 && self.plan.spec.objective.is_some();
+        let is_news = point.unexpected > 0 && self.plan.spec.objective.is_some();
         let remarks = [
             (self.result.best == Some(index)).then(|| "best".to_string()),
             self.result.front.contains(&index).then(|| "Pareto front".to_string()),

@@ -194,7 +194,7 @@ pub fn write_sweep(report: &sweep::Report<'_>, dir: &Path) -> Result<(), CliErro
                 log: matches!(&parameter.values, Values::Range(range) if range.log),
             })
             .collect(),
-        grid: plan.spec.latin.is_none(),
+        grid: plan.spec.latin.is_none() && report.thresholds.is_none(),
         points: found.points.iter().map(point).collect(),
         best: found.best,
         pareto: plan

@@ -1,5 +1,7 @@
 //! Charts a metric over a setting, with 95% intervals and a line for each value of the other settings.
 
+use checks::__private::FailureRate;
+use checks::__private::metric::descriptor;
 use sim_core::__private::rounded_to;
 
 use crate::data::curve::{Curve, CurvePoint, Curves, Line, Spacing};
@@ -33,7 +35,10 @@ pub(crate) fn curves(study: &Curves) -> Vec<String> {
 
 fn sheet(study: &Curves, curve: &Curve, lines: &[Line], name: &str) -> String {
     let mut canvas = Canvas::new(name, WIDTH);
-    let title = format!("{} by {}", curve.unit().words, curve.setting);
+    let title = match &curve.line_settings[..] {
+        [second] => format!("{} by {} and {second}", curve.unit().words, curve.setting),
+        _ => format!("{} by {}", curve.unit().words, curve.setting),
+    };
     let scenario = fit(&study.scenario, LABEL.size, false, 300.0);
     let top = heading(&mut canvas, &scenario, &title, &curve.headline) + 16.0;
     let notes = notes(study, curve);
@@ -129,14 +134,18 @@ fn legend(canvas: &mut Canvas, lines: &[Line], top: f64) -> f64 {
     left - 56.0
 }
 
-/// Returns the lines below the chart: the meaning of its marks, the overrides, and the first caveat.
+/// Returns the lines below the chart: the meaning of its metric and its marks, the overrides, and the first caveat.
 fn notes(study: &Curves, curve: &Curve) -> Vec<String> {
     let most = curve.points().map(|point| point.estimate.runs()).max().unwrap_or(0);
     let up_to = if curve.points().any(|point| point.estimate.runs() < most) { "up to " } else { "" };
     let mut parts = vec![format!("{up_to}{} a point", count(most, "seed"))];
+    let ring = match &study.failed_checks[..] {
+        [only] => format!("ring: some runs fail \"{only}\""),
+        _ => "ring: some runs fail a check".into(),
+    };
     let marks = [
         (curve.points().any(|point| point.estimate.interval().is_some()), "bars: 95% intervals"),
-        (curve.points().any(has_ring), "ring: a check fails in some runs"),
+        (curve.points().any(has_ring), &ring),
         (curve.points().any(|point| point.is_partial), "hollow: some runs lack the metric"),
         (!study.brackets.is_empty() && curve.lines.len() == 1, "band: the first failures"),
     ];
@@ -148,7 +157,9 @@ fn notes(study: &Curves, curve: &Curve) -> Vec<String> {
         [only] => format!("Caveat: {only}"),
         [first, ..] => format!("First of {} caveats: {first}", study.caveats.len()),
     };
-    [lines(&parts.join(" · ")), lines(&caveat)].concat()
+    let described = descriptor(&curve.metric).filter(|_| FailureRate::of_metric(&curve.metric).is_none());
+    let meaning = described.map_or(String::new(), |own| format!("{}: {}", curve.metric, own.text));
+    [lines(&meaning), lines(&parts.join(" · ")), lines(&caveat)].concat()
 }
 
 /// Returns an axis of positions, with the setting's own values as its ticks.

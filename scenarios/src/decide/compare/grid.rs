@@ -4,6 +4,7 @@ use crate::campaigns::Candidate;
 use crate::decide::options::vary::Vary;
 use crate::format::error::ScenarioError;
 use crate::format::header_comment::Action;
+use crate::format::validated::ValidScenario;
 use crate::resolve::load;
 
 /// Maximum number of candidates in a comparison.
@@ -60,7 +61,7 @@ pub fn candidates(
             validate_varied(&paths.iter().map(|path| loaded.full_path(path)).collect::<Vec<_>>())?;
             let values: Vec<String> = combination
                 .iter()
-                .map(|(path, value)| format!("{}={value}", short_path(path, &paths)))
+                .map(|(path, value)| format!("{}={value}", label_of(path, &paths, &loaded)))
                 .collect();
             let named = source.label.as_ref().unwrap_or(&loaded.name);
             let label = match (sources.len(), values.is_empty()) {
@@ -147,8 +148,13 @@ pub(crate) fn validate_varied(paths: &[&str]) -> Result<(), ScenarioError> {
     Ok(())
 }
 
+/// Returns a varied setting's name in a label. A short name stays whole.
+pub(crate) fn label_of<'a>(path: &'a str, all: &[&str], loaded: &ValidScenario) -> &'a str {
+    if loaded.full_path(path) == path { short_path(path, all) } else { path }
+}
+
 /// Returns the last segment of `path`, or the whole path if another path in `all` ends in the same segment.
-pub(crate) fn short_path<'a>(path: &'a str, all: &[&str]) -> &'a str {
+fn short_path<'a>(path: &'a str, all: &[&str]) -> &'a str {
     let last = path.rsplit('.').next().unwrap_or(path);
     let shared = all.iter().filter(|other| other.rsplit('.').next() == Some(last)).count() > 1;
     if shared { path } else { last }

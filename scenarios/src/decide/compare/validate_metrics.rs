@@ -9,6 +9,7 @@ use checks::__private::{FailureRate, is_per_client};
 use crate::campaigns::run_summary::{AVAILABILITY, ERROR_RATE};
 use crate::campaigns::{Candidate, RunSummary, Summarize};
 use crate::catalog::{self, Kind};
+use crate::decide::varied::caveats::lost_randomness;
 use crate::format::error::ScenarioError;
 use crate::runner::{RunOptions, run};
 use crate::syntax::nearest;
@@ -65,7 +66,10 @@ pub(crate) fn check_metrics(
         Some((_, name)) => {
             format!("use least:{name} or most:{name}, which only compare and --pareto accept")
         }
-        None => suggestion(missing, &(&available | &failure_rates)),
+        None => match lost_randomness(candidates).filter(|_| known(missing)) {
+            Some(warning) => warning.to_string(),
+            None => suggestion(missing, &(&available | &failure_rates)),
+        },
     };
     let name = &candidates[0].loaded.name;
     let message = format!("{name} has no metric \"{missing}\" in its first runs (from seed {seed}); {hint}");

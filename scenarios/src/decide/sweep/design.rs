@@ -8,7 +8,7 @@ use sim_core::__private::content_hash;
 use sim_core::Rng;
 
 use crate::campaigns::Candidate;
-use crate::decide::compare::grid::{CANDIDATES_MAX, short_path, validate_varied};
+use crate::decide::compare::grid::{CANDIDATES_MAX, label_of, validate_varied};
 use crate::decide::options::parameter::{Parameter, Values, quantity};
 use crate::format::error::ScenarioError;
 use crate::resolve::load;
@@ -132,7 +132,7 @@ pub fn candidates(
         let named: Vec<String> = paths
             .iter()
             .zip(&point.values)
-            .map(|(path, value)| format!("{}={value}", short_path(path, &paths)))
+            .map(|(path, value)| format!("{}={value}", label_of(path, &paths, &loaded)))
             .collect();
         list.push(Candidate { label: named.join(" "), loaded });
         kept.push(point);

@@ -15,10 +15,10 @@ use crate::runner::caveats::Caveat;
 
 #[must_use]
 pub fn of_study(candidates: &[Candidate], runs: &RunTable) -> CaveatTally {
-    let mut tally = runs.caveats(|candidate| Some(&candidates.get(candidate)?.label));
+    let settings = varied(candidates);
+    let mut tally = of_runs(candidates, &settings, runs);
     let seeds: IndexSet<u64> = runs.iter().map(|(key, ..)| key.seed).collect();
     let Some(first) = seeds.first() else { return tally };
-    let settings = varied(candidates);
     let are_identical = |a: usize, b: usize| {
         let result = |seed: u64, candidate| {
             let run =
@@ -49,6 +49,35 @@ pub fn of_study(candidates: &[Candidate], runs: &RunTable) -> CaveatTally {
         }
     }
     tally
+}
+
+/// Counts the caveats of the runs. A candidate that sets a fault's number to zero means it to have no effect.
+fn of_runs(candidates: &[Candidate], settings: &[Setting], runs: &RunTable) -> CaveatTally {
+    let is_off = |candidate: usize, fault: usize| {
+        let mut own =
+            settings.iter().filter(|setting| setting.path.starts_with(&format!("faults[{fault}].")));
+        own.any(|setting| setting.number(candidate) == Some(0.0))
+    };
+    let mut tally = CaveatTally::default();
+    for (key, ..) in runs.iter() {
+        let (Some(candidate), Some(run)) = (candidates.get(key.candidate), runs.logged(key)) else {
+            continue;
+        };
+        let is_meant = |caveat: &Caveat| {
+            matches!(caveat, Caveat::FaultWithoutEffect { faults, .. } | Caveat::FaultNeverInjected { faults }
+                if is_off(key.candidate, faults[0]))
+        };
+        let caveats: Vec<Caveat> =
+            run.caveats.iter().flat_map(Caveat::split).filter(|own| !is_meant(own)).collect();
+        tally.add(key.seed, Some(&candidate.label), &caveats);
+    }
+    tally
+}
+
+/// Returns the warning for the first setting that the candidates make fixed.
+pub(crate) fn lost_randomness(candidates: &[Candidate]) -> Option<Warning> {
+    let setting = varied(candidates).into_iter().find(|setting| loses_randomness(setting, candidates))?;
+    Some(Warning::NotRandom { setting: setting.path })
 }
 
 /// Pairs each candidate with the first one that has the same scenario and the same values of the other settings.

@@ -101,6 +101,12 @@ impl Setting {
         self.values[candidate].as_deref().map(bare)
     }
 
+    /// Returns a candidate's value as a number, if all values have one unit.
+    #[must_use]
+    pub fn number(&self, candidate: usize) -> Option<f64> {
+        self.quantity()?.parse(self.value(candidate)?)
+    }
+
     /// Returns the unit that all values other than `None` have.
     #[must_use]
     pub fn quantity(&self) -> Option<Quantity> {

@@ -1,0 +1,69 @@
+//! Tests short names, and the caveats about varied settings.
+
+use super::{document, read, run, text, text_in};
+use crate::common::{code, err, folder, out};
+
+#[test]
+fn a_short_name_gives_the_scenario_of_its_path() {
+    for (scenario, short, long) in [
+        ("raft/healthy", "loss=5%", "network.link.loss=5%"),
+        ("quorum/r1w1-stale", "r=2", "model.r=Replicas(2)"),
+        ("raft/lease-clock-drift", "ppm=-5", "faults[0].fault.ClockDrift.ppm=-5"),
+        (
+            "raft/healthy",
+            "election_timeout.mean=450ms",
+            r#"model.election_timeout=Uniform(min:"300ms",max:"600ms")"#,
+        ),
+    ] {
+        let shown = |line: &str| text(&format!("show {scenario} --format json --set {line}"));
+        assert_eq!(shown(short), shown(long), "{short}");
+    }
+    let output = run("run raft/first-election --set loss=5%");
+    assert!(err(&output).contains("loss is network.link.loss"), "{}", err(&output));
+    assert!(out(&output).contains("network.link.loss=5%"), "{}", out(&output));
+}
+
+#[test]
+fn an_ambiguous_or_unknown_name_lists_candidates() {
+    for (name, candidates) in [
+        ("duration", ["is ambiguous", "run.duration", "faults[0].duration"]),
+        ("heartbeet", ["unknown field", "heartbeat", "explain path"]),
+        ("skew", ["unknown field", "cluster.clock.offset", "explain path"]),
+    ] {
+        let output = run(&format!("sweep raft/leader-crash --vary {name}=1s,2s --metric messages"));
+        assert_eq!(code(&output), 2);
+        assert!(candidates.iter().all(|part| err(&output).contains(part)), "{}", err(&output));
+    }
+}
+
+#[test]
+fn a_study_says_if_a_setting_is_idle_or_loses_its_randomness() {
+    for (vary, expected) in [
+        ("election_timeout=200ms..400ms:2", Some("not_random")),
+        ("election_timeout.mean=200ms..400ms:2", None),
+        ("uncertainty=1ms,2ms", Some("without_effect")),
+    ] {
+        for verb in ["sweep", "compare"] {
+            let found =
+                document(&format!("{verb} raft/first-election --vary {vary} --metric messages --seeds 2"));
+            let mut problems =
+                found["caveats"].as_array().unwrap().iter().filter_map(|own| own["problem"].as_str());
+            assert_eq!(problems.next_back(), expected, "{verb} {vary}");
+        }
+    }
+}
+
+#[test]
+fn a_change_that_is_ignored_is_no_evidence() {
+    let dir = folder("experiments/ignored");
+    let scenario = "model: {Raft: {}}\nrun: {duration: 2s}\n\
+        network: {topology: {regions: {eu: [], us: []}, within_zone: {latency: 1ms}, rtt: [[eu, us, 40ms]]}}\n";
+    std::fs::write(dir.join("s.yaml"), scenario).unwrap();
+    let printed = text_in(
+        &dir,
+        "compare s.yaml --change network.link.loss=100% --gate messages<=+1% --seeds 6 --markdown r.md",
+    );
+    for result in [printed, read(&dir, "r.md")] {
+        assert!(result.contains("has no effect beside") && !result.contains("No regression"), "{result}");
+    }
+}
