@@ -6,7 +6,7 @@ pub(crate) mod atomic_write;
 pub(crate) mod charts;
 pub(crate) mod deferred_errors;
 pub(crate) mod overwrite_guard;
-mod page_engine;
+pub(crate) mod page_engine;
 #[cfg(feature = "programs")]
 mod server_report;
 mod service_csv;
@@ -225,6 +225,9 @@ pub fn regenerate_report(dir: &Path) -> Result<Vec<PathBuf>, CliError> {
     }
     let stored = read(dir)?;
     let recorded = record_again(&stored, dir);
+    if let Some((_, loaded)) = &recorded {
+        page_engine::warn_if_missing(loaded, false);
+    }
     write_report(
         stored,
         recorded.as_ref().map(|(recording, loaded)| (recording, loaded)),
@@ -298,8 +301,9 @@ fn write_report(
             let can_rerun = is_served || !registry::is_extended();
             let player = if can_rerun { player.live(&source).with_engine(engine) } else { player };
             let written = charts::write_run(&run, Some(&player), dir)?;
+            // Any other page is useful without an engine, and says itself how to change the run.
             if !is_served && teaching.get("puzzle").is_some_and(|puzzle| !puzzle.is_null()) {
-                page_engine::warn_if_missing();
+                page_engine::warn_if_missing(loaded, true);
             }
             Ok(written)
         }

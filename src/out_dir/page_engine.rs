@@ -1,14 +1,17 @@
-//! Warns when the page of a puzzle lacks the WebAssembly engine, without which nobody can solve it. Any other page
-//! plays its run without an engine, and says itself how to change it.
+//! Warns when a written page lacks the WebAssembly engine, without which nobody can change its run.
 
 use std::sync::Once;
 
 use reports::__private::has_engine;
-use scenarios::__private::registry;
+use scenarios::__private::{ValidScenario, registry};
 
-/// Prints the warning, once per process, if a page in a file cannot change its run.
-pub(super) fn warn_if_missing() {
+/// Prints the warning, once per process, if a page of `loaded` in a file cannot change its run.
+pub fn warn_if_missing(loaded: &ValidScenario, is_puzzle: bool) {
     static WARNING: Once = Once::new();
+    // No engine in a page can start a program, so such a page lacks nothing.
+    if loaded.scenario.model.external().is_some() && !is_puzzle {
+        return;
+    }
     let advice = if registry::is_extended() {
         "use `play --serve`"
     } else if has_engine(scenarios::build()) {
@@ -16,5 +19,6 @@ pub(super) fn warn_if_missing() {
     } else {
         "`cargo xtask engine` builds one"
     };
-    WARNING.call_once(|| say!("squall: warning: the page has no engine to solve its puzzle; {advice}"));
+    let effect = if is_puzzle { "solve its puzzle" } else { "change its run" };
+    WARNING.call_once(|| say!("squall: warning: the page has no engine to {effect}; {advice}"));
 }

@@ -5,7 +5,7 @@ use checks::Summary;
 use indexmap::{IndexMap, IndexSet};
 use reports::__private::{Curve, CurvePoint, Curves, Estimate, Level, Line, Spacing};
 use scenarios::__private::varied::{self, Setting};
-use scenarios::__private::{Candidate, Failures, RunTable};
+use scenarios::__private::{Candidate, Failures, RunTable, standard};
 use serde_json::{Value, json};
 
 use super::trend;
@@ -31,6 +31,14 @@ impl<'a> Layout<'a> {
             candidates.iter().map(|own| own.loaded.overrides.as_slice()).collect();
         let mut settings = varied::all(&overrides);
         settings.retain(|setting| setting.values.windows(2).any(|pair| pair[0] != pair[1]));
+        // A `--set` of the same path comes before all of `--vary`, whose order counts.
+        let paths: Vec<String> = overrides
+            .first()?
+            .iter()
+            .filter_map(|line| Some(standard(line.split_once('=')?.0.trim())))
+            .collect();
+        settings
+            .sort_by_cached_key(|setting| paths.iter().rposition(|path| *path == standard(&setting.path)));
         let common = || settings.iter().filter(|setting| setting.values.iter().all(Option::is_some));
         let axis = common().find(|setting| numbers(setting).is_some()).or(common().next())?;
         let texts: Vec<&str> = (0..candidates.len()).filter_map(|index| axis.value(index)).collect();

@@ -44,7 +44,9 @@ impl FailedChecks {
                 .collect();
             let place = match failing.len() {
                 count if count == all.len() => format!("with all {noun}"),
-                1 | 2 => format!("only with {}", failing.join(" and ")),
+                1 | 2 if all.iter().all(|own| own.rate.runs > 0) => {
+                    format!("only with {}", failing.join(" and "))
+                }
                 count => format!("with {count} of {} {noun}", all.len()),
             };
             format!("{} fails in {failed} of {runs} runs, {place}", FailureRate::Check(check).subject())
@@ -80,10 +82,12 @@ impl FailedChecks {
         others.map(|(check, all)| column(check, all)).collect()
     }
 
-    /// Returns a check that fails with some candidates, and never with others.
-    pub fn with_threshold(&self) -> Option<&str> {
+    /// Returns a check that fails with some candidates, and never with others. Prefers one among `metrics`.
+    pub fn with_threshold(&self, metrics: &[String]) -> Option<&str> {
         let passes = |own: &Failures| own.rate.hits == 0 && own.rate.runs > 0;
-        self.by_check.iter().find(|(_, all)| all.iter().any(passes)).map(|(check, _)| check.as_str())
+        let checks =
+            self.by_check.iter().filter(|(_, all)| all.iter().any(passes)).map(|(check, _)| check.as_str());
+        checks.min_by_key(|check| !metrics.contains(&FailureRate::Check(check).metric()))
     }
 
     /// Suggests the command for a failing run.

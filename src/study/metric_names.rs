@@ -1,26 +1,52 @@
 //! Turns the names of checks among a study's metrics into those of their failure rates.
 
-use checks::__private::{FailureRate, is_known};
-use scenarios::__private::{NamedCheck, load, quoted};
+use std::ops::Range;
 
-/// Replaces the names, and appends an override for each of those checks that all scenarios lack. Leaves all errors
-/// to the study.
+use checks::__private::{FailureRate, is_known};
+use scenarios::__private::{NamedCheck, Source, load, quoted};
+
+/// Replaces the name in each metric, bound or gate. Appends an override for each of those checks that all scenarios
+/// lack. Leaves all errors to the study.
 pub fn resolve<'a>(
     scenarios: &[String],
     overrides: &mut Vec<String>,
-    names: impl IntoIterator<Item = &'a mut String>,
+    texts: impl IntoIterator<Item = &'a mut String>,
 ) {
-    for name in names {
-        if is_known(name) && FailureRate::of_metric(name).is_none() {
-            continue;
-        }
-        let find = |scenario: &String| NamedCheck::find(&load(scenario, overrides).ok()?.scenario, name);
-        let found: Vec<NamedCheck> = scenarios.iter().filter_map(find).collect();
+    for text in texts {
+        let place = name_in(text);
+        let name = text[place.clone()].trim();
+        let found: Vec<NamedCheck> =
+            scenarios.iter().filter_map(|scenario| find(scenario, overrides, name)).collect();
         let Some(check) = found.first() else { continue };
-        name.clone_from(&check.metric);
+        text.replace_range(place, &check.metric);
         if let Some(addition) = check.addition.clone().filter(|_| found.iter().all(|other| other == check)) {
             say!("squall: adding the check, as with --set {}", quoted(&addition));
             overrides.push(addition);
         }
     }
+}
+
+/// Gives a source the checks among the metrics, bounds or gates in `texts` that it still lacks.
+pub fn add_checks<'a>(
+    source: &mut Source,
+    overrides: &[String],
+    texts: impl IntoIterator<Item = &'a String>,
+) {
+    for text in texts {
+        let check = find(&source.scenario, &[&source.overrides, overrides].concat(), &text[name_in(text)]);
+        source.overrides.extend(check.and_then(|check| check.addition));
+    }
+}
+
+fn find(scenario: &str, overrides: &[String], name: &str) -> Option<NamedCheck> {
+    if is_known(name) && FailureRate::of_metric(name).is_none() {
+        return None;
+    }
+    NamedCheck::find(&load(scenario, overrides).ok()?.scenario, name)
+}
+
+/// Returns the place of the name in `NAME`, `least:NAME` or `NAME<=BOUND`.
+fn name_in(text: &str) -> Range<usize> {
+    let start = ["least:", "most:"].into_iter().find(|prefix| text.starts_with(prefix)).map_or(0, str::len);
+    start..text.find(['<', '>']).unwrap_or(text.len())
 }

@@ -4,4 +4,4 @@ pub(crate) mod curves;
 pub(crate) mod failed_checks;
 pub(crate) mod metric_names;
 pub(crate) mod saved_run;
-mod trend;
+pub(crate) mod trend;

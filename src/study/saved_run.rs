@@ -1,8 +1,8 @@
-//! Runs the seed of a capsule or a link with each candidate. That seed was chosen, so it stays out of the statistics.
+//! Runs the seed of a capsule or a link with each candidate. That seed was chosen, so it is no evidence of a rate.
 
-use checks::__private::{FailureRate, LEVEL, sign_test};
+use checks::__private::{FailureRate, LEVEL, Proportion, sign_test};
 use checks::verdict::Verdict;
-use scenarios::__private::{Candidate, Failures, RunTable, attempt};
+use scenarios::__private::{Candidate, Failures, RunKey, RunTable, attempt};
 use scenarios::CheckResult;
 use serde_json::{Value, json};
 
@@ -90,13 +90,13 @@ impl SavedRun {
         let Some(check) = before.failed().next().map(|check| FailureRate::Check(&check.name)) else {
             return vec![self.sentence()];
         };
-        let rates = Failures::of(runs, check, self.candidates.len());
+
         let run = format!("the saved run (seed {})", self.seed);
         let sentence = |(index, own): (usize, &Rerun)| {
             let change =
                 if self.candidates.len() == 2 && own.label == AFTER { "the change" } else { &own.label };
             let failure = own.failed().next().map(|check| format!("{}: {}", check.name, check.detail));
-            let rate = rates[index].rate;
+            let rate = self.other_seeds(runs, check, index);
             Some(match own.effect(before)? {
                 Effect::StillFails => {
                     format!("{change} does not cure {run}, which still fails: {}", failure?)
@@ -120,6 +120,13 @@ impl SavedRun {
             .collect()
     }
 
+    /// Returns a candidate's failures, without the saved seed.
+    fn other_seeds(&self, runs: &RunTable, check: FailureRate<'_>, candidate: usize) -> Proportion {
+        let all = Failures::of(runs, check, self.candidates.len())[candidate].rate;
+        let saved = runs.value(RunKey { seed: self.seed, candidate }, &check.metric());
+        saved.map_or(all, |failed| Proportion { hits: all.hits - failed as u64, runs: all.runs - 1 })
+    }
+
     pub fn fails_with(&self, candidate: usize) -> bool {
         self.candidates[candidate].failed().next().is_some()
     }
@@ -133,7 +140,7 @@ impl SavedRun {
     pub fn doubt(&self, baseline: usize, runs: &RunTable) -> Option<String> {
         self.first_cure(baseline)?;
         let check = FailureRate::Check(&self.candidates[baseline].failed().next()?.name);
-        let rate = Failures::of(runs, check, self.candidates.len())[baseline].rate;
+        let rate = self.other_seeds(runs, check, baseline);
         (sign_test(rate.hits, 0) >= LEVEL).then(|| {
             format!(
                 "any change of timing can hide a rare failure, and the other seeds prove little: {} of {} fail without the change",

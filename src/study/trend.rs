@@ -20,19 +20,22 @@ pub(super) fn headline(curve: &Curve, runs: &RunTable) -> String {
         format!("{} at {}={}{line}", amount(curve, point), curve.setting, point.level.text)
     };
     let range = format!("{subject} ranges from {} to {}", at(lowest), at(highest));
-    let has_effect = || all.iter().any(|point| differ(lowest, point) || differ(point, highest));
+
     if let [only] = all[..] {
         format!("{subject} is {}", at(only))
     } else if all.iter().all(|point| point.estimate == lowest.estimate) {
-        format!("{subject} is {} at every point", amount(curve, lowest))
+        let is_complete = curve.lines.iter().all(|line| line.points.len() == curve.levels.len());
+        let which = if is_complete { "" } else { " that has a value" };
+        format!("{subject} is {} at every point{which}", amount(curve, lowest))
     } else if all.iter().all(|point| point.estimate.runs() < 2) {
         format!("{range}; one seed cannot tell that from noise")
-    } else if !has_effect() {
-        let [low, high] = [lowest, highest].map(|point| amount(curve, point));
-        format!(
-            "{subject} shows no clear change with {}: {low} to {high}, within the noise between seeds",
-            curve.setting
-        )
+    } else if !has_effect(curve, runs) {
+        let [low, high] = [lowest, highest].map(|point| match point.estimate {
+            Estimate::Rate(rate) => format!("{} of {}", rate.hits, rate.runs),
+            Estimate::Mean { .. } => amount(curve, point),
+        });
+        let span = if low == high { format!("about {low}") } else { format!("{low} to {high}") };
+        format!("{subject} shows no clear change with {}: {span}; more seeds may show one", curve.setting)
     } else if let [line] = &curve.lines[..]
         && curve.spacing != Spacing::Names
         && let turns @ [first, _, ..] = &turns(line, &differ)[..]
@@ -46,6 +49,13 @@ pub(super) fn headline(curve: &Curve, runs: &RunTable) -> String {
     } else {
         range
     }
+}
+
+/// Returns whether some points differ by more than noise.
+pub fn has_effect(curve: &Curve, runs: &RunTable) -> bool {
+    let all: Vec<&CurvePoint> = curve.points().collect();
+    let mut anchors = extremes(&all).into_iter().flatten().chain(all.first().copied());
+    anchors.any(|anchor| all.iter().any(|point| differ(curve, runs, anchor, point)))
 }
 
 fn amount(curve: &Curve, point: &CurvePoint) -> String {
@@ -91,6 +101,10 @@ fn differ(curve: &Curve, runs: &RunTable, a: &CurvePoint, b: &CurvePoint) -> boo
     let intervals = a.estimate.interval().zip(b.estimate.interval());
     let are_apart = intervals.is_some_and(|(a, b)| a[1] < b[0] || b[1] < a[0]);
     let points = curve.points().count() as f64;
-    are_apart && difference.smaller.min(difference.greater) == 0
-        || difference.p_value * points * (points - 1.0) / 2.0 < LEVEL
+    let pairs = points * (points - 1.0) / 2.0;
+    // The ends of a single line are the question itself, so they get half of the allowed error.
+    let is_end = |point| curve.points().next() == Some(point) || curve.points().last() == Some(point);
+    let are_ends = curve.lines.len() == 1 && curve.spacing != Spacing::Names && is_end(a) && is_end(b);
+    let correction = if are_ends { pairs.min(2.0) } else { 2.0 * pairs - 1.0 };
+    are_apart && difference.smaller.min(difference.greater) == 0 || difference.p_value * correction < LEVEL
 }

@@ -1,6 +1,11 @@
 //! Line wrapping, and sentences that several commands print.
 
-use sim_core::__private::{counted, percent_fixed};
+use sim_core::__private::{counted, percent_fixed, rounded_to};
+
+/// Rounds a quantile like the mean whose `error` is given, but keeps two digits and whole numbers.
+pub fn quantile(value: f64, error: f64) -> String {
+    rounded_to(value, if value.fract() == 0.0 { 0.0 } else { error.min(value.abs()) })
+}
 
 /// Wraps `text` to 100 columns, prefixing each line with `indent`.
 pub fn wrapped(text: &str, indent: &str) -> String {

@@ -48,6 +48,7 @@ pub use crate::stats::permutation_test::sign_test;
 pub use crate::stats::proportion::Proportion;
 pub use crate::stats::sensitivity::{first_order, regression};
 pub use crate::stats::summary::wilson;
+pub use crate::stats::t_distribution::f_test;
 pub use crate::stats::warm_up::{SteadyState, steady_state};
 pub use crate::stats::{half_width, mean_variance};
 pub use crate::tables::{Load, cell, loads};

@@ -53,11 +53,17 @@ impl Failures {
     #[must_use]
     pub fn undecided(runs: &RunTable) -> Vec<(String, u64)> {
         let mut counts = IndexMap::new();
-        // A failure can end a run before the other checks decide.
-        for run in runs.table.values().filter(|run| run.failed_checks.is_empty()) {
+        let mut notable = IndexSet::new();
+        for run in runs.table.values() {
             run.undecided_checks.iter().for_each(|name| *counts.entry(name.clone()).or_default() += 1);
+            // A failure can end a run before other checks decide, which matters only to those that have a rate.
+            notable.extend(if run.failed_checks.is_empty() {
+                &run.undecided_checks
+            } else {
+                &run.failed_checks
+            });
         }
-        counts.into_iter().collect()
+        counts.into_iter().filter(|(name, _)| notable.contains(name)).collect()
     }
 
     #[must_use]

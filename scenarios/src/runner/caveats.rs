@@ -329,12 +329,10 @@ impl fmt::Display for Caveat {
             Caveat::Limit { reason } => write!(f, "a limit cut the run short: it {reason}"),
             Caveat::Lapse { name, finding } => write!(f, "{name}: {finding}"),
             Caveat::Escape(escape) => escape.fmt(f),
-Caveat::Setting(warning) => warning.fmt(f),
+            Caveat::Setting(warning) => warning.fmt(f),
             Caveat::NoVerdict => f.write_str("no check could decide, so the run has tested nothing"),
             Caveat::OnlyAssertions => f.write_str("the scenario has no checks, so only a panic can fail a run"),
-            Caveat::NoCheck => {
-                f.write_str("the scenario has no checks, so no run can fail; add some to `checks`")
-            }
+            Caveat::NoCheck => f.write_str("the scenario has no checks, so no run can fail; add some to `checks`"),
         }
     }
 }

@@ -156,6 +156,9 @@ pub fn rounded_to(value: f64, error: f64) -> String {
     let last_digit = match value {
         _ if !value.is_finite() => return "–".into(),
         0.0 if is_exact => return "0".into(),
+        // An availability of 0.99996, or of 99.996%, is not a whole one.
+        0.999..0.999_999_999 if is_exact => exponent(1.0 - value) - 1,
+        99.9..99.999_999_9 if is_exact => exponent(100.0 - value) - 1,
         _ if is_exact => (exponent(value) - 3).min(0),
         // 0.0996 rounds to 0.10.
         _ => exponent(error / 0.995) - 1,
@@ -303,6 +306,8 @@ mod tests {
     #[test]
     fn a_single_run_has_no_interval() {
         assert_eq!(ungrouped(1200.0), "1200");
+        assert_eq!(mean_with_interval(0.999_96, 0.0, 1), "0.99996 ± ?");
+        assert_eq!(mean_with_interval(99.996, 0.0, 1), "99.996 ± ?");
     }
 
     #[test]

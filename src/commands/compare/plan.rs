@@ -7,11 +7,17 @@ use scenarios::__private::{
 
 use super::CompareArgs;
 use crate::cli::error::{CliError, cli_error};
+use crate::study::metric_names::add_checks;
 use crate::study::saved_run::AFTER;
 
 /// Builds the plan from the command line, with defaults from the comparison file.
 pub(super) fn plan(args: &CompareArgs) -> Result<Plan, CliError> {
-    let (sources, settings) = sources(&args.scenarios)?;
+    let (mut sources, settings) = sources(&args.scenarios)?;
+    for source in &mut sources {
+        let bounded =
+            args.require.iter().map(|own| &own.metric).chain(args.gate.iter().map(|own| &own.metric));
+        add_checks(source, &args.set, args.metric.iter().chain(bounded));
+    }
     let candidates = if args.change.is_empty() {
         candidates(&sources, &args.set, &args.vary)?
     } else {

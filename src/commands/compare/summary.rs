@@ -10,6 +10,8 @@ use super::findings::Findings;
 use super::review::Review;
 use super::{overview, phase_table};
 use crate::study::curves::estimate;
+use crate::study::trend;
+use crate::terminal::phrases::quantile;
 use crate::terminal::plot::plot;
 use crate::terminal::screen::Screen;
 use crate::terminal::table::Column::{Left, Right};
@@ -37,7 +39,9 @@ pub(super) fn summary(findings: &Findings<'_>, has_files: bool, all: bool) -> St
             "stopped early: the results cover only the seeds before the first unfinished one".into(),
         );
     }
-    screen.evidence.extend(findings.curves.all.first().filter(|curve| curve.levels.len() > 2).map(plot));
+    let curve = findings.curves.all.first().filter(|curve| curve.levels.len() > 2);
+    // A flat line of a metric that nobody has asked for is not worth its space.
+    screen.evidence.extend(curve.filter(|curve| !is_brief || trend::has_effect(curve, runs)).map(plot));
     let seeds = format!(
         "  {}, each run with all {} candidates",
         counted(result.seeds.len() as u64, "seed"),
@@ -58,8 +62,10 @@ pub(super) fn summary(findings: &Findings<'_>, has_files: bool, all: bool) -> St
             Some(table) => screen.evidence.push(phase_table::format_table(&table) + &seeds),
             None => screen.evidence.push(overview::overview(plan, result, &screen.answer)),
         }
-        let example =
-            if findings.metrics.is_empty() { "NAME".into() } else { quoted(&findings.metrics.join(",")) };
+        let example = match findings.metrics.is_empty() {
+            true => curve.map_or("NAME".into(), |curve| quoted(&curve.metric)),
+            false => quoted(&findings.metrics.join(",")),
+        };
         screen.suggest("to choose", format!("add --metric {example}"));
     }
     suggest(findings, has_files, &mut screen);
@@ -111,15 +117,15 @@ fn details(result: &Comparison, runs: &RunTable, name: &str, metric: &MetricComp
     for (c, label) in result.labels.iter().enumerate() {
         let stats = &metric.candidates[c];
         let error = overview::error(metric, c);
-        let quantile = |value: f64| rounded_to(value, if value.fract() == 0.0 { 0.0 } else { error });
+
         let mut cells = vec![("candidate", label.clone())];
         match estimate(name, stats) {
             Estimate::Rate(rate) => cells.push(("fails in", rate.to_string())),
             Estimate::Mean { mean, .. } => {
                 cells.extend([
                     ("mean", rounded_to(mean, error)),
-                    ("p50", quantile(stats.p50)),
-                    ("p99", quantile(stats.p99)),
+                    ("p50", quantile(stats.p50, error)),
+                    ("p99", quantile(stats.p99, error)),
                 ]);
             }
         }

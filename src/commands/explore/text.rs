@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use checks::__private::{Proportion, is_per_client};
+use checks::__private::{FailureRate, Proportion, is_per_client};
 use scenarios::__private::{CHECK, CheckSpec, Explored, SeedRun, ValidScenario, command};
 use scenarios::Exploration;
-use sim_core::__private::{counted, mean_with_interval, rounded_to};
+use sim_core::__private::{counted, mean_with_interval};
 
 use crate::terminal::phrases;
 use crate::terminal::screen::Screen;
@@ -75,7 +75,7 @@ pub fn verdicts(loaded: &ValidScenario, explored: &Explored, all: bool) -> Scree
         result.runs.len(),
         result.failed()
     )];
-    answer.extend(failure_rates(result));
+
     let decided = Proportion { hits: 0, runs: (result.runs.len() - open) as u64 };
     if result.failed() == 0 && decided.runs > 0 && loaded.scenario.all_checks().next().is_some() {
         answer.push(format!("  the failure rate is {}, with 95% confidence", decided.bounds()));
@@ -104,7 +104,7 @@ fn failure_rates(result: &Exploration) -> Vec<String> {
         };
         let hits = not_passed().filter(|check| check.is_fail()).count() as u64;
         let runs = (finished().count() - not_passed().count()) as u64 + hits;
-        format!("  {name} fails in {}", Proportion { hits, runs })
+        format!("{} fails in {}", FailureRate::Check(name).subject(), Proportion { hits, runs })
     };
     result.shares.keys().map(rate).collect()
 }
@@ -131,7 +131,15 @@ fn failures(loaded: &ValidScenario, result: &Exploration, all: bool) -> String {
 pub fn summary(loaded: &ValidScenario, explored: &Explored, all: bool) -> Screen {
     let result = &explored.found;
     let mut screen = verdicts(loaded, explored, all);
-    screen.evidence.push(table(loaded, result, all));
+    let rates = failure_rates(result);
+    if rates.is_empty() {
+        screen.evidence.push(table(loaded, result, all));
+    } else {
+        // The failing seeds come last, beside the commands that explain them.
+        let failures = [screen.answer, screen.evidence].concat().join("\n");
+        screen.answer = rates;
+        screen.evidence = vec![table(loaded, result, all), failures];
+    }
     let plain = result.marks.iter().filter(|(name, _)| loaded.scenario.model.property(name).is_none());
     let marks: Vec<String> = plain.map(|(name, count)| format!("{name} {count}")).collect();
     if all && !marks.is_empty() {
@@ -176,8 +184,8 @@ fn table(loaded: &ValidScenario, result: &Exploration, all: bool) -> String {
     let mut table = Table::new(0, &[Left(0), Right(8)]);
     table.row(["metric", "mean ± 95%", "min", "p50", "p90", "p99", "max"]);
     for (name, own) in shown {
-        let quantile = |value: f64| rounded_to(value, if value.fract() == 0.0 { 0.0 } else { own.ci95 });
-        let quantiles = [own.min, own.p50, own.p90, own.p99, own.max].map(quantile);
+        let quantiles =
+            [own.min, own.p50, own.p90, own.p99, own.max].map(|value| phrases::quantile(value, own.ci95));
         table.row([name, &mean_with_interval(own.mean, own.ci95, own.runs)].into_iter().chain(&quantiles));
     }
     table.render() + &note

@@ -191,14 +191,28 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
         undecided: &undecided,
         all: args.all,
     };
+    print(args, seed, &report, &failing, beside)?;
+    let is_clear = !is_interrupted && failing.is_empty() && undecided.is_empty();
+    Ok(if is_clear && (found.runs > 0 || args.runs == 0) { exit_code(&found) } else { ExitCode::FAILURE })
+}
+
+fn print(
+    args: &HuntArgs,
+    seed: u64,
+    report: &Report<'_>,
+    failing: &[Failing],
+    beside: Option<RegressionFile>,
+) -> Result<(), CliError> {
+    let Report { loaded, found, .. } = report;
+    let is_interrupted = matches!(report.stopped, Some(Stop::Signal));
     if args.json {
-        terminal::print_json(&report.document(&failing))?;
+        terminal::print_json(&report.document(failing))?;
     } else {
         let is_by_clock =
             args.exhaustive.is_none() && found.runs > 0 && (args.time.is_some() || is_interrupted);
         let again = is_by_clock.then(|| format!("again: --seed {seed} --runs {}\n", found.runs));
         terminal::print(
-            &(report.summary(beside, &args.command_to_keep(&loaded, &found)) + &again.unwrap_or_default()),
+            &(report.summary(beside, &args.command_to_keep(loaded, found)) + &again.unwrap_or_default()),
         )?;
     }
     if is_interrupted {
@@ -206,8 +220,7 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
             "squall: stopped early; the same command starts again from the first run, and --seed chooses other runs"
         );
     }
-    let is_clear = !is_interrupted && failing.is_empty() && undecided.is_empty();
-    Ok(if is_clear && (found.runs > 0 || args.runs == 0) { exit_code(&found) } else { ExitCode::FAILURE })
+    Ok(())
 }
 
 /// The failures of a hunt in progress. Each is rerun to confirm it, then written to disk, then printed.

@@ -162,6 +162,9 @@ fn write_page(
         terminal::print(&result)?;
         return Ok(None);
     }
+    if !matches!(engine, EngineLocation::Server(_)) {
+        out_dir::page_engine::warn_if_missing(loaded, false);
+    }
     Ok(Some(dir.join(PAGE)))
 }
 

@@ -100,8 +100,10 @@ pub struct SweepArgs {
 impl SweepArgs {
     /// Replaces the names of checks by those of their failure rates. That of `--threshold` becomes the first metric.
     pub fn resolve_checks(&mut self) {
+        let goals = self.minimize.iter_mut().chain(&mut self.maximize).chain(&mut self.pareto);
+        let bounds = self.require.iter_mut().map(|bound| &mut bound.text);
         let names =
-            self.metric.iter_mut().chain(&mut self.minimize).chain(self.threshold.iter_mut().flatten());
+            self.metric.iter_mut().chain(goals).chain(bounds).chain(self.threshold.iter_mut().flatten());
         metric_names::resolve(std::slice::from_ref(&self.scenario.scenario), &mut self.scenario.set, names);
         if let Some(named) = &mut self.threshold {
             let listed = self.metric.iter().find(|name| FailureRate::of_metric(name).is_some());
@@ -171,8 +173,9 @@ fn execute<'a>(
     let (result, mut runs) = plan.run(campaign);
     let Some(search) = search.filter(|_| !result.stopped) else { return Ok((result, runs, None)) };
     let onsets = search.run(plan, &mut runs, campaign)?;
-    let thresholds = Thresholds::new(search.checks, onsets, plan, &runs);
-    Ok((Sweep { stopped: campaign.is_stopped(), ..plan.judge(&runs) }, runs, Some(thresholds)))
+    let stopped = campaign.is_stopped();
+    let thresholds = (!stopped).then(|| Thresholds::new(search.checks, onsets, plan, &runs));
+    Ok((Sweep { stopped, ..plan.judge(&runs) }, runs, thresholds))
 }
 
 /// Returns the exit code: 3 if a run panicked. 1 if runs are missing, no point meets the bounds, or the best point had

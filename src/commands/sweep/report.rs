@@ -2,7 +2,7 @@
 
 use reports::__private::{Curves, MetricUnit, Spacing, Table};
 use scenarios::__private::sweep::Plan;
-use scenarios::__private::{CaveatTally, RunTable, Sweep, Values, varied};
+use scenarios::__private::{CaveatTally, RunTable, Spec, Sweep, Values, varied};
 use serde_json::Value;
 
 use super::thresholds::Thresholds;
@@ -120,8 +120,10 @@ impl<'a> Report<'a> {
 
     fn remarks(&self, index: usize) -> String {
         let point = &self.result.points[index];
-        // The columns of the checks show the failures. Unexpected ones matter for the choice of the best point.
-        let is_news = point.unexpected > 0 && self.plan.spec.objective.is_some();
+        // The columns of the checks show the failures. Unexpected ones matter for the choice of a point.
+        let Spec { objective, pareto, requirements, .. } = &self.plan.spec;
+        let is_news =
+            point.unexpected > 0 && (objective.is_some() || pareto.is_some() || !requirements.is_empty());
         let remarks = [
             (self.result.best == Some(index)).then(|| "best".to_string()),
             self.result.front.contains(&index).then(|| "Pareto front".to_string()),

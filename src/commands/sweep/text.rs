@@ -36,11 +36,10 @@ pub(super) fn screen(report: &Report<'_>, has_files: bool, all: bool) -> Screen 
     } else {
         report.checks.suggest_run(&report.plan.candidates, &mut screen);
         let can_search = report.plan.spec.latin.is_none()
+            && report.plan.parameters.len() == 1
             && report.plan.spec.objective.is_none()
-            && curve.is_some_and(|own| {
-                own.spacing != Spacing::Names && own.path == report.plan.parameters[0].path
-            });
-        if let Some(check) = report.checks.with_threshold().filter(|_| can_search) {
+            && curve.is_some_and(|own| own.spacing != Spacing::Names);
+        if let Some(check) = report.checks.with_threshold(&report.metrics).filter(|_| can_search) {
             screen.suggest("its onset", format!("add --threshold {}", quoted(check)));
         }
     }

@@ -41,10 +41,13 @@ impl<'a> Thresholds<'a> {
                     self.failures[fails].first_seed?
                 ),
                 (Some(point), None) => {
+                    let line =
+                        (0..plan.points.len()).filter(|other| others(*other) == others(point)).map(rate);
+                    let which = if line.clone().any(|rate| rate.runs == 0) { " with a verdict" } else { "" };
+                    let weakest = line.filter(|rate| rate.runs > 0).min_by_key(|rate| rate.runs)?;
                     format!(
-                        "no threshold in this range{}: at each value, {check} fails in {}",
-                        others(point),
-                        rate(point)
+                        "no threshold in this range{}: at each value{which}, {check} fails in {weakest}",
+                        others(point)
                     )
                 }
                 (None, point) => {

@@ -35,9 +35,8 @@ pub fn summary(loaded: &ValidScenario, outcome: &Outcome, options: &SummaryOptio
     let seed = outcome.record.seed;
     let heading = format!("{} · seed {seed}\n{}", loaded.name, loaded.about());
     let mut screen = Screen {
-        answer: vec![heading.trim_end().into(), verdict(loaded, outcome)],
+        answer: vec![heading.trim_end().into(), key_moments(outcome) + &verdict(loaded, outcome)],
         evidence: vec![
-            key_moments(outcome),
             faults(outcome),
             error_budgets::summary(loaded, outcome),
             services::summary(outcome),

@@ -24,7 +24,7 @@ fn a_sweep_of_one_setting_leads_with_its_curve() {
     let dir = folder("experiments/one");
     let printed = text_in(&dir, &format!("sweep {RUMOR} --vary nodes=10,100,1000 --out ."));
     assert!(printed.starts_with("rounds_last rises from "), "{printed}");
-    assert!(printed.contains("cluster.nodes (log scale)") && !printed.contains("variance"), "{printed}");
+    assert!(printed.contains("nodes (log scale)") && !printed.contains("variance"), "{printed}");
     let page = read(&dir, "report.html");
     assert!(page.contains("curve-title") && !page.contains("variance"));
     let chart = read(&dir, "curve.svg");
@@ -33,8 +33,9 @@ fn a_sweep_of_one_setting_leads_with_its_curve() {
 
 #[test]
 fn compare_and_sweep_have_the_same_lines() {
-    let [swept, compared] = ["sweep", "compare"]
-        .map(|verb| document(&format!("{verb} {RUMOR} --vary nodes=20..60:3 --vary fanout=1,4")));
+    let [swept, compared] = ["sweep", "compare"].map(|verb| {
+        document(&format!("{verb} {RUMOR} --set fanout=2 --vary nodes=20..60:3 --vary fanout=1,4"))
+    });
     assert_eq!(swept["curves"], compared["curves"]);
     let curve = &swept["curves"][0];
     assert_eq!(curve["log"], false);
@@ -51,8 +52,17 @@ fn noise_is_neither_a_trend_nor_explained() {
     let printed = text(&line);
     assert!(printed.starts_with("rounds_last shows no clear change with nodes"), "{printed}");
     let found = document(&line);
+    let points = found["points"].as_array().unwrap();
+    let column = |key: &'static str| {
+        points.iter().map(move |point| point["metrics"]["rounds_last"][key].as_f64().unwrap())
+    };
+    let square = |value: f64| value * value;
+    let overall = column("mean").sum::<f64>() / 3.0;
+    let between: f64 = column("mean").map(|mean| 4.0 * square(mean - overall)).sum();
+    // With four seeds, an interval is 3.182 / 2 standard deviations.
+    let within: f64 = column("ci95").map(|half| 3.0 * square(half / 1.591)).sum();
     let share = found["sensitivity"]["rounds_last"]["first_order"][0].as_f64().unwrap();
-    assert!(share < 0.5, "{share}");
+    assert!(within > 0.0 && (share - between / (between + within)).abs() < 0.001, "{share}");
 }
 
 #[test]
@@ -62,7 +72,7 @@ fn long_labels_keep_the_part_that_differs() {
     text_in(
         &dir,
         &format!(
-            "compare raft/first-election --vary election_timeout={values} --metric messages --seeds 2 --out ."
+            "compare raft/first-election --vary election_timeout={values} --metric leader_first_ms --seeds 2 --out ."
         ),
     );
     let chart = read(&dir, "candidates.svg");
@@ -89,7 +99,7 @@ fn the_charts_of_studies_fit_a_slide() {
 #[test]
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn each_question_of_the_help_is_short_and_gets_a_chart() {
-    let help = text("sweep --help");
+    let help = text("sweep --help").replace("\\\n    ", "");
     let questions: Vec<&str> = help.lines().filter_map(|line| line.strip_prefix("  squall ")).collect();
     assert_eq!(questions.len(), 7, "{help}");
     for question in questions {

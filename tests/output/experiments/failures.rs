@@ -78,7 +78,25 @@ fn a_run_without_a_verdict_is_no_pass() {
         "sweep quorum/r1w1-stale --set run.duration=2s --vary loss=0,100% --metric linearizable --seeds 2",
     );
     assert!(
-        printed.contains("\"linearizable\" has no verdict in 2 runs") && !printed.contains("of 4 runs, "),
+        printed.contains("\"linearizable\" has no verdict in 2 runs")
+            && !printed.contains("only with loss=0"),
         "{printed}"
     );
+}
+
+#[test]
+fn a_check_has_its_rate_in_gates_and_in_scenarios_that_lack_it() {
+    let found = document(
+        "compare raft/healthy quorum/r1w1-stale --set run.duration=2s --gate linearizable<=+0 --seeds 2",
+    );
+    assert_eq!(found["gates"][0]["difference"], 1.0, "{found}");
+    assert_eq!(found["gates"][0]["passes"], false);
+}
+
+#[test]
+fn a_search_between_whole_numbers_tries_fractions() {
+    let found = document(
+        "sweep quorum/r1w1-stale --set run.duration=1s --vary loss=0..1 --threshold live --tolerance 100% --seeds 1",
+    );
+    assert!(found["thresholds"][0]["fails"]["value"].as_str().unwrap().starts_with("0."), "{found}");
 }

@@ -43,7 +43,8 @@ fn compare_says_whether_a_change_cures_a_capsule() {
 #[cfg(target_os = "linux")]
 fn cluster_passes_its_consent_to_the_shards() {
     let dir = folder("experiments/consent");
-    let scenario = r#"(model: Servers(groups: [(name: "idle", count: 1, command: ["sleep", "9"])]), run: (duration: "1s"))"#;
+    let scenario =
+        r#"(model: Servers(groups: [(name: "idle", count: 1, command: "sleep 9")]), run: (duration: "1s"))"#;
     fs::write(dir.join("s.ron"), scenario).unwrap();
     let job = "--on slurm --write --out job --shards 2 explore s.ron --seeds 2";
     assert!(err(&run_in(&dir, &format!("cluster {job}"))).contains("--allow-programs"));
@@ -60,7 +61,7 @@ fn the_workflow_of_the_manual_fails_only_in_its_merge() {
     let dir = folder("experiments/workflow");
     fs::write(
         dir.join("my.ron"),
-        r#"(model: Raft(), run: (duration: "1s"), checks: [Metric("messages", 0, 1)])"#,
+        r#"(model: Raft(), cluster: (nodes: 3), run: (duration: "1s"), checks: [Metric("messages", 0, 1)])"#,
     )
     .unwrap();
     for index in ["0", "1", "2", "3"] {

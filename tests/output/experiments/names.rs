@@ -1,5 +1,7 @@
 //! Tests short names, and the caveats about varied settings.
 
+use scenarios::__private::load;
+
 use super::{document, read, run, text, text_in};
 use crate::common::{code, err, folder, out};
 
@@ -15,7 +17,7 @@ fn a_short_name_gives_the_scenario_of_its_path() {
             r#"model.election_timeout=Uniform(min:"300ms",max:"600ms")"#,
         ),
     ] {
-        let shown = |line: &str| text(&format!("show {scenario} --format json --set {line}"));
+        let shown = |line: &str| load(scenario, &[line.into()]).unwrap().hash;
         assert_eq!(shown(short), shown(long), "{short}");
     }
     let output = run("run raft/first-election --set loss=5%");
@@ -56,7 +58,7 @@ fn a_study_says_if_a_setting_is_idle_or_loses_its_randomness() {
 #[test]
 fn a_change_that_is_ignored_is_no_evidence() {
     let dir = folder("experiments/ignored");
-    let scenario = "model: {Raft: {}}\nrun: {duration: 2s}\n\
+    let scenario = "model: {Raft: {}}\ncluster: {nodes: 3}\nrun: {duration: 2s}\n\
         network: {topology: {regions: {eu: [], us: []}, within_zone: {latency: 1ms}, rtt: [[eu, us, 40ms]]}}\n";
     std::fs::write(dir.join("s.yaml"), scenario).unwrap();
     let printed = text_in(
@@ -65,5 +67,29 @@ fn a_change_that_is_ignored_is_no_evidence() {
     );
     for result in [printed, read(&dir, "r.md")] {
         assert!(result.contains("has no effect beside") && !result.contains("No regression"), "{result}");
+    }
+}
+
+#[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
+fn the_names_in_the_help_exist() {
+    let help = text("sweep --help");
+    let lines: Vec<&str> =
+        help.split_once("and metrics:\n").unwrap().1.lines().take_while(|line| !line.is_empty()).collect();
+    assert!(lines.len() > 20);
+    for group in lines.chunk_by(|_, next| next.starts_with("    ")) {
+        let named: Vec<&str> = group[0].split([' ', ',']).filter(|word| word.contains('/')).collect();
+        let words =
+            group[1..].iter().flat_map(|line| line.split_whitespace()).filter(|word| *word != "metrics:");
+        let (settings, metrics): (Vec<&str>, Vec<&str>) = words.partition(|word| word.contains('='));
+        let settings: Vec<&str> = settings.iter().filter_map(|setting| setting.split(',').next()).collect();
+        for scenario in if named.is_empty() { vec!["raft/leader-crash", "quorum/r1w1-stale"] } else { named }
+        {
+            let metrics = [&metrics[..], &["messages"]].concat().join(",");
+            document(&format!(
+                "sweep {scenario} --set {} --vary loss=0,1% --metric {metrics} --seeds 1",
+                settings.join(" --set ")
+            ));
+        }
     }
 }

@@ -7,7 +7,7 @@ use crate::common::{err, folder};
 fn explore_has_its_verdict_first_and_its_details_behind_a_flag() {
     let line = "explore raft/leader-crash --seeds 3";
     let brief = text(line);
-    assert!(brief.lines().take(3).any(|line| line.contains("0 of 3 runs (below 71%)")), "{brief}");
+    assert!(brief.lines().take(3).any(|line| line.contains("failure rate is below 71%")), "{brief}");
     assert!(brief.lines().count() <= 24 && !brief.contains("squall replay"), "{brief}");
     assert!(text(&format!("{line} --all")).lines().count() > 50);
 }

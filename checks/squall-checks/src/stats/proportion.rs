@@ -52,8 +52,9 @@ impl Proportion {
             let scale = libm::pow(10.0, decimals);
             trimmed(round(100.0 * share * scale) / scale, decimals as usize)
         };
-        let from = percent(low, libm::floor);
-        let to = percent(high, libm::ceil);
+        // An exact end such as 2.5% stays, despite the error of its search.
+        let from = percent(low + 1e-12, libm::floor);
+        let to = percent(high - 1e-12, libm::ceil);
         match self.hits {
             _ if self.runs == 0 => "unknown".into(),
             0 => format!("below {to}%"),

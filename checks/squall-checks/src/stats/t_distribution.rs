@@ -26,6 +26,12 @@ pub fn quantile(p: f64, degrees: f64) -> f64 {
     (low + high) / 2.0
 }
 
+/// Returns the probability that a ratio of two variances with these degrees of freedom exceeds `ratio` by chance.
+#[must_use]
+pub fn f_test(ratio: f64, between: f64, within: f64) -> f64 {
+    incomplete_beta(within / (within + between * ratio), within / 2.0, between / 2.0)
+}
+
 /// The regularised incomplete beta function I_x(a, b).
 pub(super) fn incomplete_beta(x: f64, a: f64, b: f64) -> f64 {
     if x <= 0.0 {
@@ -83,6 +89,14 @@ mod tests {
         ] {
             assert!((quantile(p, degrees) - t).abs() < 1e-6, "{p} {degrees}: {}", quantile(p, degrees));
         }
+    }
+
+    #[test]
+    fn critical_ratios_are_those_of_the_tables() {
+        for (ratio, between, within) in [(7.71, 1.0, 4.0), (3.49, 2.0, 20.0)] {
+            assert!((super::f_test(ratio, between, within) - 0.05).abs() < 0.001);
+        }
+        assert!(super::f_test(f64::INFINITY, 2.0, 5.0) < 1e-9);
     }
 
     #[test]

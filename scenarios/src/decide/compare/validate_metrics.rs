@@ -11,6 +11,7 @@ use crate::campaigns::{Candidate, RunSummary, Summarize};
 use crate::catalog::{self, Kind};
 use crate::decide::varied::caveats::lost_randomness;
 use crate::format::error::ScenarioError;
+use crate::format::schema::CheckSpec;
 use crate::runner::{RunOptions, run};
 use crate::syntax::nearest;
 
@@ -68,7 +69,13 @@ pub(crate) fn check_metrics(
         }
         None => match lost_randomness(candidates).filter(|_| known(missing)) {
             Some(warning) => warning.to_string(),
-            None => suggestion(missing, &(&available | &failure_rates)),
+            None => {
+                let checks = candidates[0].loaded.scenario.checks.iter().map(CheckSpec::name);
+                suggestion(
+                    missing,
+                    &available.iter().cloned().chain(checks).chain(failure_rates.clone()).collect(),
+                )
+            }
         },
     };
     let name = &candidates[0].loaded.name;

@@ -63,6 +63,19 @@ fn refuse<T>(message: impl Into<String>) -> Result<T, ScenarioError> {
     Err(ScenarioError::Comparison(message.into()))
 }
 
+/// Replaces short names. The search reports an invalid value, after the more specific errors of its setup.
+fn with_full_paths(mut wanted: SearchOptions, scenario: &str, overrides: &[String]) -> SearchOptions {
+    for parameter in [&mut wanted.duration, &mut wanted.size, &mut wanted.load].into_iter().flatten() {
+        let (name, values) = values(parameter.clone());
+        let first = values.iter().take(1).map(|(_, value)| format!("{name}={value}"));
+        let set: Vec<String> = overrides.iter().cloned().chain(first).collect();
+        if let Ok(loaded) = load(scenario, &set) {
+            parameter.path = loaded.full_path(&name).into();
+        }
+    }
+    wanted
+}
+
 impl Setup {
     /// Combines the user's options with defaults derived from the scenario.
     ///
@@ -71,22 +84,14 @@ impl Setup {
     pub fn new(
         scenario: &str,
         overrides: &[String],
-        mut wanted: SearchOptions,
+        wanted: SearchOptions,
         seeds: Seeds<u64>,
     ) -> Result<Setup, ScenarioError> {
         if seeds.is_empty() {
             return refuse("`metastable` requires at least one seed");
         }
         let base = load(scenario, overrides)?.scenario;
-        for parameter in [&mut wanted.duration, &mut wanted.size, &mut wanted.load].into_iter().flatten() {
-            let (name, values) = values(parameter.clone());
-            let first = values.iter().take(1).map(|(_, value)| format!("{name}={value}"));
-            let set: Vec<String> = overrides.iter().cloned().chain(first).collect();
-            // The search reports an invalid value, after the more specific errors below.
-            if let Ok(loaded) = load(scenario, &set) {
-                parameter.path = loaded.full_path(&name).into();
-            }
-        }
+        let wanted = with_full_paths(wanted, scenario, overrides);
         let duration = match wanted.duration {
             Some(parameter) => parameter,
             None => default_duration(&base)?,
@@ -125,10 +130,7 @@ impl Setup {
             None => default_recovery(&base)?,
         };
         wanted.size.iter().chain(&wanted.load).try_for_each(require_numeric)?;
-        let load = match wanted.load {
-            Some(parameter) => Some(parameter),
-            None => default_load(&base),
-        };
+        let load = wanted.load.or_else(|| default_load(&base));
         let size_range = wanted.size.as_ref().and_then(|parameter| match &parameter.values {
             Values::Range(range) => Some(range.clone()),
             Values::List(_) => None,

@@ -1,6 +1,6 @@
 //! How strongly a metric depends on each parameter of a sweep, beside the noise between seeds.
 
-use checks::__private::{first_order, mean_variance, regression};
+use checks::__private::{LEVEL, f_test, first_order, mean_variance, regression};
 use serde::Serialize;
 
 use super::Plan;
@@ -22,9 +22,6 @@ pub struct Sensitivity {
 
 /// Maximum number of bins for a many-valued parameter when estimating its first-order effect.
 const LEVELS_MAX: usize = 8;
-
-/// A parameter counts as a cause if it explains this many times what chance would explain (the F ratio).
-const ABOVE_CHANCE: f64 = 4.0;
 
 /// Returns each point's values from the first round's seeds, which every point has run.
 fn values(plan: &Plan, known: &RunTable, metric: &str) -> Vec<Vec<f64>> {
@@ -50,9 +47,12 @@ pub(super) fn sentence(plan: &Plan, known: &RunTable, metric: &str, effects: &Se
     let repeats = values.iter().map(|runs| runs.len().saturating_sub(1)).sum::<usize>();
     let column: Vec<f64> = plan.points.iter().map(|point| point.coordinates[index]).collect();
     let degrees = levels(&column, plan.spec.latin.is_none()).into_iter().max()?;
-    let by_chance = (1.0 - between_points(&values)) * degrees as f64 / repeats as f64;
+    let by_chance = (1.0 - between_points(&values)).max(0.0) * degrees as f64 / repeats as f64;
     let path = &plan.parameters[index].path;
-    (repeats > 0 && share > ABOVE_CHANCE * by_chance).then(|| {
+    // Each parameter had the chance to be the greatest.
+    let is_significant =
+        || f_test(share / by_chance, degrees as f64, repeats as f64) * (plan.parameters.len() as f64) < LEVEL;
+    (repeats > 0 && share > 0.0 && is_significant()).then(|| {
         format!("{metric} depends most on {path}, which explains {:.0}% of its variance", 100.0 * share)
     })
 }

@@ -46,12 +46,15 @@ impl<'a> ThresholdSearch<'a> {
     ) -> Result<ThresholdSearch<'a>, ScenarioError> {
         let parameters = plan.spec.parameters.iter().map(|text| text.parse());
         let parameters: Vec<Parameter> = parameters.collect::<Result<_, String>>().or_else(refuse)?;
-        let Some(range) = range_of(&parameters[0].values) else {
+        let Some(mut range) = range_of(&parameters[0].values) else {
             return refuse(format!(
                 "--threshold requires numbers in the first --vary, found {}",
                 parameters[0].text
             ));
         };
+        // The ends of `loss=0..1` are whole numbers, but the setting takes fractions.
+        let fraction = format!("{}={}", plan.parameters[0].path, range.text(range.low + 0.5));
+        range.whole &= plan.candidates[0].loaded.with(&[fraction]).is_err();
         Ok(ThresholdSearch { checks, overrides, parameters, range, tolerance })
     }
 
