@@ -147,7 +147,7 @@ fn numbers(setting: &Setting) -> Option<Vec<f64>> {
 
 /// Returns the end of a setting's path, with the step that tells it from another setting.
 fn name(setting: &Setting, all: &[Setting]) -> String {
-    let steps: Vec<&str> = setting.path.split('.').filter(|step| *step != "Fixed").collect();
+    let steps: Vec<&str> = setting.path.split('.').filter(|step| !["Fixed", "Some"].contains(step)).collect();
     let Some((last, above)) = steps.split_last() else { return setting.path.clone() };
     let is_rival = |other: &&Setting| {
         other.path != setting.path && other.path.trim_end_matches(".Fixed").rsplit('.').next() == Some(last)

@@ -65,7 +65,11 @@ impl FailedChecks {
             .map(|own| own.rate.runs)
             .min()
             .filter(|runs| *runs > 0 && self.by_check.is_empty())?;
-        Some(format!("checks fail in {} for each {noun}", Proportion { hits: 0, runs }))
+        Some(format!(
+            "no check fails in {} of each {noun}, so its failure rate is {}",
+            counted(runs, "run"),
+            Proportion { hits: 0, runs }.bounds()
+        ))
     }
 
     /// Returns the head and the cells of a column for each check that fails, unless `metrics` has its rate.

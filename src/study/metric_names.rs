@@ -1,8 +1,8 @@
-//! Turns the names of checks among a study's metrics into those of their failure rates.
+//! Completes the names of a study's metrics. That of a check stands for its failure rate.
 
 use std::ops::Range;
 
-use checks::__private::{FailureRate, is_known};
+use checks::__private::{FailureRate, is_known, metric};
 use scenarios::__private::{NamedCheck, Source, load, quoted};
 
 /// Replaces the name in each metric, bound or gate. Appends an override for each of those checks that all scenarios
@@ -17,7 +17,13 @@ pub fn resolve<'a>(
         let name = text[place.clone()].trim();
         let found: Vec<NamedCheck> =
             scenarios.iter().filter_map(|scenario| find(scenario, overrides, name)).collect();
-        let Some(check) = found.first() else { continue };
+        let Some(check) = found.first() else {
+            if let Some(full) = completed(name) {
+                say!("squall: {name} is {full}");
+                text.replace_range(place, full);
+            }
+            continue;
+        };
         text.replace_range(place, &check.metric);
         if let Some(addition) = check.addition.clone().filter(|_| found.iter().all(|other| other == check)) {
             say!("squall: adding the check, as with --set {}", quoted(&addition));
@@ -43,6 +49,16 @@ fn find(scenario: &str, overrides: &[String], name: &str) -> Option<NamedCheck> 
         return None;
     }
     NamedCheck::find(&load(scenario, overrides).ok()?.scenario, name)
+}
+
+/// Returns the only metric that begins with the words of an unknown name.
+fn completed(name: &str) -> Option<&'static str> {
+    let start = format!("{name}_");
+    let found: Vec<&str> = metric::all().map(|own| own.name).filter(|own| own.starts_with(&start)).collect();
+    match found[..] {
+        [only] if !is_known(name) && !only.contains('<') => Some(only),
+        _ => None,
+    }
 }
 
 /// Returns the place of the name in `NAME`, `least:NAME` or `NAME<=BOUND`.

@@ -14,10 +14,8 @@ pub(super) fn headline(curve: &Curve, runs: &RunTable) -> String {
     let Some([lowest, highest]) = extremes(&all) else { return String::new() };
     let differ = |a: &CurvePoint, b: &CurvePoint| differ(curve, runs, a, b);
     let at = |point: &CurvePoint| {
-        let line =
-            curve.lines.iter().find(|line| line.points.contains(point)).filter(|line| !line.label.is_empty());
-        let line = line.map_or(String::new(), |line| format!(" {}", line.label));
-        format!("{} at {}={}{line}", amount(curve, point), curve.setting, point.level.text)
+        let place = format!("{}={} {}", curve.setting, point.level.text, label(curve, point));
+        format!("{} at {}", amount(curve, point), place.trim_end())
     };
     let range = format!("{subject} ranges from {} to {}", at(lowest), at(highest));
 
@@ -45,10 +43,49 @@ pub(super) fn headline(curve: &Curve, runs: &RunTable) -> String {
             let start = if index == 0 { format!(" from {}", at(first)) } else { String::new() };
             format!("{verb}{start} to {} at {}", amount(curve, pair[1]), pair[1].level.text)
         };
-        format!("{subject} {}", turns.windows(2).enumerate().map(leg).collect::<Vec<_>>().join(", then "))
+        let legs: Vec<String> = turns.windows(2).enumerate().map(leg).collect();
+        let step = main_step(curve, line).filter(|[a, b]| legs.len() == 1 && differ(a, b));
+        let step = step.map(|[a, b]| format!(", mostly between {} and {}", a.level.text, b.level.text));
+        format!("{subject} {}{}", legs.join(", then "), step.unwrap_or_default())
     } else {
-        range
+        let gap =
+            widest_gap(curve).filter(|[a, b]| differ(a, b) && [*a, *b] != [lowest, highest]).map(|ends| {
+                let [low, high] =
+                    ends.map(|point| format!("{} with {}", amount(curve, point), label(curve, point)));
+                format!("; the lines differ most at {}={}: {low}, {high}", curve.setting, ends[0].level.text)
+            });
+        range + &gap.unwrap_or_default()
     }
+}
+
+/// Returns the label of a point's line.
+fn label<'a>(curve: &'a Curve, point: &CurvePoint) -> &'a str {
+    curve.lines.iter().find(|line| line.points.contains(point)).map_or("", |line| &line.label)
+}
+
+fn rise([from, to]: [&CurvePoint; 2]) -> f64 {
+    to.estimate.mean() - from.estimate.mean()
+}
+
+/// Returns two neighbours that have most of a line's change between them, in at most a third of its length.
+fn main_step<'a>(curve: &Curve, line: &'a Line) -> Option<[&'a CurvePoint; 2]> {
+    let whole = rise([line.points.first()?, line.points.last()?]);
+    let is_short = |[a, b]: [&CurvePoint; 2]| curve.position(b.level.x) - curve.position(a.level.x) < 0.34;
+    line.points
+        .windows(2)
+        .map(|pair| [&pair[0], &pair[1]])
+        .find(|step| rise(*step) / whole > 0.6 && is_short(*step))
+}
+
+/// Returns the lowest and the highest point at the value where the lines are furthest apart.
+fn widest_gap(curve: &Curve) -> Option<[&CurvePoint; 2]> {
+    let at = |level| extremes(&Vec::from_iter(curve.points().filter(|point| &point.level == level)));
+    curve
+        .levels
+        .iter()
+        .filter_map(at)
+        .filter(|ends| rise(*ends) > 0.0)
+        .max_by(|a, b| rise(*a).total_cmp(&rise(*b)))
 }
 
 /// Returns whether some points differ by more than noise.

@@ -178,7 +178,7 @@ impl Curve {
         let [low, highest_low] = bounds(&end(0));
         let [lowest_high, high] = bounds(&end(1));
         let high = if is_share(&self.metric) { high.min(most.max(1.0)) } else { high };
-        if least > 0.0 && most >= 100.0 * least && !(is_share(&self.metric) && most > 0.9) {
+        if least > 0.0 && most >= 100.0 * least && !(is_share(&self.metric) && most > 0.5) {
             return Extent { low: low.max(least / 3.0), high, is_log: true };
         }
         let is_zoomed = least < 0.0 || highest_low > lowest_high && low > 0.6 * high;

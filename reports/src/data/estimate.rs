@@ -61,7 +61,9 @@ impl MetricUnit {
     /// Chooses a unit for values up to `greatest`.
     #[must_use]
     pub fn of(name: &str, greatest: f64) -> MetricUnit {
-        let (words, symbol, size) = unit_of(name, if greatest == 0.0 { 2.0 } else { greatest });
+        // Values near 1 keep the unit of the metric's name.
+        let typical = if greatest == 0.0 || (0.5..2.0).contains(&greatest) { 2.0 } else { greatest };
+        let (words, symbol, size) = unit_of(name, typical);
         let words = FailureRate::of_metric(name).map_or(words, |checks| match checks {
             FailureRate::AnyCheck => "runs that fail a check".into(),
             FailureRate::Check(check) => format!("runs that fail \"{check}\""),

@@ -98,7 +98,8 @@ fn path_of(
         width: name.chars().count(),
         expected: (!lines.is_empty()).then(|| format!("one of{lines}")),
         help: Some(format!(
-            "`{} explain path --of {}` lists all settings",
+            "{}`{} explain path --of {}` lists all settings",
+            in_other_choice(&all, name).filter(|_| matching(&all, name).is_empty()).unwrap_or_default(),
             program(),
             file_argument(&scenario.name)
         )),
@@ -167,6 +168,16 @@ fn related<'a>(all: &'a [Setting], name: &str) -> Vec<&'a Setting> {
     };
     let best = primary().map(score).max().filter(|best| *best != (false, 0, false));
     primary().filter(|setting| Some(score(setting)) == best).collect()
+}
+
+/// Returns advice for a field that one of the settings has only with another value.
+fn in_other_choice(all: &[Setting], name: &str) -> Option<String> {
+    field_paths::of_any("").iter().find_map(|field| {
+        let (setting, choice) = field.path.strip_suffix(name)?.strip_suffix('.')?.rsplit_once('.')?;
+        let is_choice = choice.starts_with(char::is_uppercase) && setting != "model";
+        (is_choice && all.iter().any(|own| own.path == setting && !own.is_secondary))
+            .then(|| format!("`{name}` is a field of {choice}, so first set {setting}={choice}(…); "))
+    })
 }
 
 /// Returns a name of one or two fields that fits only `setting`.

@@ -56,7 +56,7 @@ fn error(first: Proportion, second: Proportion) -> f64 {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use super::{Proportion, error};
 
     #[test]
     fn the_interval_of_a_difference_of_rates_covers_it() {

@@ -5,7 +5,6 @@ use scenarios::__private::compare::Plan;
 use scenarios::__private::{Comparison, MetricComparison};
 use sim_core::__private::{counted, rounded_to};
 
-use crate::terminal::phrases;
 use crate::terminal::summary::metrics::MainMetrics;
 use crate::terminal::table::Column::{Left, Right};
 use crate::terminal::table::Table;
@@ -50,9 +49,10 @@ pub(super) fn overview(plan: &Plan, result: &Comparison, answer: &[String]) -> S
     if !shown.is_empty() {
         let table = if has_columns { by_metric(result, &shown) } else { by_candidate(result, &shown) };
         let seeds = counted(result.seeds.len() as u64, "seed");
-        lines.push(format!("{table}  means of {seeds}; * differs significantly from the baseline\n"));
+        lines.push(format!("{table}  means of {seeds}; * differs significantly from the baseline"));
     }
     let warnings = result.warnings();
+    lines.extend((!warnings.is_empty()).then(String::new));
     lines.extend(warnings.iter().take(WARNINGS_MAX).cloned());
     if warnings.len() > WARNINGS_MAX {
         lines.push(format!(
@@ -61,7 +61,7 @@ pub(super) fn overview(plan: &Plan, result: &Comparison, answer: &[String]) -> S
         ));
     }
     lines.extend(result.few_seeds_note().filter(|note| !answer.contains(note)));
-    lines.push(phrases::wrapped(&omitted(differing.len() - shown.len(), &alike, &main), ""));
+    lines.push(omitted(differing.len() - shown.len(), &alike, &main));
     lines.push(format!("For all {}: --all, or --json", counted(result.metrics.len() as u64, "metric")));
     lines.join("\n")
 }

@@ -31,7 +31,7 @@ use thresholds::Thresholds;
 
 /// Options of `sweep`.
 #[derive(Debug, Args)]
-#[command(after_help = include_str!("examples.txt"))]
+#[command(after_long_help = include_str!("examples.txt"))]
 pub struct SweepArgs {
     /// The scenario to run.
     #[command(flatten)]

@@ -43,8 +43,7 @@ fn compare_says_whether_a_change_cures_a_capsule() {
 #[cfg(target_os = "linux")]
 fn cluster_passes_its_consent_to_the_shards() {
     let dir = folder("experiments/consent");
-    let scenario =
-        r#"(model: Servers(groups: [(name: "idle", count: 1, command: "sleep 9")]), run: (duration: "1s"))"#;
+    let scenario = r#"(model: Servers(groups: [(name: "idle", count: 1, command: "sleep 9", ready: Port(8000))]), run: (duration: "1s"))"#;
     fs::write(dir.join("s.ron"), scenario).unwrap();
     let job = "--on slurm --write --out job --shards 2 explore s.ron --seeds 2";
     assert!(err(&run_in(&dir, &format!("cluster {job}"))).contains("--allow-programs"));

@@ -30,9 +30,10 @@ fn an_ambiguous_or_unknown_name_lists_candidates() {
     for (name, candidates) in [
         ("duration", ["is ambiguous", "run.duration", "faults[0].duration"]),
         ("heartbeet", ["unknown field", "heartbeat", "explain path"]),
+        ("jitter", ["unknown field", "clients[0].retry.backoff", "Exponential"]),
         ("skew", ["unknown field", "cluster.clock.offset", "explain path"]),
     ] {
-        let output = run(&format!("sweep raft/leader-crash --vary {name}=1s,2s --metric messages"));
+        let output = run(&format!("sweep raft/retry-storm --vary {name}=1s,2s --metric messages"));
         assert_eq!(code(&output), 2);
         assert!(candidates.iter().all(|part| err(&output).contains(part)), "{}", err(&output));
     }
@@ -82,7 +83,7 @@ fn the_names_in_the_help_exist() {
         let words =
             group[1..].iter().flat_map(|line| line.split_whitespace()).filter(|word| *word != "metrics:");
         let (settings, metrics): (Vec<&str>, Vec<&str>) = words.partition(|word| word.contains('='));
-        let settings: Vec<&str> = settings.iter().filter_map(|setting| setting.split(',').next()).collect();
+        let settings: Vec<&str> = settings.into_iter().map(with_first_value).collect();
         for scenario in if named.is_empty() { vec!["raft/leader-crash", "quorum/r1w1-stale"] } else { named }
         {
             let metrics = [&metrics[..], &["messages"]].concat().join(",");
@@ -92,4 +93,18 @@ fn the_names_in_the_help_exist() {
             ));
         }
     }
+}
+
+fn with_first_value(setting: &str) -> &str {
+    let mut starts = setting.match_indices(',').map(|(end, _)| &setting[..end]);
+    starts
+        .find(|start| start.matches(['(', '[']).count() == start.matches([')', ']']).count())
+        .unwrap_or(setting)
+}
+
+#[test]
+fn the_first_words_of_a_metric_are_enough() {
+    let found = document("sweep raft/first-election --vary nodes=3,5 --metric elections --seeds 1");
+    assert_eq!(found["curves"][0]["metric"], "elections_won");
+    assert_eq!(code(&run("sweep raft/first-election --vary nodes=3,5 --metric leader_first")), 2);
 }
