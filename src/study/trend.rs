@@ -1,11 +1,23 @@
 //! Says in a sentence how a curve runs. A rise or a fall counts only if it stands out from the noise between seeds.
 
 use checks::__private::{Difference, FailureRate, LEVEL};
-use reports::__private::{Curve, CurvePoint, Estimate, Line, Spacing};
+use reports::__private::{Curve, CurvePoint, Estimate, Line, MetricUnit, Spacing};
 use scenarios::__private::{RunKey, RunTable};
 use sim_core::__private::percent_trimmed;
 
 pub(super) fn headline(curve: &Curve, runs: &RunTable) -> String {
+    let lacking = runs.iter().filter(|(key, ..)| runs.value(*key, &curve.metric).is_none()).count();
+    match lacking {
+        0 => course(curve, runs),
+        _ => format!(
+            "{lacking} of {} runs have no value; in the others, {}",
+            runs.iter().count(),
+            course(curve, runs)
+        ),
+    }
+}
+
+fn course(curve: &Curve, runs: &RunTable) -> String {
     let subject = match FailureRate::of_metric(&curve.metric) {
         Some(_) => format!("the share of {}", curve.unit().words),
         None => curve.metric.clone(),
@@ -22,9 +34,7 @@ pub(super) fn headline(curve: &Curve, runs: &RunTable) -> String {
     if let [only] = all[..] {
         format!("{subject} is {}", at(only))
     } else if all.iter().all(|point| point.estimate == lowest.estimate) {
-        let is_complete = curve.lines.iter().all(|line| line.points.len() == curve.levels.len());
-        let which = if is_complete { "" } else { " that has a value" };
-        format!("{subject} is {} at every point{which}", amount(curve, lowest))
+        format!("{subject} is {} at every point", amount(curve, lowest))
     } else if all.iter().all(|point| point.estimate.runs() < 2) {
         format!("{range}; one seed cannot tell that from noise")
     } else if !has_effect(curve, runs) {
@@ -101,7 +111,7 @@ fn amount(curve: &Curve, point: &CurvePoint) -> String {
         Estimate::Rate(rate) => {
             percent_trimmed(rate.share(), (rate.runs.ilog10() as usize).saturating_sub(1))
         }
-        Estimate::Mean { mean, ci95, .. } => curve.unit().value(mean, ci95),
+        Estimate::Mean { mean, ci95, .. } => MetricUnit::of(&curve.metric, mean.abs()).value(mean, ci95),
     }
 }
 

@@ -181,7 +181,9 @@ impl Curve {
         if least > 0.0 && most >= 100.0 * least && !(is_share(&self.metric) && most > 0.5) {
             return Extent { low: low.max(least / 3.0), high, is_log: true };
         }
-        let is_zoomed = least < 0.0 || highest_low > lowest_high && low > 0.6 * high;
+        // For a share, the shortfall from 100% matters.
+        let narrow = if is_share(&self.metric) { 0.6 } else { 0.95 };
+        let is_zoomed = least < 0.0 || highest_low > lowest_high && low > narrow * high;
         let low = if is_zoomed { low } else { 0.0 };
         Extent { low, high: if high > low { high } else { low + self.unit().size }, is_log: false }
     }

@@ -48,7 +48,8 @@ pub(crate) fn expand(mut scenario: ValidScenario, overrides: &[String]) -> Resul
         if let Err(ScenarioError::Invalid(error)) = &changed
             && error.text == *line
             && error.column <= name.chars().count()
-            && let Some(path) = path_of(&scenario, name.trim(), error)?
+            // The name may be of a setting that an earlier override fails to create.
+ && let Some(path) = path_of(&scenario, name.trim(), error).map_err(|own| scenario.with(&pending).err().unwrap_or(own))?
         {
             full = format!("{path}{}", &line[name.len()..]);
             changed = with(&full);

@@ -79,6 +79,7 @@ fn a_run_without_a_verdict_is_no_pass() {
     );
     assert!(
         printed.contains("\"linearizable\" has no verdict in 2 runs")
+            && printed.starts_with("2 of 4 runs have no value")
             && !printed.contains("only with loss=0"),
         "{printed}"
     );

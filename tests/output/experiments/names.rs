@@ -108,3 +108,9 @@ fn the_first_words_of_a_metric_are_enough() {
     assert_eq!(found["curves"][0]["metric"], "elections_won");
     assert_eq!(code(&run("sweep raft/first-election --vary nodes=3,5 --metric leader_first")), 2);
 }
+
+#[test]
+fn an_invalid_override_is_reported_before_the_names_that_depend_on_it() {
+    let said = err(&run("run raft/healthy --set faults=[(when:At(1s),fault:Crush)] --set target=All"));
+    assert!(said.contains("Crush") && !said.contains("no setting"), "{said}");
+}
