@@ -1,20 +1,39 @@
 //! Says in a sentence how a curve runs. A rise or a fall counts only if it stands out from the noise between seeds.
 
+use checks::__private::metric::is_latency;
 use checks::__private::{Difference, FailureRate, LEVEL};
 use reports::__private::{Curve, CurvePoint, Estimate, Line, MetricUnit, Spacing};
 use scenarios::__private::{RunKey, RunTable};
 use sim_core::__private::percent_trimmed;
 
 pub(super) fn headline(curve: &Curve, runs: &RunTable) -> String {
+    [gaps(curve, runs), Some(course(curve, runs)), failures(curve, runs)].into_iter().flatten().collect()
+}
+
+/// Counts the runs that lack the metric.
+fn gaps(curve: &Curve, runs: &RunTable) -> Option<String> {
     let lacking = runs.iter().filter(|(key, ..)| runs.value(*key, &curve.metric).is_none()).count();
-    match lacking {
-        0 => course(curve, runs),
-        _ => format!(
-            "{lacking} of {} runs have no value; in the others, {}",
-            runs.iter().count(),
-            course(curve, runs)
-        ),
-    }
+    let empty: Vec<&str> = curve.empty_levels().map(|level| level.text.as_str()).collect();
+    let place = if empty.is_empty() {
+        String::new()
+    } else {
+        format!(", including all with {}={}", curve.setting, empty.join(", "))
+    };
+    (lacking > 0)
+        .then(|| format!("{lacking} of {} runs have no value{place}; in the others, ", runs.iter().count()))
+}
+
+/// Says how many operations a latency leaves out, if that can hide its tail.
+fn failures(curve: &Curve, runs: &RunTable) -> Option<String> {
+    let of_point = |point: &CurvePoint| {
+        let own = runs.iter().filter(|(key, ..)| key.candidate == point.candidate);
+        let rates: Vec<f64> = own.filter_map(|(key, ..)| runs.value(key, "error_rate")).collect();
+        rates.iter().sum::<f64>() / rates.len().max(1) as f64
+    };
+    let most = curve.points().filter(|_| is_latency(&curve.metric)).map(of_point).fold(0.0, f64::max);
+    (most >= 0.01).then(|| {
+        format!("; it leaves out up to {} of the operations, which failed", percent_trimmed(most, 0))
+    })
 }
 
 fn course(curve: &Curve, runs: &RunTable) -> String {
@@ -42,7 +61,7 @@ fn course(curve: &Curve, runs: &RunTable) -> String {
             Estimate::Rate(rate) => format!("{} of {}", rate.hits, rate.runs),
             Estimate::Mean { .. } => amount(curve, point),
         });
-        let span = if low == high { format!("about {low}") } else { format!("{low} to {high}") };
+        let span = if low == high { format!("about {low}") } else { format!("between {low} and {high}") };
         format!("{subject} shows no clear change with {}: {span}; more seeds may show one", curve.setting)
     } else if let [line] = &curve.lines[..]
         && curve.spacing != Spacing::Names

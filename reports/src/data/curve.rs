@@ -114,6 +114,11 @@ impl Curve {
         self.lines.iter().flat_map(|line| &line.points)
     }
 
+    /// Returns the values of the setting at which no run has the metric.
+    pub fn empty_levels(&self) -> impl Iterator<Item = &Level> {
+        self.levels.iter().filter(|level| self.points().all(|point| point.level != **level))
+    }
+
     #[must_use]
     pub fn unit(&self) -> MetricUnit {
         MetricUnit::of(

@@ -170,7 +170,8 @@ impl Review {
 pub(super) const REGRESSIONS_MAX: usize = 3;
 
 pub(super) fn caveats(day: &Judged) -> CaveatTally {
-    let all = varied::of_study(&day.plan.candidates, &day.runs);
+    let metrics: Vec<String> = day.found.metrics.keys().cloned().collect();
+    let all = varied::of_study(&day.plan.candidates, &metrics, &day.runs);
     if day.reservations.are_tried() { all.without_assumptions() } else { all }
 }
 

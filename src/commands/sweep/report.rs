@@ -31,7 +31,7 @@ impl<'a> Report<'a> {
         thresholds: Option<Thresholds<'a>>,
     ) -> Report<'a> {
         let metrics = plan.listed_metrics(runs);
-        let caveats = varied::of_study(&plan.candidates, runs);
+        let caveats = varied::of_study(&plan.candidates, &metrics, runs);
         let mut curves = Curves::default();
         if let Some(mut layout) = Layout::of(&plan.candidates) {
             let on_axis = plan.parameters.iter().find(|parameter| parameter.path == layout.path);

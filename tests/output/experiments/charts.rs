@@ -125,3 +125,16 @@ fn the_readme_shows_the_chart_of_its_question() {
     let is_current = read(&dir, "stale/curve.svg") == read(root, "book/src/figures/stale-reads.svg");
     assert!(is_current, "replace the figure by {}/stale/curve.svg", dir.display());
 }
+
+#[test]
+fn a_curve_shows_what_its_means_leave_out() {
+    let dir = folder("experiments/gaps");
+    let printed = text_in(
+        &dir,
+        "sweep quorum/r1w1-stale --vary loss=0,20%,100% --metric latency_ms_p50 --seeds 2 --out .",
+    );
+    let headline = printed.lines().next().unwrap();
+    assert!(headline.starts_with("2 of 6 runs have no value, including all with loss=100%"), "{headline}");
+    assert!(headline.ends_with("of the operations, which failed"), "{headline}");
+    assert!(read(&dir, "curve.svg").contains(">no value<"));
+}

@@ -114,3 +114,16 @@ fn an_invalid_override_is_reported_before_the_names_that_depend_on_it() {
     let said = err(&run("run raft/healthy --set faults=[(when:At(1s),fault:Crush)] --set target=All"));
     assert!(said.contains("Crush") && !said.contains("no setting"), "{said}");
 }
+
+#[test]
+fn a_study_of_load_says_if_work_is_free() {
+    for (options, is_said) in [
+        ("quorum/r1w1-stale --metric latency_ms_p99", true),
+        ("quorum/r1w1-stale --metric latency_ms_p99 --set processor.request=1ms", false),
+        ("quorum/r1w1-stale --metric stale_share", false),
+        ("service/retry-three --metric latency_ms_p99", false),
+    ] {
+        let printed = text(&format!("sweep {options} --vary rate=2/s,4/s --seeds 1"));
+        assert_eq!(printed.contains("caveat: cluster.processor: work takes no time"), is_said, "{printed}");
+    }
+}

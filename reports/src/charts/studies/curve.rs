@@ -62,6 +62,14 @@ fn sheet(study: &Curves, curve: &Curve, lines: &[Line], name: &str) -> String {
     }
     chart.x_axis(&mut canvas);
     chart.y_axis(&mut canvas);
+    for level in curve.empty_levels() {
+        canvas.text(
+            chart.at_x(curve.position(level.x)),
+            top + 16.0,
+            "no value",
+            &SMALL.color(ALARM).middle().halo(),
+        );
+    }
     for (index, (line, (color, dash))) in lines.iter().zip(SERIES).enumerate() {
         // Lines stand a little apart, so that equal points do not hide each other.
         let shift = 5.0 * chart.pixel_size().0 * (index as f64 - (lines.len() - 1) as f64 / 2.0);

@@ -2,19 +2,22 @@
 
 use std::collections::BTreeMap;
 
+use checks::__private::metric::is_latency;
 use indexmap::IndexSet;
-use sim_core::{Distribution, SimDuration};
+use sim_core::{Distribution, ProcessorConfig, SimDuration};
 
 use super::{Setting, varied};
 use crate::campaigns::caveat_tally::CaveatTally;
+use crate::campaigns::run_summary::LoggedSummary;
 use crate::campaigns::{Candidate, RunKey, RunTable};
 use crate::catalog::field_paths::outline;
 use crate::format::validated::ValidScenario;
 use crate::format::warnings::Warning;
 use crate::runner::caveats::Caveat;
+use crate::syntax::path_steps;
 
 #[must_use]
-pub fn of_study(candidates: &[Candidate], runs: &RunTable) -> CaveatTally {
+pub fn of_study(candidates: &[Candidate], metrics: &[String], runs: &RunTable) -> CaveatTally {
     let settings = varied(candidates);
     let mut tally = of_runs(candidates, &settings, runs);
     let seeds: IndexSet<u64> = runs.iter().map(|(key, ..)| key.seed).collect();
@@ -48,7 +51,32 @@ pub fn of_study(candidates: &[Candidate], runs: &RunTable) -> CaveatTally {
             tally.add_to_all(*first, Caveat::Setting(warning));
         }
     }
+    let is_about_speed = metrics.iter().any(|name| is_latency(name) || name.starts_with("throughput"));
+    let is_overloaded =
+        runs.iter().filter_map(|(key, ..)| runs.logged(key)).any(LoggedSummary::is_overloaded);
+    if is_about_speed
+        && !is_overloaded
+        && settings.iter().any(is_load)
+        && candidates.iter().all(works_for_free)
+    {
+        let reason =
+            "work takes no time, so no load can saturate a node; set processor.request to its cost".into();
+        tally.add_to_all(
+            *first,
+            Caveat::Setting(Warning::Doubtful { setting: "cluster.processor".into(), reason }),
+        );
+    }
     tally
+}
+
+fn is_load(setting: &Setting) -> bool {
+    matches!(&path_steps(&setting.path)[..], [list, _, field, ..] if list == "clients" && (field == "load" || field == "count"))
+}
+
+/// A model that lays out its own nodes also describes their work.
+fn works_for_free(candidate: &Candidate) -> bool {
+    let scenario = &candidate.loaded.scenario;
+    scenario.cluster.processor == ProcessorConfig::default() && scenario.model.get().size().is_none()
 }
 
 /// Counts the caveats of the runs. A candidate that sets a fault's number to zero means it to have no effect.
@@ -67,8 +95,10 @@ fn of_runs(candidates: &[Candidate], settings: &[Setting], runs: &RunTable) -> C
             matches!(caveat, Caveat::FaultWithoutEffect { faults, .. } | Caveat::FaultNeverInjected { faults }
                 if is_off(key.candidate, faults[0]))
         };
-        let caveats: Vec<Caveat> =
+        let mut caveats: Vec<Caveat> =
             run.caveats.iter().flat_map(Caveat::split).filter(|own| !is_meant(own)).collect();
+        // A doubtful setting is often the cause of the others.
+        caveats.sort_by_key(|own| !matches!(own, Caveat::Setting(_)));
         tally.add(key.seed, Some(&candidate.label), &caveats);
     }
     tally
