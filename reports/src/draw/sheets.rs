@@ -1,7 +1,7 @@
 //! Stacks the panels of a chart on as many 16:9 slides as they need.
 
 use crate::draw::canvas::Canvas;
-use crate::draw::style::{MARGIN, MUTED, SMALL};
+use crate::draw::style::{MARGIN, MUTED, SMALL, WIDTH};
 
 /// The height of a slide as a fraction of its width.
 pub(crate) const ASPECT: f64 = 9.0 / 16.0;
@@ -72,6 +72,17 @@ impl<'a> Sheets<'a> {
             .map(|(canvas, bottom)| canvas.finish(bottom + BOTTOM_MARGIN, title, description))
             .collect()
     }
+}
+
+/// Arranges all sheets of a chart on one slide.
+pub(crate) fn overview(name: &str, sheets: &[String]) -> String {
+    let columns = sheets.len().saturating_sub(1).isqrt() + 1;
+    let mut canvas = Canvas::new(&format!("{name}-all"), WIDTH * columns as f64);
+    for (index, svg) in sheets.iter().enumerate() {
+        canvas.embed((WIDTH * (index % columns) as f64, WIDTH * ASPECT * (index / columns) as f64), svg);
+    }
+    let height = WIDTH * ASPECT * sheets.len().div_ceil(columns) as f64;
+    canvas.finish(height, name, &format!("All {} sheets of this chart", sheets.len()))
 }
 
 /// Returns the name of a chart's sheet: `effect`, `effect-2`, …

@@ -21,11 +21,11 @@ use crate::data::sweep::Sweep;
 use crate::data::validation::ValidationReport;
 use crate::data::{Distributions, Doubts};
 use crate::draw::paint::to_dark_theme;
-use crate::draw::sheets::{Paging, numbered};
+use crate::draw::sheets::{Paging, numbered, overview};
 use crate::draw::text::count;
 use crate::pages::atomic_write::{PAGE, ReportError, make_folder, remove_stale, write_file};
 use crate::pages::run::{Picture, exploration_page_with};
-use crate::pages::study::{CampaignReport, write_campaign};
+use crate::pages::study::{CampaignReport, campaign_page, write_campaign};
 use crate::pages::table::Table;
 
 const CHARTS: [&str; 13] = [
@@ -47,21 +47,43 @@ const CHARTS: [&str; 13] = [
 /// Returns whether a study can write a chart with this file stem, such as `effect` or `effect-2`.
 pub(super) fn is_study_chart(stem: &str) -> bool {
     let sheet =
-        stem.split_once('-').filter(|(_, number)| number.parse::<usize>().is_ok_and(|number| number > 1));
+        stem.split_once('-').filter(|(_, number)| number.parse::<usize>().is_ok_and(|number| number > 0));
     CHARTS.contains(&sheet.map_or(stem, |(name, _)| name))
 }
 
-/// Gives the sheets of each chart their file names, and removes any further sheets of an earlier study.
-fn named(charts: Vec<(&str, Vec<String>)>, folder: &Path) -> Result<Vec<Picture>, ReportError> {
+/// Writes each sheet to a file, and removes any further sheets of an earlier study. Returns the sheets and the paths.
+///
+/// `effect.svg` has the whole chart, even if that takes `effect-1.svg` and more. Each curve is a chart of its own.
+fn write_charts(
+    charts: Vec<(&str, Vec<String>)>,
+    folder: &Path,
+) -> Result<(Vec<Picture>, Vec<PathBuf>), ReportError> {
+    make_folder(folder)?;
     let mut pictures = Vec::new();
+    let mut paths = Vec::new();
     for (name, sheets) in charts {
         let file = |index| format!("{}.svg", numbered(name, index));
         for stale in (sheets.len()..).map(file).take_while(|stale| folder.join(stale).exists()) {
             remove_stale(folder, &stale)?;
         }
-        pictures.extend((0..).map(file).zip(sheets));
+        let mut first = format!("{name}-1.svg");
+        if sheets.len() > 1 && name != "curve" {
+            paths.push(write_file(folder, &file(0), &overview(name, &sheets))?);
+        } else {
+            remove_stale(folder, &first)?;
+            first = file(0);
+        }
+        for (file, svg) in [first].into_iter().chain((1..).map(file)).zip(sheets) {
+            paths.push(write_file(folder, &file, &svg)?);
+            pictures.push((file, svg));
+        }
     }
-    Ok(pictures)
+    Ok((pictures, paths))
+}
+
+/// Writes the page, and returns its path before those of the `charts`.
+fn write_page(page: &str, charts: Vec<PathBuf>, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
+    Ok([vec![write_file(folder, PAGE, page)?], charts].concat())
 }
 
 /// Writes an exploration's `report.html`, `distributions.svg` and, if there are infection curves, `infection.svg`.
@@ -79,20 +101,15 @@ pub fn write_exploration_with(
     doubts: &Doubts,
     folder: &Path,
 ) -> Result<Vec<PathBuf>, ReportError> {
-    make_folder(folder)?;
     let spread = Vec::from_iter(infection(input));
     let open = spread.len() + 1;
-    let pictures = named(
+    let (pictures, paths) = write_charts(
         vec![("infection", spread), ("distributions", distributions::sheets(input, Paging::Slides))],
         folder,
     )?;
     let svgs: Vec<&str> = pictures.iter().map(|(_, svg)| svg.as_str()).collect();
     let page = exploration_page_with(input, doubts, &svgs[..open], &svgs[open..]);
-    let mut paths = vec![write_file(folder, PAGE, &page)?];
-    for (name, svg) in &pictures {
-        paths.push(write_file(folder, name, svg)?);
-    }
-    Ok(paths)
+    write_page(&page, paths, folder)
 }
 
 /// Writes a comparison's `report.html`, `effect.svg` and `candidates.svg`. Creates `folder` if needed. Returns the
@@ -126,16 +143,17 @@ pub fn write_comparison_with(
         position,
         ("courses", if runs.is_empty() { Vec::new() } else { courses(&input.title, runs) }),
     );
-    let pictures = named(charts, folder)?;
+    let (pictures, paths) = write_charts(charts, folder)?;
+    let first_phases = pictures.iter().map(|(name, _)| name.clone()).find(|name| name.starts_with("phases"));
     let study = CampaignReport {
         title: format!("{} · {} · {}", input.title, count(input.worlds, "run"), input.origin),
         words: input.conclusions.clone(),
         replay: input.replay.clone(),
         pictures,
-        narrow: input.phases.iter().map(|table| ("phases.svg".into(), slide(table))).collect(),
+        narrow: Vec::from_iter(first_phases.zip(input.phases.as_ref().map(slide))),
         tables: input.shown().map(|metric| input.table(metric)).collect(),
     };
-    write_campaign(&study, folder)
+    write_page(&campaign_page(&study), paths, folder)
 }
 
 /// Writes a light and a dark slide for each measure in the comparison's phase table. Creates `folder` if needed.
@@ -181,25 +199,23 @@ pub fn write_sweep_with(
     if over_settings.all.iter().any(|curve| curve.lines.len() > Curve::LINES_MAX) {
         charts.swap(1, 2);
     }
+    let (pictures, paths) = write_charts(charts, folder)?;
     let mut study = CampaignReport {
         narrow: Vec::new(),
         title: format!("{} · {}", input.title, count(input.points.len() as u64, "point")),
         words: input.conclusions.clone(),
         replay: String::new(),
-        pictures: named(charts, folder)?,
+        pictures,
         tables: vec![points],
     };
     // With one parameter there is nothing to rank, so that chart is only a file.
-    let mut files = named(vec![("sensitivity", sensitivity::sheets(input, Paging::Slides))], folder)?;
+    let (ranking, more_paths) =
+        write_charts(vec![("sensitivity", sensitivity::sheets(input, Paging::Slides))], folder)?;
     if input.parameters.len() > 1 {
-        study.pictures.append(&mut files);
+        study.pictures.extend(ranking);
         study.tables.extend(input.sensitivity.iter().map(|entry| input.sensitivity_table(entry)));
     }
-    let mut paths = write_campaign(&study, folder)?;
-    for (name, svg) in &files {
-        paths.push(write_file(folder, name, svg)?);
-    }
-    Ok(paths)
+    write_page(&campaign_page(&study), [paths, more_paths].concat(), folder)
 }
 
 /// Writes a threshold search's `report.html` and `stability.svg`. Creates `folder` if needed. Returns the paths,
@@ -225,15 +241,16 @@ pub fn write_stability(input: &Stability, folder: &Path) -> Result<Vec<PathBuf>,
 /// Fails if a file cannot be written. Each file is written atomically.
 pub fn write_validation(input: &ValidationReport, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
     let (head, rows) = (input.head.clone(), input.cells.clone());
+    let (pictures, paths) = write_charts(vec![("validation", validation(input))], folder)?;
     let study = CampaignReport {
         narrow: Vec::new(),
         title: format!("{} · validation", input.scenario),
         words: input.sentences.clone(),
         replay: String::new(),
-        pictures: named(vec![("validation", validation(input))], folder)?,
+        pictures,
         tables: vec![Table { title: "Observed and predicted".into(), head, rows, numbers: vec![2, 3, 4, 5] }],
     };
-    write_campaign(&study, folder)
+    write_page(&campaign_page(&study), paths, folder)
 }
 
 /// Writes the `report.html` and `capacity.svg` of a study of capacity. Creates `folder` if needed.
@@ -242,12 +259,13 @@ pub fn write_validation(input: &ValidationReport, folder: &Path) -> Result<Vec<P
 /// Fails if a file cannot be written. Each file is written atomically.
 pub fn write_capacity(input: &CapacityReport, folder: &Path) -> Result<Vec<PathBuf>, ReportError> {
     let (head, rows) = (input.head.clone(), input.cells.clone());
+    let (pictures, paths) = write_charts(vec![("capacity", capacity(input))], folder)?;
     let study = CampaignReport {
         title: format!("{} · capacity", input.scenario),
         words: input.sentences.clone(),
-        pictures: named(vec![("capacity", capacity(input))], folder)?,
+        pictures,
         tables: vec![Table { title: "Capacity".into(), head, rows, numbers: vec![1, 2] }],
         ..CampaignReport::default()
     };
-    write_campaign(&study, folder)
+    write_page(&campaign_page(&study), paths, folder)
 }

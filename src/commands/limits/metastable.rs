@@ -8,8 +8,8 @@ use checks::__private::Proportion;
 use clap::{Args, ValueHint};
 use scenarios::__private::metastable::Search;
 use scenarios::__private::{
-    Caveat, CaveatTally, Folder, Parameter, Region, Requirement, SearchOptions, Setup, StabilityMap,
-    Threshold, WORLDS,
+    CaveatTally, Folder, Parameter, Region, Requirement, SearchOptions, Setup, StabilityMap, Threshold,
+    WORLDS,
 };
 use sim_core::Ratio;
 
@@ -187,8 +187,7 @@ fn summary(setup: &Setup, found: &StabilityMap, caveats: CaveatTally, out: Optio
             ]);
         }
     }
-    // Recovery is the check of this search.
-    let mut caveats = caveats.without(&Caveat::NoCheck).sentences();
+    let mut caveats = caveats.sentences();
     if found.regions.iter().any(|(_, region)| *region == Region::Stable) {
         let stuck = Proportion { hits: 0, runs: setup.seeds.end - setup.seeds.start };
         caveats.push(format!("a stable load is stuck in {stuck}; more --seeds lower that bound"));
