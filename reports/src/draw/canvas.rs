@@ -7,7 +7,7 @@
 //! The output uses presentation attributes instead of a style sheet, so slide tools and editors render it as browsers
 //! do. Gradients, scripts and external references are not supported.
 
-use maud::{Markup, PreEscaped, Render, html};
+use maud::{Markup, Render, html};
 
 use crate::draw::markup;
 use crate::draw::number::coordinate;
@@ -55,8 +55,9 @@ impl Canvas {
     }
 
     /// Places the finished SVG of another canvas.
+    #[cfg(feature = "pictures")]
     pub(crate) fn embed(&mut self, (x, y): (f64, f64), svg: &str) {
-        self.push(html! { g transform={ "translate(" (coordinate(x)) " " (coordinate(y)) ")" } { (PreEscaped(svg)) } });
+        self.push(html! { g transform={ "translate(" (coordinate(x)) " " (coordinate(y)) ")" } { (maud::PreEscaped(svg)) } });
     }
 
     /// Draws a rectangle, unless its area is zero.
