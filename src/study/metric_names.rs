@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use checks::__private::{FailureRate, is_known, metric};
+use indexmap::IndexSet;
 use scenarios::__private::{NamedCheck, Source, load, quoted};
 
 /// Replaces the name in each metric, bound or gate. Appends an override for each of those checks that all scenarios
@@ -12,6 +13,7 @@ pub fn resolve<'a>(
     overrides: &mut Vec<String>,
     texts: impl IntoIterator<Item = &'a mut String>,
 ) {
+    let mut announced = IndexSet::new();
     for text in texts {
         let place = name_in(text);
         let name = text[place.clone()].trim();
@@ -19,7 +21,9 @@ pub fn resolve<'a>(
             scenarios.iter().filter_map(|scenario| find(scenario, overrides, name)).collect();
         let Some(check) = found.first() else {
             if let Some(full) = completed(name) {
-                say!("squall: {name} is {full}");
+                if announced.insert(full) {
+                    say!("squall: {name} is {full}");
+                }
                 text.replace_range(place, full);
             }
             continue;
@@ -40,7 +44,10 @@ pub fn add_checks<'a>(
 ) {
     for text in texts {
         let check = find(&source.scenario, &[&source.overrides, overrides].concat(), &text[name_in(text)]);
-        source.overrides.extend(check.and_then(|check| check.addition));
+        if let Some(addition) = check.and_then(|check| check.addition) {
+            say!("squall: adding the check to {}, as with --set {}", source.scenario, quoted(&addition));
+            source.overrides.push(addition);
+        }
     }
 }
 

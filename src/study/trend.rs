@@ -31,9 +31,8 @@ fn failures(curve: &Curve, runs: &RunTable) -> Option<String> {
         rates.iter().sum::<f64>() / rates.len().max(1) as f64
     };
     let most = curve.points().filter(|_| is_latency(&curve.metric)).map(of_point).fold(0.0, f64::max);
-    (most >= 0.01).then(|| {
-        format!("; it leaves out up to {} of the operations, which failed", percent_trimmed(most, 0))
-    })
+    (most >= 0.01)
+        .then(|| format!("; up to {} of all operations fail, and do not count", percent_trimmed(most, 0)))
 }
 
 fn course(curve: &Curve, runs: &RunTable) -> String {

@@ -4,7 +4,9 @@ use sim_core::__private::{counted, percent_fixed, rounded_to};
 
 /// Rounds a quantile like the mean whose `error` is given, but keeps two digits and whole numbers.
 pub fn quantile(value: f64, error: f64) -> String {
-    rounded_to(value, if value.fract() == 0.0 { 0.0 } else { error.min(value.abs()) })
+    // A share just below 1 must not become 1.
+    let distance = if value < 1.0 { value.abs().min(1.0 - value) } else { value };
+    rounded_to(value, if value.fract() == 0.0 { 0.0 } else { error.min(distance) })
 }
 
 /// Wraps `text` to 100 columns, prefixing each line with `indent`.

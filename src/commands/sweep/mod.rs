@@ -244,6 +244,11 @@ fn plan(args: &SweepArgs) -> Result<Plan, CliError> {
         requirements: args.require.iter().map(|requirement| requirement.text.clone()).collect(),
         pareto,
     };
+    if let Some(Objective { metric, minimize: false }) = &spec.objective
+        && FailureRate::of_metric(metric).is_some()
+    {
+        return Err(cli_error(format!("{metric} counts failures; for the safest point, use --minimize")));
+    }
     if (args.halving || args.confirm > 0) && spec.objective.is_none() {
         return Err(cli_error("--halving and --confirm require --minimize or --maximize"));
     }

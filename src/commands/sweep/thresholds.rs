@@ -43,12 +43,14 @@ impl<'a> Thresholds<'a> {
                 (Some(point), None) => {
                     let line =
                         (0..plan.points.len()).filter(|other| others(*other) == others(point)).map(rate);
-                    let which = if line.clone().any(|rate| rate.runs == 0) { " with a verdict" } else { "" };
-                    let weakest = line.filter(|rate| rate.runs > 0).min_by_key(|rate| rate.runs)?;
-                    format!(
-                        "no threshold in this range{}: at each value{which}, {check} fails in {weakest}",
-                        others(point)
-                    )
+                    let weakest = line.clone().filter(|rate| rate.runs > 0).min_by_key(|rate| rate.runs)?;
+                    let (answer, place) = match line.map(|rate| rate.runs).min()? {
+                        0 => {
+                            ("the threshold is unknown", "some values have no verdict; at each of the others")
+                        }
+                        _ => ("no threshold in this range", "at each value"),
+                    };
+                    format!("{answer}{}: {place}, {check} fails in {weakest}", others(point))
                 }
                 (None, point) => {
                     format!(

@@ -135,6 +135,6 @@ fn a_curve_shows_what_its_means_leave_out() {
     );
     let headline = printed.lines().next().unwrap();
     assert!(headline.starts_with("2 of 6 runs have no value, including all with loss=100%"), "{headline}");
-    assert!(headline.ends_with("of the operations, which failed"), "{headline}");
+    assert!(headline.ends_with("of all operations fail, and do not count"), "{headline}");
     assert!(read(&dir, "curve.svg").contains(">no value<"));
 }

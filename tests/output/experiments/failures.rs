@@ -65,6 +65,7 @@ fn a_range_on_one_side_has_no_threshold() {
 fn a_threshold_needs_a_check_and_numbers() {
     for (options, advice) in [
         ("--vary loss=0..5% --threshold availability", "\"linearizable\""),
+        ("--vary loss=0..5% --maximize linearizable", "use --minimize"),
         ("--vary pre_vote=true,false --threshold", "requires numbers"),
     ] {
         let output = run(&format!("sweep raft/healthy {options}"));
@@ -100,4 +101,10 @@ fn a_search_between_whole_numbers_tries_fractions() {
         "sweep quorum/r1w1-stale --set run.duration=1s --vary loss=0..1 --threshold live --tolerance 100% --seeds 1",
     );
     assert!(found["thresholds"][0]["fails"]["value"].as_str().unwrap().starts_with("0."), "{found}");
+}
+
+#[test]
+fn a_value_without_a_verdict_leaves_the_threshold_unknown() {
+    let printed = text("sweep quorum/r1w1-stale --set w=3 --vary loss=0,100% --threshold fresh --seeds 1");
+    assert!(printed.starts_with("the threshold is unknown"), "{printed}");
 }

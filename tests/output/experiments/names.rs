@@ -124,6 +124,10 @@ fn a_study_of_load_says_if_work_is_free() {
         ("service/retry-three --metric latency_ms_p99", false),
     ] {
         let printed = text(&format!("sweep {options} --vary rate=2/s,4/s --seeds 1"));
-        assert_eq!(printed.contains("caveat: cluster.processor: work takes no time"), is_said, "{printed}");
+        assert_eq!(
+            printed.contains("caveat: cluster.processor: computing takes no time"),
+            is_said,
+            "{printed}"
+        );
     }
 }

@@ -60,7 +60,7 @@ pub fn of_study(candidates: &[Candidate], metrics: &[String], runs: &RunTable) -
         && candidates.iter().all(works_for_free)
     {
         let reason =
-            "work takes no time, so no load can saturate a node; set processor.request to its cost".into();
+            "computing takes no time, so no load can saturate it; set processor.request to its cost".into();
         tally.add_to_all(
             *first,
             Caveat::Setting(Warning::Doubtful { setting: "cluster.processor".into(), reason }),
