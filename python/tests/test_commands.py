@@ -238,7 +238,7 @@ def test_from_traces_to_a_capacity() -> None:
     assert found.to_pandas()["capacity"][0] == pytest.approx(200, rel=0.06)
 
 
-def test_studies_have_the_curves_of_the_command_line():
+def test_studies_have_the_curves_of_the_command_line() -> None:
     options = {"vary": {"nodes": [10, 100, 1000]}, "metric": "rounds_last", "seeds": 3}
     swept = squall.sweep("gossip/ten-vs-thousand", out="swept", **options)
     compared = squall.compare("gossip/ten-vs-thousand", **options)
@@ -248,6 +248,6 @@ def test_studies_have_the_curves_of_the_command_line():
     assert compared._repr_html_().startswith("<svg ")
 
 
-def test_sweep_finds_a_threshold():
+def test_sweep_finds_a_threshold() -> None:
     result = squall.sweep("quorum/r1w1-stale", vary={"n": "1..3"}, threshold="linearizable", tolerance="10%", seeds=3)
     assert [result["thresholds"][0][side]["value"] for side in ("passes", "fails")] == ["1", "2"]
