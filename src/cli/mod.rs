@@ -193,8 +193,7 @@ impl Command {
         match self {
             Command::Sweep(args) => args.resolve_checks(),
             Command::Compare(args) => args.resolve_checks(),
-            _ => {}
+            _ => Ok(()),
         }
-        Ok(())
     }
 }

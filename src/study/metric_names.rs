@@ -6,13 +6,15 @@ use checks::__private::{FailureRate, is_known, metric};
 use indexmap::IndexSet;
 use scenarios::__private::{NamedCheck, Source, load, quoted};
 
+use crate::cli::error::{CliError, cli_error};
+
 /// Replaces the name in each metric, bound or gate. Appends an override for each of those checks that all scenarios
-/// lack. Leaves all errors to the study.
+/// lack. Refuses a wish for more failures, and leaves all other errors to the study.
 pub fn resolve<'a>(
     scenarios: &[String],
     overrides: &mut Vec<String>,
     texts: impl IntoIterator<Item = &'a mut String>,
-) {
+) -> Result<(), CliError> {
     let mut announced = IndexSet::new();
     for text in texts {
         let place = name_in(text);
@@ -28,12 +30,21 @@ pub fn resolve<'a>(
             }
             continue;
         };
+        if text.starts_with("most:") || text[place.end..].starts_with('>') {
+            return Err(cli_error(format!(
+                "{text} asks for more failures, because {name} stands for the share of runs that fail that check; \
+                 write {} or {}",
+                quoted(&format!("{name}<=1%")),
+                quoted(&format!("least:{name}"))
+            )));
+        }
         text.replace_range(place, &check.metric);
         if let Some(addition) = check.addition.clone().filter(|_| found.iter().all(|other| other == check)) {
             say!("squall: adding the check, as with --set {}", quoted(&addition));
             overrides.push(addition);
         }
     }
+    Ok(())
 }
 
 /// Gives a source the checks among the metrics, bounds or gates in `texts` that it still lacks.

@@ -1,6 +1,8 @@
 //! The findings of a comparison, which its text, its JSON document and its pages share.
 
+use checks::Summary;
 use reports::__private::{Curves, Spacing};
+use scenarios::__private::RunTable;
 use scenarios::__private::compare::Judged;
 use serde_json::Value;
 
@@ -32,14 +34,18 @@ impl<'a> Findings<'a> {
         };
         let mut curves = Curves::default();
         if let Some(layout) = Layout::of(&plan.candidates).filter(|layout| layout.spacing != Spacing::Names) {
-            // If nothing differs, a flat curve is the answer.
-            let drawn = if metrics.is_empty() {
-                &Vec::from_iter(overview::first_main(plan, found))
+            let drawn = if !plan.metrics.is_empty() {
+                plan.metrics.iter().map(|metric| metric.name.clone()).collect()
+            } else if metrics.is_empty() {
+                // If nothing differs, a flat curve is the answer.
+                Vec::from_iter(overview::first_main(plan, found))
             } else {
-                &metrics
+                metrics.clone()
             };
-            curves =
-                layout.curves(drawn, runs, &|index, name| Some(found.metrics.get(name)?.candidates[index]));
+            curves = layout.curves(&drawn, runs, &|index, name| match found.metrics.get(name) {
+                Some(paired) => Some(paired.candidates[index]),
+                None => unpaired(runs, index, name),
+            });
             curves.caveats = review.caveats().sentences();
         }
         let saved_run = if review.is_stopped() { None } else { SavedRun::of(&plan.candidates) };
@@ -105,4 +111,10 @@ impl<'a> Findings<'a> {
             document["saved_run"]["conclusions"] = self.cures().into_iter().chain(self.doubt()).collect();
         }
     }
+}
+
+/// Summarizes a candidate's own runs, for a metric that another candidate lacks.
+fn unpaired(runs: &RunTable, candidate: usize, metric: &str) -> Option<Summary> {
+    let own = runs.iter().filter(|(key, ..)| key.candidate == candidate);
+    Summary::of(own.filter_map(|(key, ..)| runs.value(key, metric)).collect())
 }

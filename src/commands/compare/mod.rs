@@ -120,12 +120,12 @@ pub struct CompareArgs {
 
 impl CompareArgs {
     /// Replaces the names of checks by those of their failure rates.
-    pub fn resolve_checks(&mut self) {
+    pub fn resolve_checks(&mut self) -> Result<(), CliError> {
         let sources = sources(&self.scenarios).map(|(all, _)| all).unwrap_or_default();
         let scenarios: Vec<String> = sources.into_iter().map(|source| source.scenario).collect();
         let bounds = self.require.iter_mut().flat_map(|bound| [&mut bound.metric, &mut bound.text]);
         let gates = self.gate.iter_mut().flat_map(|gate| [&mut gate.metric, &mut gate.text]);
-        metric_names::resolve(&scenarios, &mut self.set, self.metric.iter_mut().chain(bounds).chain(gates));
+        metric_names::resolve(&scenarios, &mut self.set, self.metric.iter_mut().chain(bounds).chain(gates))
     }
 }
 

@@ -99,18 +99,19 @@ pub struct SweepArgs {
 
 impl SweepArgs {
     /// Replaces the names of checks by those of their failure rates. That of `--threshold` becomes the first metric.
-    pub fn resolve_checks(&mut self) {
+    pub fn resolve_checks(&mut self) -> Result<(), CliError> {
         let goals = self.minimize.iter_mut().chain(&mut self.maximize).chain(&mut self.pareto);
         let bounds = self.require.iter_mut().map(|bound| &mut bound.text);
         let names =
             self.metric.iter_mut().chain(goals).chain(bounds).chain(self.threshold.iter_mut().flatten());
-        metric_names::resolve(std::slice::from_ref(&self.scenario.scenario), &mut self.scenario.set, names);
+        metric_names::resolve(std::slice::from_ref(&self.scenario.scenario), &mut self.scenario.set, names)?;
         if let Some(named) = &mut self.threshold {
             let listed = self.metric.iter().find(|name| FailureRate::of_metric(name).is_some());
             let rate = named
                 .get_or_insert_with(|| listed.cloned().unwrap_or_else(|| FailureRate::AnyCheck.metric()));
             self.metric.insert(0, rate.clone());
         }
+        Ok(())
     }
 
     fn search(&self, plan: &Plan) -> Result<Option<ThresholdSearch<'_>>, CliError> {

@@ -30,6 +30,10 @@ impl<'a> Thresholds<'a> {
             let all = plan.parameters.iter().zip(&plan.points[point].values).skip(1);
             all.map(|(parameter, value)| format!(", with {}={value}", parameter.path)).collect()
         };
+        let line = |point: usize| {
+            (0..plan.points.len()).filter(move |other| others(*other) == others(point)).map(rate)
+        };
+        let has_gaps = |point: usize| line(point).any(|rate| rate.runs == 0);
         let sentence = |onset: &Onset| {
             Some(match (onset.passes, onset.fails) {
                 (Some(passes), Some(fails)) => format!(
@@ -41,23 +45,27 @@ impl<'a> Thresholds<'a> {
                     self.failures[fails].first_seed?
                 ),
                 (Some(point), None) => {
-                    let line =
-                        (0..plan.points.len()).filter(|other| others(*other) == others(point)).map(rate);
-                    let weakest = line.clone().filter(|rate| rate.runs > 0).min_by_key(|rate| rate.runs)?;
-                    let (answer, place) = match line.map(|rate| rate.runs).min()? {
-                        0 => {
-                            ("the threshold is unknown", "some values have no verdict; at each of the others")
-                        }
-                        _ => ("no threshold in this range", "at each value"),
+                    let weakest = line(point).filter(|rate| rate.runs > 0).min_by_key(|rate| rate.runs)?;
+                    let (answer, place) = if has_gaps(point) {
+                        ("the threshold is unknown", "some values have no verdict; at each of the others")
+                    } else {
+                        ("no threshold in this range", "at each value")
                     };
-                    format!("{answer}{}: {place}, {check} fails in {weakest}", others(point))
+                    format!(
+                        "{answer}{}: {place}, {check} fails in {weakest}; a failure may lie between these values",
+                        others(point)
+                    )
                 }
                 (None, point) => {
-                    format!(
-                        "no threshold in this range: {check} fails at every value, even with {} in {}",
-                        label(point?),
-                        rate(point?)
-                    )
+                    let point = point?;
+                    let answer = if has_gaps(point) {
+                        format!(
+                            "the threshold is unknown: some values have no verdict; {check} fails at all others"
+                        )
+                    } else {
+                        format!("no threshold in this range: {check} fails at every value")
+                    };
+                    format!("{answer}, even with {} in {}", label(point), rate(point))
                 }
             })
         };

@@ -66,6 +66,8 @@ fn a_threshold_needs_a_check_and_numbers() {
     for (options, advice) in [
         ("--vary loss=0..5% --threshold availability", "\"linearizable\""),
         ("--vary loss=0..5% --maximize linearizable", "use --minimize"),
+        ("--vary loss=0..5% --require linearizable>=99%", "asks for more failures"),
+        ("--vary loss=0..5% --pareto most:linearizable,messages", "least:linearizable"),
         ("--vary pre_vote=true,false --threshold", "requires numbers"),
     ] {
         let output = run(&format!("sweep raft/healthy {options}"));
@@ -105,6 +107,30 @@ fn a_search_between_whole_numbers_tries_fractions() {
 
 #[test]
 fn a_value_without_a_verdict_leaves_the_threshold_unknown() {
-    let printed = text("sweep quorum/r1w1-stale --set w=3 --vary loss=0,100% --threshold fresh --seeds 1");
-    assert!(printed.starts_with("the threshold is unknown"), "{printed}");
+    for w in [1, 3] {
+        let printed = text(&format!(
+            "sweep quorum/r1w1-stale --set w={w} --vary loss=0,100% --threshold fresh --seeds 1"
+        ));
+        assert!(printed.starts_with("the threshold is unknown"), "{printed}");
+    }
+}
+
+#[test]
+fn a_candidate_without_the_metric_leaves_a_gap_in_the_curve() {
+    let found = document("compare raft/leader-crash --vary nodes=3,5,7 --metric failover_ms_mean --seeds 2");
+    let points = found["curves"][0]["lines"][0]["points"].as_array().unwrap();
+    assert_eq!(points.iter().map(|point| &point["value"]).collect::<Vec<_>>(), ["5", "7"]);
+}
+
+#[test]
+fn only_a_size_of_zero_excuses_a_fault_without_effect() {
+    let found = document(
+        "sweep raft/lease-clock-drift --set ppm=0 --vary faults[0].min_running=0,1 --metric availability --seeds 1",
+    );
+    let caveats = found["caveats"].as_array().unwrap();
+    assert_eq!(
+        caveats.iter().find(|caveat| caveat["kind"] == "fault_without_effect").unwrap()["runs"],
+        2,
+        "{caveats:?}"
+    );
 }

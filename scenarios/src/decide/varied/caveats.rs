@@ -10,7 +10,7 @@ use super::{Setting, varied};
 use crate::campaigns::caveat_tally::CaveatTally;
 use crate::campaigns::run_summary::LoggedSummary;
 use crate::campaigns::{Candidate, RunKey, RunTable};
-use crate::catalog::field_paths::outline;
+use crate::catalog::field_paths::{outline, standard};
 use crate::format::validated::ValidScenario;
 use crate::format::warnings::Warning;
 use crate::runner::caveats::Caveat;
@@ -73,17 +73,23 @@ fn is_load(setting: &Setting) -> bool {
     matches!(&path_steps(&setting.path)[..], [list, _, field, ..] if list == "clients" && (field == "load" || field == "count"))
 }
 
+/// Returns whether a setting gives the strength or the duration of a fault.
+fn is_size(setting: &Setting, fault: usize) -> bool {
+    let path = standard(&setting.path);
+    let field = path.strip_prefix(&format!("faults[{fault}].")).and_then(|rest| rest.split('.').next());
+    matches!(field, Some("fault" | "duration"))
+}
+
 /// A model that lays out its own nodes also describes their work.
 fn works_for_free(candidate: &Candidate) -> bool {
     let scenario = &candidate.loaded.scenario;
     scenario.cluster.processor == ProcessorConfig::default() && scenario.model.get().size().is_none()
 }
 
-/// Counts the caveats of the runs. A candidate that sets a fault's number to zero means it to have no effect.
+/// Counts the caveats of the runs. A candidate that sets a fault's size to zero means it to have no effect.
 fn of_runs(candidates: &[Candidate], settings: &[Setting], runs: &RunTable) -> CaveatTally {
     let is_off = |candidate: usize, fault: usize| {
-        let mut own =
-            settings.iter().filter(|setting| setting.path.starts_with(&format!("faults[{fault}].")));
+        let mut own = settings.iter().filter(|setting| is_size(setting, fault));
         own.any(|setting| setting.number(candidate) == Some(0.0))
     };
     let mut tally = CaveatTally::default();
