@@ -193,7 +193,8 @@ pub mod transactions {
 
 pub mod vacuity {
     pub use crate::consistency::vacuity::{
-        freshness_vacuity, linearizability_vacuity, sees_an_update, session_vacuity, unless_vacuous,
+        freshness_vacuity, linearizability_vacuity, observations, sees_an_update_from_before,
+        session_vacuity, unless_vacuous,
     };
 }
 

@@ -216,6 +216,8 @@ impl Summarize for LoggedSummary {
 #[derive(Clone, Debug, Default)]
 pub struct RunTable {
     pub(super) table: BTreeMap<RunKey, LoggedSummary>,
+    /// For each candidate of a comparison, the safety checks that its scenario expects to hold.
+    pub(crate) promises: Vec<Vec<String>>,
 }
 
 impl RunTable {

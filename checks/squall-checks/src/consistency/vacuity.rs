@@ -4,7 +4,7 @@
 //! reports unknown instead of pass. Checks that need reads made after the system has settled do not use this module:
 //! they detect the lack of such reads themselves.
 
-use sim_core::{Answer, Call, Entry, History, MicroOp, Outcome, Value};
+use sim_core::{Answer, Call, Entry, History, MicroOp, Outcome, Time, Value};
 
 use crate::consistency::transactions::{Log, TxnOutcome};
 use crate::consistency::weak::sessions::Guarantee;
@@ -48,17 +48,37 @@ pub fn linearizability_vacuity(history: &History) -> Option<&'static str> {
     }
 }
 
-/// Returns whether an operation succeeded that could see an earlier update of its key.
-#[must_use]
-pub fn sees_an_update(history: &History) -> bool {
+/// Iterates over the successful operations that could see an earlier update of their key.
+pub fn observations(history: &History) -> impl Iterator<Item = &Entry> + Clone {
     let mut updated: Table<_, ()> = Table::default();
-    history.entries.iter().filter(|entry| !entry.is_failed()).any(|entry| {
-        let (key, call) = (entry.operation.key, &entry.operation.call);
-        let sees = entry.is_ok() && !matches!(call, Call::Write(_)) && updated.contains_key(&key);
-        if !call.is_read_only() {
+    history.entries.iter().filter(|entry| !entry.is_failed()).filter(move |entry| {
+        let key = entry.operation.key;
+        let sees = may_see(entry) && (updated.contains_key(&key) || key.is_none() && !updated.is_empty());
+        if !entry.operation.call.is_read_only() {
             updated.insert(key, ());
         }
         sees
+    })
+}
+
+/// Returns whether an operation succeeded, and its reply can depend on the state.
+fn may_see(entry: &Entry) -> bool {
+    entry.is_ok() && !matches!(entry.operation.call, Call::Write(_) | Call::Delete)
+}
+
+/// Returns whether an operation from `at` on could see an update from before, which no write had replaced yet.
+#[must_use]
+pub fn sees_an_update_from_before(history: &History, at: Time) -> bool {
+    let mut is_old: Table<_, bool> = Table::default();
+    history.entries.iter().filter(|entry| entry.is_ok()).any(|entry| {
+        let (key, call) = (entry.operation.key, &entry.operation.call);
+        if entry.invoked >= at && may_see(entry) {
+            return is_old.get(&key) == Some(&true) || key.is_none() && !is_old.is_empty();
+        }
+        if !call.is_read_only() {
+            is_old.insert(key, entry.invoked < at);
+        }
+        false
     })
 }
 

@@ -5,20 +5,21 @@
 pub(crate) mod bounds;
 pub(crate) mod custom;
 pub(crate) mod error_budget;
+mod recovery;
 
 use std::cell::LazyCell;
 
 use sim_core::__private::{Record, percent_trimmed};
 use sim_core::{Entry, SimDuration, Time};
 
-use crate::consistency::anomalies::{NO_RECOVERY, SLOW_RECOVERY};
 use crate::metric::availability::in_flight::InFlight;
 use crate::metric::unfinished::Outlook;
-use crate::metric::{Metrics, Phases, elections_won, share_ok, sustained_recovery};
+use crate::metric::{Metrics, Phases, elections_won, share_ok};
 use crate::stats::summary::select_percentile;
 use crate::verdict::{Verdict, fail, nothing_to_check, unknown};
 
 pub use crate::verdict::DetailedVerdict;
+pub use recovery::recovers;
 
 /// Formats a share as a percentage with up to four decimals.
 fn percent(share: f64) -> String {
@@ -133,30 +134,6 @@ pub fn live(record: &Record, metrics: &Metrics, phases: &Phases, min_share: f64)
         return fail("not live", headline.to_string(), hanging);
     }
     check_success_rate(record, share, min_share, ("not live", " in the quiet period"), in_calm)
-}
-
-/// Checks that the service recovers permanently at most `within` after the last fault ends.
-#[must_use]
-pub fn recovers(record: &Record, phases: &Phases, within: SimDuration) -> DetailedVerdict {
-    match sustained_recovery(record, phases) {
-        Some(_) if record.effective_faults().next().is_none() => {
-            (Verdict::Pass, "no fault to recover from; operations succeeded throughout".to_string())
-        }
-        Some(took) if took <= within => {
-            (Verdict::Pass, format!("recovered {took} after the last fault (limit: {within})"))
-        }
-        Some(took) => {
-            let headline = format!("recovered only {took} after the last fault (limit: {within})");
-            fail(SLOW_RECOVERY, headline, densest_not_ok(record, |entry| entry.invoked >= phases.heal_at))
-        }
-        None if record.history.entries.iter().all(|entry| entry.invoked < phases.heal_at) => {
-            unknown(nothing_to_check("no operations after the last fault"))
-        }
-        None => {
-            let headline = "no lasting recovery after the last fault".to_string();
-            fail(NO_RECOVERY, headline, densest_not_ok(record, |entry| entry.invoked >= phases.heal_at))
-        }
-    }
 }
 
 /// Checks that the fraction `share` of the successful and the unfinished operations took at most `bound`.

@@ -12,7 +12,7 @@ use checks::__private::{Better, Difference, FailureRate, better};
 use super::comparison::Comparison;
 pub use super::gate_result::GateResult;
 use super::undone::Undone;
-use super::{RunKey, RunTable};
+use super::{RunKey, RunTable, safety_gate};
 use crate::decide::intervals;
 use crate::decide::options::goal::Requirement;
 
@@ -173,10 +173,14 @@ impl Gate {
 }
 
 impl Comparison {
-    /// Evaluates `gates` and adds their results to the comparison and its conclusions.
+    /// Evaluates `gates` and adds their results to the comparison and its conclusions. A candidate also fails if it
+    /// unexpectedly breaks a safety check that the baseline keeps.
     #[must_use]
     pub fn gated(mut self, gates: &[Gate], runs: &RunTable) -> Comparison {
         self.passages = gates.iter().flat_map(|gate| gate.judge(&self, runs)).collect();
+        if !gates.is_empty() {
+            self.passages.extend(safety_gate::broken(&self, runs));
+        }
         self.conclusions.extend(self.passages.iter().map(GateResult::summary));
         self
     }

@@ -5,7 +5,7 @@
 //!
 //! [`mod@file`] reads comparison files, `grid` builds the candidates and `validate_metrics` validates metric names. A
 //! campaign executes the runs. `analyze` analyzes them, `summary` summarizes the results and `gate` checks regression
-//! limits. `undone` keeps unfinished work from winning. `review` repeats a comparison on bad days, and `ranges` across
+//! limits, with `safety_gate`. `undone` keeps unfinished work from winning. `review` repeats a comparison on bad days, and `ranges` across
 //! the unknown numbers, which leaves `reservations` about its `answers`.
 
 mod analyze;
@@ -22,6 +22,7 @@ mod outage;
 mod ranges;
 pub(crate) mod reservations;
 pub(crate) mod review;
+mod safety_gate;
 mod summary;
 pub(crate) mod undone;
 pub(crate) mod validate_metrics;
@@ -78,6 +79,7 @@ impl Plan {
     /// Executes the runs and analyzes them. If the campaign is interrupted, analyzes the runs finished so far.
     pub fn run(&self, campaign: &mut Campaign) -> (Comparison, RunTable) {
         let mut runs = RunTable::default();
+        runs.promises = self.candidates.iter().map(safety_gate::promises).collect();
         let variants = variants(&self.candidates);
         runs.add(campaign.run_all(&variants, &self.seeds_of(self.part, self.seeds.clone())));
         let mut until = self.seeds.end;

@@ -1,11 +1,11 @@
 //! Qualifies the passes that rest on less evidence than they seem to.
 
-use checks::__private::{metric, vacuity};
+use checks::__private::metric;
 use checks::Metrics;
 use checks::verdict::Verdict;
 use sim_core::__private::{Record, whole};
 
-use super::CheckResult;
+use super::{CheckResult, evidence};
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::runner::caveats::Caveat;
 
@@ -21,7 +21,7 @@ pub(crate) fn weigh(
         .filter_map(|name| metrics.get(*name))
         .fold(0.0, |most: f64, lost| most.max(*lost));
     for (check, result) in
-        scenario.all_checks().zip(results).filter(|(_, result)| result.verdict == Verdict::Pass)
+        scenario.all_checks().zip(&mut *results).filter(|(_, result)| result.verdict == Verdict::Pass)
     {
         match check {
             _ if are_blocked && samples_the_load(check) => {
@@ -31,12 +31,10 @@ pub(crate) fn weigh(
             CheckSpec::Metric(name, ..) if lost > 0.0 && metric::is_delivery_time(name) => {
                 result.detail += &format!("; it leaves out lost work: {}", whole(lost as u64));
             }
-            CheckSpec::Linearizable if !vacuity::sees_an_update(&record.history) => {
-                caveats.push(Caveat::NoReadAfterWrite)
-            }
             _ => {}
         }
     }
+    caveats.extend(evidence::doubts(scenario, record, results));
 }
 
 /// Returns whether a check takes the operations for a fair sample of the run, up to its end.

@@ -2,6 +2,7 @@
 
 pub(crate) mod deadlock;
 pub(crate) mod doubts;
+mod evidence;
 mod initial;
 mod order;
 pub(crate) mod program;

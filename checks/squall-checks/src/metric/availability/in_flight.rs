@@ -10,13 +10,15 @@ use crate::metric::unfinished::{
 
 /// The operations that the end of a run cut off while a reply was still likely.
 ///
-/// A pending operation is in flight until it has waited twice as long as the slowest successful one. After that it
-/// counts as unanswered, so that a long timeout cannot hide an outage at the end of a run. So does an operation in a
-/// growing queue.
+/// A pending operation is in flight until it has waited twice as long as the slowest healthy one. After that it counts
+/// as unanswered, so that neither a long timeout nor an earlier fault can hide an outage at the end of a run. So does an
+/// operation in a growing queue.
 #[derive(Clone, Copy, Debug)]
 pub struct InFlight {
     /// Pending operations invoked at or after this time count as in flight.
     since: Time,
+    /// Pending operations invoked at or after this time may still succeed: a success has taken half as long.
+    hopeful_since: Time,
     /// The [`class`] of each operation that may wait in a growing queue, as bits.
     overloaded: u64,
     /// Pending operations of those classes wait in that queue if they were invoked before this time.
@@ -81,12 +83,25 @@ impl InFlight {
         let ago = |age: SimDuration| Time(end.0.saturating_sub(age.0));
         let twice =
             |slowest: Option<SimDuration>| slowest.map_or(Time::NEVER, |took| ago(took.saturating_add(took)));
-        let since = twice(success);
-        let slowest = success.max(failures.slowest);
+        let hopeful_since = twice(success);
+        let first = entries.partition_point(|entry| entry.invoked < hopeful_since);
+        let oldest =
+            entries[first..].iter().find(|entry| is_open(entry)).map(|entry| end.since(entry.invoked));
+        let healthy = oldest.and_then(|age| slowest_healthy(record, age)).or(success);
+        let since = twice(healthy);
+        let slowest = healthy.max(failures.slowest);
         let timing_out = (failures.timed_out, twice(slowest.max(failures.longest_timeout(end))));
         let (unfinished_before, queued_before) = (twice(slowest), Time::ZERO);
-        let plain = InFlight { since, overloaded: 0, queued_before, unfinished_before, timing_out, end };
-        let waiting: Vec<&Entry> = plain.entries(record).collect();
+        let plain = InFlight {
+            since,
+            hopeful_since,
+            overloaded: 0,
+            queued_before,
+            unfinished_before,
+            timing_out,
+            end,
+        };
+        let waiting: Vec<&Entry> = entries[first..].iter().filter(|entry| is_open(entry)).collect();
         match growing_queues(entries.iter().filter(|entry| !is_open(entry)), &waiting, end) {
             Some((overloaded, usual)) => InFlight { overloaded, queued_before: ago(usual), ..plain },
             None => plain,
@@ -106,7 +121,8 @@ impl InFlight {
     pub(crate) fn unfinished_age(self, entry: &Entry) -> Option<SimDuration> {
         let before =
             if self.timing_out.0 & class(entry) == 0 { self.unfinished_before } else { self.timing_out.1 };
-        let is_unfinished = entry.invoked < before && is_open(entry) || self.is_queued(entry);
+        let is_overdue = entry.invoked < before || (self.hopeful_since..self.since).contains(&entry.invoked);
+        let is_unfinished = is_overdue && is_open(entry) || self.is_queued(entry);
         is_unfinished.then(|| self.end.since(entry.invoked))
     }
 
@@ -137,7 +153,7 @@ impl InFlight {
         entries: impl Iterator<Item = &'a Entry>,
         outlook: Outlook,
     ) -> Option<f64> {
-        let may_succeed = |entry: &Entry| entry.invoked >= self.since && is_open(entry);
+        let may_succeed = |entry: &Entry| entry.invoked >= self.hopeful_since && is_open(entry);
         let (mut all, mut ok) = (0, 0);
         for entry in entries.filter(|entry| !self.contains(entry)) {
             all += 1;
@@ -163,6 +179,29 @@ impl InFlight {
     pub fn others(self, record: &Record) -> impl Iterator<Item = &Entry> + Clone {
         record.history.entries.iter().filter(move |entry| !self.contains(entry))
     }
+}
+
+/// Returns the latency of the slowest success that no past fault has delayed, unless that excuses a wait of `age`.
+///
+/// A fault delays the operations that overlap it, and those that queue behind them. One that lasts until the end is no
+/// past fault: the system may be slower under it, and keep up.
+fn slowest_healthy(record: &Record, age: SimDuration) -> Option<SimDuration> {
+    let past = record.effective_faults().map(|fault| (fault.at, fault.until.unwrap_or(fault.at)));
+    let mut past = past.filter(|(_, until)| *until < record.ended).peekable();
+    let (mut slowest, mut delayed_until) = (None, Time::ZERO);
+    for entry in record.history.entries.iter().filter(|entry| entry.is_ok()) {
+        while past.next_if(|(_, until)| *until < entry.invoked).is_some() {}
+        if past.peek().is_some_and(|(at, _)| *at <= entry.completed) {
+            delayed_until = delayed_until.max(entry.completed);
+        } else if entry.invoked >= delayed_until {
+            let took = entry.completed.since(entry.invoked);
+            if took.saturating_add(took) >= age {
+                return None;
+            }
+            slowest = slowest.max(Some(took));
+        }
+    }
+    slowest
 }
 
 /// Returns a bit for the operations that may share a queue: those of one entry point, or else the reads or the updates.

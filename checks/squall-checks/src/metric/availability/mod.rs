@@ -7,6 +7,7 @@ pub(crate) mod in_flight;
 pub(crate) mod leadership;
 pub(crate) mod outage;
 pub(crate) mod recovery;
+pub(crate) mod sustained;
 
 use std::ops::Range;
 

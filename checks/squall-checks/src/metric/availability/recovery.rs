@@ -6,6 +6,7 @@ use sim_core::{Entry, SimDuration, Time};
 
 use crate::metric::availability::downtime::{Downtime, Timeline};
 use crate::metric::availability::in_flight::InFlight;
+use crate::metric::availability::sustained::{self, Recovery};
 use crate::metric::latency::CLIENTS_MAX;
 use crate::metric::{MetricDescriptor, Metrics, Phases, elections_won};
 
@@ -45,10 +46,6 @@ pub(crate) const METRICS: &[MetricDescriptor] = &[
         "time from the end of the last fault until at least 90% of operations succeed in every 250 ms window",
     ),
 ];
-
-/// Window length for sustained recovery. In each window, at least the share `SUSTAINED` of operations must succeed.
-const WINDOW: SimDuration = SimDuration::ms(250);
-const SUSTAINED: f64 = 0.9;
 
 /// A function that measures one kind of outage. It returns `None` if the run has no relevant operations.
 type MeasureOutage = fn(&Record, &Timeline<'_>) -> Option<Downtime>;
@@ -113,7 +110,7 @@ pub(crate) fn measure(record: &Record, phases: &Phases, in_flight: InFlight, met
 }
 
 /// Returns the time at which the last fault ended.
-fn last_heal(record: &Record, phases: &Phases) -> Time {
+pub(crate) fn last_heal(record: &Record, phases: &Phases) -> Time {
     let ends = record.effective_faults().map(|fault| fault.until.unwrap_or(phases.heal_at).max(fault.at));
     ends.max().unwrap_or(phases.heal_at).min(phases.heal_at)
 }
@@ -147,25 +144,16 @@ fn recovery(entries: &[Entry], firsts: &[Time], in_flight: InFlight, at: Time) -
 }
 
 /// Returns the time from the end of the last fault until recovery is sustained: at least 90% of operations succeed in
-/// every later 250 ms window. Returns `None` if that never happens or there were no operations.
+/// every later 250 ms window, apart from background errors. Returns `None` if that never happens or there were no operations.
 #[must_use]
 pub fn sustained_recovery(record: &Record, phases: &Phases) -> Option<SimDuration> {
     sustained(record, phases, InFlight::of(record))
 }
 
 fn sustained(record: &Record, phases: &Phases, in_flight: InFlight) -> Option<SimDuration> {
-    let healed = last_heal(record, phases);
-    let window = |entry: &Entry| entry.invoked.since(healed).0 / WINDOW.0;
-    let entries = &record.history.entries;
-    let since = &entries[entries.partition_point(|entry| entry.invoked < healed)..];
-    let (mut good_from, mut is_good) = (0, false);
-    for entries in since.chunk_by(|one, other| window(one) == window(other)) {
-        let ended = entries.iter().filter(|entry| !in_flight.contains(entry));
-        let Some(share) = crate::metric::share_ok(ended) else { continue };
-        is_good = share >= SUSTAINED;
-        if !is_good {
-            good_from = window(&entries[0]) + 1;
-        }
+    match sustained::after(record, last_heal(record, phases), in_flight) {
+        Recovery::After { took, .. } => Some(took),
+        Recovery::Unclear { latest, .. } => latest,
+        Recovery::Never | Recovery::Unseen => None,
     }
-    is_good.then_some(SimDuration(WINDOW.0 * good_from))
 }

@@ -1,21 +1,19 @@
 //! Caveats: the reasons to doubt a run's verdict or its numbers. Every command shows them beside its result.
 
+mod text;
+
 use std::cell::LazyCell;
-use std::fmt;
 
 use checks::__private::{Backlog, InFlight, Unfinished, is_open};
 use models::__private::PAST_RECORDED_LOAD;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use sim_core::__private::{Escape, Record, milliseconds, whole};
-use sim_core::{Entry, Load, SimDuration, Time};
+use sim_core::__private::{Escape, Record};
+use sim_core::{Entry, Load, Time};
 
 use crate::format::schema::Scenario;
-use crate::format::warnings::{BOOTS_AT_ONCE, Warning};
+use crate::format::warnings::Warning;
 use crate::runner::verdicts::load_interval;
-
-/// Maximum number of faults or services that a sentence names.
-const NAMES_MAX: usize = 12;
 
 /// A reason for doubt. Faults are indexes into the scenario's `faults`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -80,6 +78,19 @@ pub enum Caveat {
     OnlyAssertions,
     /// Linearizability holds only because no operation could see an update.
     NoReadAfterWrite,
+    /// These checks hold, but no operation could see what the faults did to the data.
+    NoReadAfterFault {
+        faults: Vec<usize>,
+        checks: Vec<String>,
+    },
+    /// A check holds for fewer operations than it needs to mean something.
+    FewOperations {
+        check: String,
+        operations: u64,
+        needed: u64,
+    },
+    /// `Recovers` holds in a scenario without faults.
+    NothingToRecoverFrom,
     /// The scenario has checks, but none could decide.
     NoVerdict,
 }
@@ -174,6 +185,9 @@ impl Caveat {
             Caveat::UnfinishedWork { .. }
                 | Caveat::ClientsBlocked { .. }
                 | Caveat::NoReadAfterWrite
+                | Caveat::NoReadAfterFault { .. }
+                | Caveat::FewOperations { .. }
+                | Caveat::NothingToRecoverFrom
                 | Caveat::FaultNeverInjected { .. }
                 | Caveat::FaultWithoutEffect { .. }
         )
@@ -213,8 +227,12 @@ impl Caveat {
                 UnfinishedWork { subscription, overload, .. },
                 UnfinishedWork { subscription: other, overload: other_overload, .. },
             ) => (subscription, overload) == (other, other_overload),
-            (FaultWithoutEffect { faults, .. }, FaultWithoutEffect { faults: others, .. }) => {
+            (FaultWithoutEffect { faults, .. }, FaultWithoutEffect { faults: others, .. })
+            | (Caveat::NoReadAfterFault { faults, .. }, Caveat::NoReadAfterFault { faults: others, .. }) => {
                 faults == others
+            }
+            (Caveat::FewOperations { check, .. }, Caveat::FewOperations { check: other, .. }) => {
+                check == other
             }
             (Caveat::Lapse { name, .. }, Caveat::Lapse { name: other, .. }) => name == other,
             (
@@ -237,6 +255,7 @@ impl Caveat {
         match (self, other) {
             (Caveat::FaultNeverInjected { faults }, Caveat::FaultNeverInjected { faults: more })
             | (Caveat::FaultWithoutEffect { faults, .. }, Caveat::FaultWithoutEffect { faults: more, .. })
+            | (Caveat::NoReadAfterFault { faults, .. }, Caveat::NoReadAfterFault { faults: more, .. })
             | (Caveat::DurationIgnored { faults }, Caveat::DurationIgnored { faults: more }) => {
                 faults.extend(more)
             }
@@ -252,6 +271,7 @@ impl Caveat {
         match self {
             Caveat::FaultNeverInjected { faults }
             | Caveat::FaultWithoutEffect { faults, .. }
+            | Caveat::NoReadAfterFault { faults, .. }
             | Caveat::DurationIgnored { faults } => Some(faults),
             _ => None,
         }
@@ -263,82 +283,4 @@ impl Caveat {
         faults.retain(|fault| *fault < count);
         (!faults.is_empty()).then_some(self)
     }
-}
-
-impl fmt::Display for Caveat {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let paths = |faults: &[usize]| list(faults.iter().map(|index| format!("faults[{index}]")));
-        match self {
-            Caveat::UnfinishedWork { subscription, open, total, oldest_ns, overload, drained } => {
-                let work =
-                    subscription.as_ref().map_or("operations".into(), |name| format!("items queued for {name}"));
-                let (open, total, oldest) =
-                    (whole(*open), whole(*total), milliseconds(*oldest_ns as f64 / 1e6));
-                if *drained {
-                    return write!(
-                        f,
-                        "overload: a growing queue held {open} of {total} {work} when the load stopped, the oldest for {oldest}"
-                    );
-                }
-                let cause = if *overload { "overload: a growing queue" } else { "the run" };
-                write!(f, "{cause} left {open} of {total} {work} unfinished, the oldest after {oldest}; ")?;
-                f.write_str("their latencies are lower bounds")
-            }
-            Caveat::ClientsBlocked { longest_ns } => write!(
-                f,
-                "closed-loop clients sent nothing for up to {} while they waited, so availability and latency leave \
-                 that time out; give them a timeout",
-                milliseconds(*longest_ns as f64 / 1e6)
-            ),
-            Caveat::NoReadAfterWrite => f.write_str(
-                "no operation could see an update of its key, so `linearizable` has tested little; mix reads and \
-                 writes on fewer keys",
-            ),
-            Caveat::NotReady { node, limit_ns } => write!(
-                f,
-                "{node} is not ready at the end; to test its recovery, raise `run.recovery` to at least {}",
-                SimDuration(*limit_ns)
-            ),
-            Caveat::FaultNeverInjected { faults } => {
-                let verb = if faults.len() == 1 { "was" } else { "were" };
-                write!(f, "{} {verb} never injected: no trigger fired, or no node was a target", paths(faults))
-            }
-            Caveat::FaultWithoutEffect { faults, reason } => {
-                let first = if faults.len() == 1 { "" } else { ", the first" };
-                write!(f, "{} had no effect{first} because {reason}", paths(faults))
-            }
-            Caveat::DurationIgnored { faults } => {
-                write!(f, "the duration of {} has no effect, because {BOOTS_AT_ONCE}", paths(faults))
-            }
-            Caveat::PastRecordedLoad { services } => write!(
-                f,
-                "{} ran past the recorded load with a capacity that is unknown or guessed, so the real system may be \
-                 slower",
-                list(services.iter().cloned())
-            ),
-            Caveat::Assumed { numbers } => write!(
-                f,
-                "the result assumes the scenario's value for each unknown number ({}); `compare` and `capacity` try \
-                 their ranges",
-                list(numbers.iter().cloned())
-            ),
-            Caveat::DelayNeverApplied { unused, total } => write!(
-                f,
-                "no task reached {unused} of the {total} places in `runtime.delays`; remove the list to let the seed choose"
-            ),
-            Caveat::Limit { reason } => write!(f, "a limit cut the run short: it {reason}"),
-            Caveat::Lapse { name, finding } => write!(f, "{name}: {finding}"),
-            Caveat::Escape(escape) => escape.fmt(f),
-            Caveat::Setting(warning) => warning.fmt(f),
-            Caveat::NoVerdict => f.write_str("no check could decide, so the run has tested nothing"),
-            Caveat::OnlyAssertions => f.write_str("the scenario has no checks, so only a panic can fail a run"),
-            Caveat::NoCheck => f.write_str("the scenario has no checks, so no run can fail; add some to `checks`"),
-        }
-    }
-}
-
-fn list(names: impl ExactSizeIterator<Item = String>) -> String {
-    let more = names.len().saturating_sub(NAMES_MAX);
-    let shown = names.take(NAMES_MAX).collect::<Vec<_>>().join(", ");
-    if more > 0 { format!("{shown} and {more} more") } else { shown }
 }

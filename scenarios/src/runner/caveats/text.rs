@@ -1,0 +1,104 @@
+//! The sentence of each caveat.
+
+use std::fmt;
+
+use sim_core::__private::{counted, milliseconds, whole};
+use sim_core::SimDuration;
+
+use super::Caveat;
+use crate::format::warnings::BOOTS_AT_ONCE;
+
+/// Maximum number of faults or services that a sentence names.
+const NAMES_MAX: usize = 12;
+
+impl fmt::Display for Caveat {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let paths = |faults: &[usize]| list(faults.iter().map(|index| format!("faults[{index}]")));
+        match self {
+            Caveat::UnfinishedWork { subscription, open, total, oldest_ns, overload, drained } => {
+                let work = subscription.as_ref().map_or("operations".into(), |name| format!("items queued for {name}"));
+                let work = format!("{} of {} {work}", whole(*open), whole(*total));
+                f.write_str(&unfinished(&work, *oldest_ns, *overload, *drained))
+            }
+            Caveat::NoReadAfterFault { faults, checks } => write!(
+                f,
+                "no operation read the earlier data after {}, so {} may miss a loss; raise `run.recovery`, and \
+                 read before writing again",
+                paths(faults),
+                list(checks.iter().map(|check| format!("`{check}`")))
+            ),
+            Caveat::FewOperations { check, operations, needed } => write!(
+                f,
+                "`{check}` rests on only {}; raise the clients' rate or lengthen the run, to get at least {needed}",
+                counted(*operations, "operation")
+            ),
+            Caveat::NothingToRecoverFrom => f.write_str("`recovers` has tested nothing; add a fault to `faults`"),
+            Caveat::ClientsBlocked { longest_ns } => write!(
+                f,
+                "closed-loop clients sent nothing for up to {} while they waited, so availability and latency leave \
+                 that time out; give them a timeout",
+                milliseconds(*longest_ns as f64 / 1e6)
+            ),
+            Caveat::NoReadAfterWrite => f.write_str(
+                "no operation could see an update of its key, so `linearizable` has tested little; mix reads and \
+                 writes on fewer keys",
+            ),
+            Caveat::NotReady { node, limit_ns } => write!(
+                f,
+                "{node} is not ready at the end; to test its recovery, raise `run.recovery` to at least {}",
+                SimDuration(*limit_ns)
+            ),
+            Caveat::FaultNeverInjected { faults } => {
+                let verb = if faults.len() == 1 { "was" } else { "were" };
+                write!(f, "{} {verb} never injected: no trigger fired, or no node was a target", paths(faults))
+            }
+            Caveat::FaultWithoutEffect { faults, reason } => {
+                let first = if faults.len() == 1 { "" } else { ", the first" };
+                write!(f, "{} had no effect{first} because {reason}", paths(faults))
+            }
+            Caveat::DurationIgnored { faults } => {
+                write!(f, "the duration of {} has no effect, because {BOOTS_AT_ONCE}", paths(faults))
+            }
+            Caveat::PastRecordedLoad { services } => write!(
+                f,
+                "{} ran past the recorded load with a capacity that is unknown or guessed, so the real system may be \
+                 slower",
+                list(services.iter().cloned())
+            ),
+            Caveat::Assumed { numbers } => write!(
+                f,
+                "the result assumes the scenario's value for each unknown number ({}); `compare` and `capacity` try \
+                 their ranges",
+                list(numbers.iter().cloned())
+            ),
+            Caveat::DelayNeverApplied { unused, total } => write!(
+                f,
+                "no task reached {unused} of the {total} places in `runtime.delays`; remove the list to let the seed choose"
+            ),
+            Caveat::Limit { reason } => write!(f, "a limit cut the run short: it {reason}"),
+            Caveat::Lapse { name, finding } => write!(f, "{name}: {finding}"),
+            Caveat::Escape(escape) => escape.fmt(f),
+            Caveat::Setting(warning) => warning.fmt(f),
+            Caveat::NoVerdict => f.write_str("no check could decide, so the run has tested nothing"),
+            Caveat::OnlyAssertions => f.write_str("the scenario has no checks, so only a panic can fail a run"),
+            Caveat::NoCheck => f.write_str("the scenario has no checks, so no run can fail; add some to `checks`"),
+        }
+    }
+}
+
+fn unfinished(work: &str, oldest_ns: u64, is_overload: bool, is_drained: bool) -> String {
+    let oldest = milliseconds(oldest_ns as f64 / 1e6);
+    if is_drained {
+        return format!(
+            "overload: a growing queue held {work} when the load stopped, the oldest for {oldest}"
+        );
+    }
+    let cause = if is_overload { "overload: a growing queue" } else { "the run" };
+    format!("{cause} left {work} unfinished, the oldest after {oldest}; their latencies are lower bounds")
+}
+
+fn list(names: impl ExactSizeIterator<Item = String>) -> String {
+    let more = names.len().saturating_sub(NAMES_MAX);
+    let shown = names.take(NAMES_MAX).collect::<Vec<_>>().join(", ");
+    if more > 0 { format!("{shown} and {more} more") } else { shown }
+}

@@ -1,0 +1,155 @@
+//! Counts the evidence on which the checks have passed, and makes a caveat of too little.
+
+use std::cell::LazyCell;
+use std::ops::Range;
+
+use checks::__private::{InFlight, vacuity};
+use checks::verdict::Verdict;
+use sim_core::__private::{FaultParameters, Injection, Record};
+use sim_core::{Load, Time};
+
+use super::{CheckResult, phases};
+use crate::format::schema::{CheckSpec, Scenario};
+use crate::runner::caveats::Caveat;
+
+/// Number of operations from which a pass needs no caveat, if the check tolerates no exception.
+const OPERATIONS_MIN: u64 = 10;
+/// The same for a share, at most. A share of 90% needs 10 operations before it can tell one failure from none.
+const SAMPLE_MIN: u64 = 100;
+
+/// The evidence that a check needs for a pass without a caveat.
+enum Evidence {
+    /// Operations that could see an update, also after each fault.
+    Observations,
+    /// The same, unless the model's audit trail or final state shows what was kept.
+    ObservationsOrState,
+    /// Enough operations of a period to measure a share.
+    Sample { period: Range<Time>, share: f64 },
+    /// A fault.
+    Fault,
+    /// The check itself is unknown without evidence, or states a fact about the run.
+    Own,
+}
+
+fn needs(scenario: &Scenario, check: &CheckSpec) -> Evidence {
+    let whole_run = Time::ZERO..Time::NEVER;
+    match check {
+        CheckSpec::Linearizable
+        | CheckSpec::Sequential
+        | CheckSpec::Causal
+        | CheckSpec::MonotonicReads
+        | CheckSpec::MonotonicWrites
+        | CheckSpec::WritesFollowReads
+        | CheckSpec::Fresh
+        | CheckSpec::Converges(_)
+        | CheckSpec::Updates(_)
+        | CheckSpec::Delivery { .. } => Evidence::Observations,
+        CheckSpec::ReadYourWrites | CheckSpec::Durable(_) => Evidence::ObservationsOrState,
+        CheckSpec::Available(share)
+        | CheckSpec::Latency { share, .. }
+        | CheckSpec::Objective { share, .. } => Evidence::Sample { period: whole_run, share: share.get() },
+        CheckSpec::Live(share) => {
+            let phases = phases(scenario);
+            Evidence::Sample { period: phases.calm_from..phases.stop_at, share: share.get() }
+        }
+        CheckSpec::Share { from, until, least, .. } => {
+            Evidence::Sample { period: Time::ZERO + *from..Time::ZERO + *until, share: least.get() }
+        }
+        CheckSpec::Recovers(_) => Evidence::Fault,
+        CheckSpec::Agrees(_)
+        | CheckSpec::Consumed { .. }
+        | CheckSpec::Effects { .. }
+        | CheckSpec::Invariants
+        | CheckSpec::Metric(..)
+        | CheckSpec::Count(..)
+        | CheckSpec::Steady(_)
+        | CheckSpec::Reaches(_)
+        | CheckSpec::Sometimes(_)
+        | CheckSpec::Own(_) => Evidence::Own,
+    }
+}
+
+/// Returns the caveats of the checks that have passed.
+pub(crate) fn doubts(scenario: &Scenario, record: &Record, results: &[CheckResult]) -> Vec<Caveat> {
+    // A violation ends a run early, which explains the lack.
+    if record.violation.is_some() {
+        return Vec::new();
+    }
+    // A script has exactly the operations that its author wants.
+    let is_sampled = scenario.clients.iter().any(|group| !matches!(group.load, Load::Script(_)));
+    let has_trail = scenario.is_audited() && scenario.model.get().contract().is_some();
+    let in_flight = LazyCell::new(|| InFlight::of(record));
+    let (mut caveats, mut observers) = (Vec::new(), Vec::new());
+    let passed = scenario.all_checks().zip(results).filter(|(_, result)| result.verdict == Verdict::Pass);
+    for (check, result) in passed {
+        let name = result.name.clone();
+        match needs(scenario, check) {
+            Evidence::ObservationsOrState if has_trail => {}
+            Evidence::Observations | Evidence::ObservationsOrState => observers.push(name),
+            Evidence::Sample { period, share } if is_sampled => {
+                let needed = sample_size(share);
+                let entries = &record.history.entries;
+                let first = entries.partition_point(|entry| entry.invoked < period.start);
+                let invoked = entries[first..].iter().take_while(|entry| entry.invoked < period.end);
+                let ended = invoked.filter(|entry| entry.is_ok() || !in_flight.contains(entry));
+                let operations = ended.take(needed as usize).count() as u64;
+                if operations < needed {
+                    caveats.push(Caveat::FewOperations { check: name, operations, needed });
+                }
+            }
+            Evidence::Fault if scenario.faults.is_empty() && record.faults.is_empty() => {
+                caveats.push(Caveat::NothingToRecoverFrom);
+            }
+            Evidence::Sample { .. } | Evidence::Fault | Evidence::Own => {}
+        }
+    }
+    caveats.extend(of_observers(scenario, record, observers, is_sampled));
+    caveats
+}
+
+fn sample_size(share: f64) -> u64 {
+    let for_one_failure = if share < 1.0 { (1.0 / (1.0 - share)).round() as u64 } else { 0 };
+    for_one_failure.clamp(OPERATIONS_MIN, SAMPLE_MIN)
+}
+
+/// Returns the caveat of the named checks, which judge what operations saw.
+fn of_observers(
+    scenario: &Scenario,
+    record: &Record,
+    checks: Vec<String>,
+    is_sampled: bool,
+) -> Option<Caveat> {
+    let check = checks.first()?.clone();
+    let observations = vacuity::observations(&record.history);
+    let operations = observations.clone().take(OPERATIONS_MIN as usize).count() as u64;
+    if operations == 0 {
+        // The other checks are then unknown, or have the final state of the replicas.
+        return checks.contains(&CheckSpec::Linearizable.name()).then_some(Caveat::NoReadAfterWrite);
+    }
+    let last = LazyCell::new(|| observations.last().map(|entry| entry.invoked));
+    let is_tested = |fault: &Injection| {
+        *last >= Some(fault.at)
+            && (!destroys_most_copies(record, fault)
+                || vacuity::sees_an_update_from_before(&record.history, fault.at))
+    };
+    // One tested injection suffices, because the last of a repeated fault may come at any time.
+    let is_untested = |line: &usize| {
+        let mut injections = record.effective_faults().filter(|fault| fault.line == *line).peekable();
+        injections.peek().is_some() && !injections.any(is_tested)
+    };
+    let faults: Vec<usize> = (0..scenario.faults.len()).filter(is_untested).collect();
+    if !faults.is_empty() {
+        return Some(Caveat::NoReadAfterFault { faults, checks });
+    }
+    (is_sampled && operations < OPERATIONS_MIN).then_some(Caveat::FewOperations {
+        check,
+        operations,
+        needed: OPERATIONS_MIN,
+    })
+}
+
+/// Returns whether a fault destroys data on most nodes. A later write would then hide the loss.
+fn destroys_most_copies(record: &Record, fault: &Injection) -> bool {
+    let destroys = matches!(&fault.parameters, Some(FaultParameters::Planned(own)) if own.destroys_data());
+    destroys && 2 * fault.targets.len() > record.node_count as usize
+}
