@@ -222,7 +222,9 @@ fn a_backlog_is_late_and_not_lost() {
         let detail = &short.checks[0].detail;
         assert!(detail.starts_with("late") && detail.contains(words), "{detail}");
         assert!(short.metrics["backlog"] > 0.0 && short.metrics["jobs_lost"] == 0.0, "{:?}", short.metrics);
-        assert_eq!((long.verdict(), long.metrics["backlog"]), ("pass", 0.0), "{model}");
+        // The time of `Consumed` is a deadline, which a longer run does not move.
+        let verdict = if check.starts_with("Consumed") { "fail" } else { "pass" };
+        assert_eq!((long.verdict(), long.metrics["backlog"]), (verdict, 0.0), "{model}");
     }
 }
 

@@ -46,6 +46,27 @@ fn the_exit_code_says_worse() {
     }
 }
 
+/// Local reads are faster, and stale.
+#[test]
+fn a_gate_fails_a_candidate_that_breaks_a_safety_check() {
+    let scenario = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/verdicts/cases/laws/raft.ron");
+    let gated = |ways: &str, expect: &str| {
+        let vary = format!("model.Raft.reads={ways}");
+        let checks = "checks=[Linearizable]";
+        let gate = "latency_read_ms_p50<=+1s";
+        squall(&[
+            "compare", scenario, "--vary", &vary, "--seeds", "2", "--gate", gate, "--set", checks, "--set",
+            expect,
+        ])
+    };
+    let broken = gated("Log,Local", "expect=Holds");
+    let text = String::from_utf8_lossy(&broken.stdout);
+    assert!(code(&broken) == 1 && text.contains("linearizable<=+0: reads=Local FAILS"), "{text}");
+    assert_eq!(code(&gated("Local,Log", "expect=Holds")), 0, "a repair passes");
+    let expected = r#"expect=Violates(check: "linearizable", share: ("0%", "100%"))"#;
+    assert_eq!(code(&gated("Log,Local", expected)), 0, "the scenario expects the failure");
+}
+
 #[test]
 fn what_fails_its_own_checks_may_still_be_better() {
     // Every run of every candidate fails this check, so the exit code without a gate is 1.

@@ -9,7 +9,8 @@ use super::{document, said, squall};
 use crate::common::{code, folder};
 
 /// Each caveat's kind, words of its sentence, and the arguments that cause it. `tests/commands/servers.rs` has
-/// `not_ready`, and `import/advice.rs` there has `assumed`. `biting.rs` and `unfinished.rs` have the three that qualify a check.
+/// `not_ready`, and `import/advice.rs` there has `assumed`. `biting.rs`, `evidence.rs` and `unfinished.rs` have those
+/// that qualify a check.
 /// `squall-tokio/tests/escapes.rs` has `escape`, and `races.rs` there has `delay_never_applied`.
 const CAVEATS: [(&str, &str, &str); 7] = [
     ("unfinished_work", "operations unfinished", "--set model.Service.services.api.steps=[Work(500ms)]"),

@@ -2,8 +2,10 @@
 
 mod biting;
 mod caveats;
+mod check_laws;
 mod deferred;
 mod each_model;
+mod evidence;
 mod laws;
 mod limits;
 mod results;

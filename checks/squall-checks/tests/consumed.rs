@@ -60,6 +60,8 @@ fn each_mistake_has_its_name() {
         (&[(1, 6), (2, 16)][..], "pass"),
         (&[(1, 6), (2, 16), (1, 20)], "repeated effect"),
         (&[(2, 16)], "lost effect"),
+        (&[(1, 6), (2, 35)], "pass"),
+        (&[(1, 6), (2, 36)], "late effect"),
         (&[(2, 16), (1, 20)], "reordered effects"),
         (&[(1, 6), (2, 16), (3, 20)], "phantom record"),
     ] {

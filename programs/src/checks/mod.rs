@@ -3,6 +3,8 @@
 mod answered;
 mod final_reads;
 mod lapses;
+#[cfg(test)]
+mod laws;
 mod offsets;
 mod transactions;
 

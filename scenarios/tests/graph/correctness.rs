@@ -148,6 +148,8 @@ fn a_topic_in_memory_loses_what_it_holds() {
 #[test]
 fn a_backlog_is_late_and_not_lost() {
     check(TOPIC, &[r#"model.services.billing.steps[0]=Work("400ms")"#], &["late: ", "late: ", "late effect"]);
+    let drained = [r#"model.services.billing.steps[0]=Work("400ms")"#, "run.drain=60s"];
+    check(TOPIC, &drained, &["pass", "pass", "late effect"]);
 }
 
 #[test]

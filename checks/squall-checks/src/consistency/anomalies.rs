@@ -60,7 +60,10 @@ const ANOMALIES: &[(&str, &str)] = &[
     ("negative balance", "an account fell below zero, which was not allowed"),
     ("partial effect", "an operation took effect on only some of its targets"),
     ("lost effect", "an acknowledged operation took effect nowhere"),
-    (LATE_EFFECT, "an acknowledged record missed its deadline and still waits for a consumer"),
+    (
+        LATE_EFFECT,
+        "an acknowledged record missed its deadline: a consumer handled it later, or it still waits",
+    ),
     ("repeated effect", "an operation took effect more than once"),
     ("deadlock", "requests wait for pools, locks or workers that only they themselves can free"),
     ("reordered effects", "operations took effect in a different order than requested"),

@@ -301,7 +301,8 @@ pub enum CheckSpec {
     Available(Ratio),
     /// At least this share of the operations issued in the quiet period (`run.quiet_period`) succeeded.
     Live(Ratio),
-    /// Operations succeed again within this time after the last fault has healed, and keep succeeding.
+    /// Operations succeed again within this time after the last fault has healed, and keep succeeding. Errors at the rate
+    /// from before the first fault do not count.
     Recovers(SimDuration),
     /// Latency percentile: `share` of the successful operations took at most `below`.
     Latency {

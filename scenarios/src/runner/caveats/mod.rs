@@ -89,6 +89,10 @@ pub enum Caveat {
         operations: u64,
         needed: u64,
     },
+    /// A check on the nodes holds, but they have served no client.
+    NoSuccess {
+        check: String,
+    },
     /// `Recovers` holds in a scenario without faults.
     NothingToRecoverFrom,
     /// The scenario has checks, but none could decide.
@@ -187,6 +191,7 @@ impl Caveat {
                 | Caveat::NoReadAfterWrite
                 | Caveat::NoReadAfterFault { .. }
                 | Caveat::FewOperations { .. }
+                | Caveat::NoSuccess { .. }
                 | Caveat::NothingToRecoverFrom
                 | Caveat::FaultNeverInjected { .. }
                 | Caveat::FaultWithoutEffect { .. }

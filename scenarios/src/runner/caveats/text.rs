@@ -32,6 +32,10 @@ impl fmt::Display for Caveat {
                 "`{check}` rests on only {}; raise the clients' rate or lengthen the run, to get at least {needed}",
                 counted(*operations, "operation")
             ),
+            Caveat::NoSuccess { check } => write!(
+                f,
+                "no operation succeeded, so `{check}` has tested little; use milder faults, or raise `run.recovery`"
+            ),
             Caveat::NothingToRecoverFrom => f.write_str("`recovers` has tested nothing; add a fault to `faults`"),
             Caveat::ClientsBlocked { longest_ns } => write!(
                 f,

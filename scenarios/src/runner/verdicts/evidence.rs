@@ -6,7 +6,7 @@ use std::ops::Range;
 use checks::__private::{InFlight, vacuity};
 use checks::verdict::Verdict;
 use sim_core::__private::{FaultParameters, Injection, Record};
-use sim_core::{Load, Time};
+use sim_core::{Entry, Load, Time};
 
 use super::{CheckResult, phases};
 use crate::format::schema::{CheckSpec, Scenario};
@@ -16,6 +16,8 @@ use crate::runner::caveats::Caveat;
 const OPERATIONS_MIN: u64 = 10;
 /// The same for a share, at most. A share of 90% needs 10 operations before it can tell one failure from none.
 const SAMPLE_MIN: u64 = 100;
+/// `Live` asks only whether the service works. One that fails half of the time gives 5 successes in 3% of the runs.
+const LIVE_MIN: u64 = 5;
 
 /// The evidence that a check needs for a pass without a caveat.
 enum Evidence {
@@ -24,7 +26,9 @@ enum Evidence {
     /// The same, unless the model's audit trail or final state shows what was kept.
     ObservationsOrState,
     /// Enough operations of a period to measure a share.
-    Sample { period: Range<Time>, share: f64 },
+    Sample { period: Range<Time>, needed: u64 },
+    /// A successful operation, if the clients have tried any.
+    Progress,
     /// A fault.
     Fault,
     /// The check itself is unknown without evidence, or states a fact about the run.
@@ -47,22 +51,24 @@ fn needs(scenario: &Scenario, check: &CheckSpec) -> Evidence {
         CheckSpec::ReadYourWrites | CheckSpec::Durable(_) => Evidence::ObservationsOrState,
         CheckSpec::Available(share)
         | CheckSpec::Latency { share, .. }
-        | CheckSpec::Objective { share, .. } => Evidence::Sample { period: whole_run, share: share.get() },
-        CheckSpec::Live(share) => {
+        | CheckSpec::Objective { share, .. } => {
+            Evidence::Sample { period: whole_run, needed: sample_size(share.get()) }
+        }
+        CheckSpec::Live(_) => {
             let phases = phases(scenario);
-            Evidence::Sample { period: phases.calm_from..phases.stop_at, share: share.get() }
+            Evidence::Sample { period: phases.calm_from..phases.stop_at, needed: LIVE_MIN }
         }
-        CheckSpec::Share { from, until, least, .. } => {
-            Evidence::Sample { period: Time::ZERO + *from..Time::ZERO + *until, share: least.get() }
-        }
+        CheckSpec::Share { from, until, least, .. } => Evidence::Sample {
+            period: Time::ZERO + *from..Time::ZERO + *until,
+            needed: sample_size(least.get()),
+        },
+        CheckSpec::Invariants | CheckSpec::Steady(_) => Evidence::Progress,
         CheckSpec::Recovers(_) => Evidence::Fault,
         CheckSpec::Agrees(_)
         | CheckSpec::Consumed { .. }
         | CheckSpec::Effects { .. }
-        | CheckSpec::Invariants
         | CheckSpec::Metric(..)
         | CheckSpec::Count(..)
-        | CheckSpec::Steady(_)
         | CheckSpec::Reaches(_)
         | CheckSpec::Sometimes(_)
         | CheckSpec::Own(_) => Evidence::Own,
@@ -86,8 +92,7 @@ pub(crate) fn doubts(scenario: &Scenario, record: &Record, results: &[CheckResul
         match needs(scenario, check) {
             Evidence::ObservationsOrState if has_trail => {}
             Evidence::Observations | Evidence::ObservationsOrState => observers.push(name),
-            Evidence::Sample { period, share } if is_sampled => {
-                let needed = sample_size(share);
+            Evidence::Sample { period, needed } if is_sampled => {
                 let entries = &record.history.entries;
                 let first = entries.partition_point(|entry| entry.invoked < period.start);
                 let invoked = entries[first..].iter().take_while(|entry| entry.invoked < period.end);
@@ -97,14 +102,22 @@ pub(crate) fn doubts(scenario: &Scenario, record: &Record, results: &[CheckResul
                     caveats.push(Caveat::FewOperations { check: name, operations, needed });
                 }
             }
+            Evidence::Progress if is_sampled && has_only_failures(record) => {
+                caveats.push(Caveat::NoSuccess { check: name });
+            }
             Evidence::Fault if scenario.faults.is_empty() && record.faults.is_empty() => {
                 caveats.push(Caveat::NothingToRecoverFrom);
             }
-            Evidence::Sample { .. } | Evidence::Fault | Evidence::Own => {}
+            Evidence::Sample { .. } | Evidence::Progress | Evidence::Fault | Evidence::Own => {}
         }
     }
     caveats.extend(of_observers(scenario, record, observers, is_sampled));
     caveats
+}
+
+fn has_only_failures(record: &Record) -> bool {
+    let entries = &record.history.entries;
+    !entries.is_empty() && !entries.iter().any(Entry::is_ok)
 }
 
 fn sample_size(share: f64) -> u64 {
@@ -128,9 +141,11 @@ fn of_observers(
     }
     let last = LazyCell::new(|| observations.last().map(|entry| entry.invoked));
     let is_tested = |fault: &Injection| {
-        *last >= Some(fault.at)
-            && (!destroys_most_copies(record, fault)
-                || vacuity::sees_an_update_from_before(&record.history, fault.at))
+        if destroys_most_copies(record, fault) {
+            vacuity::sees_an_update_from_before(&record.history, fault.at)
+        } else {
+            !is_sampled || *last >= Some(fault.at)
+        }
     };
     // One tested injection suffices, because the last of a repeated fault may come at any time.
     let is_untested = |line: &usize| {

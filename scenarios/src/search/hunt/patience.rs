@@ -102,7 +102,7 @@ fn with_more_time(trial: &Trial, extra: SimDuration, keeps_load: bool) -> Option
     Some((longer, outcome))
 }
 
-/// Inserts `extra` after the fault phase. Final reads move behind it, and `Recovers` allows it if `relaxes`.
+/// Inserts `extra` after the fault phase. Final reads move behind it, and deadlines allow it if `relaxes`.
 fn lengthen(scenario: &mut Scenario, extra: SimDuration, keeps_load: bool, relaxes: bool) {
     let before = scenario.run.schedule();
     let writes = |group: &ClientConfig| {
@@ -123,8 +123,11 @@ fn lengthen(scenario: &mut Scenario, extra: SimDuration, keeps_load: bool, relax
         }
     }
     for check in scenario.checks.iter_mut().filter(|_| relaxes) {
-        if let CheckSpec::Recovers(within) = check {
-            *within = within.saturating_add(shift);
+        match check {
+            CheckSpec::Recovers(within) => *within = within.saturating_add(shift),
+            // The last record must still be due at the end.
+            CheckSpec::Consumed { after, .. } => *after = extra.max(*after),
+            _ => {}
         }
     }
     let run = &mut scenario.run;

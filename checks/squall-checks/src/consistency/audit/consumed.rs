@@ -4,7 +4,7 @@
 //! dead letter is accounted for, so it is not lost.
 
 use sim_core::__private::{Fact, FactKind, RecordedFact, Subject, SubscriptionTerms};
-use sim_core::Time;
+use sim_core::{SimDuration, Time};
 
 use super::{Trail, counted, nothing, too_short};
 use crate::consistency::anomalies::LATE_EFFECT;
@@ -30,6 +30,11 @@ struct Message {
 impl Message {
     fn is_finished(&self) -> bool {
         self.first_handled.is_some() || self.is_delivered || self.is_dead_letter
+    }
+
+    /// Returns the time from the acknowledgement, or from `healed` if that is later, until a consumer handled it.
+    fn wait(&self, healed: Time) -> Option<SimDuration> {
+        Some(self.first_handled?.since(self.acknowledged?.max(healed)))
     }
 }
 
@@ -68,8 +73,10 @@ impl Trail<'_> {
             if let Some(found) = found {
                 return found;
             }
+            let was_late = |message: &Message| !may_lose && message.wait(self.healed) > Some(after);
             late = late
-                .or_else(|| report(LATE_EFFECT, &format!("has, after {after}, yet to handle"), &is_overdue));
+                .or_else(|| report(LATE_EFFECT, &format!("has, after {after}, yet to handle"), &is_overdue))
+                .or_else(|| report(LATE_EFFECT, &format!("took more than {after} to handle"), &was_late));
             acknowledged += messages.iter().filter(|message| message.acknowledged.is_some()).count();
             judged += messages
                 .iter()

@@ -110,6 +110,9 @@ pub fn check_run(record: &Record, guarantee: &DeliveryGuarantee) -> Verdict {
         let (waits, gone): (Vec<_>, Vec<_>) =
             overdue.map(|(value, append)| (*value, *append)).partition(|(value, _)| waiting.contains(value));
         late = late.or_else(|| Some((overdue_backlog(record, &waits, guarantee.after)?, name)));
+        if !guarantee.may_lose {
+            late = late.or_else(|| Some((handled_late(record, effects, guarantee.after)?, name)));
+        }
         let found = aborted(record, effects)
             .or_else(|| repeated(record, effects).filter(|_| !guarantee.may_repeat))
             .or_else(|| lost(record, &gone))
@@ -208,6 +211,29 @@ fn overdue_backlog(record: &Record, waiting: &[(i64, usize)], after: SimDuration
         anomaly: LATE_EFFECT,
         headline: count_headline(waiting.len() as u64, &one, &many, &value.to_string()),
         story: vec![format!("{value} was acknowledged at {acknowledged}. The group has not reached it yet.")],
+        entries: vec![*append],
+    })
+}
+
+/// Reports records whose first effect came after their deadline.
+fn handled_late(record: &Record, effects: &EffectsByAppend<'_>, after: SimDuration) -> Option<Anomaly> {
+    let (entries, healed) = (&record.history.entries, healed(record));
+    let mut late = effects.iter().filter(|(append, own)| {
+        let entry = &entries[**append];
+        entry.is_ok() && own.first.at.since(entry.completed.max(healed)) > after
+    });
+    let (append, own) = late.next()?;
+    let entry = &entries[*append];
+    let value = value(entry);
+    let one = format!("was not handled within {after}");
+    let many = format!("acknowledged records were not handled within {after}");
+    Some(Anomaly {
+        anomaly: LATE_EFFECT,
+        headline: count_headline(1 + late.count() as u64, &one, &many, &value),
+        story: vec![
+            format!("{value} was acknowledged at {}.", entry.completed),
+            format!("{} handled {value} at {}.", name(record, own.first), own.first.at),
+        ],
         entries: vec![*append],
     })
 }

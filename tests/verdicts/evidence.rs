@@ -1,0 +1,70 @@
+//! A pass on little evidence has a caveat, and background errors fail no run.
+
+use serde_json::json;
+
+use super::{assert_says, document};
+
+#[test]
+fn a_fault_after_which_nothing_is_read_is_a_caveat() {
+    let run = document("run wiped-cluster.yaml");
+    let caveat = &run["caveats"][0];
+    assert_eq!((&caveat["kind"], &caveat["faults"]), (&json!("no_read_after_fault"), &json!([0])));
+    assert_says(
+        "explore wiped-cluster.yaml --seeds 2",
+        0,
+        "no operation read the earlier data after faults[0]",
+    );
+    assert_eq!(document("run wiped-cluster.yaml --set faults=[]")["caveats"], json!([]));
+    assert_eq!(document("run wiped-cluster.yaml --set faults[0].target=One")["caveats"], json!([]));
+}
+
+/// The clients overwrite their only key before they read it, on some seeds.
+#[test]
+fn a_wiped_cluster_never_passes_in_silence() {
+    let runs = (1..=8).map(|seed| {
+        document(&format!(
+            "run wiped-cluster.yaml --seed {seed} --set faults[0].duration=100ms --set clients[0].workload.keys=1"
+        ))
+    });
+    let (passed, failed): (Vec<_>, Vec<_>) = runs.partition(|run| run["verdict"] == "pass");
+    assert!(!passed.is_empty() && !failed.is_empty());
+    for run in passed {
+        assert_eq!(run["caveats"][0]["kind"], "no_read_after_fault", "seed {}", run["seed"]);
+    }
+}
+
+#[test]
+fn a_share_of_few_operations_is_a_caveat() {
+    let run = "run healthy-service.yaml --set load.api=5/s --set checks=";
+    assert_says(&format!("{run}[Available(99%)]"), 0, "to get at least 100");
+    assert_eq!(document(&format!("{run}[Available(90%)]"))["caveats"], json!([]));
+}
+
+#[test]
+fn recovery_without_a_fault_is_a_caveat() {
+    assert_says("run healthy-service.yaml --set faults=[]", 0, "caveat: `recovers` has tested nothing");
+}
+
+#[test]
+fn background_errors_delay_no_recovery() {
+    let noisy = "explore healthy-service.yaml --seeds 10 --set model.Service.services.api.steps=[Fail(2%)] \
+                 --set faults[0].when=At(2500ms) --set faults[0].fault=Crash(KeepAll) --set run.quiet_period=15s";
+    assert_says(noisy, 0, "10 runs, 0 failed");
+}
+
+/// Requests waited for 4 s in the first pause. The second one holds them for up to 500 ms when the run ends.
+#[test]
+fn an_earlier_pause_excuses_no_wait_at_the_end() {
+    let run = |more: &str| {
+        document(&format!(
+            "run healthy-service.yaml --set run=(duration:20s) --set checks=[Available(100%)] \
+             --set faults[0].duration=4s {more}"
+        ))
+    };
+    assert_eq!(run("")["verdict"], "pass");
+    let paused = run(r#"--set faults+=(when:At(19.5s),target:Group("api"),fault:Pause)"#);
+    assert_eq!(
+        (&paused["verdict"], &paused["caveats"][0]["kind"]),
+        (&json!("unknown"), &json!("unfinished_work"))
+    );
+}
