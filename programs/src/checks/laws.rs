@@ -96,5 +96,11 @@ fn transactions() {
 #[test]
 fn logs() {
     let send = |record, offset| invoke(Method::Send as u32, record, offset);
-    obeys_the_laws(&KafkaLogs {}, &[send(7, 0), send(8, 1)], send(8, 0));
+    let poll = |second| {
+        let pair = |left, right| Value::List(vec![left, right]);
+        let records = pair(pair(Value::Int(0), Value::Int(7)), pair(Value::Int(1), Value::Int(second)));
+        let call = Call::Invoke { method: Method::Poll as u32, payload: Value::Nil };
+        value(call, Value::List(vec![pair("0".into(), records)]))
+    };
+    obeys_the_laws(&KafkaLogs {}, &[send(7, 0), send(8, 1), poll(8)], poll(9));
 }
