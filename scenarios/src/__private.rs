@@ -158,7 +158,7 @@ pub mod objectives {
 }
 
 pub mod panics {
-    pub use crate::runner::panics::{CHECK, resume};
+    pub use crate::runner::panics::{CHECK, Filter, resume};
 }
 
 pub mod recording {

@@ -8,8 +8,9 @@ use sim_core::__private::{ANY_KIND, Effect};
 use sim_core::{Context, Peer, Request, SimDuration, SyncId, SyncResult};
 use transport::Packet;
 
-use crate::kernel::{Directory, Kernel, Output, nanoseconds};
+use crate::kernel::{Kernel, Output, nanoseconds};
 use crate::mailbox::Mailbox;
+use crate::net::directory::Directory;
 use crate::node::Node;
 use crate::runtime::escapes::Kind;
 use crate::runtime::executor::{Due, Executor, Step};
@@ -57,7 +58,7 @@ enum Main {
 
 impl<S> Setup<S> {
     pub(crate) fn new(service: S, names: Vec<String>, lasting_nodes: u32) -> Setup<S> {
-        Setup { service, directory: Arc::new(Directory { names }), lasting_nodes, unhosted: Arc::default() }
+        Setup { service, directory: Arc::new(Directory::new(names)), lasting_nodes, unhosted: Arc::default() }
     }
 }
 
@@ -104,15 +105,17 @@ impl<S: Service> Host<S> {
     }
 
     fn emit(&mut self, ctx: Ctx<'_, '_, S>) {
-        let Process { kernel, run, .. } = &*self.process;
+        let Process { kernel, run, directory, .. } = &*self.process;
         self.output.collect(kernel, self.now);
         if std::mem::take(&mut self.output.needs_disk) {
             kernel.lock().store.iter_mut().for_each(|store| store.begin_syncs(ctx));
         }
         if run.links.has_changed() {
-            run.links.lock().drop_blocked(&mut self.output.packets);
+            run.links.lock().drop_blocked(&mut self.output.packets, directory);
         }
-        drain(&mut self.output.packets, |packet| ctx.send(receiver(&packet), Wire::Packet(packet)));
+        drain(&mut self.output.packets, |packet| {
+            ctx.send(receiver(&packet, directory), Wire::Packet(packet))
+        });
         if let Some(mut mailbox) = self.mailbox.lock_if_changed() {
             drain(&mut mailbox.outbox, |(to, wire)| ctx.send(to, wire));
         }
@@ -148,7 +151,7 @@ impl<S: Service> Host<S> {
 
     fn receive(&mut self, packet: Packet) {
         let links = &self.process.run.links;
-        if !links.has_changed() || links.lock().admits(&packet) {
+        if !links.has_changed() || links.lock().admits(&packet, &self.process.directory) {
             self.process.kernel.lock().sockets.receive(&packet, self.now, &mut self.output.woken);
         }
     }
@@ -174,8 +177,8 @@ fn emit_report<M>(report: Effect<(), ()>, ctx: &mut Context<'_, M, ()>) {
 }
 
 #[inline]
-fn receiver(packet: &Packet) -> Peer {
-    Directory::node_at(*packet.to().ip())
+fn receiver(packet: &Packet, directory: &Directory) -> Peer {
+    directory.node_at(*packet.to().ip())
 }
 
 impl<S: Service> sim_core::Node for Host<S> {
@@ -189,6 +192,7 @@ impl<S: Service> sim_core::Node for Host<S> {
     fn boot(Setup { service, directory, unhosted, .. }: &Setup<S>, ctx: Ctx<'_, '_, S>) -> Host<S> {
         let (me, now) = ((ctx.me(), ctx.life()), ctx.now().0);
         let run = Run::current().unwrap_or_else(|| unhosted.clone());
+        run.directory.get_or_init(|| directory.clone());
         let [node_seed, tasks_seed, disk_seed] = [(); 3].map(|()| ctx.rng().bits());
         let mut machine = run.machines.lock().remove(&ctx.me()).unwrap_or_default();
         machine.store = machine.store.and_then(|store| store.after_crash(disk_seed, ctx));
@@ -235,7 +239,7 @@ impl<S: Service> sim_core::Node for Host<S> {
         // A drifting clock may show a nanosecond less than was asked for.
         self.now = self.now.max(std::mem::replace(&mut self.armed, u64::MAX)).max(ctx.now().0);
         if run.links.has_changed() {
-            let released = run.links.lock().take_released(self.process.me);
+            let released = run.links.lock().take_released(self.process.me, &self.process.directory);
             let sockets = &mut self.process.kernel.lock().sockets;
             released.iter().for_each(|packet| sockets.receive(packet, self.now, &mut self.output.woken));
         }
@@ -275,14 +279,14 @@ impl<S: Service> sim_core::Node for Host<S> {
     }
 
     fn resets(&self, send: &mut dyn FnMut(Peer, Wire<S>)) {
-        let Process { me, kernel, run, .. } = &*self.process;
+        let Process { me, kernel, run, directory, .. } = &*self.process;
         run.machines.lock().entry(*me).or_default().is_powered = true;
         kernel
             .lock()
             .sockets
             .stack
             .farewells()
-            .for_each(|packet| send(receiver(&packet), Wire::Packet(packet)));
+            .for_each(|packet| send(receiver(&packet, directory), Wire::Packet(packet)));
         self.mailbox
             .lock()
             .unanswered()
@@ -290,14 +294,15 @@ impl<S: Service> sim_core::Node for Host<S> {
     }
 
     fn refusal(wire: &Wire<S>) -> Option<Wire<S>> {
+        let run = Run::current()?;
         let (to, refusal, is_acknowledgement) = match wire {
             Wire::Packet(packet) => {
-                (receiver(packet), Wire::Packet(packet.refusal()?), packet.is_acknowledgement())
+                let to = receiver(packet, run.directory.get()?);
+                (to, Wire::Packet(packet.refusal()?), packet.is_acknowledgement())
             }
             Wire::Message(to, call, _) => (*to, Wire::Failure((*call)?, CallError::Refused), false),
             Wire::Response(..) | Wire::Failure(..) => return None,
         };
-        let run = Run::current()?;
         let machines = run.machines.lock();
         let machine = machines.get(&to)?;
         (machine.is_powered && !(is_acknowledgement && machine.closing.is_some())).then_some(refusal)

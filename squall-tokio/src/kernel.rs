@@ -1,7 +1,6 @@
 //! The state that a node's tasks share with its host: sockets, files, signals, and reports for the engine.
 
 use std::collections::BTreeMap;
-use std::net::Ipv4Addr;
 use std::task::Waker;
 use std::time::Duration;
 
@@ -10,17 +9,10 @@ use sim_core::{Peer, Rng};
 use transport::{Packet, Stack};
 
 use crate::fs::store::Store;
+use crate::net::directory::Directory;
 use crate::net::sockets::Sockets;
 use crate::shared::Shared;
 use crate::signal::Stop;
-
-/// The first node's address. The others follow it.
-const FIRST_ADDRESS: u32 = Ipv4Addr::new(10, 0, 0, 1).to_bits();
-
-/// The nodes of one run.
-pub(crate) struct Directory {
-    pub(crate) names: Vec<String>,
-}
 
 pub(crate) struct Kernel {
     pub(crate) sockets: Sockets,
@@ -56,32 +48,14 @@ pub(crate) struct Output {
     pub(crate) deadline: u64,
 }
 
-impl Directory {
-    pub(crate) fn find(&self, name: &str) -> Result<Peer, String> {
-        let index = self.names.iter().position(|other| other == name);
-        let unknown = || format!("there is no host {name:?}; the nodes are {}", self.names.join(", "));
-        index.map(|index| Peer::node(index as u32)).ok_or_else(unknown)
-    }
-
-    pub(crate) fn address(node: usize) -> Ipv4Addr {
-        Ipv4Addr::from_bits(FIRST_ADDRESS + node as u32)
-    }
-
-    #[inline]
-    pub(crate) fn node_at(address: Ipv4Addr) -> Peer {
-        Peer::node(address.to_bits() - FIRST_ADDRESS)
-    }
-}
-
 impl Kernel {
     pub(crate) fn has_disk_error(&self) -> bool {
         self.store.as_ref().is_some_and(|store| store.has_failed)
     }
 
     pub(crate) fn new((me, life): (Peer, u32), directory: &Directory, machine: Machine, seed: u64) -> Kernel {
-        let hosts = || (0..directory.names.len()).map(Directory::address).collect();
-        let stack =
-            machine.closing.unwrap_or_else(|| Stack::new(Directory::address(me.index()), hosts(), life));
+        let hosts = || directory.addresses.clone();
+        let stack = machine.closing.unwrap_or_else(|| Stack::new(directory.address(me), hosts(), life));
         let (stop, reports, status, shown) = Default::default();
         Kernel {
             sockets: Sockets::new(stack),

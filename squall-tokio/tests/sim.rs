@@ -18,7 +18,7 @@ use crate::harness::sleep_ms;
 
 const SECOND: Duration = Duration::from_secs(1);
 
-fn report(test: impl FnOnce()) -> String {
+pub fn report(test: impl FnOnce()) -> String {
     *catch_unwind(AssertUnwindSafe(test)).expect_err("a failure").downcast().expect("text")
 }
 

@@ -1,12 +1,12 @@
 //! Converts panics into results. A caught panic fails the check [`CHECK`] and records its source line.
 //!
 //! The source line is only available to a panic hook, so the first call of `catch` installs one. The hook forwards
-//! panics outside `catch` to the previous hook.
+//! panics outside `catch` to the previous hook. It returns to its place if the program replaces it.
 
 use std::cell::Cell;
-use std::panic::{self, AssertUnwindSafe};
-use std::sync::Once;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::panic::{self, AssertUnwindSafe, PanicHookInfo};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Once, OnceLock};
 
 use checks::verdict::{Verdict, Witness};
 use sim_core::__private::{Abort, Record, source_line};
@@ -30,6 +30,25 @@ pub(crate) struct Panic {
     message: String,
 }
 
+/// The part of the hook for nodes that catch their own panics, as an async runtime does.
+pub trait Filter: Sync {
+    /// Handles a panic first. `next` is the rest of the hook.
+    fn on_panic(&self, info: &PanicHookInfo<'_>, next: &dyn Fn());
+    /// Returns whether this thread runs a node's code.
+    fn is_in_node(&self) -> bool;
+}
+
+type AnyHook = Box<dyn Fn(&PanicHookInfo<'_>) + Send + Sync>;
+
+/// Squall's panic hook. The process has at most one.
+struct Hook {
+    previous: Option<AnyHook>,
+}
+
+static FILTER: OnceLock<&dyn Filter> = OnceLock::new();
+/// Whether the hook was dropped and could not install itself again.
+static IS_MISSING: AtomicBool = AtomicBool::new(false);
+
 thread_local! {
     static IS_CATCHING: Cell<bool> = const { Cell::new(false) };
     /// Source line of the latest panic inside [`catch`].
@@ -41,7 +60,7 @@ static QUIET: AtomicUsize = AtomicUsize::new(0);
 
 /// Runs `work` with panic messages suppressed on all threads.
 pub fn quietly<T>(work: impl FnOnce() -> T) -> T {
-    install_hook();
+    install_hook(None);
     QUIET.fetch_add(1, Ordering::Relaxed);
     let result = panic::catch_unwind(AssertUnwindSafe(work));
     QUIET.fetch_sub(1, Ordering::Relaxed);
@@ -50,7 +69,7 @@ pub fn quietly<T>(work: impl FnOnce() -> T) -> T {
 
 /// Runs `work`, and returns its panic instead of printing it.
 pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Result<T, Panic> {
-    install_hook();
+    install_hook(None);
     let was_catching = IS_CATCHING.replace(true);
     let result = panic::catch_unwind(AssertUnwindSafe(work));
     IS_CATCHING.set(was_catching);
@@ -58,7 +77,7 @@ pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Result<T, Panic> {
     result.map_err(|payload| {
         let message = panic_message(&*payload).split_whitespace().collect::<Vec<_>>().join(" ");
         Panic {
-            // The location is unknown if the program replaced the hook or resumed a panic from elsewhere.
+            // The location is unknown if the program has taken the hook away, or resumed a panic from elsewhere.
             line: line.unwrap_or_else(|| "unknown line".into()),
             message: shortened(&message, MESSAGE_MAX).into_owned(),
         }
@@ -81,25 +100,54 @@ pub(crate) fn isolated(isolate: Isolate<'_>, work: &mut dyn FnMut()) {
     }
 }
 
-/// Installs the hook that notes the line of a panic, once.
+/// Installs the hook that notes the line of a panic, unless it is in place. The first `filter` applies from then on.
 #[doc(hidden)]
-pub fn install_hook() {
+pub fn install_hook(filter: Option<&'static dyn Filter>) {
     static INSTALLED: Once = Once::new();
     // If panics abort, as in the player, they cannot be caught. Install no hook, so that the existing hook still gets
     // the message.
-    if !cfg!(panic = "unwind") {
+    if !cfg!(panic = "unwind") || std::thread::panicking() {
         return;
     }
-    INSTALLED.call_once(|| {
-        let previous = panic::take_hook();
-        panic::set_hook(Box::new(move |info| {
-            if IS_CATCHING.get() {
-                LINE.set(info.location().map(source_line));
-            } else if QUIET.load(Ordering::Relaxed) == 0 {
-                previous(info);
-            }
+    if let Some(filter) = filter {
+        FILTER.get_or_init(|| filter);
+    }
+    INSTALLED.call_once(|| Hook::install(None));
+    if IS_MISSING.load(Ordering::Relaxed) && IS_MISSING.swap(false, Ordering::Relaxed) {
+        Hook::install(None);
+    }
+}
+
+impl Hook {
+    /// Without `previous`, panics outside a run go to the hook that this one replaces.
+    fn install(previous: Option<AnyHook>) {
+        let hook = Hook { previous: previous.or_else(|| Some(panic::take_hook())) };
+        panic::set_hook(Box::new(move |info| match FILTER.get() {
+            Some(filter) => filter.on_panic(info, &|| hook.on_panic(info)),
+            None => hook.on_panic(info),
         }));
-    });
+    }
+
+    fn on_panic(&self, info: &PanicHookInfo<'_>) {
+        if IS_CATCHING.get() {
+            LINE.set(info.location().map(source_line));
+        } else if let Some(previous) = self.previous.as_ref().filter(|_| QUIET.load(Ordering::Relaxed) == 0) {
+            previous(info);
+        }
+    }
+}
+
+/// The program has replaced the hook, which therefore installs itself again.
+impl Drop for Hook {
+    fn drop(&mut self) {
+        // A thread that panics may not set a hook.
+        if std::thread::panicking() {
+            return IS_MISSING.store(true, Ordering::Relaxed);
+        }
+        // A node's hook is for its simulated process. In the real one, it might exit at the panic of any other test.
+        let is_simulated = IS_CATCHING.get() || FILTER.get().is_some_and(|filter| filter.is_in_node());
+        Hook::install(self.previous.take().filter(|_| is_simulated));
+    }
 }
 
 /// Continues on this thread a panic that another thread has had at `line`, without a hook.

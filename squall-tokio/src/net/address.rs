@@ -7,7 +7,6 @@ use std::fmt::Display;
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV4, SocketAddrV6};
 
-use crate::kernel::Directory;
 use crate::runtime::process::Process;
 
 /// The types of tokio's trait of this name, for generic code. Functions also take any value that displays as `host:port`.
@@ -71,8 +70,8 @@ fn resolve(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
         Ok(ip) => ip,
         Err(_) if host == "localhost" => Ipv4Addr::LOCALHOST.into(),
         Err(_) => {
-            Directory::address(Process::current().directory.find(host).map_err(io::Error::other)?.index())
-                .into()
+            let directory = &Process::current().directory;
+            directory.address(directory.find(host).map_err(io::Error::other)?).into()
         }
     };
     Ok(vec![SocketAddr::new(ip, port)])

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use sim_core::Peer;
 use transport::Packet;
 
-use crate::kernel::Directory;
+use super::directory::Directory;
 
 /// A sender and a receiver.
 pub(crate) type Link = (Peer, Peer);
@@ -20,28 +20,29 @@ pub(crate) struct Links {
 }
 
 impl Links {
-    pub(crate) fn drop_blocked(&self, sent: &mut Vec<Packet>) {
-        sent.retain(|packet| !self.cut.contains(&link_of(packet)));
+    pub(crate) fn drop_blocked(&self, sent: &mut Vec<Packet>, directory: &Directory) {
+        sent.retain(|packet| !self.cut.contains(&link_of(packet, directory)));
     }
 
     /// Returns whether an arriving packet reaches its node now.
-    pub(crate) fn admits(&mut self, packet: &Packet) -> bool {
-        let [is_cut, is_held] = [&self.cut, &self.held].map(|links| links.contains(&link_of(packet)));
+    pub(crate) fn admits(&mut self, packet: &Packet, directory: &Directory) -> bool {
+        let [is_cut, is_held] =
+            [&self.cut, &self.held].map(|links| links.contains(&link_of(packet, directory)));
         self.waiting.extend((is_held && !is_cut).then(|| packet.clone()));
         !is_cut && !is_held
     }
 
     /// Returns whether the link was held.
-    pub(crate) fn release(&mut self, link: Link) -> bool {
-        self.released.extend(self.waiting.extract_if(.., |packet| link_of(packet) == link));
+    pub(crate) fn release(&mut self, link: Link, directory: &Directory) -> bool {
+        self.released.extend(self.waiting.extract_if(.., |packet| link_of(packet, directory) == link));
         self.held.remove(&link)
     }
 
-    pub(crate) fn take_released(&mut self, to: Peer) -> Vec<Packet> {
-        self.released.extract_if(.., |packet| link_of(packet).1 == to).collect()
+    pub(crate) fn take_released(&mut self, to: Peer, directory: &Directory) -> Vec<Packet> {
+        self.released.extract_if(.., |packet| link_of(packet, directory).1 == to).collect()
     }
 }
 
-fn link_of(packet: &Packet) -> Link {
-    (Directory::node_at(*packet.from().ip()), Directory::node_at(*packet.to().ip()))
+fn link_of(packet: &Packet, directory: &Directory) -> Link {
+    (directory.node_at(*packet.from().ip()), directory.node_at(*packet.to().ip()))
 }

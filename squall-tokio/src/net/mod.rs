@@ -5,6 +5,7 @@
 
 mod adapters;
 mod address;
+pub(crate) mod directory;
 pub(crate) mod links;
 mod listener;
 mod socket;

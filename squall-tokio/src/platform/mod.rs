@@ -13,11 +13,11 @@ pub(crate) use queue::RunQueue;
 cfg_select! {
     all(target_os = "linux", target_env = "gnu", target_pointer_width = "64", not(feature = "portable")) => {
         mod linux;
-        pub(crate) use linux::{REPLACES_LIBC, build, catch_up, swap_keys};
+        pub(crate) use linux::{REPLACES_LIBC, build, catch_up, sees_unwinding, swap_keys};
     }
     _ => {
         mod portable;
-        pub(crate) use portable::{REPLACES_LIBC, build, catch_up, swap_keys};
+        pub(crate) use portable::{REPLACES_LIBC, build, catch_up, sees_unwinding, swap_keys};
     }
 }
 

@@ -50,3 +50,8 @@ pub(crate) fn catch_up(event_loop: &LocalEventLoop, elapsed: Duration) {
 pub(crate) fn swap_keys(new: [u64; 2]) -> [u64; 2] {
     KEYS.replace(new)
 }
+
+/// Only the hook reports panics here.
+pub(crate) fn sees_unwinding() -> bool {
+    false
+}

@@ -8,7 +8,8 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use sim_core::__private::{Command, MachineEvent, TaskOrigin};
+use sim_core::__private::{Command, MachineEvent, TaskName, TaskOrigin};
+use sim_core::Peer;
 use tokio::runtime::event_loop::LocalEventLoop;
 use tokio::runtime::{Builder, RngSeed};
 
@@ -82,6 +83,25 @@ pub(crate) fn spawn_at(caller: &'static Location<'static>, task: impl Future<Out
 /// Has `work` called after the end of all async tasks of this thread's run.
 pub(crate) fn at_end(work: impl FnOnce() + 'static) {
     AT_END.with_borrow_mut(|all| all.push(Box::new(work)));
+}
+
+/// Returns all unfinished tasks of this thread's run but the caller, in the order of their nodes and numbers.
+pub(crate) fn other_tasks() -> Vec<(Peer, TaskName)> {
+    let mut tasks = Vec::new();
+    let mut add = |process: &Process, own: Vec<TaskName>| {
+        tasks.extend(own.into_iter().chain(process.threads.tasks()).map(|task| (process.me, task)));
+    };
+    let mut own = scheduler::with(|scheduler| scheduler.tasks()).unwrap_or_default();
+    own.retain(|task| *task != ambient::task());
+    add(&Process::current(), own);
+    for other in ALL.with_borrow(|all| Vec::from_iter(all.iter().filter_map(Weak::upgrade))) {
+        // The caller's node is borrowed.
+        if let Ok(Some(Running { process, lent: (_, Some(scheduler)), .. })) = other.try_borrow().as_deref() {
+            add(process, scheduler.tasks());
+        }
+    }
+    tasks.sort_by_key(|(node, task)| (*node, task.number));
+    tasks
 }
 
 /// Ends the tasks of all nodes on this thread.

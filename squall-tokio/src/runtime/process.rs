@@ -15,7 +15,8 @@ use super::escapes::Kind;
 use super::run::Run;
 use super::statics::Signature;
 use super::threads::{self, Threads};
-use crate::kernel::{Directory, Kernel};
+use crate::kernel::Kernel;
+use crate::net::directory::Directory;
 use crate::shared::Shared;
 
 pub(crate) struct Process {

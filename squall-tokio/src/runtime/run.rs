@@ -2,9 +2,9 @@
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, OnceLock};
 
 use models::__private::{FaultReach, Hosting, RuntimeSpec};
 use sim_core::__private::{Effect, MachineEvent};
@@ -15,6 +15,7 @@ use super::panics::Panic;
 use super::statics::{Signature, Statics};
 use super::watchdog::Pulse;
 use crate::kernel::Machine;
+use crate::net::directory::Directory;
 use crate::net::links::Links;
 use crate::shared::Shared;
 
@@ -29,6 +30,8 @@ pub(crate) struct Run {
     pub(super) pulse: Pulse,
     /// The lines of the trace and the requests to the engine, until a node's handler emits them.
     pub(crate) notes: Shared<Vec<Effect<(), ()>>>,
+    /// The first node that boots sets this.
+    pub(crate) directory: OnceLock<Arc<Directory>>,
     /// The machines whose nodes are down.
     pub(crate) machines: Shared<BTreeMap<Peer, Machine>>,
     pub(crate) links: Shared<Links>,

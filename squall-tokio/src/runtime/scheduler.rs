@@ -142,6 +142,11 @@ impl Scheduler {
         self.tasks.len() > 1 || !self.delayed.is_empty() || self.tasks.values().any(is_delayed)
     }
 
+    /// Returns the async tasks that have not ended.
+    pub(super) fn tasks(&self) -> Vec<TaskName> {
+        self.tasks.values().map(|state| state.task.name).collect()
+    }
+
     /// Returns whether there was one.
     pub(super) fn end_brief_delay(&mut self) -> bool {
         self.delayed.iter_mut().find(|delayed| delayed.ends_when_idle).map(|first| first.until = 0).is_some()

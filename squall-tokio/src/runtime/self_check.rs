@@ -19,7 +19,8 @@ use super::executor::{Executor, Main, Step};
 use super::process::Process;
 use super::run::Run;
 use super::{ambient, hosting, threads};
-use crate::kernel::{Directory, Kernel, Machine, Output};
+use crate::kernel::{Kernel, Machine, Output};
+use crate::net::directory::Directory;
 use crate::platform::{self, REPLACES_LIBC, RunQueue};
 
 const STEPS_MAX: usize = 100;
@@ -60,7 +61,7 @@ fn broken_assumption() -> Option<&'static str> {
 }
 
 fn drive(run: &Arc<Run>, main: Main) {
-    let (me, directory) = (Peer::node(0), Arc::new(Directory { names: vec!["n0".into()] }));
+    let (me, directory) = (Peer::node(0), Arc::new(Directory::new(vec!["n0".into()])));
     let kernel = Kernel::new((me, 1), &directory, Machine::default(), 0);
     let executor =
         Executor::start(&Arc::new(Process::new((me, 1), run.clone(), directory, kernel, 0)), 0, main);
@@ -113,6 +114,10 @@ async fn experiments(progress: Progress) {
         confirm!(
             "tokio defers wakers in a `Vec` on the stack",
             spawn_local(resumes()).await.unwrap_or(false)
+        );
+        confirm!(
+            "a panic passes its payload to `_Unwind_RaiseException`",
+            cfg!(panic = "abort") || platform::sees_unwinding()
         );
         confirm!("`std::fs` opens files through the C library", {
             let process = Process::current();

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
-use sim_core::__private::TaskOrigin;
+use sim_core::__private::{TaskName, TaskOrigin};
 use tokio::runtime::Builder;
 use tracing::dispatcher::DefaultGuard;
 
@@ -262,6 +262,13 @@ impl Threads {
             self.offer(index);
         }
         ABANDONED.fetch_add(self.all.lock().len(), Relaxed);
+    }
+
+    /// Returns the blocking tasks that have not ended.
+    pub(super) fn tasks(&self) -> Vec<TaskName> {
+        let all = self.all.lock();
+        let unfinished = all.iter().filter(|thread| !matches!(thread.pause, Pause::Finished));
+        unfinished.map(|thread| thread.baton.task.name).collect()
     }
 
     /// Returns whether something has ended the wait of a thread.

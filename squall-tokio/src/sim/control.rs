@@ -8,7 +8,6 @@ use std::time::Duration;
 use sim_core::__private::{Command, Effect, MachineEvent};
 use sim_core::{Crash, Peer};
 
-use crate::kernel::Directory;
 use crate::net::links::{Link, Links};
 use crate::runtime::ambient;
 use crate::runtime::process::Process;
@@ -51,7 +50,7 @@ pub fn hold(a: &str, b: &str) {
 #[track_caller]
 pub fn release(a: &str, b: &str) {
     for (from, to) in [(a, b), (b, a)] {
-        change(from, to, "releases", Links::release);
+        change(from, to, "releases", |links, link| links.release(link, &Process::current().directory));
         command(find(to), Command::Wake);
     }
 }
@@ -82,7 +81,8 @@ pub fn bounce(host: &str) {
 #[must_use]
 #[track_caller]
 pub fn lookup(host: &str) -> IpAddr {
-    Directory::address(find(host).index()).into()
+    let node = find(host);
+    Process::current().directory.address(node).into()
 }
 
 /// Returns the time since the start of the run, on the caller's clock.
@@ -138,7 +138,7 @@ fn change(from: &str, to: &str, verb: &str, edit: fn(&mut Links, Link) -> bool) 
     // The caller's earlier writes meet the links as they were.
     sockets.advance(ambient::now());
     sockets.stack.send_packets(&mut sockets.outbox);
-    links.drop_blocked(&mut sockets.outbox);
+    links.drop_blocked(&mut sockets.outbox, &process.directory);
     if edit(links, link) {
         process
             .run

@@ -19,6 +19,7 @@
 //! A failure is shrunk and explained. `SQUALL_SEED=7 cargo test` runs only that seed, and prints its events.
 
 mod control;
+mod hang;
 mod power;
 mod report;
 mod script;

@@ -38,7 +38,7 @@ pub(super) fn explore(test: Test) -> Result<(), String> {
     let Some(&&(seed, ..)) = failing.first() else {
         let mut tally = CaveatTally::default();
         runs.iter().for_each(|(seed, _, caveats)| tally.add(*seed, None, caveats));
-        warn(&tally);
+        warn(&loaded, &tally);
         return Ok(());
     };
     Err(format!(
@@ -71,7 +71,7 @@ pub(super) fn hunt(test: Test) -> Result<(), String> {
             bug.first, loaded.name
         ));
     }
-    warn(&found.caveats);
+    warn(&loaded, &found.caveats.clone().without_chaos());
     match found.unjudged.get(&private::hunt::Cause::Limit) {
         Some(cut) => Err(format!("{} of {} runs have no verdict: {}", cut.runs, found.runs, cut.detail)),
         None if found.has_judged_nothing() => Err("no run of the hunt has a verdict".into()),
@@ -166,8 +166,8 @@ fn trace(loaded: &ValidScenario, seed: u64) -> String {
 }
 
 /// A passing test's `eprintln!` is hidden.
-fn warn(caveats: &CaveatTally) {
+fn warn(loaded: &ValidScenario, caveats: &CaveatTally) {
     for line in caveats.clone().without(&Caveat::OnlyAssertions).sentences() {
-        let _ = writeln!(std::io::stderr(), "caveat: {line}");
+        let _ = writeln!(std::io::stderr(), "caveat in {}: {line}", loaded.name);
     }
 }

@@ -15,8 +15,9 @@ use serde::{Deserialize, Serialize};
 use sim_core::__private::Shape;
 use sim_core::{ConfigError, Crash, Describe, NodeGroup, Peer};
 
-use super::{Result, Test};
+use super::{Result, Test, hang};
 use crate::host::{Host, Setup};
+use crate::net::directory::Directory;
 use crate::runtime::hosting::TokioRuntime;
 use crate::runtime::panics::fail_at;
 use crate::runtime::process::Process;
@@ -66,6 +67,8 @@ thread_local! {
 
 impl Sim {
     /// Adds a host, which calls `main` at each start. Its tasks go on after `main` returns.
+    ///
+    /// If the name is an IPv4 address, the host has that address.
     #[track_caller]
     pub fn host<F: Future<Output = Result> + 'static>(
         &mut self,
@@ -111,6 +114,12 @@ pub(super) fn is_host(node: Peer) -> bool {
     SIM.with_borrow(|sim| sim.as_ref().is_some_and(|sim| node.index() < sim.hosts))
 }
 
+/// Returns the place that has added each node.
+fn places() -> Vec<&'static Location<'static>> {
+    let place = |(_, start): &(String, Option<Start>)| start.as_ref().expect("no node is starting").1;
+    SIM.with_borrow(|sim| sim.iter().flat_map(|sim| &sim.nodes).map(place).collect())
+}
+
 /// Counts a call of `power_off`, and returns its effect.
 pub(super) fn power_loss() -> Crash {
     let is_spared = SIM.with_borrow_mut(|sim| {
@@ -127,9 +136,8 @@ impl TestHosts {
         scenarios::register::<TestHosts, _>();
         let sim = Sim::of(&test);
         let (names, clients) = (sim.names(), sim.nodes.len() - sim.hosts);
-        if let Some(name) = names.iter().find(|name| names.iter().filter(|other| other == name).count() > 1) {
-            return Err(format!("two nodes are called {name:?}"));
-        } else if clients == 0 {
+        Directory::validate(&names)?;
+        if clients == 0 {
             return Err("a test ends when its clients have returned; add one with `sim.client`".into());
         }
         let mut scripts = SCRIPTS.lock();
@@ -173,7 +181,7 @@ impl Service for TestHosts {
                 Err(error) if Process::current().kernel.lock().has_disk_error() => {
                     return Err(error.to_string().into());
                 }
-                Err(error) => fail_at(place, format!("the host returned an error: {error}")),
+                Err(error) => fail_at(place, &format!("the host returned an error: {error}")),
             }
             return Ok(());
         }
@@ -182,11 +190,8 @@ impl Service for TestHosts {
         let limit = script.test.time_limit;
         match tokio::time::timeout(limit, main).await {
             Ok(Ok(())) => node.mark(FINISHED),
-            Ok(Err(error)) => fail_at(place, format!("the client returned an error: {error}")),
-            Err(_) => fail_at(
-                place,
-                format!("the client has not finished within the test's `time_limit` ({limit:?})"),
-            ),
+            Ok(Err(error)) => fail_at(place, &format!("the client returned an error: {error}")),
+            Err(_) => fail_at(place, &hang::message(limit, &places())),
         }
         Ok(())
     }

@@ -1,14 +1,14 @@
 //! Notices when a node's tasks change or miss a real file, open a real socket, or start a real thread or process.
 
 use std::ffi::{CStr, c_char, c_int, c_long, c_uint, c_void};
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use libc::{pthread_attr_t, pthread_t};
 
 use super::fail;
 use crate::runtime::escapes::Kind;
 use crate::runtime::process::Process;
-use crate::runtime::{ambient, threads};
+use crate::runtime::{ambient, panics, threads};
 
 type Text = *const c_char;
 type Data = *const c_void;
@@ -88,10 +88,11 @@ unsafe extern "C" fn statx(folder: c_int, path: Text, flags: c_int, mask: c_uint
 /// A real thread starts even if it stops the run, because a failure would poison a library's shared pool for all runs.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn pthread_create(id: *mut pthread_t, settings: *const pthread_attr_t, routine: Routine, data: *mut c_void) -> c_int {
-    type Start = (Routine, *mut c_void, Arc<()>);
+    type Start = (Routine, *mut c_void, Weak<Process>, Arc<()>);
     extern "C-unwind" fn tracked(start: *mut c_void) -> *mut c_void {
         // SAFETY: This is the box from below.
-        let (routine, data, _is_running) = *unsafe { Box::from_raw(start.cast::<Start>()) };
+        let (routine, data, starter, _is_running) = *unsafe { Box::from_raw(start.cast::<Start>()) };
+        panics::adopt_thread(starter);
         routine(data)
     }
     let create = |routine, data| real!(pthread_create(id: *mut pthread_t, settings: *const pthread_attr_t, routine: Routine, data: *mut c_void) -> c_int);
@@ -104,7 +105,8 @@ unsafe extern "C" fn pthread_create(id: *mut pthread_t, settings: *const pthread
         process.threads.after_creation(error == 0);
         return error;
     }
-    create(tracked, Box::<Start>::into_raw(Box::new((routine, data, process.start_real_thread()))).cast())
+    let start: Start = (routine, data, Arc::downgrade(&process), process.start_real_thread());
+    create(tracked, Box::into_raw(Box::new(start)).cast())
 }
 
 fn opens(path: Text, flags: c_int) -> Action {

@@ -1,6 +1,6 @@
 //! Makes the standard library follow the simulation, on 64-bit Linux with glibc.
 //!
-//! `time` and `escapes` define functions of the C library, which the linker then prefers. Outside a node's tasks, each
+//! `time`, `escapes` and `unwinding` define functions of the system, which the linker then prefers. Outside a node's tasks, each
 //! calls the real one. Some real functions are variadic, which passes integers exactly as fixed parameters do here.
 
 /// Calls the C library's own function, which must have these types.
@@ -23,6 +23,7 @@ mod deferred;
 mod escapes;
 mod keys;
 mod time;
+mod unwinding;
 
 use std::ffi::c_int;
 use std::io;
@@ -33,6 +34,7 @@ use tokio::runtime::{Builder, LocalOptions};
 
 use crate::runtime::threads;
 pub(crate) use keys::swap_keys;
+pub(crate) use unwinding::sees_unwinding;
 
 pub(crate) const REPLACES_LIBC: bool = true;
 
