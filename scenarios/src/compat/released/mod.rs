@@ -1,5 +1,6 @@
 //! Frozen copies of the released types that contain a scenario or a record, and the functions that use them.
 
+mod check;
 mod functions;
 mod hunts;
 mod methods;
@@ -7,6 +8,7 @@ mod results;
 mod scenario;
 mod studies;
 
+pub use check::CheckSpec;
 pub use functions::{
     capsule, check_model, design_candidates, determinism_check, diagnose, explore, export, goals,
     grid_candidates, hunt, inspect, judges, limits_of, load, merge, merge_stopped, near, objectives,
@@ -18,5 +20,5 @@ pub use methods::Summarize;
 pub use results::{
     Failing, Failure, Format, Inspection, Outcome, PartialRun, ReplayResult, ShrinkProgress, Shrunk,
 };
-pub use scenario::{Capsule, CheckSpec, Scenario, ValidScenario};
+pub use scenario::{Capsule, Scenario, ValidScenario};
 pub use studies::{Candidate, Cause, Merged, MergedResult, Plan, RunFindings, Study, SweepPlan};

@@ -2,36 +2,74 @@
 
 use super::{Capsule, Scenario, ValidScenario};
 use crate::explain::inspect::InspectedNode;
+use crate::runner::caveats::Caveat;
 use crate::runner::verdicts;
 use crate::runner::verdicts::CheckResult;
 use crate::search::shrink::Size;
 use checks::Metrics;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sim_core::__private::compat::{Frozen, frozen_enum, frozen_struct};
 use sim_core::{Injection, Record, Time};
 use std::fmt;
 use std::str::FromStr;
 
-frozen_struct! {
-    /// The result of a run: its record, check results and metrics.
-    #[derive(Clone, Debug)]
-    Outcome = crate::runner::Outcome {
-        /// Everything recorded during the run.
-        pub record: Record as frozen,
-        /// Result of each check, in scenario order.
-        pub checks: Vec<CheckResult>,
-        /// The metrics, by name.
-        pub metrics: Metrics,
-        /// True if the verdicts match what the scenario expects of a single run.
-        pub as_expected: bool,
-    } added { upper_bounds, caveats }
+/// The result of a run: its record, check results and metrics.
+#[derive(Clone, Debug)]
+pub struct Outcome {
+    /// Everything recorded during the run.
+    pub record: Record,
+    /// Result of each check, in scenario order.
+    pub checks: Vec<CheckResult>,
+    /// The metrics, by name.
+    pub metrics: Metrics,
+    /// True if the verdicts match what the scenario expects of a single run.
+    pub as_expected: bool,
+}
+
+/// The facts for which [`Outcome`] has no fields. Its record keeps them as JSON, in the name of an empty measure.
+#[derive(Default, PartialEq, Serialize, Deserialize)]
+struct Doubts {
+    caveats: Vec<Caveat>,
+    /// The bits of each bound, because JSON has no infinity.
+    upper_bounds: Vec<(String, u64)>,
+}
+
+impl Doubts {
+    fn of(record: &Record) -> Doubts {
+        let text = record.measures.keys().find_map(|name| name.strip_prefix(Record::DOUBTS));
+        text.and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default()
+    }
 }
 
 #[doc(hidden)]
 impl From<crate::runner::Outcome> for Outcome {
     fn from(outcome: crate::runner::Outcome) -> Outcome {
-        let crate::runner::Outcome { record, checks, metrics, as_expected, .. } = outcome;
-        Outcome { record: record.into(), checks, metrics, as_expected }
+        let crate::runner::Outcome { record, checks, metrics, as_expected, upper_bounds, caveats } = outcome;
+        let upper_bounds = upper_bounds.into_iter().map(|(name, max)| (name, max.to_bits())).collect();
+        let doubts = Doubts { caveats, upper_bounds };
+        let mut record = Record::from(record);
+        if doubts != Doubts::default() {
+            let text = serde_json::to_string(&doubts).expect("caveats are JSON");
+            record.measures.insert(format!("{}{text}", Record::DOUBTS), Vec::new());
+        }
+        Outcome { record, checks, metrics, as_expected }
+    }
+}
+
+impl Frozen for Outcome {
+    type Living = crate::runner::Outcome;
+
+    fn thaw(&self) -> Self::Living {
+        let Outcome { record, checks, metrics, as_expected } = self.clone();
+        let Doubts { caveats, upper_bounds } = Doubts::of(&record);
+        let upper_bounds =
+            upper_bounds.into_iter().map(|(name, bits)| (name, f64::from_bits(bits))).collect();
+        Self::Living { record: record.into(), checks, metrics, as_expected, upper_bounds, caveats }
+    }
+
+    fn freeze(living: &Self::Living) -> Outcome {
+        living.clone().into()
     }
 }
 
@@ -40,6 +78,12 @@ impl Outcome {
     #[must_use]
     pub fn verdict(&self) -> &'static str {
         verdicts::worst_verdict(&self.checks)
+    }
+
+    /// Returns the reasons to doubt the verdicts and the metrics, one sentence each.
+    #[must_use]
+    pub fn caveats(&self) -> Vec<String> {
+        Doubts::of(&self.record).caveats.iter().map(ToString::to_string).collect()
     }
 
     /// Returns the `invoked_index` of the offending operation, which is the last of the operations that demonstrate a

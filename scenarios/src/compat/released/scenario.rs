@@ -2,16 +2,16 @@
 
 use std::sync::Arc;
 
-use super::Failure;
+use super::{CheckSpec, Failure};
 use crate::format::error::ScenarioError;
 use crate::format::header_comment::Header;
 use crate::format::schema as living;
-use crate::format::schema::{ClusterSpec, CustomCheck, Expect, ModelSpec, NetworkSpec, RunSpec};
+use crate::format::schema::{ClusterSpec, Expect, ModelSpec, NetworkSpec, RunSpec};
 use models::Model;
 use sim_core::__private::Change;
-use sim_core::__private::compat::{Frozen, frozen_enum, frozen_struct, like_living};
+use sim_core::__private::compat::{Frozen, frozen_struct, like_living};
 use sim_core::fault::{FaultLine, PlannedFault};
-use sim_core::{ClientConfig, Distribution, FailureRules, FaultSpec, Fingerprint, Ratio, SimDuration};
+use sim_core::{ClientConfig, Distribution, FailureRules, FaultSpec, Fingerprint, SimDuration};
 
 /// A scenario: system, load, faults and checks.
 #[derive(Clone, Debug)]
@@ -48,69 +48,10 @@ pub struct Scenario {
     pub tie_break: Option<u64>,
 }
 
-frozen_enum! {
-    /// A check, evaluated during a run or after it.
-    #[derive(Clone, Debug, PartialEq)]
-    CheckSpec = living::CheckSpec {
-        ReadYourWrites,
-        MonotonicReads,
-        MonotonicWrites,
-        WritesFollowReads,
-        Fresh,
-        Converges(value: SimDuration),
-        Agrees(value: SimDuration),
-        Durable(value: SimDuration),
-        Updates(value: SimDuration),
-        Delivery {
-            after: SimDuration,
-            pipelined: bool,
-            retention: Option<SimDuration>,
-            retention_records: Option<usize>,
-            compacted: bool,
-        },
-        Consumed {
-            after: SimDuration,
-            may_repeat: bool,
-            may_lose: bool,
-        },
-        Effects {
-            after: SimDuration,
-            repeats: bool,
-        },
-        Linearizable,
-        Invariants,
-        Available(value: Ratio),
-        Live(value: Ratio),
-        Recovers(value: SimDuration),
-        Latency {
-            share: Ratio,
-            below: SimDuration,
-        },
-        Objective {
-            share: Ratio,
-            within: SimDuration,
-            full: bool,
-            period: Option<SimDuration>,
-        },
-        Share {
-            from: SimDuration,
-            until: SimDuration,
-            least: Ratio,
-            most: Ratio,
-        },
-        Metric(name: String, min: f64, max: f64),
-        Count(mark: String, min: u64, max: u64),
-        Steady(value: u32),
-        Reaches(value: String),
-        Sometimes(value: String),
-        Own(value: CustomCheck),
-    }
-}
+like_living!(Scenario);
 
-like_living!(Scenario, CheckSpec);
-
-/// The copy's `model` keeps the living scenario. That supplies whatever the copy cannot hold: newer settings, the
-/// `failures` of clients, and newer faults, policies and checks in the lists that the program has not changed.
+/// The copy's `model` keeps the living scenario. That supplies whatever the copy cannot hold: newer settings, and
+/// the `failures` of clients.
 impl Frozen for Scenario {
     type Living = living::Scenario;
 
@@ -118,16 +59,19 @@ impl Frozen for Scenario {
         let mut model = self.model.clone();
         let origin = model.origin.take().map(Arc::unwrap_or_clone);
         let origin = origin.unwrap_or_else(|| living::Scenario::of(model.clone(), self.run.clone()));
-        let mut clients = restore(&self.clients, &origin.clients);
-        for (group, known) in clients.iter_mut().zip(&origin.clients) {
-            group.failures.clone_from(&known.failures);
+        let mut clients = self.clients.thaw();
+        let loaded = Vec::freeze(&origin.clients);
+        for (index, group) in clients.iter_mut().enumerate() {
+            if let Some(source) = source_of(index, &self.clients, &loaded) {
+                group.failures.clone_from(&origin.clients[source].failures);
+            }
         }
         living::Scenario {
             model,
             clients,
-            faults: restore(&self.faults, &origin.faults),
-            checks: restore(&self.checks, &origin.checks),
-            shows: restore(&self.shows, &origin.shows),
+            faults: self.faults.thaw(),
+            checks: self.checks.thaw(),
+            shows: self.shows.thaw(),
             about: self.about.clone(),
             tags: self.tags.clone(),
             cluster: self.cluster.clone(),
@@ -163,9 +107,18 @@ impl Frozen for Scenario {
     }
 }
 
-fn restore<T: Frozen<Living: Clone> + PartialEq>(list: &[T], origin: &[T::Living]) -> Vec<T::Living> {
-    let origin = origin.to_vec();
-    if list == Vec::<T>::freeze(&origin) { origin } else { list.iter().map(T::thaw).collect() }
+/// Returns the index in `loaded` of the client group that `groups[index]` comes from. That is an equal group if there is one.
+/// Otherwise the program has edited a group that is now missing: one with the same load and workload, or with the same index.
+fn source_of(index: usize, groups: &[ClientConfig], loaded: &[ClientConfig]) -> Option<usize> {
+    let group = &groups[index];
+    let likeness = |(source, known): (usize, &ClientConfig)| {
+        let is_equal = known == group;
+        let is_like = known.load == group.load && known.mix == group.mix;
+        let has_index = source == index;
+        let is_edited = !groups.contains(known) && (is_like || has_index);
+        (is_equal || is_edited).then_some((is_equal, is_like, has_index, source))
+    };
+    loaded.iter().enumerate().filter_map(likeness).max().map(|(.., source)| source)
 }
 
 impl PartialEq for Scenario {
@@ -232,7 +185,7 @@ impl Scenario {
     }
 
     /// Sets the `failures` of the client group with index `group`, if there is one. The rules are stored in `model`: set
-    /// them again after you replace `model` or reorder `clients`.
+    /// them again after you replace `model`, or reorder groups that differ only in these rules.
     pub fn set_failure_rules(&mut self, group: usize, rules: FailureRules) {
         let mut scenario = self.thaw();
         if let Some(own) = scenario.clients.get_mut(group) {
@@ -260,35 +213,56 @@ impl Scenario {
     }
 }
 
-impl CheckSpec {
-    #[must_use]
-    pub fn name(&self) -> String {
-        self.thaw().name()
-    }
+/// A parsed and validated scenario, ready to run.
+#[derive(Clone, Debug)]
+pub struct ValidScenario {
+    /// The scenario's library name, or the path it was read from.
+    pub name: String,
+    /// The source text, without overrides. It is RON: a file in YAML or JSON is translated.
+    pub text: String,
+    /// The overrides, `path=value` each.
+    pub overrides: Vec<String>,
+    /// The scenario with overrides applied.
+    pub scenario: Scenario,
+    /// Hash of the scenario's contents. Ignores comments, whitespace and whether defaults are written out.
+    pub hash: String,
+    /// One-line notes for the user: how referenced files were interpreted, and which settings have no effect.
+    pub notes: Vec<String>,
+    /// True if overrides change the scenario's behavior without setting `expect`. A violation that the file expects is
+    /// then optional.
+    pub changed: bool,
+    /// The capsule's seed, if the scenario was loaded from a capsule.
+    pub seed: Option<u64>,
 }
 
-frozen_struct! {
-    /// A parsed and validated scenario, ready to run.
-    #[derive(Clone, Debug)]
-    ValidScenario = crate::format::validated::ValidScenario {
-        /// The scenario's library name, or the path it was read from.
-        pub name: String,
-        /// The source text, without overrides. It is RON: a file in YAML or JSON is translated.
-        pub text: String,
-        /// The overrides, `path=value` each.
-        pub overrides: Vec<String>,
-        /// The scenario with overrides applied.
-        pub scenario: Scenario as frozen,
-        /// Hash of the scenario's contents. Ignores comments, whitespace and whether defaults are written out.
-        pub hash: String,
-        /// One-line notes for the user: how referenced files were interpreted, and which settings have no effect.
-        pub notes: Vec<String>,
-        /// True if overrides change the scenario's behavior without setting `expect`. A violation that the file expects is
-        /// then optional.
-        pub changed: bool,
-        /// The capsule's seed, if the scenario was loaded from a capsule.
-        pub seed: Option<u64>,
-    } added { warnings, short_names }
+impl Frozen for ValidScenario {
+    type Living = crate::format::validated::ValidScenario;
+
+    fn thaw(&self) -> Self::Living {
+        let ValidScenario { name, text, overrides, scenario, hash, notes, changed, seed } = self.clone();
+        let scenario = scenario.thaw();
+        // Each warning is among the notes, so most scenarios need no second look.
+        let reread = (!notes.is_empty()).then(|| Self::Living::embedded(&name, &scenario.to_text(), &[]));
+        let warnings = reread.and_then(Result::ok).map(|loaded| loaded.warnings).unwrap_or_default();
+        let short_names = Vec::new();
+        Self::Living { name, text, overrides, scenario, hash, notes, changed, seed, warnings, short_names }
+    }
+
+    fn freeze(living: &Self::Living) -> ValidScenario {
+        let crate::format::validated::ValidScenario {
+            name,
+            text,
+            overrides,
+            scenario,
+            hash,
+            notes,
+            changed,
+            seed,
+            ..
+        } = living.clone();
+        let scenario = Scenario::freeze(&scenario);
+        ValidScenario { name, text, overrides, scenario, hash, notes, changed, seed }
+    }
 }
 
 #[doc(hidden)]

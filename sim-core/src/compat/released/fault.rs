@@ -1,6 +1,6 @@
-//! The released `Fault`. It has no variant for `Errors`, and holds that fault as a `Slow` whose factor is invalid.
+//! The released `Fault`. It holds `Errors` and all newer faults as a `Slow` whose factor is invalid.
 
-use super::frozen::{Frozen, like_living};
+use super::frozen::{Frozen, like_living, opaque_duration};
 use crate::env::network::link::GilbertElliott;
 use crate::env::random::distribution::Distribution;
 use crate::faults::target::Names;
@@ -8,7 +8,13 @@ use crate::faults::{self as living, ByzantineMode, Crash, PartitionShape};
 use crate::types::time::SimDuration;
 use crate::types::units::{Bandwidth, Bytes, Ratio};
 
+/// The factor of the `Slow` that carries a fault newer than `Errors`.
+const CARRIER_FACTOR: f64 = f64::MIN.next_up();
+
 /// Kind of fault to inject into the targets.
+///
+/// A fault without a variant here, such as `DiskFull`, is an opaque `Slow` with a negative factor. [`Fault::name`] returns
+/// its real name.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Fault {
     /// The process crashes, and restarts when the fault ends.
@@ -148,16 +154,15 @@ impl Frozen for Fault {
     type Living = living::Fault;
 
     fn thaw(&self) -> living::Fault {
-        self.error_share()
-            .map_or_else(|| convert!(self.clone(), Fault => living::Fault), living::Fault::Errors)
+        let newer = self.error_share().map(living::Fault::Errors).or_else(|| self.carried());
+        newer.unwrap_or_else(|| convert!(self.clone(), Fault => living::Fault))
     }
 
-    #[allow(unreachable_patterns, clippy::allow_attributes, reason = "the living type may grow")]
     fn freeze(fault: &living::Fault) -> Fault {
         convert!(
             fault.clone(), living::Fault => Fault,
             living::Fault::Errors(share) => Fault::errors(share),
-            _ => unreachable!("`can_hold` is false for this variant")
+            _ => Fault::carry(fault, |text| Fault::Slow { factor: CARRIER_FACTOR, extra: opaque_duration(&text) })
         )
     }
 

@@ -1,8 +1,17 @@
 //! Declares frozen copies, and converts them to and from the living types.
 
+use std::any::Any;
 use std::collections::BTreeMap;
+use std::fmt::Debug;
+use std::sync::{Mutex, PoisonError};
 
 use indexmap::IndexMap;
+
+use crate::env::fingerprint::content_hash;
+use crate::types::time::SimDuration;
+
+/// Each carrier that this process has made, paired with its living value. See [`Frozen::carry`].
+static CARRIED: Mutex<Vec<Box<dyn Any + Send>>> = Mutex::new(Vec::new());
 
 /// A frozen copy of a type, or a collection of such copies.
 pub trait Frozen: Sized {
@@ -10,7 +19,8 @@ pub trait Frozen: Sized {
 
     fn thaw(&self) -> Self::Living;
 
-    /// Converts the living type, dropping the settings that the copy lacks. Requires [`Frozen::can_hold`].
+    /// Converts the living type, dropping the settings that the copy lacks. Requires [`Frozen::can_hold`], unless the
+    /// copy has a carrier for newer variants.
     fn freeze(living: &Self::Living) -> Self;
 
     /// Returns false if `living` has a variant that is newer than the copy.
@@ -25,16 +35,45 @@ pub trait Frozen: Sized {
     {
         Self::can_hold(living).then(|| Self::freeze(living)).filter(|frozen| frozen.thaw() == *living)
     }
+
+    /// Returns the carrier of a newer variant: an opaque value of a released variant, which thaws to `living`. `carrier`
+    /// makes it from a text that identifies `living`. No program may have a use for the same value.
+    fn carry(living: &Self::Living, carrier: fn(String) -> Self) -> Self
+    where
+        Self: Clone + PartialEq + Send + 'static,
+        Self::Living: Clone + Debug + Send,
+    {
+        let frozen = carrier(format!("{living:?}"));
+        if frozen.carried().is_none() {
+            let pair = Box::new((frozen.clone(), living.clone()));
+            CARRIED.lock().unwrap_or_else(PoisonError::into_inner).push(pair);
+        }
+        frozen
+    }
+
+    /// Returns the newer variant that this value carries, if any.
+    fn carried(&self) -> Option<Self::Living>
+    where
+        Self: PartialEq + 'static,
+        Self::Living: Clone,
+    {
+        let all = CARRIED.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut pairs = all.iter().filter_map(|pair| pair.downcast_ref::<(Self, Self::Living)>());
+        pairs.find(|(carrier, _)| carrier == self).map(|(_, living)| living.clone())
+    }
 }
 
-/// Omits the items that the copy cannot hold.
+/// Has one item for each living item.
 impl<T: Frozen> Frozen for Vec<T> {
     type Living = Vec<T::Living>;
     fn thaw(&self) -> Self::Living {
         self.iter().map(T::thaw).collect()
     }
     fn freeze(living: &Self::Living) -> Self {
-        living.iter().filter(|item| T::can_hold(item)).map(T::freeze).collect()
+        living.iter().map(T::freeze).collect()
+    }
+    fn can_hold(living: &Self::Living) -> bool {
+        living.iter().all(T::can_hold)
     }
 }
 
@@ -101,6 +140,11 @@ impl<T: Frozen> Frozen for Box<T> {
     fn can_hold(living: &Self::Living) -> bool {
         T::can_hold(living)
     }
+}
+
+/// Returns a duration of centuries that identifies a text, for a carrier.
+pub(super) fn opaque_duration(text: &str) -> SimDuration {
+    SimDuration(content_hash(text) | 1 << 63)
 }
 
 /// Implements the traits of settings through their living types.
@@ -184,7 +228,8 @@ macro_rules! __frozen_struct {
     };
 }
 
-/// Declares a frozen enum. Tuple fields need names too. The expression after `else` stands for any newer variant.
+/// Declares a frozen enum. Tuple fields need names too. The expression after `else` stands for any newer variant, and loses
+/// it. The function after `; carrier` keeps it instead; see [`Frozen::carry`].
 /// Fields after a semicolon are those that only the living variant has; they get their defaults.
 #[doc(hidden)]
 #[macro_export]
@@ -193,6 +238,7 @@ macro_rules! __frozen_enum {
     (@newer $newer:expr) => { $newer };
     (@holds $field:expr, $type:ty, frozen) => { $crate::__frozen_field!(can_hold $field, $type, frozen) };
     (@holds $field:expr, $type:ty $(, $module:ident)?) => { $crate::__frozen_field!(can_hold $field, $type) };
+    (@carried $frozen:expr, $carrier:expr) => { $frozen.carried() };
     (@has) => { false };
     (@has $newer:expr) => { true };
     ($(#[$meta:meta])* $name:ident = $living:ty { $(
@@ -200,7 +246,7 @@ macro_rules! __frozen_enum {
         $(($($item:ident: $item_type:ty $(as $item_kind:ident)?),*))?
         $({ $($(#[$field_meta:meta])* $field:ident: $field_type:ty $(as $field_kind:ident)?),* $(,)?
             $(; $($added:ident),*)? })?,
-    )* } $(else $newer:expr)?) => {
+    )* } $(else $newer:expr)? $(; carrier $carrier:expr)?) => {
         $(#[$meta])*
         pub enum $name {
             $($(#[$variant_meta])* $variant $(($($item_type),*))? $({ $($(#[$field_meta])* $field: $field_type),* })?),*
@@ -213,6 +259,9 @@ macro_rules! __frozen_enum {
             impl $crate::__private::compat::Frozen for $name {
                 type Living = $living;
                 fn thaw(&self) -> $living {
+                    $(if let Some(newer) = $crate::__frozen_enum!(@carried self, $carrier) {
+                        return newer;
+                    })?
                     match self {$(
                         $name::$variant $(($($item),*))? $({ $($field),* })? => Source::$variant
                             $(($($crate::__frozen_field!(thaw $item, $item_type $(, $item_kind)?)),*))?
@@ -227,6 +276,7 @@ macro_rules! __frozen_enum {
                         $(Source::$variant $(($($item),*))? $({ $($field,)* .. })? => $name::$variant
                             $(($($crate::__frozen_field!(freeze $item, $item_type $(, $item_kind)?)),*))?
                             $({ $($field: $crate::__frozen_field!(freeze $field, $field_type $(, $field_kind)?)),* })?,)*
+                        $(_ => Self::carry(living, $carrier),)?
                         _ => $crate::__frozen_enum!(@newer $($newer)?),
                     }
                 }

@@ -1,6 +1,6 @@
 //! The released types of a caller's policies, and the functions that take or return them.
 
-use super::frozen::{Frozen, frozen_enum, like_living};
+use super::frozen::{Frozen, frozen_enum, like_living, opaque_duration};
 use crate::env::random::Rng;
 use crate::policy::breaker::BreakerConfig;
 use crate::policy::bucket::{LeakyBucketConfig, TokenBucketConfig};
@@ -61,7 +61,7 @@ frozen_enum! {
         /// Fallback: replaces a failure with a degraded reply, such as a default or a stale value. Only for calls between
         /// services.
         Fallback,
-    }
+    }; carrier |text| Layer::Timeout(opaque_duration(&text))
 }
 
 like_living!(Layer);

@@ -107,7 +107,8 @@ impl From<living::Record> for Record {
 
 #[doc(hidden)]
 impl From<Record> for living::Record {
-    fn from(record: Record) -> living::Record {
+    fn from(mut record: Record) -> living::Record {
+        record.measures.retain(|name, _| !name.starts_with(Record::DOUBTS));
         let (faults, measures) = (record.faults.thaw(), record.measures);
         stored::decode(convert!(record => living::Record { faults, measures, ..Default::default() }))
     }
@@ -142,6 +143,10 @@ impl Injection {
 }
 
 impl Record {
+    /// The start of the name of an empty measure, in which the released `Outcome` keeps its caveats and bounds.
+    #[doc(hidden)]
+    pub const DOUBTS: &'static str = "squall: doubts ";
+
     /// Iterates over the faults that had an effect.
     pub fn effective_faults(&self) -> impl Iterator<Item = &Injection> {
         self.faults.iter().filter(|fault| fault.no_effect().is_none())

@@ -1,6 +1,6 @@
 //! The released triggers of faults.
 
-use super::frozen::{Frozen, frozen_enum, like_living};
+use super::frozen::{Frozen, frozen_enum, like_living, opaque_duration};
 use crate::env::random::distribution::Distribution;
 use crate::faults as living;
 use crate::types::time::SimDuration;
@@ -64,11 +64,13 @@ frozen_enum! {
             /// Maximum number of injections. The sequence starts over after each. Default: 1.
             times: u32,
         },
-    }
+    }; carrier |text| Trigger::At(opaque_duration(&text))
 }
 
 frozen_enum! {
     /// An event at a node or a client that can start or end a fault.
+    ///
+    /// An event without a variant here, such as `Syncs`, is an opaque `Mark`.
     #[derive(Clone, Debug, PartialEq, Eq)]
     Event = living::TriggerCondition {
         /// A node takes this role: `Becomes("leader")`.
@@ -88,7 +90,7 @@ frozen_enum! {
         Receives(name: String),
         /// A node replies to a client that its operation is done. In a replicated system, the entry is committed by then.
         Answers,
-    }
+    }; carrier |text| Event::Mark(format!("squall: {text}"))
 }
 
 like_living!(Trigger, Event);
