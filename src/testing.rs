@@ -14,15 +14,20 @@
 //!
 //! Panics in nodes are failures too, grouped by source line. A test also reruns its first seed and each failure, and
 //! fails if the model is not deterministic.
+//!
+//! A test passes if `squall explore` exits with 0 on the same seeds. It prints that command's caveats on standard error,
+//! where `cargo test` shows them even without `--nocapture`.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::sync::atomic::AtomicBool;
 
 use checks::verdict::Verdict;
 use models::Model;
 use scenarios::__private::{
-    Capsule, Expect, Failing, Failure, Nondeterminism, Outcome, Recheck, Regressions, SEED_VARIABLE, SeedRun,
-    ValidScenario, attempt, command, determinism, explore, only_seed, panics, registry,
+    Capsule, CheckSpec, Expect, Explored, Failing, Failure, Nondeterminism, Outcome, Recheck, Regressions,
+    SEED_VARIABLE, SeedRun, ValidScenario, attempt, command, determinism, explore_with_caveats, only_seed,
+    panics, registry,
 };
 use scenarios::{Campaign, CheckResult, Exploration, Seeds};
 use sim_core::__private::counted;
@@ -92,9 +97,7 @@ pub fn check_capsule<M: Model>(text: &str) {
             nearby.to_text(),
         ),
         state => {
-            // The standard harness names each test's thread after the test.
-            let thread = std::thread::current();
-            let test = thread.name().filter(|own| *own != "main").unwrap_or(name);
+            let test = test_name().unwrap_or_else(|| name.clone());
             if let Some(warning) = recheck_warning(&format!("the capsule of {test}"), &state) {
                 say!("warning: {warning}");
             }
@@ -118,16 +121,58 @@ fn require(deterministic: Result<(), Nondeterminism>) {
 }
 
 fn explore_and_assert(loaded: &ValidScenario, seeds: u64, kept: Option<Regressions>) -> Exploration {
+    assert!(seeds > 0, "a test requires at least one seed");
     let seeds = only_seed().map_or(1..seeds.saturating_add(1), |seed| seed..seed.saturating_add(1));
     let stop = AtomicBool::new(false);
-    let found = explore(loaded, &Seeds::all(seeds), &mut Campaign::new(0, &(), &stop));
+    let explored = explore_with_caveats(loaded, &Seeds::all(seeds), &mut Campaign::new(0, &(), &stop));
+    let doubts = doubts(loaded, &explored);
+    let found = explored.found;
     let findings = findings(loaded, &found);
     findings.iter().for_each(|finding| require(determinism::confirm(&finding.capsule)));
     if !found.as_expected {
         let kept = kept.map(|kept| save_regressions(kept, loaded, &findings)).unwrap_or_default();
-        panic!("{}{kept}", report(loaded, &found, &findings));
+        let doubts: String = doubts.iter().map(|(kind, text)| format!("{kind}: {text}\n")).collect();
+        panic!("{}{kept}{doubts}", report(loaded, &found, &findings));
+    }
+    let test = test_name().unwrap_or_else(|| loaded.name.clone());
+    for (kind, text) in doubts {
+        say!("{kind} in {test}: {text}");
     }
     found
+}
+
+/// The standard harness names each test's thread after the test.
+fn test_name() -> Option<String> {
+    std::thread::current().name().filter(|name| *name != "main").map(String::from)
+}
+
+/// Returns the notes and caveats that `squall explore` prints beside its verdict, each with the word for its kind.
+fn doubts(loaded: &ValidScenario, explored: &Explored) -> Vec<(&'static str, String)> {
+    let mut caveats = explored.caveats.sentences();
+    caveats.extend(undecided(&explored.found));
+    if let Some(seed) = loaded.seed.filter(|seed| explored.found.runs.iter().all(|run| run.seed != *seed)) {
+        caveats.push(format!("the saved run has seed {seed}, which is not among these"));
+    }
+    // The caveats have the warnings already.
+    let warnings: Vec<String> = loaded.warnings.iter().map(ToString::to_string).collect();
+    let notes = loaded.notes.iter().filter(|note| !warnings.contains(note));
+    let notes = notes.map(|note| ("note", note.clone()));
+    notes.chain(caveats.into_iter().map(|caveat| ("caveat", caveat))).collect()
+}
+
+/// Returns a sentence for each check without a verdict in a run that is nevertheless as expected. A `Sometimes` check
+/// needs only one run with a verdict.
+fn undecided(found: &Exploration) -> Vec<String> {
+    let mut checks: BTreeMap<&str, (u64, &str)> = BTreeMap::new();
+    let accepted = found.runs.iter().filter_map(|run| run.result.as_ref().ok()).filter(|run| run.as_expected);
+    for check in accepted.filter(|run| run.verdict == "unknown").flat_map(|run| &run.failed) {
+        if CheckSpec::sometimes_mark(&check.name).is_none() {
+            checks.entry(&check.name).or_insert((0, &check.detail)).0 += 1;
+        }
+    }
+    let runs = found.runs.len();
+    let sentence = |(name, (count, reason))| format!("{name}: unknown in {count} of {runs} runs: {reason}");
+    checks.into_iter().map(sentence).collect()
 }
 
 /// Saves the first run of each unexpected failure as a regression run. Returns a line of text for each.
@@ -197,7 +242,7 @@ fn report(loaded: &ValidScenario, found: &Exploration, findings: &[Finding]) -> 
     let seed = first.seed;
     let _ = writeln!(text, "\nseed {seed}");
     text.push_str(&describe_checks(&attempt(loaded, seed)));
-    let test = std::thread::current().name().map_or(String::new(), |name| format!(" {name}"));
+    let test = test_name().map_or(String::new(), |name| format!(" {name}"));
     let replay = command("replay", &loaded.name, &loaded.overrides, seed);
     let _ = write!(
         text,

@@ -1,5 +1,6 @@
 //! All integration tests of this crate, in one binary.
 
+mod agreement;
 mod commands;
 mod common;
 mod figures;
@@ -7,7 +8,6 @@ mod golden;
 mod input;
 mod manual;
 mod output;
-mod released_types;
 mod renamed_roles;
 mod skips;
 mod structure;

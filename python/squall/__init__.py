@@ -10,13 +10,14 @@ Each function runs the command of the same name, and returns its result:
 from ._arguments import Scenario
 from ._binary import find_binary
 from ._commands import capacity, check, compare, explore, hunt, import_, run, show, sweep, validate
-from ._errors import InputError, InternalError, SquallError
+from ._errors import CaveatWarning, InputError, InternalError, SquallError
 from ._planning import Capacity, Import, Validation
 from ._progress import Progress
 from ._results import Check, Comparison, Exploration, Hunt, Result, Run, Sweep, Verdict
 
 __all__ = [
     "Capacity",
+    "CaveatWarning",
     "Check",
     "Comparison",
     "Exploration",

@@ -1,4 +1,4 @@
-"""Exceptions. A failed check is a result, and raises none of them."""
+"""Exceptions and warnings. A failed check is a result, and raises none of them."""
 
 from __future__ import annotations
 
@@ -39,6 +39,10 @@ class InternalError(SquallError):
     """A run panicked or was not deterministic (exit code 3), or something else ended the binary."""
 
 
-for _class in (SquallError, InputError, InternalError):
+class CaveatWarning(UserWarning):
+    """A result is ok, but there is a reason to doubt it."""
+
+
+for _class in (SquallError, InputError, InternalError, CaveatWarning):
     # Tracebacks show the public name.
     _class.__module__ = "squall"

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import io
+import sys
+import warnings
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
@@ -12,7 +14,7 @@ from typing import TYPE_CHECKING, Any, Literal, cast
 
 from . import _notebook
 from ._arguments import STANDARD_INPUT
-from ._errors import SquallError
+from ._errors import CaveatWarning, SquallError
 from ._process import Reply
 
 if TYPE_CHECKING:
@@ -36,6 +38,7 @@ class Result(ABC):
         self.json: dict[str, Any] = reply.document
         self.ok: bool = reply.exit_code == 0
         self.log: str = reply.log
+        self._has_warned = False
 
     @property
     @abstractmethod
@@ -64,7 +67,16 @@ class Result(ABC):
         return cast("list[dict[str, Any]]", self.json.get("caveats", []))
 
     def __bool__(self) -> bool:
-        """Returns `ok`, so that `assert squall.run(…)` can fail."""
+        """Returns `ok`, so that `assert squall.run(…)` can fail. The first pass issues a warning for each caveat."""
+        if self.ok and not self._has_warned:
+            self._has_warned = True
+            for caveat in self.caveats:
+                try:
+                    warnings.warn(f"{self._subject()}: {caveat['detail']}", CaveatWarning, stacklevel=2)
+                except CaveatWarning as warning:
+                    # Even under `-W error`, the verdict stays that of the command line.
+                    caller = sys._getframe(1)
+                    warnings.showwarning(warning, CaveatWarning, caller.f_code.co_filename, caller.f_lineno)
         return self.ok
 
     def __repr__(self) -> str:
