@@ -1,7 +1,7 @@
 //! A panic fails its run whatever a host does to the panic hook.
 
 use std::panic;
-use std::process::Command;
+use std::process::{Command, Output};
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -17,14 +17,21 @@ const TASKS: [(fn(), u32); 2] = [
 ];
 
 /// Runs `test` in a process of its own, because all tests of a process share one hook.
-fn alone(test: fn()) {
+/// Returns `None` within that process.
+fn output_of(test: impl FnOnce()) -> Option<Output> {
     const IS_ALONE: &str = "SQUALL_TEST_IS_ALONE";
     if std::env::var_os(IS_ALONE).is_some() {
-        return test();
+        test();
+        return None;
     }
     let name = std::thread::current().name().expect("the name of the test").to_string();
     let mut harness = Command::new(std::env::current_exe().expect("this program"));
-    let output = harness.args(["--exact", &name]).env(IS_ALONE, "1").output().expect("it starts");
+    Some(harness.args(["--exact", &name]).env(IS_ALONE, "1").output().expect("it starts"))
+}
+
+/// Asserts that `test` passes in a process of its own.
+fn alone(test: fn()) {
+    let Some(output) = output_of(test) else { return };
     let text = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success() && text.contains(" 1 passed"), "{}\n{text}", output.status);
 }
@@ -104,6 +111,22 @@ fn a_panic_on_a_real_thread_fails_the_run() {
             assert!(report.contains("planted bug"), "{report}");
         }
     });
+}
+
+#[cfg(all(target_os = "linux", target_env = "gnu", not(feature = "portable")))]
+#[test]
+fn a_hook_that_exits_is_no_success_and_shows_the_panic() {
+    let chain = || {
+        let previous = panic::take_hook();
+        panic::set_hook(Box::new(move |info| {
+            previous(info);
+            std::process::exit(0);
+        }));
+    };
+    let Some(output) = output_of(move || test(chain, TASKS[0].0).run()) else { return };
+    let text = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(3), "{text}");
+    assert!(text.contains("server calls `exit(0)` with seed 1, after a panic: planted bug"), "{text}");
 }
 
 #[test]

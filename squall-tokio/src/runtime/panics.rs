@@ -2,6 +2,7 @@
 
 use std::any::Any;
 use std::cell::OnceCell;
+use std::io::Write as _;
 use std::panic::{self, PanicHookInfo};
 use std::sync::{Arc, Weak};
 
@@ -12,6 +13,7 @@ use sim_core::Peer;
 use super::ambient;
 use super::escapes::Kind;
 use super::process::Process;
+use super::watchdog::EXIT_CODE;
 
 /// The advice for tokio's panic in a runtime without I/O, after a real socket and without one.
 const SOCKETS: &str = "tokio's own sockets do not work under simulation; use `squall_tokio::net`";
@@ -51,6 +53,21 @@ pub(crate) fn on_unwinding(payload: &(dyn Any + Send)) {
     if let (Some(message), Some(process)) = (message, Process::try_current().or_else(starter)) {
         fail(&process, Some(UNKNOWN_LINE.into()), advice(&process, message).unwrap_or(message));
     }
+}
+
+/// Explains that a node ends the real process, as its panic hook may. Returns the exit code, which is never a success.
+pub(crate) fn on_exit(code: i32) -> i32 {
+    let process = Process::current();
+    let panic = process.run.panic.peek(|panic| Some(format!(", after a panic: {}", panic.as_ref()?.message)));
+    // Unlike `eprintln!`, this is not captured by a test that will never end.
+    let _ = writeln!(
+        std::io::stderr(),
+        "error: {} calls `exit({code})` with seed {}{}\nThat ends all nodes and tests; do not exit under simulation",
+        process.name(),
+        process.run.seed,
+        panic.flatten().unwrap_or_default(),
+    );
+    if code == 0 { EXIT_CODE } else { code }
 }
 
 /// Fails the run as a panic at this place would.

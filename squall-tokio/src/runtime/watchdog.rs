@@ -21,7 +21,7 @@ const WARNING_AFTER: SimDuration = SimDuration::secs(5);
 /// A wait for other runs yields this often before it sleeps.
 const YIELDS: u32 = 1000;
 /// Squall's exit code for a run that cannot go on.
-const EXIT_CODE: i32 = 3;
+pub(super) const EXIT_CODE: i32 = 3;
 
 static RUNS: LazyLock<Shared<Vec<Entry>>> = LazyLock::new(|| {
     let patrol = || loop {

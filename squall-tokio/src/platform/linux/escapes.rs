@@ -1,4 +1,4 @@
-//! Notices when a node's tasks change or miss a real file, open a real socket, or start a real thread or process.
+//! Notices when a node's tasks change or miss a real file, open a real socket, start a real thread or process, or exit.
 
 use std::ffi::{CStr, c_char, c_int, c_long, c_uint, c_void};
 use std::sync::{Arc, Weak};
@@ -83,6 +83,12 @@ unsafe extern "C" fn statx(folder: c_int, path: Text, flags: c_int, mask: c_uint
     }
     // SAFETY: These are the caller's arguments.
     unsafe { libc::syscall(libc::SYS_statx, c_long::from(folder), path, c_long::from(flags), c_long::from(mask), result) as c_int }
+}
+
+#[unsafe(no_mangle)]
+unsafe extern "C" fn exit(code: c_int) -> ! {
+    let code = if ambient::is_inside() { panics::on_exit(code) } else { code };
+    ambient::outside(|| real!(exit(code: c_int) -> !))
 }
 
 /// A real thread starts even if it stops the run, because a failure would poison a library's shared pool for all runs.
