@@ -37,7 +37,7 @@ pub enum Warning {
     },
 }
 
-pub(super) fn of(scenario: &Scenario) -> Vec<Warning> {
+pub(crate) fn of(scenario: &Scenario) -> Vec<Warning> {
     let mut found = Vec::new();
     let network = &scenario.network;
     if network.topology.is_some() && ![plain_link(), NetworkSpec::usual().link].contains(&network.link) {

@@ -241,9 +241,7 @@ impl Frozen for ValidScenario {
     fn thaw(&self) -> Self::Living {
         let ValidScenario { name, text, overrides, scenario, hash, notes, changed, seed } = self.clone();
         let scenario = scenario.thaw();
-        // Each warning is among the notes, so most scenarios need no second look.
-        let reread = (!notes.is_empty()).then(|| Self::Living::embedded(&name, &scenario.to_text(), &[]));
-        let warnings = reread.and_then(Result::ok).map(|loaded| loaded.warnings).unwrap_or_default();
+        let warnings = crate::format::warnings::of(&scenario);
         let short_names = Vec::new();
         Self::Living { name, text, overrides, scenario, hash, notes, changed, seed, warnings, short_names }
     }
