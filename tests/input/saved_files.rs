@@ -246,8 +246,9 @@ fn values_that_differ_in_a_byte_are_not_equal() {
 #[test]
 fn porcupines_formats_say_what_is_judged() {
     let file = folder("porcupine").join("history.txt");
-    let line = |kind| format!("{{:process 0, :type :{kind}, :f :put, :key \"0\", :value \"x\"}}\n");
-    std::fs::write(&file, line("invoke") + &line("ok")).expect("a file");
+    let line = |kind, call| format!("{{:process 0, :type :{kind}, :f :{call}, :key \"0\", :value \"x\"}}\n");
+    let operation = |call| line("invoke", call) + &line("ok", call);
+    std::fs::write(&file, operation("put") + &operation("get")).expect("a file");
     for format in ["porcupine-kv", "Porcupine-KV"] {
         let judged = squall(&["check", path(&file), "--format", format]);
         assert_eq!(code(&judged), 0, "{}", err(&judged));

@@ -125,8 +125,7 @@ fn bounds(args: &CheckArgs) -> Bounds {
 fn with_stored_options(model: &str, store: &Store, args: &CheckArgs) -> (CheckArgs, Vec<String>) {
     let (mut args, mut options) = (args.clone(), Vec::new());
     let is_transactional = ["list-append", "rw-register"].contains(&model.trim_start_matches("txn-"));
-    // Do not copy strict serializability from the store. It is the default anyway, and naming it would start an extra
-    // search that Elle (Jepsen's transaction checker) does not run.
+    // Do not copy strict serializability from the store. It is the default anyway.
     let is_weaker = !store.consistency.is_empty() && store.consistency != ["strict-serializable"];
     if is_transactional && is_weaker && args.consistency.is_empty() && args.anomalies.is_empty() {
         args.consistency.clone_from(&store.consistency);

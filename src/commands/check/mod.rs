@@ -43,7 +43,7 @@ pub struct CheckArgs {
     /// mutex, log, list-append, rw-register, set-full, bank, counter-bounds, long-fork, write-skew, convergence,
     /// staleness, durability, updates, delivery, effects. Or a Maelstrom workload: echo, unique-ids, broadcast, g-set,
     /// g-counter, pn-counter, lin-kv, kafka, txn-list-append, txn-rw-register. Or a consistency model for registers:
-    /// sequential, causal, read-atomic, monotonic-reads … [default: inferred for each file from its store and its
+    /// sequential, causal, causal-memory, read-atomic, monotonic-reads … [default: inferred for each file from its store and its
     /// operations]
     #[arg(long, value_parser = lowercase, default_value = "", hide_default_value = true)]
     pub model: String,
@@ -51,14 +51,15 @@ pub struct CheckArgs {
     #[arg(long, default_value = "auto", value_parser = format, ignore_case = true)]
     pub format: FormatArg,
     /// Initial value of each register or key, as EDN: nil, 0, "text"; for a set, queue or stack [1 2] [default: nil, or
-    /// 0 or "" if a read returned that value before it was written]
+    /// 0 or "" if a read returned that value before it was written; rw-register: nil]
     #[arg(long, value_parser = read_value)]
     pub initial: Option<sim_core::Value>,
     /// Take a read of nil literally: the register was empty. Registers start at nil unless --initial sets another value
     /// [default: a read of nil may have returned anything, as in Knossos]
     #[arg(long)]
     pub strict: bool,
-    /// Consistency models to check, such as linearizable,sequential,causal or strict-serializable,snapshot-isolation
+    /// Consistency models to check, such as linearizable,sequential,causal or strict-serializable,snapshot-isolation.
+    /// causal tests causal convergence; causal-memory lets each process order concurrent writes itself
     /// [default: linearizable, or strict-serializable]
     #[arg(long, value_delimiter = ',')]
     pub consistency: Vec<String>,

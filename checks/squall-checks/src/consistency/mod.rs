@@ -2,6 +2,7 @@
 
 pub(crate) mod anomalies;
 pub(crate) mod audit;
+mod evidence;
 pub(crate) mod graph;
 pub(crate) mod linearizability;
 pub(crate) mod result;

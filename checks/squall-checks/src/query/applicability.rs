@@ -39,7 +39,7 @@ impl super::Query {
                 ("a register", "read, write, cas, delete, append, txn")
             }
             CheckTarget::Objects(model, _) => operations(*model),
-            CheckTarget::Transactions(options, _) if options.workload == Workload::ListAppend => {
+            CheckTarget::Transactions(options) if options.workload == Workload::ListAppend => {
                 ("list-append", "transactions of appends and reads, append, read")
             }
             CheckTarget::Transactions(..) => {
@@ -93,7 +93,7 @@ impl super::Query {
                 )
             }
             CheckTarget::Objects(model, _) => object_supports(*model, call),
-            CheckTarget::Transactions(options, _) => workload_supports(options.workload, entry),
+            CheckTarget::Transactions(options) => workload_supports(options.workload, entry),
             CheckTarget::SetFull(_) => matches!(call, Call::Insert(_) | Call::Add(_) | Call::Read),
             CheckTarget::Invariant(invariant, _) => invariant.supports(call),
         }

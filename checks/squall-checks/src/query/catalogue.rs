@@ -1,7 +1,7 @@
 //! The model names that `squall check --model` accepts, with a one-line description of each.
 
 /// The name and description of every model and consistency level.
-pub const CATALOGUE: [(&str, &str); 43] = [
+pub const CATALOGUE: [(&str, &str); 44] = [
     (
         "register",
         "Linearizability of registers with read, write and compare-and-set; weaker ones by --consistency",
@@ -22,42 +22,31 @@ pub const CATALOGUE: [(&str, &str); 43] = [
     ),
     (
         "causal",
-        "Reads see all causally earlier writes (Biswas & Enea's axioms); for registers of unique values",
-    ),
-    ("read-atomic", "A transaction sees all or none of another's writes; for registers of unique values"),
-    (
-        "read-committed",
-        "No read is older than what its transaction has seen before; for registers of unique values",
-    ),
-    ("read-your-writes", "A read is no older than its session's own writes; for registers of unique values"),
-    (
-        "monotonic-reads",
-        "A read is no older than what its session read before; for registers of unique values",
+        "Causal convergence: reads see all causally earlier writes, and all agree on the order of writes",
     ),
     (
-        "monotonic-writes",
-        "A reader of a write also sees that session's earlier writes; for registers of unique values",
+        "causal-memory",
+        "Reads see all causally earlier writes; each process may order concurrent writes itself",
     ),
-    (
-        "writes-follow-reads",
-        "A reader of a write also sees what the writer had read; for registers of unique values",
-    ),
-    ("serializable", "A serial order of the transactions exists, found by search: small histories"),
-    ("strong-session-serializable", "The same, respecting each session: small histories"),
-    ("strict-serializable", "The same, respecting real time: small histories"),
-    (
-        "snapshot-isolation",
-        "Transactions read snapshots, and no concurrent two write the same key: small histories",
-    ),
-    ("strong-session-snapshot-isolation", "The same, respecting each session: small histories"),
-    ("strong-snapshot-isolation", "The same, respecting real time: small histories"),
+    ("read-atomic", "A transaction sees all or none of another's writes; for registers"),
+    ("read-committed", "No read is older than what its transaction has seen before; for registers"),
+    ("read-your-writes", "A read is no older than its session's own writes; for registers"),
+    ("monotonic-reads", "A read is no older than what its session read before; for registers"),
+    ("monotonic-writes", "A reader of a write also sees that session's earlier writes; for registers"),
+    ("writes-follow-reads", "A reader of a write also sees what the writer had read; for registers"),
+    ("serializable", "A serial order of the transactions exists, found by search"),
+    ("strong-session-serializable", "The same, respecting each session"),
+    ("strict-serializable", "The same, respecting real time"),
+    ("snapshot-isolation", "Transactions read snapshots, and no concurrent two write the same key"),
+    ("strong-session-snapshot-isolation", "The same, respecting each session"),
+    ("strong-snapshot-isolation", "The same, respecting real time"),
     (
         "list-append",
         "Isolation of transactions that append to lists, as Elle infers it; --consistency, --anomalies",
     ),
     (
         "rw-register",
-        "Isolation of transactions on registers, as Elle infers it; --assume says what orders versions",
+        "Isolation of transactions on registers, by inference and by search; --assume says what orders versions",
     ),
     ("delivery", "Each record appended to a log appears exactly once, and in order"),
     ("effects", "Each operation eventually takes effect everywhere or nowhere, and at most once"),

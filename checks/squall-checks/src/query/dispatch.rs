@@ -12,10 +12,11 @@ use crate::consistency::transactions::{self, Anomaly, Model, Workload};
 use crate::consistency::weak::{isolation, sessions};
 
 /// The names of the consistency levels for operations on objects.
-const LEVELS: [&str; 15] = [
+const LEVELS: [&str; 16] = [
     "linearizable",
     "sequential",
     "causal",
+    "causal-memory",
     "read-atomic",
     "read-committed",
     "read-your-writes",
@@ -35,9 +36,8 @@ const LEVELS: [&str; 15] = [
 pub(super) enum CheckTarget {
     /// An object model, checked at each of these consistency levels.
     Objects(linearizability::Model, Vec<Level>),
-    /// A transactional workload. The flag is set when the user names consistency models, and enables the search for the
-    /// order of each register's versions.
-    Transactions(transactions::Options, bool),
+    /// A transactional workload.
+    Transactions(transactions::Options),
     /// The set-full checker, which tracks each element added to a set. If the flag is set, the set must also be
     /// linearizable.
     SetFull(bool),
@@ -52,6 +52,7 @@ pub(super) enum CheckTarget {
 pub(super) enum Level {
     Linearizable,
     Sequential,
+    CausalMemory,
     Isolation(isolation::Level),
     Session(sessions::Guarantee),
     /// A transactional isolation level, checked without a known version order.
@@ -83,11 +84,8 @@ impl CheckTarget {
                 }
                 subject
             }
-            "list-append" => CheckTarget::Transactions(transactional(Workload::ListAppend, args)?, false),
-            "rw-register" => CheckTarget::Transactions(
-                transactional(Workload::RwRegister, args)?,
-                !args.consistency.is_empty(),
-            ),
+            "list-append" => CheckTarget::Transactions(transactional(Workload::ListAppend, args)?),
+            "rw-register" => CheckTarget::Transactions(transactional(Workload::RwRegister, args)?),
             "set-full" => {
                 let mut others = args.consistency.iter().filter(|name| !name.starts_with("linearizab"));
                 if let Some(other) = others.next().or(args.anomalies.first()).or(args.assume.first()) {
@@ -196,7 +194,9 @@ fn transactional(workload: Workload, args: &QueryArgs<'_>) -> Result<transaction
             "\"{name}\" is for the model rw-register; lists show the order of their versions"
         ));
     }
-    if let Some(name) = names.iter().find(|name| Model::parse(name).is_ok_and(|model| !model.is_checkable()))
+    if let Some(name) = names
+        .iter()
+        .find(|name| Model::parse(name).map_or(level(name).is_ok(), |model| !model.is_checkable()))
     {
         return Err(format!(
             "transactions are not searched for what {name} forbids; of registers, --model register (or multi-register) \
@@ -244,7 +244,8 @@ fn level(name: &str) -> Result<Level, String> {
     Ok(match plain.as_str() {
         "linearizable" | "linearizability" => Level::Linearizable,
         "sequential" => Level::Sequential,
-        "causal" => Level::Isolation(isolation::Level::Causal),
+        "causal" | "causal convergence" => Level::Isolation(isolation::Level::Causal),
+        "causal memory" => Level::CausalMemory,
         "read committed" => Level::Isolation(isolation::Level::ReadCommitted),
         "read atomic" => Level::Isolation(isolation::Level::ReadAtomic),
         "serializable" => Level::Unordered(Isolation::Serializable, OrderConstraint::Nothing),
@@ -262,7 +263,7 @@ fn level(name: &str) -> Result<Level, String> {
             None => {
                 return Err(format!(
                     "no consistency of single operations is called \"{name}\"; there are linearizable, sequential, causal, \
-                     read-atomic, read-committed, read-your-writes, monotonic-reads, monotonic-writes, writes-follow-reads, \
+                     causal-memory, read-atomic, read-committed, read-your-writes, monotonic-reads, monotonic-writes, writes-follow-reads, \
                      and of transactions without a known order of versions serializable, snapshot-isolation, both also \
                      strong-session- and strong- (strict-serializable){}",
                     hint(name, LEVELS)

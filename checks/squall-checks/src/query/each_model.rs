@@ -42,10 +42,10 @@ pub fn each_model(query: &Query, foreign: &ParsedHistory, overall: &Verdict) -> 
             CheckTarget::Objects(model, levels) => {
                 (CheckTarget::Objects(*model, vec![levels[index]]), levels.len() == 1)
             }
-            CheckTarget::Transactions(options, seek) => {
+            CheckTarget::Transactions(options) => {
                 let models = vec![options.models[index]];
                 let alone = transactions::Options { models, anomalies: Vec::new(), ..options.clone() };
-                (CheckTarget::Transactions(alone, *seek), options.models.len() + options.anomalies.len() == 1)
+                (CheckTarget::Transactions(alone), options.models.len() + options.anomalies.len() == 1)
             }
             other => (other.clone(), true),
         };

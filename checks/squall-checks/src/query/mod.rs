@@ -6,8 +6,9 @@ mod applicability;
 mod catalogue;
 mod dispatch;
 pub(crate) mod each_model;
-mod exhaustive_search;
+mod evidence;
 pub(crate) mod infer;
+mod isolation;
 pub(crate) mod keys;
 mod maelstrom;
 pub(crate) mod sketch;
@@ -16,11 +17,13 @@ mod suggest;
 mod tests;
 mod workload;
 
-use sim_core::{Call, Entry, History, MicroOp, Value};
+use sim_core::{Call, History, Value};
 
 use crate::consistency::linearizability::{self, Decision};
 use crate::consistency::transactions::{self, version_search};
-use crate::consistency::weak::{isolation, sequential, sessions};
+use crate::consistency::vacuity::unless_vacuous;
+use crate::consistency::weak::isolation::Level::Causal;
+use crate::consistency::weak::{self, sequential, sessions};
 use crate::consistency::workloads::set_full;
 use crate::histories::key_names::NamedHistory;
 use crate::histories::{Clock, FileDetails, ParsedHistory};
@@ -101,7 +104,8 @@ impl Query {
             CheckTarget::Maelstrom(checker) => {
                 *checker == Checker::FinalSum && matches!(args.initial, Some(Value::Int(_)))
             }
-            CheckTarget::Transactions(..) | CheckTarget::SetFull(_) => false,
+            CheckTarget::Transactions(options) => options.workload == transactions::Workload::RwRegister,
+            CheckTarget::SetFull(_) => false,
         };
         if let Some(initial) = args.initial.as_ref().filter(|initial| !begins && **initial != Value::Nil) {
             return Err(format!(
@@ -110,7 +114,8 @@ impl Query {
             ));
         }
         let configurations_max = linearizability::Options::default().configurations_max;
-        let initial = args.initial.clone().or((args.model == "lin-kv").then_some(Value::Nil));
+        let starts_empty = args.model == "lin-kv" || matches!(subject, CheckTarget::Transactions(_));
+        let initial = args.initial.clone().or(starts_empty.then_some(Value::Nil));
         let allows_repeats = matches!(args.model, "broadcast" | "g-set");
         Ok(Query {
             subject,
@@ -199,7 +204,7 @@ impl Query {
         let (history, initial) = (&foreign.history, options.initial.clone());
         let named = NamedHistory::new(history, &foreign.keys);
         let inner = match &self.subject {
-            subject if let Some(reason) = vacuity_reason(subject, history) => {
+            subject if let Some(reason) = evidence::without_results(subject, history) => {
                 Inner::Done(Box::new(QueryResult::from(Verdict::Unknown(format!("not judged: {reason}")))))
             }
             CheckTarget::Objects(linearizability::Model::PriorityQueue, _)
@@ -214,9 +219,8 @@ impl Query {
                 Inner::Done(Box::new(QueryResult::from(Verdict::Unknown(reason))))
             }
             CheckTarget::Objects(model, levels) => check_levels(history, *model, levels, &options),
-            CheckTarget::Transactions(options, seek) => {
-                let inferred = QueryResult::from(transactions::check(named, options));
-                Inner::Done(Box::new(exhaustive_search::refine_by_search(inferred, named, options, *seek)))
+            CheckTarget::Transactions(expected) => {
+                Inner::Done(Box::new(isolation::check(named, expected, &options)))
             }
             CheckTarget::SetFull(false) if self.allows_repeats => {
                 Inner::Done(Box::new(maelstrom::grow_only_set(history)))
@@ -225,7 +229,9 @@ impl Query {
                 Inner::Done(Box::new(QueryResult::from(set_full::check(history, *linearizable).1)))
             }
             CheckTarget::Maelstrom(checker) => {
-                Inner::Done(Box::new(checker.check(history, &self.final_reads, &initial)))
+                let mut answer = checker.check(history, &self.final_reads, &initial);
+                answer.verdict = unless_vacuous(answer.verdict, || evidence::of_maelstrom(*checker, named));
+                Inner::Done(Box::new(answer))
             }
             CheckTarget::Invariant(invariant, bounds) => {
                 Inner::Done(Box::new(self.check_workload(*invariant, bounds, foreign, &initial)))
@@ -259,35 +265,14 @@ impl Query {
                 )));
             }
         }
+        answer.verdict = unless_vacuous(answer.verdict, || evidence::of_workload(invariant, bounds, named));
+        answer.notes.extend(evidence::idle_note(&answer.verdict, named.history));
         if answer.verdict.is_fail() && invariant.is_by_key() {
             answer.notes.extend(keys::violated(named.history, &foreign.keys, |part| {
                 invariant.judge(NamedHistory::new(part, &foreign.keys), initial, bounds).is_fail()
             }));
         }
         answer
-    }
-}
-
-/// Returns why the history has nothing to check, if that is the case.
-fn vacuity_reason(subject: &CheckTarget, history: &History) -> Option<&'static str> {
-    use linearizability::Model;
-    let looks = |entry: &&Entry| matches!(entry.operation.call, Call::Read | Call::Cas { .. });
-    let is_register = matches!(subject, CheckTarget::Objects(Model::Register | Model::KeyValue, _));
-    let mut looking = history.entries.iter().filter(looks).peekable();
-    let is_read = |step: &MicroOp| matches!(step, MicroOp::Read(..));
-    let reads =
-        |entry: &&Entry| matches!(&entry.operation.call, Call::Txn(steps) if steps.iter().any(is_read));
-    let mut reading = history.entries.iter().filter(reads).peekable();
-    if history.entries.is_empty() {
-        Some("there are no operations of clients")
-    } else if !history.entries.iter().any(Entry::is_ok) {
-        Some("no operation ended ok with a result to check")
-    } else if is_register && looking.peek().is_some() && !looking.any(Entry::is_ok) {
-        Some("no read says what it saw; --strict takes nil for an empty register")
-    } else if reading.peek().is_some() && !reading.any(Entry::is_ok) {
-        Some("no transaction that reads ended ok")
-    } else {
-        None
     }
 }
 
@@ -315,7 +300,7 @@ fn check_levels<'a>(
         let verdict = match *level {
             Level::Linearizable
                 if model == linearizability::Model::MultiRegister
-                    && let Some(verdict) = exhaustive_search::by_values(named, initial) =>
+                    && let Some(verdict) = isolation::by_values(named, initial) =>
             {
                 verdict
             }
@@ -327,19 +312,29 @@ fn check_levels<'a>(
                 Some(verdict) => verdict,
                 None => return Inner::NotSequential(history, model),
             },
-            Level::Isolation(isolation::Level::Causal) => sequential::check_causal(history, model, options),
-            Level::Isolation(level) => isolation::check(named, level, initial),
+            Level::CausalMemory => sequential::check_causal_memory(history, model, options),
+            Level::Isolation(Causal) => sequential::check_causal(history, model, options),
+            Level::Isolation(level) => weak::isolation::check(named, level, initial),
             Level::Session(guarantee) => sessions::check(named, guarantee, initial),
             Level::Unordered(isolation, respect) => version_search::check(named, isolation, respect, initial),
         };
-        if verdict.is_fail() {
-            return Inner::Done(Box::new(QueryResult::from(verdict)));
-        }
-        if worst == Verdict::Pass {
+        let verdict = unless_vacuous(verdict, || evidence::of_level(*level, named));
+        if verdict.is_fail() || worst == Verdict::Pass {
             worst = verdict;
         }
+        if worst.is_fail() {
+            break;
+        }
     }
-    Inner::Done(Box::new(QueryResult::from(worst)))
+    let mut answer = QueryResult::from(worst);
+    answer.notes.extend(evidence::idle_note(&answer.verdict, history));
+    if levels.contains(&Level::Isolation(Causal)) && !levels.contains(&Level::CausalMemory) {
+        answer.notes.push(
+            "causal tests causal convergence; causal-memory lets each process order concurrent writes itself"
+                .to_owned(),
+        );
+    }
+    Inner::Done(Box::new(answer))
 }
 
 impl PendingResult<'_> {

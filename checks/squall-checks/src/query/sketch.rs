@@ -12,10 +12,11 @@ use crate::verdict::Verdict;
 /// Maximum number of bars. With so few, every search finishes.
 const BARS_MAX: usize = 12;
 
-const MODELS: [(&str, Level); 3] = [
+const MODELS: [(&str, Level); 4] = [
     ("linearizable", Level::Linearizable),
     ("sequential", Level::Sequential),
     ("causal", Level::Isolation(isolation::Level::Causal)),
+    ("causal-memory", Level::CausalMemory),
 ];
 
 /// A read or a write that succeeded. A bar precedes those that start at its end or later.
@@ -40,7 +41,7 @@ pub struct SketchVerdict {
     bars: Vec<usize>,
 }
 
-/// Judges bars by linearizability, sequential consistency and causal consistency.
+/// Judges bars by linearizability, sequential consistency, causal convergence and causal memory.
 ///
 /// # Errors
 /// There are too many bars, or no clients could have produced them.
@@ -80,6 +81,7 @@ pub fn judge_sketch(bars: &[Bar]) -> Result<Vec<SketchVerdict>, String> {
 fn check(history: &History, level: Level) -> Verdict {
     match level {
         Level::Isolation(_) => sequential::check_causal(history, Model::KeyValue, &Options::default()),
+        Level::CausalMemory => sequential::check_causal_memory(history, Model::KeyValue, &Options::default()),
         Level::Sequential => sequential::check_model(history, Model::KeyValue, &Options::default()),
         _ => linearizability::check(history, Model::KeyValue, &Options::default()),
     }

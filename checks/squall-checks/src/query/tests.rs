@@ -262,34 +262,27 @@ fn registers_without_a_known_order_are_searched_where_they_are_few() {
         assert_eq!(verdict_of(&mixed, model).0, "fail");
         assert_eq!(verdict_of(&mixed, model).1, [model]);
         let plain = [&mixed[..2], &[line(2, "[:r :x 1] [:r :y 1]")]].concat();
-        let (verdict, _, notes) = verdict_of(&plain, model);
-        assert!(verdict == "pass" && notes.contains("shows that"), "{verdict} {notes}");
+        assert_eq!(verdict_of(&plain, model).0, "pass");
     }
     // Unread writes add no constraints, however many there are.
     let crowd: Vec<String> = (0..700).map(|n| line(4 + n, &format!("[:w :z {n}]"))).collect();
     assert_eq!(verdict_of(&[&mixed[..], &crowd].concat(), "serializable").0, "fail");
     assert_eq!(verdict_of(&mixed, "read-committed"), ("pass", Vec::new(), String::new()));
-    // Without an explicit consistency model, the verdict comes from Elle-style inference and includes a note.
-    let foreign = read_bytes("test", mixed.concat().as_bytes(), &ReadOptions::default()).expect("a history");
-    let question =
-        Query::new(&QueryArgs { model: "rw-register", ..QueryArgs::default() }).expect("a question");
-    let told_by_default = question.ask(&foreign).answer();
-    assert_eq!(told_by_default.verdict.word(), "pass");
-    assert!(told_by_default.notes[0].contains("--consistency strict-serializable"));
     let unread = [line(0, "[:w :x 1]"), line(1, "[:r :x 1] [:r :y 7]"), line(2, "[:r :x 1]")];
-    let (verdict, _, notes) = verdict_of(&unread, "serializable");
-    assert!(verdict == "pass" && notes.contains("not decided"), "{verdict} {notes}");
+    let (verdict, not, notes) = verdict_of(&unread, "serializable");
+    assert!(
+        verdict == "fail" && not == ["read-uncommitted"] && notes.contains("--initial"),
+        "{verdict} {notes}"
+    );
     let many: Vec<String> = (0..3_000).map(|n| line(0, &format!("[:w {n} 1] [:r {n} 1]"))).collect();
-    let joined = [many.concat(), line(1, "[:r 0 1]")];
-    // An explicitly requested model that cannot be decided does not pass.
-    assert_eq!(verdict_of(&joined, "serializable").0, "unknown");
+    assert_eq!(verdict_of(&[many.concat(), line(1, "[:r 0 1]")], "serializable").0, "pass");
     // A key with too many writers to order does not hide a violation on other keys.
     let hot: Vec<String> =
         (0..500).map(|n| line(5, &format!("[:w :z {n}]")) + &line(6, &format!("[:r :z {n}]"))).collect();
     assert_eq!(verdict_of(&[&mixed[..], &hot].concat(), "serializable").0, "fail");
     assert_eq!(verdict_of(&hot, "serializable").0, "pass", "the order of the lines explains it");
     let late = [&hot[..], &[line(7, "[:r :z 7]")]].concat();
-    assert_eq!(verdict_of(&late, "serializable").0, "unknown");
+    assert_eq!(verdict_of(&late, "serializable").0, "pass", "the last read can come early");
 }
 
 /// Generates JSON events for a few interleaved transactions on three registers. Each value is written once.

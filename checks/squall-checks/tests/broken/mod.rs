@@ -1,12 +1,13 @@
 //! A table with a row for each checker that `squall check --model` accepts. Each row names the checker's reference test
 //! and a test system. The checker must pass the correct version of the system and fail the broken one.
 
+mod laws;
 mod objects;
 mod stores;
 
 use std::path::Path;
 
-use checks::__private::{Bounds, CATALOGUE, KeyNames, Query, QueryArgs};
+use checks::__private::{Bounds, CATALOGUE, KeyNames, Query, QueryArgs, QueryResult};
 use checks::{Format, ParsedHistory};
 use sim_core::{History, SimDuration};
 
@@ -47,6 +48,12 @@ const TABLE: &[Row] = &[
     (
         &["causal", "read-atomic", "read-committed"],
         (WEAK, "forced_pairs_decide_as_all_orders_do"),
+        "any replica answers any step",
+        stores::registers,
+    ),
+    (
+        &["causal-memory"],
+        ("tests/transactional/causal_memory.rs", "causal_memory_is_decided_as_by_all_orders"),
         "any replica answers any step",
         stores::registers,
     ),
@@ -145,6 +152,15 @@ const TABLE: &[Row] = &[
 
 /// Runs the checker called `name` and returns its verdict.
 fn asked(name: &str, history: History) -> &'static str {
+    with_query(name, history, |query, parsed| query.ask(parsed).word())
+}
+
+/// Like `asked`, with the grounds of the verdict.
+fn answer(name: &str, history: History) -> QueryResult {
+    with_query(name, history, |query, parsed| query.ask(parsed).answer())
+}
+
+fn with_query<T>(name: &str, history: History, ask: fn(&Query, &ParsedHistory) -> T) -> T {
     let bounds = match name {
         "staleness" | "k-staleness" => Bounds { versions: Some(0), ..Bounds::default() },
         "t-staleness" => Bounds { age: Some(SimDuration::ZERO), ..Bounds::default() },
@@ -159,7 +175,7 @@ fn asked(name: &str, history: History) -> &'static str {
         blank: false,
     };
     assert_eq!(question.misfit(&foreign), None, "{name}");
-    question.ask(&foreign).word()
+    ask(&question, &foreign)
 }
 
 #[test]

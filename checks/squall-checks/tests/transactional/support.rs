@@ -1,5 +1,7 @@
 //! History builders for the transaction and weak consistency tests.
 
+use checks::__private::{KeyNames, Query, QueryArgs, QueryResult};
+use checks::{Format, ParsedHistory};
 use sim_core::{Answer, Call, Entry, History, Key, MicroOp, Operation, Outcome, Reason, Time, Value};
 
 /// A small deterministic random number generator (SplitMix64).
@@ -13,6 +15,18 @@ impl Draws {
         z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
         (z ^ (z >> 31)) % n
     }
+}
+
+pub fn parsed(history: History) -> ParsedHistory {
+    ParsedHistory { history, format: Format::JsonLines, keys: KeyNames::default(), ours: true, blank: false }
+}
+
+/// Judges a history as `squall check` does. An empty `consistency` selects the model's default.
+pub fn ask(history: &History, model: &str, consistency: &str) -> QueryResult {
+    let consistency: Vec<String> = consistency.split_terminator(',').map(str::to_owned).collect();
+    let query =
+        Query::new(&QueryArgs { model, consistency: &consistency, ..QueryArgs::default() }).expect(model);
+    query.ask(&parsed(history.clone())).answer()
 }
 
 /// Builds an operation. `begin` and `end` serve both as timestamps and as event indexes.
@@ -38,7 +52,7 @@ pub fn transaction(process: u32, begin: u64, end: u64, steps: Vec<MicroOp>) -> E
 }
 
 /// Parses sequential transactions, one per line: a process, then steps. Steps are `ax1` (append 1 to x), `wx1` (write),
-/// `rx12` (read the list 1 2) and `rx.` (read nothing). A register read has one digit.
+/// `rx12` (read the list 1 2) and `rx.` (read nothing). A register read has one digit, and `wx.` deletes.
 ///
 /// A leading `!` marks a failure and `?` an unknown outcome. A leading `@3-8` sets the event indexes.
 pub fn script(text: &str) -> History {
@@ -76,7 +90,7 @@ fn step(word: &str, lists: bool) -> MicroOp {
     let values: Vec<Value> = chars.filter(|c| *c != '.').map(|c| Value::Int(c as i64 - '0' as i64)).collect();
     match kind {
         'a' => MicroOp::Append(key, values[0].clone()),
-        'w' => MicroOp::Write(key, values[0].clone()),
+        'w' => MicroOp::Write(key, values.first().cloned().unwrap_or_default()),
         _ if lists => MicroOp::Read(key, Some(Value::List(values))),
         _ => MicroOp::Read(key, Some(values.first().cloned().unwrap_or(Value::Nil))),
     }

@@ -6,7 +6,7 @@ use checks::__private::{Isolation, LENGTH_MAX, OrderConstraint, sequential};
 use checks::verdict::Verdict;
 use sim_core::{Answer, History, Key, MicroOp, Outcome, Value};
 
-use super::support::{Draws, script, transaction};
+use super::support::{Draws, ask, script, transaction};
 
 /// Random transactions over two keys; reads see some written value or none.
 fn random(draws: &mut Draws, single: bool) -> History {
@@ -137,6 +137,35 @@ fn fits(history: &History, order: &[usize], isolation: Isolation, respect: Order
 }
 
 #[test]
+fn repeated_values_are_decided_as_by_all_orders() {
+    let (mut draws, mut counts) = (Draws(12), [0; 2]);
+    for _ in 0..300 {
+        let mut history = random(&mut draws, false);
+        for entry in &mut history.entries {
+            let Outcome::Ok(Answer::Txn(steps)) = &mut entry.outcome else { continue };
+            for step in steps {
+                if let MicroOp::Write(_, value) | MicroOp::Read(_, Some(value)) = step
+                    && let Value::Int(number) = *value
+                {
+                    *value = if number % 3 == 0 { Value::Nil } else { Value::Int(number % 3) };
+                }
+            }
+        }
+        for (isolation, respect, model) in [
+            (Isolation::Serializable, OrderConstraint::RealTime, "strict-serializable"),
+            (Isolation::Snapshot, OrderConstraint::Nothing, "snapshot-isolation"),
+        ] {
+            let holds = by_hand(&history, isolation, respect);
+            let verdict = check(&history, isolation, respect, &Value::Nil);
+            assert_eq!(verdict.word(), if holds { "pass" } else { "fail" }, "{model} {history:?}");
+            assert_eq!(ask(&history, "rw-register", model).verdict.is_fail(), !holds, "{model} {history:?}");
+            counts[usize::from(holds)] += 1;
+        }
+    }
+    assert!(counts.iter().all(|count| *count > 100), "{counts:?}");
+}
+
+#[test]
 fn filling_in_and_searching_decides_as_all_orders_do() {
     let mut draws = Draws(11);
     let mut held = [[0; 2]; 3];
@@ -198,7 +227,11 @@ fn as_many_transactions_as_the_limit_says_are_judged() {
     for isolation in [Isolation::Serializable, Isolation::Snapshot] {
         let verdict = |count: usize| check(&long(count), isolation, OrderConstraint::Nothing, &Value::Nil);
         assert_eq!(verdict(LENGTH_MAX), Verdict::Pass, "{isolation:?}");
-        assert!(matches!(verdict(LENGTH_MAX + 1), Verdict::Unknown(_)), "{isolation:?}");
+        // Only an order that contradicts real time explains the last read.
+        let mut longer = long(LENGTH_MAX);
+        longer.entries.push(transaction(0, 90_000, 90_001, vec![MicroOp::Read(Key(0), Some(Value::Nil))]));
+        let verdict = |respect| check(&longer, isolation, respect, &Value::Nil).word();
+        assert_eq!([OrderConstraint::Nothing, OrderConstraint::RealTime].map(verdict), ["unknown", "fail"]);
     }
 }
 

@@ -130,14 +130,14 @@ fn asked(model: &str, consistency: &str, initial: Option<Value>, edn: &str) -> S
 }
 
 #[test]
-fn what_does_not_say_who_wrote_it_is_not_judged() {
+fn only_operations_of_registers_are_judged() {
     let event =
         |kind: &str, f: &str, value: &str| format!("{{:process 0 :type :{kind} :f :{f} :value {value}}}\n");
     let both = |f: &str, value: &str| event("invoke", f, value) + &event("ok", f, value);
     // The initial value is also written, so the source of the read is ambiguous.
     let again = both("read", "0") + &both("write", "1") + &both("write", "0");
-    assert_eq!(asked("register", "read-atomic", None, &again), "unknown");
-    assert_eq!(asked("register", "causal", None, &again), "pass", "it is sequentially consistent");
+    assert_eq!(asked("register", "read-atomic", None, &(again.clone() + &both("read", "0"))), "pass");
+    assert_eq!(asked("register", "causal", None, &(again.clone() + &both("read", "1"))), "fail");
     assert_eq!(
         asked("register", "causal", Some(Value::Int(7)), &again),
         "fail",
@@ -153,7 +153,7 @@ fn what_does_not_say_who_wrote_it_is_not_judged() {
     );
     assert_eq!(asked("queue", "", Some(Value::List(vec![Value::Int(4)])), &both("dequeue", "4")), "pass");
     // A consistency level given as the model implies registers.
-    assert_eq!(asked("causal", "", None, &both("read", "0")), "pass");
+    assert_eq!(asked("causal", "", None, &(both("write", "1") + &both("read", "1"))), "pass");
     // A transactional read of nil observed the initial state.
     let txn = both("txn", "[[:r 1 nil] [:w 1 5]]") + &both("txn", "[[:r 1 5]]");
     assert_eq!(asked("causal", "", None, &txn), "pass");

@@ -1,7 +1,7 @@
 //! The checks `Sequential` and `Causal`, and the histories that they cannot judge.
 
 use checks::__private::linearizability::{Model, Options, decide};
-use checks::__private::{describe_anomaly, sequential, vacuity};
+use checks::__private::{NamedHistory, describe_anomaly, sequential, vacuity};
 use checks::verdict::{DetailedVerdict, Verdict, unknown, with_detail};
 use sim_core::__private::ClientConfig;
 use sim_core::{Answer, Call, Entry, History, Outcome, Value};
@@ -11,15 +11,15 @@ use crate::format::object_model::object_model;
 /// Limit of the search for a sequential order. Its states hold all clients and keys, so they are large.
 const CONFIGURATIONS_MAX: u64 = 200_000;
 
-/// The checkers' headlines for these anomalies speak of commits and versions, which single operations do not have.
-const REWORDED: [&str; 2] = ["sequential consistency violation", "causal consistency violation"];
+/// The checker's headline for this anomaly speaks of versions, which single operations do not have.
+const NOT_SEQUENTIAL: &str = "sequential consistency violation";
 
 pub(super) fn check_sequential(
     clients: &[ClientConfig],
     history: &History,
     options: Options,
 ) -> DetailedVerdict {
-    let verdict = match object(clients, history) {
+    let mut verdict = match object(clients, history) {
         Ok(object) if decide(history, object, &options).word() == "pass" => Verdict::Pass,
         Ok(object) => sequential::check_model(
             history,
@@ -28,6 +28,12 @@ pub(super) fn check_sequential(
         ),
         Err(reason) => return unknown(reason),
     };
+    if let Verdict::Fail(witness) = &mut verdict
+        && witness.anomaly == NOT_SEQUENTIAL
+        && let Some(headline) = describe_anomaly(NOT_SEQUENTIAL)
+    {
+        witness.headline = headline;
+    }
     detailed(
         verdict,
         history,
@@ -40,15 +46,24 @@ pub(super) fn check_causal(
     history: &History,
     options: &Options,
 ) -> DetailedVerdict {
+    let passed =
+        "no read missed a write that happened before it, and all agree on the winners (causal convergence)";
+    check_registers(clients, history, passed, &|object| sequential::check_causal(history, object, options))
+}
+
+/// Runs a checker that supports only reads and writes of whole values.
+fn check_registers(
+    clients: &[ClientConfig],
+    history: &History,
+    passed: &str,
+    check: &dyn Fn(Model) -> Verdict,
+) -> DetailedVerdict {
     match object(clients, history) {
         // The checker skips failed appends, and would take the empty list for a value that nobody wrote.
         Ok(_) if has_appends(history) => {
             unknown("this check requires writes of whole values, but the clients append")
         }
-        Ok(object @ (Model::KeyValue | Model::MultiRegister)) => {
-            let verdict = sequential::check_causal(history, object, options);
-            detailed(verdict, history, "no read missed a write that happened before it")
-        }
+        Ok(object @ (Model::KeyValue | Model::MultiRegister)) => detailed(check(object), history, passed),
         Ok(other) => {
             unknown(format!("this check requires reads and writes of keys, but the clients use a {other}"))
         }
@@ -71,20 +86,11 @@ fn has_appends(history: &History) -> bool {
 }
 
 fn detailed(mut verdict: Verdict, history: &History, passed: &str) -> DetailedVerdict {
-    if let Verdict::Fail(witness) = &mut verdict
-        && REWORDED.contains(&witness.anomaly.as_str())
-        && let Some(headline) = describe_anomaly(&witness.anomaly)
-    {
-        witness.headline = headline;
+    if let Verdict::Fail(witness) = &mut verdict {
         // Reports date a violation by its last operation, but a cycle may begin anywhere.
         let end = |entry: &Entry| entry.is_ok().then_some(entry.completed_index);
         witness.entries.sort_by_key(|index| end(&history.entries[*index]));
     }
-    let missing = || {
-        let updates = |entry: &Entry| !entry.operation.call.is_read_only() && !entry.is_failed();
-        let has_update = history.entries.iter().any(updates);
-        vacuity::linearizability_vacuity(history)
-            .or((!has_update).then_some("no operation changed the state"))
-    };
+    let missing = || NamedHistory::from(history).order_vacuity();
     with_detail(vacuity::unless_vacuous(verdict, missing), passed)
 }

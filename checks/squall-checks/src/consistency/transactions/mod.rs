@@ -3,7 +3,7 @@
 //! cycles as anomalies, and reports which consistency models are ruled out and which may still hold.
 //!
 //! With append-only lists ([`Workload::ListAppend`]), one read reveals the order of all earlier versions. With
-//! registers ([`Workload::RwRegister`]), only part of that order can be inferred, and [`version_search`] searches for
+//! registers ([`Workload::RwRegister`]), only part of that order can be inferred, and [`definition`] decides
 //! the rest. Predicate reads are not supported, and there is no timeout.
 
 mod analysis;
@@ -11,6 +11,7 @@ mod auxiliary_nodes;
 mod backtracking;
 mod closure;
 mod cycles;
+pub(crate) mod definition;
 mod elements;
 mod explain;
 mod findings;
@@ -21,6 +22,8 @@ mod log;
 mod order;
 mod registers;
 mod rw_register;
+mod schedule;
+pub(crate) mod values;
 pub(crate) mod version_search;
 mod versions;
 

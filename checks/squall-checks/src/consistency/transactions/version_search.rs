@@ -5,14 +5,16 @@
 //! Snapshot isolation holds if every cycle has two adjacent anti-dependencies (Cerone & Gotsman, "Analysing Snapshot
 //! Isolation", PODC'16). The pruning follows Huang et al., "Efficient Black-box Checking of Snapshot Isolation in
 //! Databases" (VLDB'23), without their solver. The problem is NP-complete (Biswas & Enea, OOPSLA'19), so the verdict is
-//! unknown beyond fixed size limits.
+//! unknown beyond fixed size limits, unless [`super::schedule`] decides the history.
 
 use sim_core::Value;
 
 use super::backtracking::{Backtracker, Choice, Mark};
 use super::closure::Order;
 use super::order;
+use super::schedule::{self, Schedule};
 use crate::consistency::graph::{Edge, Graph, Searcher};
+use crate::consistency::weak::ambiguity;
 use crate::consistency::weak::reads_from::{INITIAL, ReadsFrom};
 use crate::histories::key_names::NamedHistory;
 use crate::verdict::{Verdict, Witness, WitnessEdge};
@@ -37,7 +39,7 @@ pub enum OrderConstraint {
     RealTime,
 }
 
-/// Maximum number of transactions to check. The reachability matrix needs quadratic space.
+/// Maximum number of transactions in the search of a polygraph. The reachability matrix needs quadratic space.
 pub const LENGTH_MAX: usize = 2_000;
 /// Maximum number of pairs of writers to the same key that the search orders.
 pub const PAIRS_MAX: usize = 100_000;
@@ -58,44 +60,69 @@ pub fn check<'h>(
     respect: OrderConstraint,
     initial: &Value,
 ) -> Verdict {
-    judge(history.into(), isolation, respect, initial)
+    ambiguity::judge(history.into(), initial, &|seen| judge(&seen, isolation, respect))
 }
 
-fn judge(
-    history: NamedHistory<'_>,
+/// Checks serializability for callers that have a better search for ambiguous reads. Such a read makes it unknown.
+pub(crate) fn check_unique(named: NamedHistory<'_>, respect: OrderConstraint, initial: &Value) -> Verdict {
+    match ReadsFrom::new(named, initial) {
+        Ok(seen) => judge(&seen, Isolation::Serializable, respect),
+        Err(verdict) => verdict,
+    }
+}
+
+fn judge(seen: &ReadsFrom<'_>, isolation: Isolation, respect: OrderConstraint) -> Verdict {
+    if is_in_order(seen) {
+        return Verdict::Pass;
+    }
+    let name = match isolation {
+        Isolation::Serializable => "serializability",
+        Isolation::Snapshot => "snapshot isolation",
+    };
+    let keeps_sessions = respect == OrderConstraint::Sessions;
+    // A serial order is also an order of snapshots, and is easier to find.
+    let mut schedule = schedule::search(seen, false, keeps_sessions);
+    if schedule != Schedule::Found && isolation == Isolation::Snapshot {
+        schedule = schedule::search(seen, true, keeps_sessions);
+    }
+    if schedule == Schedule::Found {
+        return Verdict::Pass;
+    }
+    match (judge_polygraph(seen, isolation, respect, name), schedule) {
+        (Verdict::Unknown(_), Schedule::StuckAt(txn)) if respect == OrderConstraint::RealTime => {
+            Verdict::Fail(Box::new(stuck(seen, txn, name)))
+        }
+        (Verdict::Unknown(reason), _) => Verdict::Unknown(format!(
+            "{reason}; check a shorter history, or one with fewer writes of each key"
+        )),
+        (verdict, _) => verdict,
+    }
+}
+
+fn judge_polygraph(
+    seen: &ReadsFrom<'_>,
     isolation: Isolation,
     respect: OrderConstraint,
-    initial: &Value,
+    name: &str,
 ) -> Verdict {
-    let seen = match ReadsFrom::new(history, initial) {
-        Ok(seen) => seen,
-        Err(verdict) => return verdict,
-    };
     // The initial state counts as an extra transaction.
     if seen.len() > LENGTH_MAX + 1 {
         return Verdict::Unknown(format!(
             "more than {LENGTH_MAX} transactions are not tried without a version order"
         ));
     }
-    let name = match isolation {
-        Isolation::Serializable => "serializability",
-        Isolation::Snapshot => "snapshot isolation",
-    };
-    if is_in_order(&seen) {
-        return Verdict::Pass;
-    }
-    let mut writers = writers(&seen);
+    let mut writers = writers(seen);
     let free = isolation == Isolation::Serializable;
     let undecided = drop_busiest_keys(&mut writers, free);
-    let choices = choices(&seen, &writers, free);
+    let choices = choices(seen, &writers, free);
     let mut start = Order::new(seen.len(), isolation == Isolation::Snapshot, RW);
-    let base = known(&seen, respect);
+    let base = known(seen, respect);
     for edge in &base {
         if !start.add(*edge) {
-            return Verdict::Fail(Box::new(cycle_witness(&seen, &start, &[*edge], name)));
+            return Verdict::Fail(Box::new(cycle_witness(seen, &start, &[*edge], name)));
         }
     }
-    match (search(&seen, start, &choices, name), undecided) {
+    match (search(seen, start, &choices, name), undecided) {
         (Verdict::Pass, Some(reason)) => Verdict::Unknown(reason),
         (verdict, _) => verdict,
     }
@@ -135,9 +162,8 @@ fn drop_busiest_keys(writers: &mut [Vec<(u32, bool)>], free: bool) -> Option<Str
     Some(format!("{all} pairs of writes without a known order; {PAIRS_MAX} are tried"))
 }
 
-/// Returns the dependencies that need no search: the order that `respect` requires, write-read edges, and the edges
-/// that follow because the initial state precedes all writes.
-fn known(seen: &ReadsFrom<'_>, respect: OrderConstraint) -> Vec<Edge> {
+/// Returns the order that `respect` requires, and the write-read edges.
+pub(super) fn flow(seen: &ReadsFrom<'_>, respect: OrderConstraint) -> Vec<Edge> {
     let mut edges: Vec<Edge> = (1..seen.len() as u32).map(|txn| Edge::new(INITIAL, txn, SO)).collect();
     match respect {
         OrderConstraint::Nothing => {}
@@ -151,18 +177,21 @@ fn known(seen: &ReadsFrom<'_>, respect: OrderConstraint) -> Vec<Edge> {
             edges.extend(reduced.iter().map(|e| Edge::new(e.from + 1, e.to + 1, SO)));
         }
     }
-    let mut readers_of_initial = Vec::new();
     for reader in 1..seen.len() as u32 {
-        for read in seen.reads(reader) {
-            edges.push(Edge::new(read.from, reader, WR));
-            if read.from == INITIAL {
-                readers_of_initial.push((read.key, reader));
-            }
-        }
+        edges.extend(seen.reads(reader).iter().map(|read| Edge::new(read.from, reader, WR)));
     }
-    for (key, reader) in readers_of_initial {
-        let writers = (1..seen.len() as u32).filter(|w| *w != reader && seen.wrote(*w, key));
-        edges.extend(writers.map(|writer| Edge::new(reader, writer, RW)));
+    edges
+}
+
+/// Returns the dependencies that need no search: [`flow`], and the edges that follow because the initial state precedes
+/// all writes.
+fn known(seen: &ReadsFrom<'_>, respect: OrderConstraint) -> Vec<Edge> {
+    let mut edges = flow(seen, respect);
+    for reader in 1..seen.len() as u32 {
+        for read in seen.reads(reader).iter().filter(|read| read.from == INITIAL) {
+            let writers = (1..seen.len() as u32).filter(|w| *w != reader && seen.wrote(*w, read.key));
+            edges.extend(writers.map(|writer| Edge::new(reader, writer, RW)));
+        }
     }
     edges
 }
@@ -358,6 +387,16 @@ fn dilemma(seen: &ReadsFrom<'_>, order: &Order, choice: &Choice, name: &str) -> 
     deduplicate(witness)
 }
 
+/// Builds the witness for a history in which no order that respects real time gets past `txn`.
+fn stuck(seen: &ReadsFrom<'_>, txn: u32, name: &str) -> Witness {
+    let mut witness = blank(name);
+    witness.headline = format!("no order of the transactions respects real time and satisfies {name}");
+    witness.story.push(format!("T1 is {}.", seen.describe(txn)));
+    witness.story.push("Every order of the transactions up to its end contradicts some read.".to_string());
+    witness.entries.extend(seen.entry(txn));
+    witness
+}
+
 /// Builds the witness for a search that tried all write orders without success.
 fn exhausted(seen: &ReadsFrom<'_>, choices: &[Choice], name: &str) -> Witness {
     let mut witness = blank(name);
@@ -366,4 +405,57 @@ fn exhausted(seen: &ReadsFrom<'_>, choices: &[Choice], name: &str) -> Witness {
     witness.story.push("each makes some transaction come before itself.".to_string());
     witness.entries = (1..seen.len() as u32).filter_map(|txn| seen.entry(txn)).collect();
     witness
+}
+
+#[cfg(test)]
+mod tests {
+    use sim_core::{Answer, Call, Entry, History, Key, MicroOp, Operation, Outcome, Rng, Time, Value};
+
+    use super::{Isolation, OrderConstraint, ReadsFrom, Schedule, Verdict, judge_polygraph, schedule};
+
+    /// Returns overlapping transactions that each read a recent value of one key, and may write a key.
+    fn history(rng: &mut Rng) -> History {
+        let mut written = [vec![Value::Nil], vec![Value::Nil]];
+        let entry = |index: u64| {
+            let (read, write) = (rng.below(2), rng.below(3));
+            let recent = written[read as usize].iter().rev().nth(rng.below(5) as usize / 3);
+            let mut steps = vec![MicroOp::Read(Key(read), Some(recent.cloned().unwrap_or_default()))];
+            if let Some(values) = written.get_mut(write as usize) {
+                values.push(Value::Int(index as i64));
+                steps.push(MicroOp::Write(Key(write), Value::Int(index as i64)));
+            }
+            let ended = 2 * (index + rng.below(5)) + 1;
+            Entry {
+                process: index as u32,
+                operation: Operation { key: None, call: Call::Txn(steps.clone()) },
+                invoked: Time(2 * index),
+                invoked_index: 2 * index,
+                completed: Time(ended),
+                completed_index: ended,
+                outcome: Outcome::Ok(Answer::Txn(steps)),
+                attempts: 1,
+                answered_by: None,
+            }
+        };
+        History { entries: (0..8).map(entry).collect() }
+    }
+
+    #[test]
+    fn a_schedule_exists_if_the_polygraph_has_a_solution() {
+        let mut found = [0; 2];
+        for seed in 0..2_000 {
+            let history = history(&mut Rng::from_key(seed));
+            let seen = ReadsFrom::new(&history, &Value::Nil).expect("unique values");
+            for (isolation, found) in
+                [Isolation::Serializable, Isolation::Snapshot].into_iter().zip(&mut found)
+            {
+                let holds = judge_polygraph(&seen, isolation, OrderConstraint::RealTime, "") == Verdict::Pass;
+                let schedule = schedule::search(&seen, isolation == Isolation::Snapshot, false);
+                assert_ne!(schedule, Schedule::GaveUp, "seed {seed}");
+                assert_eq!(schedule == Schedule::Found, holds, "seed {seed}, {isolation:?}");
+                *found += u32::from(holds);
+            }
+        }
+        assert!(200 < found[0] && found[0] < found[1] && found[1] < 1_800, "{found:?}");
+    }
 }

@@ -1,5 +1,5 @@
 //! Checks durability: finds acknowledged writes that disappeared and old versions that reappeared. Supports sets (see
-//! `elements.rs`) and registers with unique values.
+//! `elements.rs`) and registers. A read of a repeated value counts as reading its newest possible write.
 //!
 //! A key's last acknowledged write is lost if no read ever saw it, and reads after the settling time return an older
 //! version (lost update) or none (lost write). An old version is resurrected if the key returns to it at the end, after
@@ -218,11 +218,11 @@ fn vanished(
     let ended = |w: &Write<'_>| log.txns[w.txn as usize].completed;
     let mut sources = Vec::new();
     for seen in reads.iter().filter(|r| r.txn == last.txn) {
-        let mut all = writes.iter().filter(|w| w.value == seen.value);
-        match (all.next(), all.next()) {
-            (Some(source), None) => sources.push(source),
-            (None, _) if seen.value == initial => {}
-            _ => return None,
+        let has_begun = |w: &Write<'_>| log.txns[w.txn as usize].invoked <= ended(seen);
+        match writes.iter().filter(|w| w.value == seen.value && has_begun(w)).max_by_key(|w| ended(w)) {
+            Some(source) => sources.push(source),
+            None if seen.value == initial => {}
+            None => return None,
         }
     }
     // A read that returns siblings counts as its newest sibling.
@@ -233,7 +233,7 @@ fn vanished(
         .iter()
         .filter(|w| log.txns[w.txn as usize].end == TxnOutcome::Ok && newer(w))
         .max_by_key(|w| ended(w))?;
-    let saw = reads.iter().find(|r| r.value == gone.value);
+    let saw = reads.iter().find(|r| r.value == gone.value && log.txns[gone.txn as usize].invoked <= ended(r));
     let (anomaly, headline) = match saw {
         Some(_) => (
             "resurrected write",

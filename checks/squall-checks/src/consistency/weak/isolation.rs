@@ -1,4 +1,4 @@
-//! Checks read committed, read atomic and causal consistency of transactions on registers with unique values. It
+//! Checks read committed, read atomic and causal consistency (causal convergence) of register transactions. It
 //! follows Møldrup & Pavlogiannis, "AWDIT: An Optimal Weak Database Isolation Tester" (PLDI'25): infer a minimal set of
 //! commit-order edges that the reads force, and check that they are acyclic together with the session-order and
 //! write-read edges.
@@ -8,6 +8,7 @@
 
 use sim_core::{History, Value};
 
+use super::ambiguity;
 use super::reads_from::{INITIAL, Read, ReadsFrom};
 use crate::consistency::graph::{Edge, Graph, components, shortest_cycle, topological};
 use crate::histories::key_names::NamedHistory;
@@ -27,35 +28,31 @@ pub enum Level {
 
 const SESSION: u8 = 1;
 const READ: u8 = 2;
-const FORCED: u8 = 4;
+pub(super) const FORCED: u8 = 4;
 
 /// A commit-order edge `from` → `to`, forced by `reader`'s read of `key`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Forced {
-    from: u32,
-    to: u32,
-    reader: u32,
-    key: u32,
+pub(super) struct Forced {
+    pub from: u32,
+    pub to: u32,
+    pub reader: u32,
+    pub key: u32,
 }
 
 /// Checks a history at the given level. A read of `initial` counts as reading the initial state unless some transaction
 /// wrote that value.
 #[must_use]
 pub fn check<'h>(history: impl Into<NamedHistory<'h>>, level: Level, initial: &Value) -> Verdict {
-    judge(history.into(), level, initial)
+    ambiguity::judge(history.into(), initial, &|seen| judge(&seen, level))
 }
 
-fn judge(history: NamedHistory<'_>, level: Level, initial: &Value) -> Verdict {
-    let seen = match ReadsFrom::new(history, initial) {
-        Ok(seen) => seen,
-        Err(verdict) => return verdict,
-    };
-    let mut edges = base(&seen);
+pub(crate) fn judge(seen: &ReadsFrom<'_>, level: Level) -> Verdict {
+    let mut edges = base(seen);
     let forced = match level {
-        Level::ReadCommitted => read_committed(&seen),
-        Level::ReadAtomic => read_atomic(&seen),
+        Level::ReadCommitted => read_committed(seen),
+        Level::ReadAtomic => read_atomic(seen),
         Level::Causal => match topological(seen.len(), &edges) {
-            Some(order) => causal(&seen, &order),
+            Some(order) => causal(seen, &order),
             None => Vec::new(),
         },
     };
@@ -63,9 +60,12 @@ fn judge(history: NamedHistory<'_>, level: Level, initial: &Value) -> Verdict {
     if topological(seen.len(), &edges).is_some() {
         return Verdict::Pass;
     }
-    let graph = Graph::new(seen.len(), &edges);
-    let cyclic = components(&graph, u8::MAX).cyclic;
-    explain_cycle(&seen, &graph, &cyclic, &forced, level)
+    let guarantee = match level {
+        Level::ReadCommitted => ("read committed", "reads within a transaction never go back"),
+        Level::ReadAtomic => ("read atomic", "a transaction sees all or none of another's writes"),
+        Level::Causal => ("causal consistency", "reads reflect everything that happened before them"),
+    };
+    explain_cycle(seen, &edges, &forced, guarantee)
 }
 
 /// Returns the history indexes of the writers in a commit order that shows causal consistency, if there is one.
@@ -80,7 +80,7 @@ pub(crate) fn causal_write_order(history: &History, initial: &Value) -> Option<V
 }
 
 /// Returns the session-order and write-read edges.
-fn base(seen: &ReadsFrom<'_>) -> Vec<Edge> {
+pub(super) fn base(seen: &ReadsFrom<'_>) -> Vec<Edge> {
     let mut edges = Vec::with_capacity(seen.len() * 4);
     for session in &seen.sessions {
         edges.push(Edge::new(INITIAL, session[0], SESSION));
@@ -278,7 +278,7 @@ fn compute_clock(seen: &ReadsFrom<'_>, txn: u32, (low, width): (usize, usize), c
 }
 
 /// The writers of every key, grouped by session and in session order.
-struct Writers {
+pub(super) struct Writers {
     starts: Vec<u32>,
     groups: Vec<Group>,
     positions: Vec<u32>,
@@ -286,14 +286,14 @@ struct Writers {
 }
 
 #[derive(Clone, Copy)]
-struct Group {
+pub(super) struct Group {
     session: u32,
     begin: u32,
     end: u32,
 }
 
 impl Writers {
-    fn new(seen: &ReadsFrom<'_>) -> Writers {
+    pub fn new(seen: &ReadsFrom<'_>) -> Writers {
         let keys = seen.log.keys.len();
         let mut rows: Vec<(u32, u32)> = Vec::new();
         for session in &seen.sessions {
@@ -320,8 +320,12 @@ impl Writers {
         writers
     }
 
-    fn of(&self, key: u32) -> &[Group] {
+    pub fn of(&self, key: u32) -> &[Group] {
         &self.groups[self.starts[key as usize] as usize..self.starts[key as usize + 1] as usize]
+    }
+
+    pub fn members(&self, group: &Group) -> &[u32] {
+        &self.txns[group.begin as usize..group.end as usize]
     }
 
     /// Returns the group's last writer among the first `count` transactions of its session.
@@ -332,21 +336,17 @@ impl Writers {
     }
 }
 
-/// Builds a failing verdict that explains a shortest cycle.
-fn explain_cycle(
+/// Builds a failing verdict that explains a shortest cycle of `edges`.
+pub(super) fn explain_cycle(
     seen: &ReadsFrom<'_>,
-    graph: &Graph,
-    cyclic: &[Vec<u32>],
+    edges: &[Edge],
     forced: &[Forced],
-    level: Level,
+    (name, promise): (&str, &str),
 ) -> Verdict {
+    let graph = &Graph::new(seen.len(), edges);
+    let cyclic = components(graph, u8::MAX).cyclic;
     let smallest = cyclic.iter().min_by_key(|members| members.len()).expect("only called with a circle");
     let cycle = shortest_cycle(graph, smallest, u8::MAX, 1 << 22).expect("a component holds a cycle");
-    let (name, promise) = match level {
-        Level::ReadCommitted => ("read committed", "reads within a transaction never go back"),
-        Level::ReadAtomic => ("read atomic", "a transaction sees all or none of another's writes"),
-        Level::Causal => ("causal consistency", "reads reflect everything that happened before them"),
-    };
     let mut witness = Witness {
         anomaly: format!("{name} violation"),
         headline: format!("no commit order explains the reads if {promise}"),

@@ -1,13 +1,13 @@
 //! Finds lost updates in multi-version stores: acknowledged writes overwritten by a write that had not seen them. It
-//! requires registers with unique values. A read may return several concurrent versions (siblings).
+//! requires registers. A read may return several concurrent versions (siblings).
 //!
 //! A write's causal context is what its session previously read or wrote on the key, transitively (DeCandia et al.,
 //! SOSP'07, §4.4; Preguiça et al., "Dotted Version Vectors", 2010). Once a key has settled, each acknowledged write
 //! must be present, or in the context of a present version. A write by a session that has not accessed the key has an
 //! empty context, so a single-version store loses updates even if it is linearizable.
 //!
-//! Takes O(n) time. Deletions are not supported, because they have no unique value. A loss goes undetected if a later
-//! write has the lost write in its context.
+//! Takes O(n) time. A read of a repeated value counts as seeing all its writes. No read can show that a delete is gone,
+//! so every delete counts as present. A loss goes undetected if a later write has the lost write in its context.
 
 use sim_core::{MicroOp, SimDuration, Time, Value};
 
@@ -36,7 +36,7 @@ fn judge(history: NamedHistory<'_>, settle: SimDuration, initial: &Value) -> Ver
         let reason = nothing_to_check("no key was read after its writes had settled");
         return Verdict::Unknown(reason);
     }
-    let covered = known.closure(late.iter().flat_map(|reads| reads.saw.iter().copied()));
+    let covered = known.closure(late.iter().flat_map(|reads| &reads.saw).chain(&known.deletes).copied());
     let lost: Vec<usize> = known
         .writes
         .iter()
@@ -64,9 +64,12 @@ struct Write {
 /// All writes of a history, each with its direct causal predecessors.
 struct CausalGraph<'l> {
     writes: Vec<Write>,
+    /// The last write of each value other than nil.
     by_value: Table<(u32, &'l Value), usize>,
+    /// The deletes that may have taken effect.
+    deletes: Vec<usize>,
     /// For each write, its direct predecessors: the session's previous write of the key, and the writes that the
-    /// session has read from the key since.
+    /// session has read from the key since. The previous write of the same value counts too.
     predecessors: Vec<Vec<usize>>,
 }
 
@@ -80,32 +83,35 @@ struct SettledReads {
 
 impl<'l> CausalGraph<'l> {
     fn new(log: &'l Log<'_>, initial: &Value) -> Result<CausalGraph<'l>, Verdict> {
-        let mut known =
-            CausalGraph { writes: Vec::new(), by_value: Table::default(), predecessors: Vec::new() };
-        for (txn, _) in log.numbered() {
+        let mut known = CausalGraph {
+            writes: Vec::new(),
+            by_value: Table::default(),
+            deletes: Vec::new(),
+            predecessors: Vec::new(),
+        };
+        for (txn, it) in log.numbered() {
             for (key, step) in log.steps(txn) {
                 let value = match step {
-                    MicroOp::Write(_, Value::Nil) | MicroOp::Append(..) => {
+                    MicroOp::Append(..) => {
                         return Err(Verdict::Unknown(format!(
-                            "{} writes no unique value; this check requires one per write",
+                            "{} appends; this check requires writes of whole values",
                             log.describe(txn)
                         )));
                     }
                     MicroOp::Write(_, value) => value,
                     MicroOp::Read(..) => continue,
                 };
-                if let Some(other) = known.by_value.insert((key, value), known.writes.len()) {
-                    return Err(Verdict::Unknown(format!(
-                        "{value} was written to key {} twice, by operations {} and {}; this check requires unique values",
-                        log.key_label(key),
-                        log.entry(known.writes[other].txn),
-                        log.entry(txn)
-                    )));
+                let write = known.writes.len();
+                let mut same = None;
+                if *value != Value::Nil {
+                    same = known.by_value.insert((key, value), write);
+                } else if it.end != TxnOutcome::Failed {
+                    known.deletes.push(write);
                 }
+                known.predecessors.push(same.into_iter().collect());
                 known.writes.push(Write { txn, key });
             }
         }
-        known.predecessors = vec![Vec::new(); known.writes.len()];
         let mut touched: Table<(u32, u32), Vec<usize>> = Table::default();
         let mut write = 0;
         for (i, txn) in log.numbered() {
@@ -113,7 +119,7 @@ impl<'l> CausalGraph<'l> {
                 let frontier = touched.entry((txn.process, key)).or_default();
                 match step {
                     MicroOp::Write(..) => {
-                        known.predecessors[write] = std::mem::replace(frontier, vec![write]);
+                        known.predecessors[write].extend(std::mem::replace(frontier, vec![write]));
                         write += 1;
                     }
                     MicroOp::Read(..) if txn.end == TxnOutcome::Ok || txn.is_cas => {
@@ -314,7 +320,12 @@ mod tests {
             ("0 w1|1 r.", "lost write"),
             ("0 w1|1 w2|2 r2|3 r1", "pass"),
             ("0 w1|1 w2", "unknown"),
-            ("0 w1|0 d|1 r.", "unknown"),
+            ("0 w1|0 d|1 r.", "pass"),
+            ("0 w1|1 d|2 r.", "lost write"),
+            ("0 w1|0 d|1 w2|2 r2", "pass"),
+            ("0 w1|0 d|1 w2|2 w3|3 r3", "lost update"),
+            ("0 w1|1 w1|2 r1", "pass"),
+            ("0 w1|1 w1|1 w2|2 w3|3 r3", "lost update"),
             ("0 w1|1 r7", "thin-air read"),
         ] {
             assert_eq!(anomaly(&history(text)), expected, "{text}");

@@ -1,4 +1,4 @@
-//! Finds acknowledged writes that no replica stores any more, in registers with unique values. The check uses samples
+//! Finds acknowledged writes that no replica stores any more, in registers. The check uses samples
 //! of replica state, because reads may be stale.
 //!
 //! A write is lost if, in a sample taken after it completed, all replicas of its key had older versions or none. A
@@ -15,8 +15,37 @@ use crate::verdict::{Verdict, Witness};
 /// A version of a key: the history index of its write, or `None` for the initial state.
 pub(crate) type Version = Option<usize>;
 
-/// Maps a key and value to the history index of its write.
-pub(crate) type Writers<'h> = Table<(Option<Key>, &'h Value), usize>;
+/// A key, and a value that a write stored in it. A delete stores nil.
+type Stored<'h> = (Option<Key>, &'h Value);
+
+/// The writes and deletes of a history, as history indexes.
+pub(crate) struct Writers<'h> {
+    entries: &'h [Entry],
+    /// The first write of each value.
+    first: Table<Stored<'h>, usize>,
+    /// For nil and each repeated value: the writes that may have taken effect, in invocation order. Each comes with the
+    /// write that completed last among it and those before it.
+    repeated: Table<Stored<'h>, Vec<(usize, usize)>>,
+}
+
+impl Writers<'_> {
+    /// Returns the newest version that can have had this value at `at`, or `None` if nobody wrote the value.
+    pub(crate) fn version(&self, stored: Stored<'_>, at: Time) -> Option<Version> {
+        let newest = self.repeated.get(&stored).and_then(|writes| {
+            let begun = writes.partition_point(|(write, _)| self.entries[*write].invoked <= at);
+            writes[..begun].last().map(|(_, newest)| *newest)
+        });
+        match stored.1 {
+            Value::Nil => Some(newest),
+            _ => newest.or_else(|| self.first.get(&stored).copied()).map(Some),
+        }
+    }
+
+    /// Returns whether the value may belong to several versions.
+    pub(crate) fn is_repeated(&self, stored: Stored<'_>) -> bool {
+        self.repeated.contains_key(&stored)
+    }
+}
 
 /// The state of one key on all replicas, as last sampled at `until`.
 struct Sample {
@@ -26,20 +55,36 @@ struct Sample {
     newest: Option<Time>,
 }
 
-/// Indexes a history's writes. Returns `None` unless the history has only reads and writes, and written values are
-/// unique per key.
+/// Indexes a history's writes. Returns `None` unless the history has only reads, writes and deletes.
 pub(crate) fn writers(entries: &[Entry]) -> Option<Writers<'_>> {
     let count = entries.iter().try_fold(0, |count, entry| match entry.operation.call {
-        Call::Read => Some(count),
+        Call::Read | Call::Delete => Some(count),
         Call::Write(_) => Some(count + 1),
         _ => None,
     })?;
-    let mut writers = Table::with_capacity_and_hasher(count, Default::default());
+    let first = Table::with_capacity_and_hasher(count, Default::default());
+    let mut writers = Writers { entries, first, repeated: Table::default() };
+    let add = |writes: &mut Vec<(usize, usize)>, write: usize| {
+        if !entries[write].is_failed() {
+            let before = writes.last().map(|(_, newest)| *newest);
+            let newer = before.filter(|newest| entries[*newest].completed > entries[write].completed);
+            writes.push((write, newer.unwrap_or(write)));
+        }
+    };
     for (i, entry) in entries.iter().enumerate() {
-        if let Call::Write(value) = &entry.operation.call
-            && writers.insert((entry.operation.key, value), i).is_some()
-        {
-            return None;
+        let value = match &entry.operation.call {
+            Call::Write(value) => value,
+            Call::Delete => &Value::Nil,
+            _ => continue,
+        };
+        let stored = (entry.operation.key, value);
+        let first = *writers.first.entry(stored).or_insert(i);
+        if first != i || *value == Value::Nil {
+            let writes = writers.repeated.entry(stored).or_default();
+            if writes.is_empty() && first != i {
+                add(writes, first);
+            }
+            add(writes, i);
         }
     }
     (count > 0).then_some(writers)
@@ -58,7 +103,7 @@ pub(crate) fn older(entries: &[Entry], version: Version, than: Version) -> bool 
 /// a separate, concurrent version (a sibling).
 fn siblings<'v>(writers: &Writers<'_>, key: Option<Key>, value: &'v Value) -> &'v [Value] {
     match value {
-        Value::List(all) if !all.is_empty() && !writers.contains_key(&(key, value)) => all,
+        Value::List(all) if !all.is_empty() && !writers.first.contains_key(&(key, value)) => all,
         value => std::slice::from_ref(value),
     }
 }
@@ -73,12 +118,14 @@ pub(crate) fn classify_writes(
     let entries = &record.history.entries;
     let mut samples: Vec<Sample> = Vec::new();
     for agreed in record.agreed.iter().filter(|agreed| counts(agreed)) {
-        let later = |newest: Option<Time>, value: &Value| match value {
-            Value::Nil => Some(newest),
-            value => Some(newest.max(Some(entries[*writers.get(&(agreed.key, value))?].completed))),
+        let later = |newest: Option<Time>, value: &Value| {
+            let version = writers.version((agreed.key, value), agreed.until)?;
+            Some(newest.max(version.map(|write| entries[write].completed)))
         };
-        let mut values = agreed.values.iter().flat_map(|value| siblings(writers, agreed.key, value));
-        if let Some(newest) = values.try_fold(None, later) {
+        // A sample without a value may show a delete.
+        let nil = agreed.values.is_empty().then_some(&Value::Nil);
+        let values = agreed.values.iter().flat_map(|value| siblings(writers, agreed.key, value));
+        if let Some(newest) = values.chain(nil).try_fold(None, later) {
             samples.push(Sample { key: agreed.key, until: agreed.until, newest });
         }
     }

@@ -1,6 +1,7 @@
 //! Checkers for consistency models weaker than linearizability.
 //!
-//! - [`isolation`]: read committed, read atomic and causal consistency.
+//! - [`isolation`]: read committed, read atomic and causal convergence.
+//! - [`causal_memory`]: causal consistency without a common order of writes.
 //! - [`sessions`]: the four session guarantees.
 //! - [`convergence`]: reads eventually agree.
 //! - [`agreement`]: replica states eventually agree.
@@ -9,10 +10,12 @@
 //! - [`lost_update`]: acknowledged writes overwritten by writers that had not seen them.
 //! - [`sequential`]: a total order of operations that respects each session's order.
 //!
-//! For registers, written values must be unique, so that a value identifies its writer.
+//! A register's value identifies its writer. [`ambiguity`] handles the reads of values that do not.
 
 mod accesses;
 pub(crate) mod agreement;
+pub(crate) mod ambiguity;
+mod causal_memory;
 pub(crate) mod convergence;
 pub(crate) mod durability;
 mod elements;
@@ -23,5 +26,6 @@ pub(crate) mod reads_from;
 pub(crate) mod reported_losses;
 pub(crate) mod sequential;
 pub(crate) mod sessions;
+pub(crate) mod sources;
 pub(crate) mod staleness;
 mod version_order;

@@ -5,6 +5,7 @@
 
 use sim_core::{Call, MicroOp, Value};
 
+use super::sources::{AmbiguousRead, Pick, Scope, Source, SourceIndex};
 use crate::consistency::transactions::{Log, TxnOutcome};
 use crate::histories::key_names::NamedHistory;
 use crate::intern::Table;
@@ -38,6 +39,8 @@ pub(crate) struct ReadsFrom<'h> {
     /// For an unknown-outcome transaction in a separate session, its predecessor in the original session. Otherwise
     /// `u32::MAX`.
     pub after: Vec<u32>,
+    /// The reads with several possible sources, in history order.
+    pub ambiguous: Vec<AmbiguousRead>,
     /// Offset of each transaction's reads in `reads`. Reads are in step order and exclude reads of the transaction's
     /// own writes.
     read_starts: Vec<u32>,
@@ -48,17 +51,29 @@ pub(crate) struct ReadsFrom<'h> {
 }
 
 impl<'h> ReadsFrom<'h> {
-    /// Builds the reads-from relation. Returns an early verdict instead if a read is impossible in any order, or if
-    /// written values are not unique.
+    /// Builds the reads-from relation. Returns an early verdict instead if a read is impossible in any order, or is
+    /// ambiguous.
     pub fn new(history: impl Into<NamedHistory<'h>>, initial: &Value) -> Result<ReadsFrom<'h>, Verdict> {
-        Self::of(history.into(), initial)
+        let seen = Self::picking(history.into(), initial, Scope::All, &|_| Pick::Skip)?;
+        seen.ambiguity().map_or(Ok(seen), |reason| Err(Verdict::Unknown(reason)))
     }
 
-    fn of(history: NamedHistory<'h>, initial: &Value) -> Result<ReadsFrom<'h>, Verdict> {
+    /// Like `new`, but `pick` chooses the source of each ambiguous read. Its argument is an index into `ambiguous`.
+    pub fn picking(
+        history: NamedHistory<'h>,
+        initial: &Value,
+        scope: Scope,
+        pick: &dyn Fn(usize) -> Pick,
+    ) -> Result<ReadsFrom<'h>, Verdict> {
         let log = Log::new(history);
         let (history, named) = (log.history, log.named);
-        let writers = Writers::new(&log)?;
-        let found = writers.of_reads(&log, initial)?;
+        let mut writers = Writers::new(&log)?;
+        let mut found = writers.of_reads(&log, initial);
+        let ambiguous = if writers.has_repeats {
+            writers.resolve(&log, initial, (scope, pick), &mut found)
+        } else {
+            Vec::new()
+        };
         let committed = committed(&log, &writers, &found);
         let steps = log.step_keys.len() / 2;
         let mut seen = ReadsFrom {
@@ -67,6 +82,7 @@ impl<'h> ReadsFrom<'h> {
             place: vec![0],
             sessions: Vec::new(),
             after: vec![NONE],
+            ambiguous,
             read_starts: vec![0, 0],
             reads: Vec::with_capacity(steps),
             write_starts: vec![0, 0],
@@ -137,15 +153,16 @@ impl<'h> ReadsFrom<'h> {
                         self.writes.push(key);
                     }
                 }
-                MicroOp::Read(_, Some(_)) if has_reads => {
+                MicroOp::Read(_, Some(value)) if has_reads => {
                     let from = found[at];
                     if is_mine {
-                        if from != mine {
+                        if from != mine && value != writers.values[mine as usize] {
                             return Err(bad_own_read(log, txn, step, writers.values[mine as usize]));
                         }
                         continue;
                     }
                     let from = match from {
+                        SKIPPED => continue,
                         INITIAL_WRITE => INITIAL,
                         NONE => return Err(thin_air(log, txn, step)),
                         write => {
@@ -162,6 +179,25 @@ impl<'h> ReadsFrom<'h> {
         self.read_starts.push(self.reads.len() as u32);
         self.write_starts.push(self.writes.len() as u32);
         Ok(())
+    }
+
+    /// Describes the first ambiguous read, as the reason for an unknown verdict.
+    pub fn ambiguity(&self) -> Option<String> {
+        let AmbiguousRead { entry, key, sources } = self.ambiguous.first()?;
+        Some(format!(
+            "the value that operation {entry} read from key {} has {sources} possible writers; \
+             write unique values, and do not delete",
+            self.log.key_label(*key)
+        ))
+    }
+
+    /// Puts each transaction in a session of its own.
+    pub fn without_sessions(mut self) -> ReadsFrom<'h> {
+        self.sessions = (1..self.len() as u32).map(|txn| vec![txn]).collect();
+        self.session = std::iter::once(NONE).chain(0..self.sessions.len() as u32).collect();
+        self.place.fill(0);
+        self.after.fill(NONE);
+        self
     }
 
     /// Returns the number of transactions, including the initial one.
@@ -244,6 +280,8 @@ impl<'h> ReadsFrom<'h> {
 
 /// Sentinel write ID for a read of the initial value.
 const INITIAL_WRITE: u32 = u32::MAX - 1;
+/// Sentinel write ID for a read that the relation omits.
+const SKIPPED: u32 = u32::MAX - 2;
 
 /// An index of all writes by key and value. Write IDs follow step order.
 struct Writers<'l> {
@@ -257,6 +295,8 @@ struct Writers<'l> {
     slots: Vec<Slot>,
     /// Writes of non-integer values.
     others: Table<(u32, &'l Value), u32>,
+    /// Whether a key got the same value twice, or its initial value. The tables then hold the last such write.
+    has_repeats: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -277,6 +317,7 @@ impl<'l> Writers<'l> {
             last: Vec::new(),
             slots: vec![empty; (2 * expected + 8).next_power_of_two()],
             others: Table::default(),
+            has_repeats: false,
         };
         let mut latest = vec![NONE; log.keys.len()];
         for (i, _) in log.numbered() {
@@ -301,14 +342,7 @@ impl<'l> Writers<'l> {
                 if before != NONE && before >= first {
                     writers.last[before as usize] = false;
                 }
-                if let Some(other) = writers.insert(key, value, write) {
-                    return Err(Verdict::Unknown(format!(
-                        "{value} was written to key {} twice, by operations {} and {}; this check requires unique values",
-                        log.key_label(key),
-                        log.entry(writers.txns[other as usize]),
-                        log.entry(i)
-                    )));
-                }
+                writers.has_repeats |= writers.insert(key, value, write).is_some();
             }
         }
         Ok(writers)
@@ -375,9 +409,8 @@ impl<'l> Writers<'l> {
 
     /// Returns, for each read step, the ID of the write that it saw. The entry is meaningless if the read's result is
     /// unknown.
-    fn of_reads(&self, log: &Log<'_>, initial: &Value) -> Result<Vec<u32>, Verdict> {
+    fn of_reads(&mut self, log: &Log<'_>, initial: &Value) -> Vec<u32> {
         let mut found = vec![NONE; log.step_keys.len()];
-        let mut unclear = None;
         for (i, txn) in log.numbered() {
             for (at, (key, step)) in (txn.first as usize..).zip(log.steps(i)) {
                 let MicroOp::Read(_, Some(value)) = step else { continue };
@@ -385,24 +418,62 @@ impl<'l> Writers<'l> {
                     NONE => self.newest_sibling(log, key, value),
                     write => write,
                 };
-                found[at] = match (value == initial, write) {
-                    (true, NONE) => INITIAL_WRITE,
-                    (true, _) => {
-                        unclear = unclear.or(Some((key, write, value)));
-                        write
+                self.has_repeats |= value == initial && write != NONE;
+                found[at] = if value == initial && write == NONE { INITIAL_WRITE } else { write };
+            }
+        }
+        found
+    }
+
+    /// Corrects `found` for a history with repeated values, and returns its ambiguous reads.
+    fn resolve(
+        &self,
+        log: &'l Log<'_>,
+        initial: &Value,
+        (scope, pick): (Scope, &dyn Fn(usize) -> Pick),
+        found: &mut [u32],
+    ) -> Vec<AmbiguousRead> {
+        let mut index = SourceIndex::default();
+        for (i, _) in log.numbered().filter(|(_, txn)| txn.end != TxnOutcome::Failed) {
+            let keys = log.steps(i).filter(|(_, step)| matches!(step, MicroOp::Write(..)));
+            for (write, (key, _)) in (self.starts[i as usize]..).zip(keys) {
+                if self.last[write as usize] {
+                    index.add(log, (key, self.values[write as usize]), write, i);
+                }
+            }
+        }
+        let (mut ambiguous, mut last_writer) = (Vec::new(), vec![NONE; log.keys.len()]);
+        for (i, txn) in log.numbered().filter(|(_, txn)| txn.end != TxnOutcome::Failed) {
+            for (at, (key, step)) in (txn.first as usize..).zip(log.steps(i)) {
+                let MicroOp::Read(_, read) = step else {
+                    last_writer[key as usize] = i;
+                    continue;
+                };
+                let Some(value) = read.as_ref().filter(|_| txn.end == TxnOutcome::Ok || txn.is_cas) else {
+                    continue;
+                };
+                let sources = index.of(log, i, (key, value), value == initial, scope);
+                let has_several = |sibling| index.of(log, i, (key, sibling), false, Scope::All).count() > 1;
+                let chosen = match sources.count() {
+                    _ if last_writer[key as usize] == i => Pick::Skip,
+                    // Only a pick may make this operation count as committed, so its read proves nothing.
+                    _ if txn.end != TxnOutcome::Ok && scope == Scope::Begun => Pick::Skip,
+                    0 if matches!(value, Value::List(all) if all.iter().any(has_several)) => Pick::Skip,
+                    0 => continue,
+                    1 => Pick::Nth(0),
+                    sources => {
+                        ambiguous.push(AmbiguousRead { entry: log.entry(i), key, sources });
+                        pick(ambiguous.len() - 1)
                     }
-                    (false, _) => write,
+                };
+                found[at] = match sources.pick(log, chosen) {
+                    None => SKIPPED,
+                    Some(Source::Initial) => INITIAL_WRITE,
+                    Some(Source::Write(write)) => write,
                 };
             }
         }
-        match unclear {
-            None => Ok(found),
-            Some((key, write, value)) => Err(Verdict::Unknown(format!(
-                "key {} started as {value}, and operation {} wrote the same value; this check requires unique values",
-                log.key_label(key),
-                log.entry(self.txns[write as usize])
-            ))),
-        }
+        ambiguous
     }
 
     /// Fails on an aborted read (G1a), an intermediate read (G1b), or a read of the reader's later write.

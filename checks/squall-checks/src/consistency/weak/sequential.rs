@@ -9,8 +9,10 @@
 use sim_core::{Call, Entry, History, MicroOp, Value};
 
 use super::isolation::{self, Level};
+use super::{ambiguity, causal_memory};
+use crate::consistency::anomalies::describe_anomaly;
 use crate::consistency::linearizability::{self, Model};
-use crate::consistency::transactions::version_search::{self, Isolation, OrderConstraint};
+use crate::consistency::transactions::version_search::{self, OrderConstraint};
 use crate::histories::key_names::NamedHistory;
 use crate::verdict::Verdict;
 
@@ -25,9 +27,42 @@ pub fn check_model(history: &History, model: Model, options: &linearizability::O
         .unwrap_or_else(|| linearizability::sequential::explain(history, model, options))
 }
 
-/// Checks causal consistency. Its own checker cannot judge repeated values, but sequential consistency implies it.
+/// Checks causal convergence. The witness of a violation says whether causal memory holds.
 #[must_use]
 pub fn check_causal(history: &History, model: Model, options: &linearizability::Options) -> Verdict {
+    let named = NamedHistory::new(history, &options.names);
+    let mut witness = match isolation::check(named, Level::Causal, &options.initial) {
+        Verdict::Fail(witness) => witness,
+        verdict => return or_sequential(verdict, history, model, options),
+    };
+    if check_causal_memory(history, model, options) == Verdict::Pass {
+        witness.headline = "clients disagree on the order of concurrent writes; \
+                            this breaks causal convergence, but causal memory holds"
+            .to_owned();
+    } else if witness.anomaly == "causal consistency violation"
+        && !history.entries.iter().any(|entry| matches!(entry.operation.call, Call::Txn(_)))
+    {
+        // The checker's headline speaks of commits, which single operations do not have.
+        witness.headline = describe_anomaly(&witness.anomaly).unwrap_or(witness.headline);
+    }
+    Verdict::Fail(witness)
+}
+
+/// Checks causal memory, in which each session may see concurrent writes in its own order.
+#[must_use]
+pub fn check_causal_memory(history: &History, model: Model, options: &linearizability::Options) -> Verdict {
+    let named = NamedHistory::new(history, &options.names);
+    let verdict = ambiguity::judge(named, &options.initial, &|seen| causal_memory::check(&seen));
+    or_sequential(verdict, history, model, options)
+}
+
+/// Turns an unknown verdict into a pass if the history is sequentially consistent, which implies both causal models.
+fn or_sequential(
+    verdict: Verdict,
+    history: &History,
+    model: Model,
+    options: &linearizability::Options,
+) -> Verdict {
     let is_of_register = |entry: &Entry| {
         matches!(entry.operation.call, Call::Read | Call::Write(_) | Call::Cas { .. } | Call::Delete)
     };
@@ -37,7 +72,7 @@ pub fn check_causal(history: &History, model: Model, options: &linearizability::
         history.entries.iter().all(is_of_register)
             && decide_model(history, model, &short) == Some(Verdict::Pass)
     };
-    match isolation::check(NamedHistory::new(history, &options.names), Level::Causal, &options.initial) {
+    match verdict {
         Verdict::Unknown(_) if is_implied() => Verdict::Pass,
         verdict => verdict,
     }
@@ -72,7 +107,7 @@ pub(crate) fn decide_model(
 /// write.
 #[must_use]
 pub fn check<'h>(history: impl Into<NamedHistory<'h>>, initial: &Value) -> Verdict {
-    match version_search::check(history, Isolation::Serializable, OrderConstraint::Sessions, initial) {
+    match version_search::check_unique(history.into(), OrderConstraint::Sessions, initial) {
         Verdict::Fail(mut witness) => {
             if witness.anomaly == "serializability violation" {
                 witness.anomaly = "sequential consistency violation".to_string();

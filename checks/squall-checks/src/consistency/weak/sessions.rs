@@ -1,5 +1,5 @@
 //! Checks the four session guarantees of Terry et al., "Session Guarantees for Weakly Consistent Replicated Data"
-//! (PDIS'94), on registers with unique values. Each guarantee constrains the order of a key's versions, and is violated
+//! (PDIS'94), on registers. Each guarantee constrains the order of a key's versions, and is violated
 //! if the constraints form a cycle.
 //!
 //! The check assumes that once a session has read a write, every later state that the session reads includes that
@@ -10,6 +10,7 @@ use std::ops::Range;
 
 use sim_core::Value;
 
+use super::ambiguity;
 use super::reads_from::{INITIAL, ReadsFrom};
 use super::version_order::{Constraints, Link, NONE, VersionCycle, find_cycle};
 use crate::histories::key_names::NamedHistory;
@@ -61,14 +62,16 @@ impl Guarantee {
 /// that value.
 #[must_use]
 pub fn check<'h>(history: impl Into<NamedHistory<'h>>, guarantee: Guarantee, initial: &Value) -> Verdict {
-    let seen = match ReadsFrom::new(history, initial) {
-        Ok(seen) => seen,
-        Err(verdict) => return verdict,
-    };
-    match find_cycle(&SessionConstraints::new(&seen, guarantee)) {
+    judge(history.into(), guarantee, initial)
+}
+
+fn judge(named: NamedHistory<'_>, guarantee: Guarantee, initial: &Value) -> Verdict {
+    ambiguity::judge_reads(named, initial, &|seen| match find_cycle(&SessionConstraints::new(
+        &seen, guarantee,
+    )) {
         None => Verdict::Pass,
         Some(cycle) => explain_cycle(&seen, &cycle, guarantee),
-    }
+    })
 }
 
 /// A session's read or write of a version, with its position in the session.

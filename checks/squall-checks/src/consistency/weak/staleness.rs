@@ -1,16 +1,17 @@
-//! Measures the staleness of reads on registers with unique values, in versions (k-atomicity: Aiyer et al., "On the
+//! Measures the staleness of reads on registers, in versions (k-atomicity: Aiyer et al., "On the
 //! Availability of Non-strict Quorum Systems", DISC'05) and in time (Δ-atomicity: Golab, Li & Shah, "Analyzing
 //! Consistency Properties for Fun and Profit", PODC'11).
 //!
 //! Both measures are lower bounds. A write makes a read stale only if that write began after the observed write ended,
 //! and ended before the read began. The smallest k for which the whole history is k-atomic can be larger. Takes O(n log
-//! n) time.
+//! n) time. A read of a repeated value, such as nil after a delete, counts as reading its newest possible write.
 
 use serde::Serialize;
 use sim_core::{Entry, SimDuration, Value};
 
 use super::accesses::{Accesses, Write};
 use super::reads_from::ReadsFrom;
+use super::sources::{Pick, Scope};
 use crate::histories::key_names::{NamedHistory, begun_at, ended_at};
 use crate::verdict::{Verdict, Witness, WitnessEdge};
 
@@ -50,7 +51,7 @@ struct StaleRead {
 /// Measures the staleness of every read.
 ///
 /// # Errors
-/// Returns a verdict if some read is impossible in any order, or a value was written twice.
+/// Returns a verdict if some read is impossible in any order, or the history appends.
 pub fn measure<'h>(history: impl Into<NamedHistory<'h>>, initial: &Value) -> Result<Vec<Age>, Verdict> {
     measure_named(history.into(), initial)
 }
@@ -59,7 +60,9 @@ fn measure_named(named: NamedHistory<'_>, initial: &Value) -> Result<Vec<Age>, V
     let entries = &named.history.entries;
     let accesses = match Accesses::of_registers(entries, initial) {
         Some(accesses) => accesses,
-        None => Accesses::of_transactions(&ReadsFrom::new(named, initial)?),
+        None => {
+            Accesses::of_transactions(&ReadsFrom::picking(named, initial, Scope::Begun, &|_| Pick::Newest)?)
+        }
     };
     Ok(ages(entries, accesses))
 }

@@ -1,5 +1,5 @@
 //! Metrics that count session anomalies (reads older than what the session already saw) and lost acknowledged writes,
-//! per run and per phase. They require registers with unique written values.
+//! per run and per phase. They require registers. A repeated value counts as its newest possible version.
 //!
 //! An anomaly or loss counts only if the record proves it ([`crate::consistency::weak::lost_writes`],
 //! [`crate::consistency::weak::reported_losses`]). A metric is absent if there was nothing to check: no session touched a key twice, or no
@@ -43,12 +43,19 @@ pub(crate) const METRICS: &[MetricDescriptor] = &[
 /// The invocation time of a checked read, and whether the read was an anomaly.
 type CheckedRead = (Time, bool);
 
+/// The version that an operation wrote, or the newest that it can have read.
+struct Source {
+    version: Version,
+    /// False if the read may have returned an older version of the same value.
+    is_certain: bool,
+}
+
 pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
     let entries = &record.history.entries;
     let logged = stored(record).map(Lost::from_log);
     let mut calls = entries.iter().map(|entry| &entry.operation.call);
-    // Any call other than a read or a write rules these metrics out, so the search ends there too.
-    let has_reads = calls.find(|call| !matches!(call, Call::Write(_))) == Some(&Call::Read);
+    // Any call other than a read, a write or a delete rules these metrics out, so the search ends there too.
+    let has_reads = calls.find(|call| !matches!(call, Call::Write(_) | Call::Delete)) == Some(&Call::Read);
     let uses_samples = logged.is_none() && !record.agreed.is_empty();
     let writers = if has_reads || uses_samples { writers(entries) } else { None };
     let lost = logged.or_else(|| Lost::from_samples(record, writers.as_ref().filter(|_| uses_samples)?));
@@ -95,9 +102,9 @@ impl Lost {
         let all: Vec<_> = lost.map(|entry| (entry.invoked, entry.completed)).collect();
         let mut is_judged = vec![false; record.history.entries.len()];
         fates.iter().for_each(|(write, _)| is_judged[*write] = true);
-        let acknowledged = writers.values().copied().filter(|write| {
+        let acknowledged = (0..is_judged.len()).filter(|write| {
             let write = entry(*write);
-            write.is_ok() && write.completed < record.ended
+            matches!(write.operation.call, Call::Write(_)) && write.is_ok() && write.completed < record.ended
         });
         let judged = acknowledged.map(|write| (entry(write).invoked, is_judged[write])).collect();
         (!fates.is_empty()).then_some(Lost { all, judged: Some(judged) })
@@ -127,15 +134,19 @@ impl Lost {
 fn sessions(record: &Record, writers: &Writers<'_>, metrics: &mut Metrics) {
     let entries = &record.history.entries;
     // A read that returns several concurrent values (siblings) counts as reading the one whose write completed last.
-    let source = |entry: &Entry| -> Option<Version> {
-        let write = |value: &Value| writers.get(&(entry.operation.key, value)).copied();
+    let source = |entry: &Entry| -> Option<Source> {
+        let of = |value: &Value| {
+            let stored = (entry.operation.key, value);
+            let version = writers.version(stored, entry.completed)?;
+            Some(Source { version, is_certain: !writers.is_repeated(stored) })
+        };
         match entry.value()? {
-            Value::Nil => Some(None),
             Value::List(siblings) => {
-                let writes = siblings.iter().map(write).collect::<Option<Vec<usize>>>()?;
-                Some(writes.into_iter().max_by_key(|write| entries[*write].completed))
+                let sources = siblings.iter().map(of).collect::<Option<Vec<Source>>>()?;
+                let ended = |source: &Source| source.version.map(|write| entries[write].completed);
+                sources.into_iter().max_by_key(ended).or_else(|| of(&Value::Nil))
             }
-            value => write(value).map(Some),
+            value => of(value),
         }
     };
     let seen = check_session_reads(entries, &source);
@@ -175,22 +186,23 @@ fn longest_loss(record: &Record, lost: &[(Time, Time)]) -> SimDuration {
 
 /// Returns each read of a key that the same session had already read or written. A read is flagged if it returned an
 /// older version than the session had seen.
-fn check_session_reads(entries: &[Entry], source: &impl Fn(&Entry) -> Option<Version>) -> Vec<CheckedRead> {
+fn check_session_reads(entries: &[Entry], source: &impl Fn(&Entry) -> Option<Source>) -> Vec<CheckedRead> {
     let mut newest: Table<(u32, Option<Key>), Version> = Table::default();
     let mut seen = Vec::new();
     for (i, entry) in entries.iter().enumerate().filter(|(_, entry)| entry.is_ok()) {
         let session = (entry.process, entry.operation.key);
         let is_read = matches!(entry.operation.call, Call::Read);
-        let touched = if is_read { source(entry) } else { Some(Some(i)) };
-        let Some(touched) = touched else { continue };
+        let touched =
+            if is_read { source(entry) } else { Some(Source { version: Some(i), is_certain: true }) };
+        let Some(Source { version: touched, is_certain }) = touched else { continue };
         match newest.get_mut(&session) {
-            None => drop(newest.insert(session, touched)),
+            None => drop(newest.insert(session, touched.filter(|_| is_certain))),
             Some(known) => {
                 let is_back = older(entries, touched, *known);
                 if is_read {
                     seen.push((entry.invoked, is_back));
                 }
-                if !is_back {
+                if !is_back && is_certain {
                     *known = touched;
                 }
             }
@@ -209,7 +221,7 @@ mod tests {
     use super::{longest_loss, measure};
     use crate::metric::Metrics;
 
-    /// Counts anomalies. An operation is (process, start, end, call): `w5` writes, `r5` reads, `r-` reads nothing.
+    /// Counts anomalies. An operation is (process, start, end, call): `w5` writes, `d` deletes, `r5` reads, `r-` reads nothing.
     /// `held` lists intervals in which all replicas had the given values.
     fn count(
         operations: &[(u32, u64, u64, &str)],
@@ -221,6 +233,7 @@ mod tests {
             let value = what[1..].parse().map_or(Value::Nil, Value::Int);
             let (call, answer) = match what.as_bytes()[0] {
                 b'w' => (Call::Write(value), Value::Nil),
+                b'd' => (Call::Delete, Value::Nil),
                 _ => (Call::Read, value),
             };
             record.history.entries.push(Entry {
@@ -273,6 +286,11 @@ mod tests {
         assert_eq!(with(&[(1, 40, 50, "r2"), (1, 60, 70, "r1"), (2, 80, 90, "r2")]), Some(1.0), "back");
         assert_eq!(with(&[(0, 40, 50, "r1"), (2, 80, 90, "r2")]), Some(1.0), "its own write is gone");
         assert_eq!(with(&[]), None, "nobody read");
+        let delete = (2, 32, 35, "d");
+        assert_eq!(with(&[delete, (0, 40, 50, "r-")]), Some(0.0), "the delete explains nil");
+        assert_eq!(with(&[delete, (0, 40, 50, "r1")]), Some(1.0), "but not an old value");
+        assert_eq!(with(&[delete, (1, 40, 50, "r-"), (1, 60, 70, "r1")]), Some(0.0), "nil may be initial");
+        assert_eq!(with(&[(0, 40, 50, "r-"), (2, 60, 70, "d")]), Some(1.0), "the delete came later");
     }
 
     #[test]
@@ -291,5 +309,8 @@ mod tests {
         assert_eq!(lost(&[(80, 90, &[1])]), Some(2.0), "both later ones are gone");
         assert_eq!(lost(&[(80, 90, &[1, 3])]), Some(0.0), "a sibling is no older");
         assert_eq!(lost(&[(12, 25, &[1])]), None, "no look followed the second");
+        let deleted = [writes[0], (0, 20, 30, "d"), writes[2]];
+        assert_eq!(count(&deleted, &[(35, 55, &[]), (80, 90, &[3])]).1, Some(0.0));
+        assert_eq!(count(&deleted, &[(80, 90, &[])]).1, Some(1.0), "the delete explains only the first");
     }
 }

@@ -1,6 +1,6 @@
 //! Staleness metrics: how often reads were stale and by how many versions, before, during and after faults.
 //!
-//! They require registers with unique written values. Other histories do not reveal the age of a read.
+//! They require registers. A read of a repeated value, such as nil after a delete, gets the lowest possible age.
 
 use sim_core::__private::Record;
 use sim_core::{Call, Entry, Key, SimDuration, Value};

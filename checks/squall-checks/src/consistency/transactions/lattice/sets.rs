@@ -1,5 +1,7 @@
 //! Bitsets of anomalies and of consistency models, with their closures in the lattice.
 
+use std::sync::LazyLock;
+
 use super::tables::{ANOMALIES, MODELS};
 use super::{Anomaly, Model, anomaly};
 
@@ -9,6 +11,20 @@ pub struct AnomalySet(u128);
 /// A set of consistency models.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ModelSet(u128);
+
+/// For each anomaly, all that it implies. The tables hold names, which are slow to resolve.
+static IMPLIED: LazyLock<Vec<u128>> = LazyLock::new(|| {
+    let direct = |i: usize| ANOMALIES[i].1.iter().map(|name| anomaly(name)).collect::<AnomalySet>().0;
+    (0..ANOMALIES.len()).map(|i| closure(1 << i, ANOMALIES.len(), direct)).collect()
+});
+
+/// For each model, all that it implies.
+static WEAKER: LazyLock<Vec<u128>> = LazyLock::new(|| {
+    (0..MODELS.len()).map(|i| closure(1 << i, MODELS.len(), |i| Model(i as u8).weaker().0)).collect()
+});
+
+/// For each model, the anomalies of its own row.
+static FORBIDS: LazyLock<Vec<AnomalySet>> = LazyLock::new(|| Model::all().map(Model::forbids).collect());
 
 impl AnomalySet {
     #[must_use]
@@ -34,23 +50,23 @@ impl AnomalySet {
     /// Returns this set plus all anomalies that its members imply.
     #[must_use]
     pub fn with_implied(self) -> AnomalySet {
-        AnomalySet(closure(self.0, ANOMALIES.len(), |i| {
-            ANOMALIES[i].1.iter().map(|name| anomaly(name)).collect::<AnomalySet>().0
-        }))
+        AnomalySet(self.iter().fold(0, |set, anomaly| set | IMPLIED[usize::from(anomaly.0)]))
     }
     /// Returns this set plus all anomalies that imply one of its members.
     #[must_use]
     pub fn with_implying(self) -> AnomalySet {
-        let implying = (0..ANOMALIES.len() as u8)
-            .map(Anomaly)
-            .filter(|a| AnomalySet(1 << a.0).with_implied().intersects(self));
+        let implying =
+            (0..ANOMALIES.len() as u8).map(Anomaly).filter(|a| IMPLIED[usize::from(a.0)] & self.0 != 0);
         implying.collect::<AnomalySet>().union(self)
     }
     /// Returns the models that these anomalies rule out.
     #[must_use]
     pub fn impossible_models(self) -> ModelSet {
         let implied = self.with_implied();
-        Model::all().filter(|model| model.forbids().intersects(implied)).collect::<ModelSet>().with_stronger()
+        Model::all()
+            .filter(|model| FORBIDS[usize::from(model.0)].intersects(implied))
+            .collect::<ModelSet>()
+            .with_stronger()
     }
 }
 
@@ -70,12 +86,12 @@ impl ModelSet {
     /// Returns this set plus all weaker models.
     #[must_use]
     pub fn with_weaker(self) -> ModelSet {
-        ModelSet(closure(self.0, MODELS.len(), |i| Model(i as u8).weaker().0))
+        ModelSet(self.iter().fold(0, |set, model| set | WEAKER[usize::from(model.0)]))
     }
     /// Returns this set plus all stronger models. Ruling out a model also rules out the stronger ones.
     #[must_use]
     pub fn with_stronger(self) -> ModelSet {
-        let stronger = Model::all().filter(|m| ModelSet(1 << m.0).with_weaker().0 & self.0 != 0);
+        let stronger = Model::all().filter(|m| WEAKER[usize::from(m.0)] & self.0 != 0);
         stronger.collect::<ModelSet>().union(self)
     }
     /// The members that imply no other member.
@@ -98,8 +114,11 @@ impl ModelSet {
     /// The anomalies that must be absent if all these models hold.
     #[must_use]
     pub fn forbidden(self) -> AnomalySet {
-        let direct =
-            self.with_weaker().iter().map(Model::forbids).fold(AnomalySet::default(), AnomalySet::union);
+        let direct = self
+            .with_weaker()
+            .iter()
+            .map(|model| FORBIDS[usize::from(model.0)])
+            .fold(AnomalySet::default(), AnomalySet::union);
         direct.with_implying()
     }
 }
