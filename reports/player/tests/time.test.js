@@ -41,7 +41,7 @@ for (const screen of ['laptop', 'phone']) {
     await player.settled();
     assert.equal((await verdicts(player)).trim(), '');
     await player.touch('[data-model="sequential"]');
-    assert.equal(await verdicts(player), 'fail pass pass');
+    assert.equal(await verdicts(player), 'fail pass pass pass');
     assert.deepEqual(await grounds(player), ['B: c1 reads x=nil', 'A: c0 writes x=1']);
     const { width, height } = await player.page.locator('.h-track').boundingBox();
     const drag = async (selector, ticks, lines) => {
@@ -51,10 +51,10 @@ for (const screen of ['laptop', 'phone']) {
       );
     };
     await drag('[data-bar="A"] [data-grip="end"]', 6, 0);
-    assert.equal(await verdicts(player), 'pass pass pass');
+    assert.equal(await verdicts(player), 'pass pass pass pass');
     await drag('[data-bar="B"]', 6, -1);
     assert.equal(await historyOf(player), 'c0.w.x.1.2.16_c0.r.x.nil.20.28');
-    assert.equal(await verdicts(player), 'fail fail fail');
+    assert.equal(await verdicts(player), 'fail fail fail fail');
     await player.end();
   });
 }
@@ -69,12 +69,13 @@ test('the playground judges its examples, takes keys and edits, and explains a b
   };
   assert.match(await page.textContent('#h-notice'), /“c0.r.x.1.9.20” on. c0 does one operation at a time/);
   for (const [name, expected] of [
-    ['Reads during a write', 'pass pass pass'],
-    ['New, then old', 'fail pass pass'],
-    ['Two flags', 'fail fail pass'],
-    ['Readers who disagree', 'fail fail pass'],
-    ['A forgotten write', 'fail fail fail'],
-    ['An answer without its question', 'fail fail fail'],
+    ['Reads during a write', 'pass pass pass pass'],
+    ['New, then old', 'fail pass pass pass'],
+    ['Two flags', 'fail fail pass pass'],
+    ['Readers who disagree', 'fail fail pass pass'],
+    ['Two winners', 'fail fail fail pass'],
+    ['A forgotten write', 'fail fail fail fail'],
+    ['An answer without its question', 'fail fail fail fail'],
   ]) {
     assert.equal(await choose('Example', name), expected, name);
   }
@@ -84,27 +85,27 @@ test('the playground judges its examples, takes keys and edits, and explains a b
   ]);
   await page.focus('[data-bar="B"]');
   await player.press('Delete');
-  assert.equal(await verdicts(player), 'fail pass pass');
+  assert.equal(await verdicts(player), 'fail pass pass pass');
   await choose('Example', 'A stale read');
   await page.focus('[data-bar="B"]');
   for (let step = 0; step < 4; step += 1) await player.press('ArrowLeft');
-  assert.equal(await verdicts(player), 'fail pass pass');
+  assert.equal(await verdicts(player), 'fail pass pass pass');
   await player.press('ArrowLeft');
-  assert.equal(await verdicts(player), 'pass pass pass');
-  assert.equal(await choose('Value', '2'), 'fail fail fail');
+  assert.equal(await verdicts(player), 'pass pass pass pass');
+  assert.equal(await choose('Value', '2'), 'fail fail fail fail');
   await player.touch('button:text("Add a write")');
-  assert.equal(await verdicts(player), 'fail pass pass');
-  assert.equal(await choose('Value', '1'), 'fail fail unknown');
+  assert.equal(await verdicts(player), 'fail pass pass pass');
+  assert.equal(await choose('Value', '1'), 'fail fail fail fail');
   await page.reload();
   await player.settled();
-  assert.equal(await verdicts(player), 'fail fail unknown');
+  assert.equal(await verdicts(player), 'fail fail fail fail');
   await player.end();
 });
 
 test('a sequential history is causal, even if a value is written twice', async () => {
   const player = await lecture(`${address}#history=c0.w.x.1.0.5_c0.w.x.1.6.11_c1.r.x.1.12.17`);
   await player.touch('[data-model="causal"]');
-  assert.equal(await verdicts(player), 'pass pass pass');
+  assert.equal(await verdicts(player), 'pass pass pass pass');
   assert.deepEqual(await grounds(player), ['A: c0 writes x=1', 'B: c0 writes x=1']);
   await player.end();
 });

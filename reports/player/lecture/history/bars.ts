@@ -26,6 +26,7 @@ export const EXAMPLES = {
   'Two flags': 'c0.w.x.1.1.9_c0.r.y.nil.15.23_c1.w.y.2.4.12_c1.r.x.nil.19.27',
   'An answer without its question': 'c0.w.x.1.0.5_c1.r.x.1.6.11_c1.w.y.2.12.17_c2.r.y.2.18.23_c2.r.x.nil.24.30',
   'Readers who disagree': 'c0.w.x.1.1.8_c1.w.y.2.3.10_c2.r.x.1.12.19_c2.r.y.nil.21.28_c3.r.y.2.12.19_c3.r.x.nil.21.28',
+  'Two winners': 'c0.w.x.1.1.8_c1.w.x.2.3.10_c2.r.x.1.12.19_c2.r.x.2.21.28_c3.r.x.2.12.19_c3.r.x.1.21.28',
   'A forgotten write': 'c0.w.x.1.1.8_c0.w.x.2.11.18_c0.r.x.1.21.28',
 };
 

@@ -17,7 +17,13 @@ interface Host {
   link(): string;
 }
 
-const MODELS: Model[] = ['linearizable', 'sequential', 'causal'];
+const LABELS: Record<Model, string> = {
+  linearizable: 'linearizable',
+  sequential: 'sequential',
+  causal: 'causally convergent',
+  'causal-memory': 'causal memory',
+};
+const MODELS = Object.keys(LABELS) as Model[];
 const SIGNS = { pass: '✓', fail: '✗ not', unknown: '?' };
 
 export function showPlayground(host: Host, history: string) {
@@ -68,13 +74,13 @@ function Playground({ host, initial }: { host: Host; initial: string }) {
               aria-current={isRevealed && own === model}
               onClick={() => choose(own)}
             >
-              {word ? `${SIGNS[word]} ${own}` : `${own}?`}
+              {word ? `${SIGNS[word]} ${LABELS[own]}` : `${LABELS[own]}?`}
             </button>
           );
         })}
       </div>
       <div id="h-grounds" aria-live="polite">
-        {!isRevealed && <p>Predict the three verdicts. Then press a model.</p>}
+        {!isRevealed && <p>Predict the four verdicts. Then press a model.</p>}
         {judged && verdict && <Grounds bars={judged.bars} verdict={verdict} />}
       </div>
     </div>

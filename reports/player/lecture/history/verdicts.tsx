@@ -4,7 +4,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { joined } from '../text.ts';
 import { type Bar, content, KEYS, letter, verb } from './bars.ts';
 
-export type Model = 'linearizable' | 'sequential' | 'causal';
+export type Model = 'linearizable' | 'sequential' | 'causal' | 'causal-memory';
 
 /** `SketchVerdict` in `checks/squall-checks/src/query/sketch.rs`. */
 export interface Verdict {
@@ -47,17 +47,23 @@ const HEADINGS = {
     linearizable: 'Each operation can take effect at its dot, in this order:',
     sequential: 'This order keeps each client’s order, and explains every read:',
     causal: 'No read misses a write that happened before it. If several wrote its key, the last in this order wins:',
+    'causal-memory':
+      'Each client has its own order of the writes, which keeps “happened before” and explains its reads.',
   },
   fail: {
     linearizable: 'No order satisfies all of these:',
     sequential: 'No order satisfies all of these:',
-    causal: 'These cannot all hold (→ is “happened before”):',
+    causal: 'These cannot all hold, if all clients agree on the winners (→ is “happened before”):',
+    'causal-memory': 'These cannot all hold, even if each client has its own order (→ is “happened before”):',
   },
 };
 
 export function Grounds({ bars, verdict: { model, verdict, bars: involved } }: { bars: Bar[]; verdict: Verdict }) {
   if (verdict === 'unknown')
     return <p>This check must know which write a read saw. Give each write of a key its own value.</p>;
+  if (verdict === 'pass' && model === 'causal-memory') return <p>{HEADINGS.pass[model]}</p>;
+  if (involved.length === 0 && bars.some((bar) => bar.isWrite))
+    return <p>For some choice of the write that each read saw, the model holds.</p>;
   if (involved.length === 0) return <p>Nobody writes, so there is nothing to order.</p>;
   const named = involved.map((index) => ({ ...(bars[index] as Bar), name: letter(index) }));
   const lines =
@@ -79,6 +85,7 @@ export function Grounds({ bars, verdict: { model, verdict, bars: involved } }: {
 
 /** The demands of a model's definition on the bars of a counterexample. */
 function demands(bars: (Bar & { name: string })[], model: Model): string[] {
+  const isCausal = model === 'causal' || model === 'causal-memory';
   const precedes = (a: Bar, b: Bar) => a.end <= b.start && (model === 'linearizable' || a.client === b.client);
   return bars.flatMap((bar) => {
     const { name, client, isWrite, value } = bar;
@@ -86,7 +93,7 @@ function demands(bars: (Bar & { name: string })[], model: Model): string[] {
       .filter((own) => precedes(own, bar) && !bars.some((other) => precedes(own, other) && precedes(other, bar)))
       .map((own) => {
         const why = model === 'linearizable' ? `it ends before ${name} begins` : `c${client} does them in that order`;
-        return `${own.name} ${model === 'causal' ? '→' : 'is before'} ${name}: ${why}.`;
+        return `${own.name} ${isCausal ? '→' : 'is before'} ${name}: ${why}.`;
       });
     if (isWrite) return order;
     const writes = bars.filter((own) => own.isWrite && own.key === bar.key);
@@ -94,10 +101,9 @@ function demands(bars: (Bar & { name: string })[], model: Model): string[] {
     const [source, any] = [sources, writes].map((some) => some.map((own) => own.name).join(' or '));
     const wins =
       writes.length > 1 ? `, and ${source} wins over each other write of ${key} that happened before ${name}` : '';
-    const [none, one] =
-      model === 'causal'
-        ? [`${joined(writes.map((own) => own.name))} did not happen before it`, `${source} → ${name}${wins}`]
-        : [`it is not after ${any}`, `${source} is the last write of ${key} before it`];
+    const [none, one] = isCausal
+      ? [`${joined(writes.map((own) => own.name))} did not happen before it`, `${source} → ${name}${wins}`]
+      : [`it is not after ${any}`, `${source} is the last write of ${key} before it`];
     const demand = value === null ? `so ${none}` : source ? `so ${one}` : 'but nobody writes that';
     return [...order, `${name} reads ${content(bar)}, ${demand}.`];
   });
