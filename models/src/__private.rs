@@ -23,6 +23,7 @@ pub use crate::interface::external::{CHECK, External, needs_servers};
 pub use crate::interface::file_system::FileSystem;
 pub use crate::interface::planning::{Component, MarkCounts, Resource, Unknown};
 pub use crate::interface::prices::check_prices;
+pub use crate::interface::progress::{Observed, Promise, Scope};
 pub use crate::interface::runnable::{
     ClusterSample, Convergence, Ending, Runnable, SampleKind, Setup, Simulation, StopAt, StopTrigger,
     TypedRun,

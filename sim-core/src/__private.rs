@@ -53,6 +53,9 @@ pub use crate::records::audit::{
 pub use crate::records::debug_format::{humanize, humanize_truncated};
 pub use crate::records::escape::Escape;
 pub use crate::records::history::DEGRADED;
+pub use crate::records::progress::{
+    Gap, LogProgress, MemberProgress, NewsProgress, Progress, ProgressSample, Topic,
+};
 pub use crate::records::series::Series;
 pub use crate::records::terminology::{MethodNames, Roles};
 pub use crate::records::{

@@ -127,6 +127,10 @@ pub mod linearizability {
     pub use crate::consistency::linearizability::{Model, Options, check, decide, objects};
 }
 
+pub mod liveness {
+    pub use crate::properties::liveness::*;
+}
+
 pub mod long_fork {
     pub use crate::consistency::workloads::long_fork::check;
 }

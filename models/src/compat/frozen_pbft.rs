@@ -7,7 +7,8 @@ use sim_core::{NodeGroup, Peer, SimDuration};
 
 use super::frozen_model::{frozen_nodes, like_living_model};
 use crate::consensus::pbft::{self as living, Liar, Pbft as Living};
-use crate::interface::capabilities::{Capabilities, Sizing};
+use crate::interface::capabilities::{Capabilities, Probes, Sizing};
+use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
 use crate::interface::{Cluster, Contents, Model, NodeState};
 
 /// A replicated key-value store that tolerates Byzantine replicas (Castro and Liskov, 1999). The first 3f + 1 nodes are
@@ -94,6 +95,19 @@ impl Model for Pbft {
     }
     fn held<'n>(nodes: impl Iterator<Item = (Peer, &'n Member)>) -> Option<Contents> {
         Living::held(nodes.map(|(peer, node)| (peer, node.living())))
+    }
+    fn probes(&self) -> Probes<'_, Member> {
+        Probes { progress: Some(self), ..Probes::default() }
+    }
+}
+
+impl ProgressProbe<Member> for Pbft {
+    fn promise(&self) -> Promise {
+        Promise::Log
+    }
+    fn progress(&self, nodes: &[(Peer, &Member)], scope: &Scope<'_>) -> Observed {
+        let nodes: Vec<_> = nodes.iter().map(|(peer, node)| (*peer, node.living())).collect();
+        self.thaw().progress(&nodes, scope)
     }
 }
 

@@ -8,6 +8,7 @@ use super::deadlock::Deadlocks;
 use super::exchanges::Exchanges;
 use super::external::External;
 use super::planning::{Planning, Ranged};
+use super::progress::ProgressProbe;
 use super::runtime::Runtime;
 use super::spans::TraceDetails;
 use super::{Cluster, Model, Vocabulary};
@@ -39,6 +40,7 @@ pub struct Probes<'a, N: Node> {
     pub totals: Option<&'a dyn TotalsProbe<N>>,
     pub readiness: Option<&'a dyn ReadinessProbe<N>>,
     pub queues: Option<&'a dyn QueueProbe<N>>,
+    pub progress: Option<&'a dyn ProgressProbe<N>>,
 }
 
 /// The nodes that are up, in index order.
@@ -147,6 +149,6 @@ impl Capabilities<'_> {
 
 impl<N: Node> Default for Probes<'_, N> {
     fn default() -> Self {
-        Probes { deadlocks: None, audit: None, totals: None, readiness: None, queues: None }
+        Probes { deadlocks: None, audit: None, totals: None, readiness: None, queues: None, progress: None }
     }
 }

@@ -13,6 +13,7 @@ mod knob;
 mod node_count;
 pub(crate) mod planning;
 pub(crate) mod prices;
+pub(crate) mod progress;
 pub(crate) mod runnable;
 pub(crate) mod runtime;
 pub(crate) mod spans;

@@ -86,9 +86,11 @@ impl ValidScenario {
         let mut scenario = read_any(name, text, arrivals, overrides)?;
         let hash = scenario.hash();
         let states = |line: &String| line.trim_start().starts_with("expect");
-        let differs = !overrides.is_empty()
-            && read(name, text, arrivals, &[])
-                .map_or(true, |written| behaviour_hash(written) != behaviour_hash(scenario.clone()));
+        let written = (!overrides.is_empty()).then(|| read(name, text, arrivals, &[]).ok());
+        let unpromised = written.iter().flatten().find_map(|written| unpromised_note(written, &scenario));
+        let differs = written.is_some_and(|written| {
+            written.is_none_or(|written| behaviour_hash(written) != behaviour_hash(scenario.clone()))
+        });
         let changed = differs && !overrides.iter().any(states);
         let skipped = if differs { drop_shows(&mut scenario) } else { None };
         let translated =
@@ -111,7 +113,7 @@ impl ValidScenario {
             text,
             overrides: overrides.to_vec(),
             hash,
-            notes: understood.chain(doubts).chain(skipped).collect(),
+            notes: understood.chain(doubts).chain(skipped).chain(unpromised).collect(),
             scenario,
             changed,
             seed: None,
@@ -214,6 +216,14 @@ fn drop_shows(scenario: &mut Scenario) -> Option<String> {
     })
 }
 
+/// Returns a note that lists the checks of progress in `written` which another model does not promise, if any.
+fn unpromised_note(written: &Scenario, scenario: &Scenario) -> Option<String> {
+    let skipped = written.checks.iter().filter(|check| !check.fits(&scenario.model));
+    let (names, model) = (skipped.map(CheckSpec::name).collect::<Vec<_>>().join(", "), scenario.model.name());
+    (!names.is_empty())
+        .then(|| format!("checks are skipped, because {model} does not declare that progress: {names}"))
+}
+
 /// Reads a scenario with overrides, which may address fields that the text omits.
 fn read_any(
     name: &str,
@@ -248,6 +258,10 @@ fn read(
         // A check added by an override replaces the `shows` check with the same name.
         let names: Vec<String> = scenario.checks.iter().map(CheckSpec::name).collect();
         scenario.shows.retain(|check| !names.contains(&check.name()));
+    } else if overrides.iter().any(|line| line.starts_with("model=")) {
+        // The file's checks of progress are about the file's model.
+        let model = scenario.model.clone();
+        scenario.checks.retain(|check| check.fits(&model));
     }
     valid(&document, scenario)
 }

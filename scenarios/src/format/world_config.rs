@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 
 use checks::__private::metric;
+use models::__private::Promise;
 use models::Delays;
 use sim_core::__private::{
     Backoff, ClientConfig, Fault, Guard, Layer, Names, OperationKind, Overflow, Trigger, UndefinedName,
@@ -412,9 +413,25 @@ fn validate_bounds(check: &CheckSpec) -> Result<(), (String, Vec<String>)> {
         CheckSpec::Share { from, until, least: min, most: max } if from >= until || min > max => {
             plain("Share: `from` must be before `until`, and `min` must not exceed `max`")
         }
+        _ if check.promise().is_some_and(|(_, within)| within == SimDuration::ZERO) => {
+            plain("progress takes time; use a deadline above 0")
+        }
         CheckSpec::Own(custom) => custom.validate().map_err(|reason| (reason, Vec::new())),
         _ => Ok(()),
     }
+}
+
+/// Returns the error for a check of progress that the model does not promise.
+fn missing_promise(scenario: &Scenario, check: &CheckSpec) -> Option<String> {
+    if check.fits(&scenario.model) {
+        return None;
+    }
+    let problem = match scenario.model.get().promise() {
+        Some(Promise::Log) => "replicates a log; use `Commits` or `CatchesUp`",
+        Some(Promise::News) => "has no log; use `Learns`",
+        None => "declares no progress for this check; use `Recovers`, `Live` or `ReplicasConverge`",
+    };
+    Some(format!("{} {problem}", scenario.model.name()))
 }
 
 fn validate_checks(scenario: &Scenario) -> Result<(), InvalidSetting> {
@@ -433,6 +450,9 @@ fn validate_checks(scenario: &Scenario) -> Result<(), InvalidSetting> {
             error: ConfigError { path: path.clone(), message },
             names,
         })?;
+        if let Some(reason) = missing_promise(scenario, check) {
+            return plain(path, &reason);
+        }
         if matches!(check, CheckSpec::Live(_)) && scenario.run.calm == SimDuration::ZERO {
             return plain(path, "this check requires a quiet period; add `quiet_period: …` to `run`");
         }

@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use checks::__private::lost_writes;
 use models::__private::{
-    Acknowledged, ClusterSample, Ending, Runnable, SampleKind, Setup, Simulation, StopAt, StopTrigger,
-    TypedRun,
+    Acknowledged, ClusterSample, Ending, Observed, Runnable, SampleKind, Scope, Setup, Simulation, StopAt,
+    StopTrigger, TypedRun,
 };
 use models::SurvivingWrites;
 use sim_core::__private::{
@@ -238,6 +238,14 @@ impl Simulation for Erased<'_> {
 
     fn sample(&self, kind: SampleKind) -> ClusterSample {
         self.model.sample(self.world.states(), self.world.now(), kind)
+    }
+
+    fn progress(&self, scope: &Scope<'_>) -> Option<Observed> {
+        self.model.progress(self.world.states(), scope)
+    }
+
+    fn record(&self) -> &Record {
+        self.world.record_so_far()
     }
 }
 

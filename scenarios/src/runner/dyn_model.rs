@@ -2,7 +2,7 @@
 
 use std::any::TypeId;
 
-use models::__private::{Capabilities, External, Runnable, SpanKind, compat};
+use models::__private::{Capabilities, External, Promise, Runnable, SpanKind, compat};
 use models::{Cluster, Delays, Knob, Model};
 use sim_core::__private::{ClientConfig, Contract, MethodNames};
 use sim_core::{Call, ConsistencyLevel, NetworkConfig, Node, SimDuration, Terminology, TraceSpan};
@@ -65,6 +65,9 @@ impl<M: Model> AnyModel for M {
     }
     fn may_deadlock(&self) -> bool {
         self.probes().deadlocks.is_some()
+    }
+    fn promise(&self) -> Option<Promise> {
+        Some(self.probes().progress?.promise())
     }
     fn capabilities(&self) -> Capabilities<'_> {
         Model::capabilities(self)

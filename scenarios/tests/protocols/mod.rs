@@ -7,6 +7,7 @@ mod detection;
 mod failover;
 mod gossip;
 mod leaderless;
+mod liveness;
 mod logs;
 mod raft_mistakes;
 mod raft_recovers;

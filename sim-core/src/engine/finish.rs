@@ -14,6 +14,13 @@ impl<N: EngineNode> World<N> {
         self.core.end
     }
 
+    /// Returns the record so far. It has the faults and the changes of processes, but no totals yet.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn record_so_far(&self) -> &Record {
+        &self.core.record
+    }
+
     /// Runs to the scheduled end without an observer and returns the record. To use an observer, call [`World::run`].
     #[doc(hidden)]
     #[must_use]

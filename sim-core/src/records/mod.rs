@@ -8,6 +8,7 @@ pub(crate) mod history;
 mod injection;
 pub(crate) mod involved;
 mod limit;
+pub(crate) mod progress;
 pub(crate) mod series;
 pub(crate) mod stored;
 pub(crate) mod terminology;
@@ -25,6 +26,7 @@ use escape::Escape;
 use history::History;
 pub use injection::{FaultParameters, Injection};
 pub use limit::Limit;
+use progress::ProgressSample;
 use terminology::{EpochName, MethodNames, RoleClass};
 
 /// Everything that was recorded about one finished run.
@@ -81,6 +83,8 @@ pub struct Record {
     pub deadlock: Option<DeadlockReport>,
     /// A process that is not ready at the end of the run, if any. A stored run has only the resulting verdict.
     pub unready: Option<Unready>,
+    /// Samples of the protocol's progress. Empty unless a check needed them. A stored run has only the resulting verdicts.
+    pub progress: Vec<ProgressSample>,
     /// The actions of async code that the simulation does not cover. A stored run has only the resulting caveats.
     pub escapes: Vec<Escape>,
     /// The number of delays of async tasks that nodes have reported. A stored run has only the resulting caveat.

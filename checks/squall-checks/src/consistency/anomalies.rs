@@ -5,11 +5,16 @@ pub(crate) const LATE_WRITE: &str = "late write";
 pub(crate) const LATE_EFFECT: &str = "late effect";
 pub(crate) const SLOW_RECOVERY: &str = "slow recovery";
 pub const NO_RECOVERY: &str = "no recovery";
+pub(crate) const NO_COMMIT: &str = "no commit";
+pub(crate) const LAGGING_FOLLOWER: &str = "lagging follower";
+pub(crate) const SNAPSHOT_LOOP: &str = "snapshot loop";
+pub(crate) const UNINFORMED_MEMBER: &str = "uninformed member";
 
 /// Returns whether an anomaly says that the system is late, but has lost nothing.
 #[must_use]
 pub fn is_lateness(anomaly: &str) -> bool {
     [LATE_WRITE, LATE_EFFECT, SLOW_RECOVERY, NO_RECOVERY].contains(&anomaly)
+        || [NO_COMMIT, LAGGING_FOLLOWER, SNAPSHOT_LOOP, UNINFORMED_MEMBER].contains(&anomaly)
 }
 
 /// Each anomaly name with its description. A cycle anomaly can also be reported with the suffix `-process` or
@@ -80,6 +85,19 @@ const ANOMALIES: &[(&str, &str)] = &[
     ("not live", "after the faults had ended, fewer operations succeeded than the check requires"),
     (NO_RECOVERY, "operations did not succeed again after the faults had ended"),
     (SLOW_RECOVERY, "operations succeeded again later than the check allows"),
+    (
+        NO_COMMIT,
+        "a connected quorum had work or no leader, and committed nothing for longer than the check allows",
+    ),
+    (LAGGING_FOLLOWER, "a connected follower lacked a committed entry for longer than the check allows"),
+    (
+        SNAPSHOT_LOOP,
+        "a follower installs snapshots, but the leader has always compacted the entries that follow them",
+    ),
+    (
+        UNINFORMED_MEMBER,
+        "a live member lacked a rumor, an update or the state of a member for longer than the check allows",
+    ),
     ("slow", "operations took longer than the check allows"),
     ("unsteady", "answers became slower as the run went on, as under overload"),
     ("objective missed", "fewer operations were answered in time than the objective demands"),

@@ -5,6 +5,7 @@
 pub(crate) mod bounds;
 pub(crate) mod custom;
 pub(crate) mod error_budget;
+pub(crate) mod liveness;
 
 use std::cell::LazyCell;
 

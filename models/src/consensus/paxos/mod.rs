@@ -17,6 +17,7 @@ mod diagram;
 mod facts;
 mod invariants;
 mod learner;
+mod liveness;
 pub(crate) mod message;
 mod proposer;
 mod read;
@@ -29,6 +30,7 @@ use std::sync::Arc;
 use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
 
 use crate::consensus::knobs::{majorities, random_timeout};
+use crate::interface::capabilities::Probes;
 use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, compile_here};
 pub use config::{Bug, Paxos, Proposers, Reads};
 pub use invariants::Invariants;
@@ -121,4 +123,8 @@ impl Model for Paxos {
     crate::compat::views::deprecated_views!();
 
     compile_here!();
+
+    fn probes(&self) -> Probes<'_, Server> {
+        Probes { progress: Some(self), ..Probes::default() }
+    }
 }

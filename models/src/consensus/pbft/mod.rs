@@ -22,6 +22,7 @@ mod client;
 mod config;
 mod facts;
 mod invariants;
+mod liveness;
 pub(crate) mod message;
 mod record;
 mod replica;
@@ -33,7 +34,8 @@ use std::sync::Arc;
 
 use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
 
-use crate::interface::capabilities::{Capabilities, Sizing};
+use crate::interface::capabilities::{Capabilities, Probes, Sizing};
+use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
 use crate::interface::{
     Cluster, Contents, Knob, Model, NodeCount, NodeState, StateView, Vocabulary, compile_here,
 };
@@ -151,6 +153,10 @@ impl Model for Pbft {
 
     compile_here!();
 
+    fn probes(&self) -> Probes<'_, Member> {
+        Probes { progress: Some(self), ..Probes::default() }
+    }
+
     fn capabilities(&self) -> Capabilities<'_> {
         Capabilities { sizing: Some(self), safe_defaults: &["quorum", "replies"], ..Capabilities::default() }
     }
@@ -159,5 +165,19 @@ impl Model for Pbft {
 impl Sizing for Pbft {
     fn other_nodes(&self) -> u32 {
         self.replicas()
+    }
+}
+
+impl ProgressProbe<Member> for Pbft {
+    fn promise(&self) -> Promise {
+        Promise::Log
+    }
+
+    fn progress(&self, nodes: &[(Peer, &Member)], _: &Scope<'_>) -> Observed {
+        let replicas = nodes.iter().filter_map(|(_, member)| match member {
+            Member::Replica(replica) => Some(replica),
+            Member::Library(_) => None,
+        });
+        liveness::observe(self, replicas.collect())
     }
 }

@@ -8,6 +8,7 @@
 //! | §5.2, §5.4.1, dissertation §9.6 and §4.2.3: elections | `election` |
 //! | §5.3, §5.4.2, dissertation §10.2.1: replication, commitment | `replication`, `progress`, `follower` |
 //! | figure 3: the five safety properties | `invariants` |
+//! | §5.6: the progress that Raft promises | `liveness` |
 //! | §5: persistence | `storage`, over `kit::wal` |
 //! | §7, dissertation §5: snapshots | `snapshot` |
 //! | §6, dissertation §4: membership changes | `membership` |
@@ -24,6 +25,7 @@ mod etcd;
 mod follower;
 pub(crate) mod invariants;
 mod lazy_apply;
+mod liveness;
 pub(crate) mod log;
 pub(crate) mod membership;
 pub(crate) mod message;
@@ -48,7 +50,7 @@ pub use membership::admin::{Action, Admin, MembershipChange};
 pub use node::{RaftConfig, RaftNode, Role};
 
 use crate::consensus::knobs::{majorities, random_timeout};
-use crate::interface::capabilities::{Capabilities, FaultWarnings};
+use crate::interface::capabilities::{Capabilities, FaultWarnings, Probes};
 use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, compile_here};
 
 /// Role, mark and message names that Raft servers emit.
@@ -210,6 +212,10 @@ impl Model for Raft {
     });
 
     compile_here!();
+
+    fn probes(&self) -> Probes<'_, RaftNode> {
+        Probes { progress: Some(self), ..Probes::default() }
+    }
 
     fn capabilities(&self) -> Capabilities<'_> {
         Capabilities { faults: Some(self), ..Capabilities::default() }

@@ -17,6 +17,7 @@ mod config;
 mod election;
 mod facts;
 mod invariants;
+mod liveness;
 pub(crate) mod message;
 mod recovery;
 mod server;
@@ -28,6 +29,7 @@ use std::sync::Arc;
 use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
 
 use crate::consensus::knobs::majorities;
+use crate::interface::capabilities::Probes;
 use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, compile_here};
 pub use config::{Reads, Zab};
 pub use invariants::Invariants;
@@ -127,4 +129,8 @@ impl Model for Zab {
     crate::compat::views::deprecated_views!();
 
     compile_here!();
+
+    fn probes(&self) -> Probes<'_, Server> {
+        Probes { progress: Some(self), ..Probes::default() }
+    }
 }

@@ -10,12 +10,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use sim_core::__private::{StateSnapshot, content_hash, counted};
+use sim_core::__private::{Gap, StateSnapshot, Topic, content_hash, counted};
 use sim_core::{Bytes, Call, Context, Describe, Node, NodeGroup, Peer, Reply, Request, SimDuration, Value};
 
 use crate::epidemic::gossip::rumor::Exchange;
 use crate::epidemic::gossip::{merkle, random_peer};
+use crate::interface::capabilities::Probes;
 use crate::interface::facts::Digest;
+use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
 use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary, compile_here};
 use crate::kit::incarnation::{DuplicateFilter, initial_id};
 
@@ -389,4 +391,35 @@ impl Model for AntiEntropy {
     crate::compat::views::deprecated_views!();
 
     compile_here!();
+
+    fn probes(&self) -> Probes<'_, AntiEntropyNode> {
+        Probes { progress: Some(self), ..Probes::default() }
+    }
+}
+
+impl ProgressProbe<AntiEntropyNode> for AntiEntropy {
+    fn promise(&self) -> Promise {
+        Promise::News
+    }
+
+    fn progress(&self, nodes: &[(Peer, &AntiEntropyNode)], _: &Scope<'_>) -> Observed {
+        let mut newest: BTreeMap<u64, Version> = BTreeMap::new();
+        for (key, (version, _)) in nodes.iter().flat_map(|(_, node)| &node.rows) {
+            let known = newest.entry(*key).or_default();
+            *known = (*known).max(*version);
+        }
+        if newest.is_empty() {
+            return Observed::NothingDue("all databases are empty; add `writers` or clients that write");
+        }
+        let mut gaps = Vec::new();
+        for (peer, node) in nodes {
+            for (key, version) in &newest {
+                let own = node.rows.get(key).map(|(version, _)| version);
+                if own != Some(version) {
+                    gaps.push(Gap { node: *peer, topic: Topic::Key(*key), version: content_hash(&own) });
+                }
+            }
+        }
+        Observed::of_gaps(gaps)
+    }
 }

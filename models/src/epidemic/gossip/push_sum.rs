@@ -8,9 +8,12 @@
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use sim_core::__private::{Gap, Topic};
 use sim_core::{Call, Context, Describe, Node, NodeGroup, Peer, SimDuration};
 
 use crate::epidemic::gossip::random_peer;
+use crate::interface::capabilities::Probes;
+use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
 use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary, compile_here};
 
 /// Push-sum: the average of all nodes' values by gossip.
@@ -173,4 +176,32 @@ impl Model for PushSum {
     crate::compat::views::deprecated_views!();
 
     compile_here!();
+
+    fn probes(&self) -> Probes<'_, PushSumNode> {
+        Probes { progress: Some(self), ..Probes::default() }
+    }
+}
+
+impl ProgressProbe<PushSumNode> for PushSum {
+    fn promise(&self) -> Promise {
+        Promise::News
+    }
+
+    /// The estimates converge to the ratio of the sums and weights that are left.
+    fn progress(&self, nodes: &[(Peer, &PushSumNode)], _: &Scope<'_>) -> Observed {
+        let sum: f64 = nodes.iter().map(|(_, node)| node.sum).sum();
+        let weight: f64 = nodes.iter().map(|(_, node)| node.weight).sum();
+        let common = sum / weight;
+        if !common.is_finite() {
+            return Observed::NothingDue("the live members have lost all their weight; lower the loss");
+        }
+        let is_near = |estimate: f64, aim: f64| (estimate - aim).abs() <= self.tolerance * aim;
+        let far = nodes.iter().filter(|(_, node)| !is_near(node.estimate(), common));
+        let gap = |(node, _): &(Peer, _)| Gap { node: *node, topic: Topic::Named("the average"), version: 0 };
+        let is_true = nodes.iter().all(|(_, node)| is_near(common, node.shared.average));
+        Observed::News {
+            gaps: far.map(gap).collect(),
+            exception: (!is_true).then_some("lost or repeated messages have falsified the common estimate"),
+        }
+    }
 }

@@ -12,6 +12,8 @@ use sim_core::{Call, Describe, NodeGroup, Peer, SimDuration, Terminology, Time};
 use crate::epidemic::swim::config::{Choice, Gossip, Lifeguard, Phases, Suspicion, Swim};
 use crate::epidemic::swim::formulas;
 use crate::epidemic::swim::node::{NodeConfig, SwimNode};
+use crate::interface::capabilities::Probes;
+use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
 use crate::interface::{Cluster, Model, NodeState, Replicas, StateView, Vocabulary, compile_here};
 
 /// Number of updates that fit into one packet of 1,400 bytes.
@@ -158,4 +160,18 @@ impl Model for Memberlist {
     crate::compat::views::deprecated_views!();
 
     compile_here!();
+
+    fn probes(&self) -> Probes<'_, SwimNode> {
+        Probes { progress: Some(self), ..Probes::default() }
+    }
+}
+
+impl ProgressProbe<SwimNode> for Memberlist {
+    fn promise(&self) -> Promise {
+        Promise::News
+    }
+
+    fn progress(&self, nodes: &[(Peer, &SwimNode)], scope: &Scope<'_>) -> Observed {
+        self.swim(scope.connected.len() as u32).progress(nodes, scope)
+    }
 }

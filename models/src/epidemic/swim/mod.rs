@@ -2,13 +2,15 @@
 //! DSN'18) as memberlist implements it.
 //!
 //! `node` has the protocol, `members` the member states and update queue, and `membership` the convergence check.
-//! `config` has the settings, [`formulas`] the papers' formulas, and `memberlist` a preset.
+//! `liveness` has the progress that SWIM promises, `config` the settings,
+//! [`formulas`] the papers' formulas, and `memberlist` a preset.
 //!
 //! Every node knows all members from the start. Not modelled: joins of unknown members, graceful leaves, and
 //! encryption.
 
 pub(crate) mod config;
 pub(crate) mod formulas;
+mod liveness;
 mod memberlist;
 pub(crate) mod members;
 mod membership;
@@ -20,6 +22,7 @@ use std::sync::Arc;
 
 use sim_core::{Call, NodeGroup, Peer, Terminology, Time};
 
+use crate::interface::capabilities::Probes;
 use crate::interface::{Cluster, Knob, Model, NodeState, Replicas, StateView, Vocabulary, compile_here};
 pub use config::Swim;
 pub use memberlist::Memberlist;
@@ -86,4 +89,8 @@ impl Model for Swim {
     crate::compat::views::deprecated_views!();
 
     compile_here!();
+
+    fn probes(&self) -> Probes<'_, SwimNode> {
+        Probes { progress: Some(self), ..Probes::default() }
+    }
 }

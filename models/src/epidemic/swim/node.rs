@@ -114,6 +114,8 @@ pub struct SwimNode {
     shared: Arc<NodeConfig>,
     me: u32,
     members: Vec<Member>,
+    /// Number of members that are suspected or dead.
+    doubted: u32,
     outbox: Outbox,
     incarnation: u32,
     /// Lifeguard's local health score: 0 is healthy, and higher values slow probing.
@@ -144,6 +146,7 @@ impl Node for SwimNode {
             shared: Arc::clone(shared),
             me,
             members: vec![Member { status: Status::Alive, incarnation: 0 }; shared.nodes as usize],
+            doubted: 0,
             outbox: Outbox::default(),
             incarnation: 0,
             awareness: 0,
@@ -286,6 +289,11 @@ impl SwimNode {
     #[must_use]
     pub fn index(&self) -> usize {
         self.me as usize
+    }
+
+    /// Returns the number of members that this node suspects or considers dead.
+    pub(super) fn doubted(&self) -> u32 {
+        self.doubted
     }
 
     fn lifeguard(&self) -> Option<Lifeguard> {
@@ -437,8 +445,14 @@ impl SwimNode {
         self.suspects.remove(&update.member);
         ctx.disarm(Timer::Suspect(update.member));
         match (known.status, update.status) {
-            (Status::Alive, Status::Suspect | Status::Dead) => ctx.measure("suspected", about),
-            (Status::Suspect | Status::Dead, Status::Alive) => ctx.measure("trusted", about),
+            (Status::Alive, Status::Suspect | Status::Dead) => {
+                self.doubted += 1;
+                ctx.measure("suspected", about);
+            }
+            (Status::Suspect | Status::Dead, Status::Alive) => {
+                self.doubted -= 1;
+                ctx.measure("trusted", about);
+            }
             _ => {}
         }
         match update.status {

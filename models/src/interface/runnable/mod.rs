@@ -14,6 +14,7 @@ use std::ops::ControlFlow;
 use sim_core::__private::{AnyConfig, AnyNode, DynObserver, Record, TypedObserver};
 use sim_core::{Disk, Node, NodeGroup, States, Time, Violation};
 
+use super::progress::{Observed, Scope};
 use super::{Cluster, IS_RELEASE_BUILD, Model, NodeState, StateView};
 pub use convergence::Convergence;
 pub use sample::{ClusterSample, FinalState, SampleKind};
@@ -42,6 +43,8 @@ pub trait Runnable {
     fn erased_invariants(&self, cluster: &Cluster) -> Box<dyn DynObserver<AnyNode>>;
     /// Collects the state that `kind` requests from all nodes that are up.
     fn sample(&self, states: States<'_, AnyNode>, at: Time, kind: SampleKind) -> ClusterSample;
+    /// Returns the result of the model's `ProgressProbe`.
+    fn progress(&self, states: States<'_, AnyNode>, scope: &Scope<'_>) -> Option<Observed>;
     /// Computes the values that the model derives from the end of a run.
     fn final_state(&self, states: States<'_, AnyNode>, at: Time, is_audited: bool) -> FinalState;
     /// [`Model::inspect`] for a node that is up.
@@ -64,6 +67,10 @@ pub trait Simulation {
     fn all_nodes_up(&self) -> bool;
     /// Collects the state that `kind` requests from all nodes that are up.
     fn sample(&self, kind: SampleKind) -> ClusterSample;
+    /// Returns the result of the model's `ProgressProbe`.
+    fn progress(&self, scope: &Scope<'_>) -> Option<Observed>;
+    /// Returns the record so far. It has the faults and the changes of processes, but no totals yet.
+    fn record(&self) -> &Record;
 }
 
 /// A finished run.
@@ -95,6 +102,10 @@ impl<M: Model> Runnable for M {
 
     fn sample(&self, states: States<'_, AnyNode>, at: Time, kind: SampleKind) -> ClusterSample {
         ClusterSample::of(self, states.typed(AnyNode::get), at, kind)
+    }
+
+    fn progress(&self, states: States<'_, AnyNode>, scope: &Scope<'_>) -> Option<Observed> {
+        Some(Observed::by(self.probes().progress?, states.typed(AnyNode::get), scope))
     }
 
     fn final_state(&self, states: States<'_, AnyNode>, at: Time, is_audited: bool) -> FinalState {

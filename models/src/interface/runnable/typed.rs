@@ -3,9 +3,11 @@
 
 use std::ops::ControlFlow;
 
+use sim_core::__private::Record;
 use sim_core::{Time, Violation, World};
 
 use super::{ClusterSample, Ending, FinalState, SampleKind, Setup, Simulation, StopAt};
+use crate::interface::progress::{Observed, Scope};
 use crate::interface::{Cluster, Model};
 
 /// The arguments of [`Runnable::run_typed`](super::Runnable::run_typed).
@@ -87,5 +89,13 @@ impl<M: Model> Simulation for Typed<'_, M> {
 
     fn sample(&self, kind: SampleKind) -> ClusterSample {
         ClusterSample::of(self.model, self.world.states(), self.world.now(), kind)
+    }
+
+    fn progress(&self, scope: &Scope<'_>) -> Option<Observed> {
+        Some(Observed::by(self.model.probes().progress?, self.world.states(), scope))
+    }
+
+    fn record(&self) -> &Record {
+        self.world.record_so_far()
     }
 }

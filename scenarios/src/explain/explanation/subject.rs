@@ -225,6 +225,7 @@ fn symptom(scenario: &Scenario, record: &Record, name: &str, witness: &Witness) 
             (Symptom::Mark(mark.clone()), Vec::new())
         }
         CheckSpec::Count(..) | CheckSpec::Reaches(_) | CheckSpec::Sometimes(_) => UNCLEAR,
+        CheckSpec::Commits(_) | CheckSpec::CatchesUp(_) | CheckSpec::Learns(_) => UNCLEAR,
         CheckSpec::Metric(name, _, max) => of_metric(record, name, *max),
         _ if check.reads_audit_trail() && scenario.model.get().contract().is_some() => named(Symptom::Audit),
         CheckSpec::Own(_) if matches!(&witness.entries[..], [only] if has_failed(only)) => {

@@ -1,6 +1,9 @@
 //! The class of each check, which decides what it requires and how hunts and the shrinker treat it.
 
-use super::{CheckSpec, Scenario};
+use models::__private::Promise;
+use sim_core::SimDuration;
+
+use super::{CheckSpec, ModelSpec, Scenario};
 
 /// The evidence that a check judges.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -11,6 +14,8 @@ pub(crate) enum CheckClass {
     Effects,
     /// The state of the nodes.
     State,
+    /// The progress that the nodes make while the protocol promises it.
+    Progress,
     /// A share or a percentile of all operations.
     Objective,
     /// A metric of the run.
@@ -39,6 +44,7 @@ impl CheckSpec {
             | CheckSpec::Consumed { .. }
             | CheckSpec::Effects { .. } => CheckClass::Effects,
             CheckSpec::Invariants | CheckSpec::Agrees(_) => CheckClass::State,
+            CheckSpec::Commits(_) | CheckSpec::CatchesUp(_) | CheckSpec::Learns(_) => CheckClass::Progress,
             CheckSpec::Available(_)
             | CheckSpec::Live(_)
             | CheckSpec::Recovers(_)
@@ -67,6 +73,25 @@ impl CheckSpec {
                 | CheckClass::State
                 | CheckClass::Custom { is_safety: true }
         )
+    }
+
+    /// Returns the promise that a check of progress requires of the model, and the check's deadline.
+    pub(crate) fn promise(&self) -> Option<(Promise, SimDuration)> {
+        match *self {
+            CheckSpec::Commits(within) | CheckSpec::CatchesUp(within) => Some((Promise::Log, within)),
+            CheckSpec::Learns(within) => Some((Promise::News, within)),
+            _ => None,
+        }
+    }
+
+    /// Returns false for a check of progress that `model` does not promise.
+    pub(crate) fn fits(&self, model: &ModelSpec) -> bool {
+        self.promise().is_none_or(|(required, _)| model.get().promise() == Some(required))
+    }
+
+    /// Returns whether the check requires progress once faults allow it. A hunt judges these beside the safety properties.
+    pub(crate) fn is_liveness(&self) -> bool {
+        matches!(self, CheckSpec::Recovers(_)) || self.class() == CheckClass::Progress
     }
 
     /// Returns whether the check bounds an aggregate over all operations: a success rate, a duration or a metric.

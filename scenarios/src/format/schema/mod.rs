@@ -359,6 +359,15 @@ pub enum CheckSpec {
     /// Causal consistency: no read misses a write that happened before it, and all clients agree which of two
     /// concurrent writes wins. The verdict may be unknown if a value is written twice.
     Causal,
+    /// A quorum that is up and connected commits within this time, whenever it has work or lacks a leader. The check
+    /// applies to consensus models, also while a minority is down or cut off. Other faults suspend the deadline.
+    Commits(SimDuration),
+    /// Every member of a connected quorum applies a committed entry within this time, and does not depend on snapshots
+    /// for longer. The check applies to consensus models, under the same faults as `Commits`.
+    CatchesUp(SimDuration),
+    /// Every live member learns a rumor, an update, a crash or a recovery within this time, where the protocol promises
+    /// it. The check applies to gossip and SWIM, also while a minority is down. Other faults suspend the deadline.
+    Learns(SimDuration),
     /// A custom check from another crate. Files name it like a built-in check: `Decided(within: "2s")`.
     #[serde(skip)]
     Own(CustomCheck),
@@ -408,6 +417,9 @@ impl CheckSpec {
             CheckSpec::Linearizable => "linearizable".into(),
             CheckSpec::Sequential => "sequential".into(),
             CheckSpec::Causal => "causal".into(),
+            CheckSpec::Commits(_) => "commits".into(),
+            CheckSpec::CatchesUp(_) => "catches up".into(),
+            CheckSpec::Learns(_) => "learns".into(),
             CheckSpec::Invariants => "invariants".into(),
             CheckSpec::Available(_) => "available".into(),
             CheckSpec::Live(_) => "live".into(),

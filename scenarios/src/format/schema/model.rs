@@ -7,7 +7,7 @@ use std::fmt;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::{Arc, OnceLock};
 
-use models::__private::{Capabilities, External, Runnable, Runtime, SpanKind};
+use models::__private::{Capabilities, External, Promise, Runnable, Runtime, SpanKind};
 use models::{Cluster, Delays, Knob, Model};
 use sim_core::__private::{ClientConfig, Contract, MethodNames};
 use sim_core::{
@@ -58,6 +58,8 @@ pub(crate) trait AnyModel: Any + fmt::Debug + Send + Sync + erased_serde::Serial
     fn capabilities(&self) -> Capabilities<'_>;
     /// Returns whether the model has a `DeadlockProbe`.
     fn may_deadlock(&self) -> bool;
+    /// Returns the promise of the model's `ProgressProbe`.
+    fn promise(&self) -> Option<Promise>;
     /// See [`Model::discards_late_replies`].
     fn discards_late_replies(&self) -> bool;
     /// See [`Model::size`].

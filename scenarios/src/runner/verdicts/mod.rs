@@ -10,8 +10,8 @@ use std::ops::Range;
 
 use checks::__private::{
     DeliveryGuarantee, Finished, Goal, Guarantee, KeyNames, NamedHistory, Retention, Trail, agreement,
-    bounds, consumed, convergence, delivery, durability, effects, keys, linearizability, lost_update,
-    properties, retained, sessions, staleness, vacuity,
+    bounds, consumed, convergence, delivery, durability, effects, keys, linearizability, liveness,
+    lost_update, properties, retained, sessions, staleness, vacuity,
 };
 use checks::verdict::{self, DetailedVerdict, Verdict, Witness, unknown};
 use checks::{Metrics, Phases};
@@ -112,7 +112,7 @@ fn run_check(
     phases: &Phases,
     metrics: &Metrics,
 ) -> DetailedVerdict {
-    if matches!(check, CheckSpec::Live(_) | CheckSpec::Recovers(_)) && record.violation.is_some() {
+    if (matches!(check, CheckSpec::Live(_)) || check.is_liveness()) && record.violation.is_some() {
         return unknown("the run stopped early because the model violated an invariant");
     }
     let (history, names) = (&record.history, KeyNames::of_run(record.clients.len()));
@@ -154,6 +154,9 @@ fn run_check(
         CheckSpec::Available(min) => properties::available(record, metrics, min.get()),
         CheckSpec::Live(min) => properties::live(record, metrics, phases, min.get()),
         CheckSpec::Recovers(within) => properties::recovers(record, phases, *within),
+        CheckSpec::Commits(within) => liveness::commits(record, *within),
+        CheckSpec::CatchesUp(within) => liveness::catches_up(record, *within),
+        CheckSpec::Learns(within) => liveness::learns(record, *within),
         CheckSpec::Latency { share, below } => properties::latency(record, share.get(), *below),
         CheckSpec::Objective { share, within, full, period } => {
             let goal = Goal { share: share.get(), within: *within, full: *full };

@@ -189,6 +189,8 @@ pub(super) fn has_deadline(check: &CheckSpec) -> bool {
         check,
         CheckSpec::Invariants
             | CheckSpec::Recovers(_)
+            | CheckSpec::Commits(_)
+            | CheckSpec::CatchesUp(_)
             | CheckSpec::Linearizable
             | CheckSpec::Sequential
             | CheckSpec::Causal

@@ -8,7 +8,7 @@ use crate::format::validated::ValidScenario;
 use crate::runner::attempt;
 use crate::runner::failure_predicate::validation_error;
 
-/// Runs the scenario with every usual safety check, and says which of them to add.
+/// Runs the scenario with every usual check of a hunt, and says which of them to add.
 pub(super) fn advice(scenario: &Scenario, seed: u64) -> String {
     let after = SimDuration::secs(1);
     let usual = [
@@ -32,6 +32,9 @@ pub(super) fn advice(scenario: &Scenario, seed: u64) -> String {
             CheckSpec::Consumed { after, may_repeat: true, may_lose: false },
         ),
         ("Effects(after: \"1s\", may_repeat: true)", CheckSpec::Effects { after, repeats: true }),
+        ("Commits(\"3s\")", CheckSpec::Commits(SimDuration::secs(3))),
+        ("CatchesUp(\"3s\")", CheckSpec::CatchesUp(SimDuration::secs(3))),
+        ("Learns(\"1m\")", CheckSpec::Learns(SimDuration::secs(60))),
     ];
     let with = |checks: Vec<CheckSpec>| Scenario {
         checks,

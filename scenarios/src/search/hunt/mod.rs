@@ -32,7 +32,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use checks::verdict::Verdict;
 use serde::{Deserialize, Serialize};
-use sim_core::SimDuration;
 
 use crate::campaigns::caveat_tally::CaveatTally;
 use crate::campaigns::property_tally::PropertyTally;
@@ -175,7 +174,7 @@ impl HuntOptions {
 /// Hunts for failures, calling `keep_going` between rounds of runs until it returns false. Uses `by`, or a mix of
 /// all strategies if `None`.
 ///
-/// The scenario's faults stay in every run. Only `Recovers` and the checks that must hold under any faults are
+/// The scenario's faults stay in every run. Only the liveness checks and those that must hold under any faults are
 /// evaluated. Runs have less load and other settings than the scenario, except for the settings that its overrides address.
 pub fn hunt(
     loaded: &ValidScenario,
@@ -261,7 +260,7 @@ fn with_checks(loaded: &ValidScenario, is_judged: fn(&CheckSpec) -> bool) -> Res
 /// Returns whether a hunt with random faults evaluates a check.
 #[must_use]
 pub fn is_hunted(check: &CheckSpec) -> bool {
-    check.holds_under_any_faults() || matches!(check, CheckSpec::Recovers(_))
+    check.holds_under_any_faults() || check.is_liveness()
 }
 
 /// Returns whether the named check must hold under any faults. That includes the absence of panics.
@@ -352,11 +351,11 @@ impl Hunt {
         for name in BTreeSet::from_iter(unknown.map(|check| &check.name)) {
             *self.undecided.entry(name.clone()).or_default() += 1;
         }
-        // A recovery is no verdict on safety.
-        let recovers = CheckSpec::Recovers(SimDuration::ZERO).name();
+        // Progress is no verdict on safety.
+        let is_liveness = |check: &CheckResult| patience::is_liveness(&trial.scenario, check);
         let is_silent =
-            |check: &CheckResult| is_unknown(check) || check.name == recovers && !check.verdict.is_fail();
-        let has_safety = outcome.checks.iter().any(|check| check.name != recovers);
+            |check: &CheckResult| is_unknown(check) || is_liveness(check) && !check.verdict.is_fail();
+        let has_safety = outcome.checks.iter().any(|check| !is_liveness(check));
         let decides_nothing =
             outcome.checks.iter().all(|check| if has_safety { is_silent(check) } else { is_unknown(check) });
         // If the run hit a limit, the result that reports the limit is last, after the scenario's checks.

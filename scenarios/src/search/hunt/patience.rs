@@ -4,7 +4,7 @@
 use checks::__private::is_lateness;
 use checks::verdict::Verdict;
 use sim_core::__private::ClientConfig;
-use sim_core::{SimDuration, Value};
+use sim_core::{SimDuration, Time, Value};
 
 use super::trial::{Trial, without_bulk};
 use crate::format::schema::{CheckSpec, Scenario};
@@ -27,30 +27,40 @@ pub(super) fn extend(base: &Scenario, trial: &Trial, outcome: &Outcome) -> Optio
     let undecided = results.filter(|(_, result)| matches!(result.verdict, Verdict::Unknown(_)));
     let needed = undecided.filter_map(|(check, _)| deadline(check)).chain(not_ready).max();
     let has_ended = outcome.record.violation.is_some();
-    let mut longer = needed.filter(|_| !has_ended).and_then(|needed| with_more_time(trial, needed, true));
+    let mut longer =
+        needed.filter(|_| !has_ended).and_then(|needed| with_more_time((trial, outcome), needed, true));
     // With only the scenario's own faults, its deadlines hold as they are.
     let late = late_checks(longer.as_ref().map_or(outcome, |(_, outcome)| outcome));
     if trial.has_added_faults && !late.is_empty() {
-        let keeps_load = late.contains(&CheckSpec::Recovers(SimDuration::ZERO).name());
+        let keeps_load = scenario.all_checks().any(|check| needs_load(check) && late.contains(&check.name()));
         let wait = if keeps_load || scenario.model.external().is_some() { BUSY_WAIT } else { IDLE_WAIT };
         let deadlines = scenario.all_checks().filter_map(deadline).max().unwrap_or_default();
         // Most late runs need only a little longer.
         for extra in [deadlines.times(2.0), wait.saturating_add(deadlines.times(2.0))] {
-            longer = with_more_time(trial, extra, keeps_load).or(longer);
+            longer = with_more_time((trial, outcome), extra, keeps_load).or(longer);
             if longer.as_ref().is_some_and(|(_, outcome)| late_checks(outcome).is_empty()) {
                 break;
             }
         }
-        longer.iter_mut().for_each(|run| confirm_recovery(base, run));
+        longer.iter_mut().for_each(|run| confirm_liveness(base, run));
     }
     longer
 }
 
-/// Judges a failure of `Recovers` again with the settings of `base`. Recovery rests on assumptions, such as a latency
+/// Returns whether `result` belongs to one of the scenario's liveness checks.
+pub(super) fn is_liveness(scenario: &Scenario, result: &CheckResult) -> bool {
+    scenario.all_checks().any(|check| check.is_liveness() && check.name() == result.name)
+}
+
+/// Returns whether a check would pass too easily once the clients have stopped.
+fn needs_load(check: &CheckSpec) -> bool {
+    matches!(check, CheckSpec::Recovers(_) | CheckSpec::Commits(_) | CheckSpec::CatchesUp(_))
+}
+
+/// Judges a failure of liveness again with the settings of `base`. Progress rests on assumptions, such as a latency
 /// well below the election timeout, that the settings of a hunt may break.
-fn confirm_recovery(base: &Scenario, (trial, outcome): &mut (Trial, Outcome)) {
-    let name = CheckSpec::Recovers(SimDuration::ZERO).name();
-    let fails = |check: &CheckResult| check.name == name && check.verdict.is_fail();
+fn confirm_liveness(base: &Scenario, (trial, outcome): &mut (Trial, Outcome)) {
+    let fails = |check: &CheckResult| check.verdict.is_fail() && is_liveness(base, check);
     if !outcome.checks.iter().any(fails) {
         return;
     }
@@ -88,6 +98,9 @@ fn deadline(check: &CheckSpec) -> Option<SimDuration> {
         | CheckSpec::Durable(after)
         | CheckSpec::Updates(after)
         | CheckSpec::Recovers(after)
+        | CheckSpec::Commits(after)
+        | CheckSpec::CatchesUp(after)
+        | CheckSpec::Learns(after)
         | CheckSpec::Delivery { after, .. }
         | CheckSpec::Consumed { after, .. }
         | CheckSpec::Effects { after, .. } => Some(*after),
@@ -95,14 +108,30 @@ fn deadline(check: &CheckSpec) -> Option<SimDuration> {
     }
 }
 
-fn with_more_time(trial: &Trial, extra: SimDuration, keeps_load: bool) -> Option<(Trial, Outcome)> {
+fn with_more_time(
+    (trial, first): (&Trial, &Outcome),
+    extra: SimDuration,
+    keeps_load: bool,
+) -> Option<(Trial, Outcome)> {
     let mut longer = trial.clone();
+    if trial.has_added_faults && trial.scenario.all_checks().any(|check| check.promise().is_some()) {
+        run_to_the_end(&mut longer.scenario, first.record.ended);
+    }
     lengthen(&mut longer.scenario, extra, keeps_load, trial.has_added_faults);
     let outcome = without_bulk(longer.run_judged().ok()?);
     Some((longer, outcome))
 }
 
-/// Inserts `extra` after the fault phase. Final reads move behind it, and `Recovers` allows it if `relaxes`.
+/// Removes the event that has stopped a run at `ended`. Restarted nodes repeat their marks, so it may come too early.
+fn run_to_the_end(scenario: &mut Scenario, ended: Time) {
+    let run = &mut scenario.run;
+    if run.stop.take().is_some() {
+        let factor = run.schedule().end_at.0.div_ceil(ended.0.max(1));
+        run.limits.events = run.limits.events.map(|events| events.saturating_mul(factor));
+    }
+}
+
+/// Inserts `extra` after the fault phase. Final reads move behind it, and the liveness checks allow it if `relaxes`.
 fn lengthen(scenario: &mut Scenario, extra: SimDuration, keeps_load: bool, relaxes: bool) {
     let before = scenario.run.schedule();
     let writes = |group: &ClientConfig| {
@@ -123,8 +152,13 @@ fn lengthen(scenario: &mut Scenario, extra: SimDuration, keeps_load: bool, relax
         }
     }
     for check in scenario.checks.iter_mut().filter(|_| relaxes) {
-        if let CheckSpec::Recovers(within) = check {
-            *within = within.saturating_add(shift);
+        match check {
+            CheckSpec::Recovers(within) => *within = within.saturating_add(shift),
+            // The whole deadline must fit behind the last fault, however short the run was.
+            CheckSpec::Commits(within) | CheckSpec::CatchesUp(within) | CheckSpec::Learns(within) => {
+                *within = (*within).max(SimDuration(shift.0 / 4 * 3));
+            }
+            _ => {}
         }
     }
     let run = &mut scenario.run;

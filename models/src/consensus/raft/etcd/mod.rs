@@ -31,6 +31,8 @@ use node::{Member, MemberConfig};
 use super::invariants::{Invariants, ServerStep};
 use super::{Raft, RaftConfig, RaftNode, WORDS};
 use crate::consensus::knobs::majorities;
+use crate::interface::capabilities::Probes;
+use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
 use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, compile_here};
 use crate::kit::KvStore;
 
@@ -123,6 +125,10 @@ impl Model for Etcd {
     }
 
     compile_here!();
+
+    fn probes(&self) -> Probes<'_, Member> {
+        Probes { progress: Some(self), ..Probes::default() }
+    }
 }
 
 /// Concatenates two lists of names, which have `N` names together.
@@ -132,4 +138,15 @@ const fn joined<const N: usize>(first: &[&'static str], second: &[&'static str])
     front.copy_from_slice(first);
     back.copy_from_slice(second);
     names
+}
+
+impl ProgressProbe<Member> for Etcd {
+    fn promise(&self) -> Promise {
+        Promise::Log
+    }
+
+    fn progress(&self, nodes: &[(Peer, &Member)], scope: &Scope<'_>) -> Observed {
+        let servers: Vec<_> = nodes.iter().map(|(peer, member)| (*peer, &member.raft)).collect();
+        super::liveness::observe(&servers, scope)
+    }
 }

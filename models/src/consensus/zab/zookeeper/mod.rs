@@ -17,6 +17,8 @@ use sim_core::{Call, Involved, Node, NodeGroup, Observer, Peer, Terminology, Vio
 use super::{NodeConfig, Zab};
 use crate::consensus::knobs::majorities;
 use crate::consensus::zab::Reads;
+use crate::interface::capabilities::Probes;
+use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
 use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, compile_here};
 pub use config::ZooKeeper;
 use peer::{PeerConfig, QuorumPeer};
@@ -93,6 +95,10 @@ impl Model for ZooKeeper {
     crate::compat::views::deprecated_views!();
 
     compile_here!();
+
+    fn probes(&self) -> Probes<'_, QuorumPeer> {
+        Probes { progress: Some(self), ..Probes::default() }
+    }
 }
 
 /// Zab's invariants, checked on the embedded servers.
@@ -110,5 +116,16 @@ impl Observer<QuorumPeer> for Invariants {
     fn on_engine_step(&mut self, step: &Step<'_, QuorumPeer>) -> ControlFlow<Violation> {
         let Some(node) = step.states.get(step.node) else { return ControlFlow::Continue(()) };
         self.0.compare(step.at, &node.server)
+    }
+}
+
+impl ProgressProbe<QuorumPeer> for ZooKeeper {
+    fn promise(&self) -> Promise {
+        Promise::Log
+    }
+
+    fn progress(&self, nodes: &[(Peer, &QuorumPeer)], _: &Scope<'_>) -> Observed {
+        let servers: Vec<_> = nodes.iter().map(|(peer, node)| (*peer, &node.server)).collect();
+        super::liveness::observe(&servers)
     }
 }

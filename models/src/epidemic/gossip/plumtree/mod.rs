@@ -19,8 +19,11 @@ pub(crate) mod views;
 
 use std::sync::Arc;
 
-use sim_core::{Call, NodeGroup, Terminology};
+use sim_core::__private::{Gap, Topic};
+use sim_core::{Call, NodeGroup, Peer, Terminology, Time};
 
+use crate::interface::capabilities::Probes;
+use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
 use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary, compile_here};
 pub use config::{Plumtree, Tree};
 use node::{NodeConfig, PlumtreeNode};
@@ -69,4 +72,34 @@ impl Model for Plumtree {
     crate::compat::views::deprecated_views!();
 
     compile_here!();
+
+    fn probes(&self) -> Probes<'_, PlumtreeNode> {
+        Probes { progress: Some(self), ..Probes::default() }
+    }
+}
+
+impl ProgressProbe<PlumtreeNode> for Plumtree {
+    fn promise(&self) -> Promise {
+        Promise::News
+    }
+
+    /// Nothing repeats a payload that a node has missed. The promise is that the node gets later ones.
+    fn progress(&self, nodes: &[(Peer, &PlumtreeNode)], scope: &Scope<'_>) -> Observed {
+        let sent = nodes.iter().filter_map(|(_, node)| node.last_broadcast());
+        let latest: Vec<u64> = sent.filter(|(at, _)| *at >= scope.since).map(|(_, id)| id).collect();
+        if latest.is_empty() || !self.broadcasts_at(scope.at) {
+            return Observed::NothingDue(
+                "no node broadcasts; let broadcasts go on after the last fault, with a later `until`",
+            );
+        }
+        let joined = |peer: Peer| Time::ZERO + self.tree.join_gap.times(peer.raw().into());
+        let members = nodes.iter().filter(|(peer, _)| joined(*peer) <= scope.at);
+        let uninformed = members.filter(|(_, node)| !latest.iter().all(|id| node.has(*id)));
+        let gap = |(peer, node): &(Peer, &PlumtreeNode)| Gap {
+            node: *peer,
+            topic: Topic::Named("any broadcast"),
+            version: node.payload_count() as u64,
+        };
+        Observed::of_gaps(uninformed.map(gap).collect())
+    }
 }

@@ -39,6 +39,8 @@ pub struct PlumtreeNode {
     announced: BTreeMap<u64, Vec<(u32, Hops)>>,
     /// ID of the last payload that this node originated.
     last_payload_id: u64,
+    /// Time at which it did so.
+    last_broadcast_at: Option<Time>,
     /// IDs of recently received random-walk messages, used to ignore duplicates.
     seen_walks: DuplicateFilter,
     last_walk_id: u64,
@@ -111,6 +113,7 @@ impl PlumtreeNode {
             latest: None,
             announced: BTreeMap::new(),
             last_payload_id: id,
+            last_broadcast_at: None,
             seen_walks: DuplicateFilter::default(),
             last_walk_id: id,
         }
@@ -211,7 +214,17 @@ impl PlumtreeNode {
     /// Originates a broadcast.
     pub fn broadcast(&mut self, ctx: &mut impl Transport) {
         self.last_payload_id = self.next_payload_id();
+        self.last_broadcast_at = Some(ctx.now());
         self.deliver(None, self.last_payload_id, 0, ctx);
+    }
+
+    /// Returns the time and the ID of the last payload that this node originated.
+    pub(super) fn last_broadcast(&self) -> Option<(Time, u64)> {
+        Some((self.last_broadcast_at?, self.last_payload_id))
+    }
+
+    pub(super) fn payload_count(&self) -> usize {
+        self.received.len()
     }
 
     /// Returns whether this node has the payload with the given ID.

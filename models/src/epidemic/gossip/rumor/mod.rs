@@ -16,8 +16,11 @@ pub(crate) mod node;
 
 use std::sync::Arc;
 
-use sim_core::{Call, NetworkConfig, NodeGroup, SimDuration, Terminology};
+use sim_core::__private::{Gap, Topic};
+use sim_core::{Call, NetworkConfig, NodeGroup, Peer, SimDuration, Terminology};
 
+use crate::interface::capabilities::Probes;
+use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
 use crate::interface::{Cluster, Model, NodeState, StateView, Vocabulary, compile_here};
 pub use config::{CallSchedule, Exchange, Feedback, Rumor, StopRule};
 use node::{NodeConfig, RumorNode};
@@ -68,4 +71,29 @@ impl Model for Rumor {
     crate::compat::views::deprecated_views!();
 
     compile_here!();
+
+    fn probes(&self) -> Probes<'_, RumorNode> {
+        Probes { progress: Some(self), ..Probes::default() }
+    }
+}
+
+impl ProgressProbe<RumorNode> for Rumor {
+    fn promise(&self) -> Promise {
+        Promise::News
+    }
+
+    fn progress(&self, nodes: &[(Peer, &RumorNode)], _: &Scope<'_>) -> Observed {
+        let uninformed = nodes.iter().filter(|(_, node)| !node.has_heard());
+        let gap = |(node, _): &(Peer, _)| Gap { node: *node, topic: Topic::Named("the rumor"), version: 0 };
+        let gaps: Vec<Gap> = uninformed.map(gap).collect();
+        if gaps.len() == nodes.len() {
+            Observed::NothingDue("no live member knows the rumor; raise `origins`")
+        } else if !gaps.is_empty() && self.interest != StopRule::Kept {
+            Observed::NothingDue(
+                "some members lack the rumor, which a stop rule allows; bound the metric `residue` instead",
+            )
+        } else {
+            Observed::of_gaps(gaps)
+        }
+    }
 }

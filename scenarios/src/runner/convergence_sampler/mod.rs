@@ -4,7 +4,10 @@
 //!
 //! Sampling happens between events and does not affect the run. It is slow, so replicas are compared only at the end
 //! unless a check needs more. Later writes can hide a lost write, so a run with faults also samples the stored objects
-//! a few times.
+//! a few times. `progress` takes the samples of the liveness checks.
+
+mod conditions;
+mod progress;
 
 use std::ops::ControlFlow;
 
@@ -15,6 +18,7 @@ use sim_core::{Peer, SimDuration, Time};
 
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::runner::deadlocks::DeadlockWatch;
+use progress::ProgressWatch;
 
 /// Interval between replica comparisons.
 const SAMPLE_INTERVAL: SimDuration = SimDuration::ms(10);
@@ -37,6 +41,7 @@ pub(crate) struct ReplicaSampler {
     convergence: Convergence,
     backlog: Option<Vec<(Peer, i64)>>,
     deadlocks: DeadlockWatch,
+    progress: Option<ProgressWatch>,
 }
 
 impl ReplicaSampler {
@@ -49,6 +54,7 @@ impl ReplicaSampler {
             is_periodic: often,
             loss_times: loss_sample_times(scenario),
             deadlocks: DeadlockWatch::of(scenario),
+            progress: ProgressWatch::of(scenario),
             ..ReplicaSampler::default()
         }
     }
@@ -60,8 +66,15 @@ impl ReplicaSampler {
         let mut objects = 0;
         loop {
             let next = comparison.min(self.loss_times.last().copied().unwrap_or(Time::NEVER)).min(end);
-            let next = next.min(self.deadlocks.next());
-            if world.run(next) != ControlFlow::Continue(()) {
+            let progress_at = self.progress.as_ref().map_or(Time::NEVER, ProgressWatch::next);
+            let next = next.min(self.deadlocks.next()).min(progress_at);
+            let has_stopped = world.run(next) != ControlFlow::Continue(());
+            if let Some(progress) = &mut self.progress
+                && (has_stopped || next == progress_at || next == end)
+            {
+                progress.sample(world);
+            }
+            if has_stopped {
                 return;
             }
             self.deadlocks.observe(next, next == end, || world.sample(SampleKind::Deadlocks).deadlocks);
@@ -103,6 +116,9 @@ impl ReplicaSampler {
     /// Writes the sampled results into the record.
     pub(crate) fn write_to(self, record: &mut Record) {
         self.deadlocks.write_to(record);
+        if let Some(progress) = self.progress {
+            progress.write_to(record);
+        }
         if let Some(jobs) = self.backlog {
             backlog::store(record, jobs);
         }
