@@ -1,7 +1,7 @@
 //! The capability of a protocol that promises progress. The checks `Commits`, `CatchesUp` and `Learns` judge it.
 
 use sim_core::__private::{Gap, LogProgress};
-use sim_core::{Node, Peer, States, Time};
+use sim_core::{Node, Peer, SimDuration, States, Time};
 
 /// Nodes that promise progress while they are up and connected.
 pub trait ProgressProbe<N> {
@@ -25,6 +25,8 @@ pub struct Scope<'a> {
     pub at: Time,
     /// Time since which they have been in this state.
     pub since: Time,
+    /// The shortest deadline of the checks.
+    pub within: SimDuration,
     /// For each node of the cluster, whether it is one of them.
     pub connected: &'a [bool],
 }

@@ -37,6 +37,8 @@ const PLUMTREE: &str = r#"model=Plumtree(origins: 1, interval: "200ms", from: "5
     passive: 5, walk_active: 3, walk_passive: 1, shuffle_interval: "1s", shuffle_size: (2, 2), join_gap: "20ms",
     keepalive: "200ms", detector: Timeout("1s"), graft_timeout: "100ms", graft_retry_timeout: "100ms"))"#;
 
+/// Too small for the full state of six members.
+const SMALL_PACKETS: &str = "network.link.mtu=80B";
 const CRASH: &str = r#"faults=[(when: At("1s"), target: Nodes(["n1"]), fault: Crash(LoseUnsynced))]"#;
 const OUTAGE: &str =
     r#"faults=[(when: At("1s"), target: Nodes(["n1"]), fault: Crash(LoseUnsynced), duration: "2s")]"#;
@@ -119,7 +121,7 @@ fn a_learner_that_refuses_its_vote_stops_the_commits() {
 }
 
 const SNAPSHOT_LOOP: [&str; 4] = [
-    "model=Raft(initial_leader: 0, snapshots: (every_entries: 2, chunk_bytes: 16))",
+    "model=Raft(initial_leader: 0, snapshots: (every_entries: 2, chunk_bytes: 1))",
     "network.link.latency=10ms",
     OUTAGE,
     "run.recovery=1s",
@@ -135,12 +137,13 @@ fn an_endless_loop_of_snapshots_fails() {
         ("snapshot loop", "n1 needed one snapshot after another from 3."),
     );
     expect(LOG, &SNAPSHOT_LOOP, "commits", ("pass", ""));
-    passes(LOG, &[&SNAPSHOT_LOOP[..], &["model.snapshots.keep_entries=30"]].concat());
+    passes(LOG, &[&SNAPSHOT_LOOP[..], &["model.snapshots.keep_entries=100"]].concat());
 }
 
 #[test]
 fn a_follower_that_stays_behind_fails() {
-    let set = [&SNAPSHOT_LOOP[..], &["model.snapshots.chunk_bytes=1"]].concat();
+    let one_by_one = "model=Raft(initial_leader: 0, batch_entries_max: 1, in_flight_max: 1)";
+    let set = [one_by_one, "network.link.latency=20ms", OUTAGE, "faults[0].duration=4s", "run.recovery=3s"];
     expect(LOG, &set, "catches up", ("lagging follower", "n1 lacked the committed entry"));
 }
 
@@ -159,6 +162,14 @@ fn faults_that_void_the_promise_are_excused() {
         passes(LOG, &[basic, &fault, "run.recovery=2s"]);
     }
     expect(LOG, &["network.link.loss=95%"], "commits", ("unknown", "lower the loss"));
+    let damaged =
+        r#"faults+=(when: At("100ms"), target: Nodes(["n1"]), fault: Crash(Wipe), duration: "10ms")"#;
+    expect(
+        LOG,
+        &[&SNAPSHOT_LOOP[..], &[damaged]].concat(),
+        "catches up",
+        ("unknown", "destroyed synced data"),
+    );
     let only_leader = "model=Raft(eligible: [1])";
     expect(LOG, &[only_leader, CRASH], "commits", ("unknown", "no quorum"));
 }
@@ -215,7 +226,7 @@ fn sound_gossip_passes_under_loss_wherever_the_run_ends() {
 fn members_that_never_learn_fail() {
     let fails = |set: &[&str], says| expect(MEMBERS, set, "learns", ("uninformed member", says));
     fails(&[CRASH, r#"model.suspicion=Fixed("1h")"#], "n0 did not learn that n1 is down from 1.500 s");
-    fails(&[OUTAGE, "model.sync=1h", "faults[0].duration=8s", "run.recovery=7s"], "that n1 is alive");
+    fails(&[OUTAGE, SMALL_PACKETS, "faults[0].duration=8s", "run.recovery=7s"], "that n1 is alive");
     fails(&[RUMOR, r#"model.schedule=Cycles("1h")"#], "n1 did not learn the rumor from 0.000 s");
     fails(&[ANTI_ENTROPY, "model.interval=1h"], "the latest update of key");
     fails(&[PUSH_SUM, "model.round=1h"], "the average");
@@ -223,9 +234,11 @@ fn members_that_never_learn_fail() {
 }
 
 #[test]
-fn swim_without_an_exchange_of_states_promises_no_return() {
-    let set = [OUTAGE, "model.sync=None", "faults[0].duration=8s", "run.recovery=7s"];
-    expect(MEMBERS, &set, "learns", ("pass", "except that live members that were declared dead"));
+fn swim_without_a_timely_exchange_of_states_promises_no_return() {
+    for sync in ["model.sync=None", "model.sync=1h"] {
+        let set = [OUTAGE, sync, "faults[0].duration=8s", "run.recovery=7s"];
+        expect(MEMBERS, &set, "learns", ("pass", "except that live members that were declared dead"));
+    }
 }
 
 #[test]
@@ -274,6 +287,6 @@ fn a_hunt_finds_the_member_that_stays_dead_and_nothing_else() {
         assert!(found.unjudged.values().map(|group| group.runs).sum::<u64>() < 10, "{:?}", found.unjudged);
         found.bugs.into_iter().map(|bug| bug.anomaly).collect::<Vec<_>>()
     };
-    assert_eq!(anomalies(&["model.sync=100h"]), ["uninformed member"]);
+    assert_eq!(anomalies(&[SMALL_PACKETS]), ["uninformed member"]);
     assert_eq!(anomalies(&[]), [""; 0]);
 }

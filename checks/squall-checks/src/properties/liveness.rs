@@ -2,7 +2,7 @@
 //!
 //! They judge the record's samples of progress, one stretch at a time. A stretch is a time in which no fault begins or
 //! ends, and no process starts or stops. A check fails if a wait lasts `within` in any stretch that has no excuse. It passes
-//! only if the last stretch shows progress.
+//! only if the last stretch shows progress, and does not end in such a wait with an excuse.
 
 use std::collections::BTreeMap;
 
@@ -21,9 +21,9 @@ const NAMES_MAX: usize = 7;
 #[must_use]
 pub fn commits(record: &Record, within: SimDuration) -> DetailedVerdict {
     let mut longest = LongestWait::default();
-    let mut entries = 0;
+    let mut has_committed = false;
     for stretch in stretches(record) {
-        entries = 0;
+        has_committed = false;
         let (mut highest, mut waits_since) = (None, None);
         for sample in stretch {
             let Progress::Log(log) = &sample.progress else {
@@ -33,13 +33,16 @@ pub fn commits(record: &Record, within: SimDuration) -> DetailedVerdict {
             let committed = committed(log);
             let gain = committed.saturating_sub(*highest.get_or_insert(committed));
             highest = highest.max(Some(committed));
-            entries += gain;
+            has_committed |= gain > 0;
             waits_since = match waits_since {
-                _ if !log.is_waiting || sample.excuse.is_some() => None,
+                _ if !log.is_waiting => None,
                 Some(since) if gain == 0 => Some(since),
                 _ => Some(sample.at),
             };
-            waits_since.inspect(|since| longest.note(*since, sample.at, log));
+            if let Some(since) = waits_since {
+                longest.note(since, sample, log);
+                has_committed &= sample.at.since(since) < within;
+            }
         }
     }
     if let Some(wait) = longest.beyond(within) {
@@ -51,10 +54,10 @@ pub fn commits(record: &Record, within: SimDuration) -> DetailedVerdict {
             Vec::new(),
         );
     }
-    if entries == 0 {
+    if !has_committed {
         return undecided(record, within, "nothing was committed", "add clients that write until the end");
     }
-    pass(format!("a connected quorum never waited {within} for a commit"))
+    pass(format!("an undisturbed quorum never waited {within} for a commit"))
 }
 
 /// Checks that each member of a connected quorum applies a committed entry within `within`, and gets entries again instead
@@ -73,16 +76,19 @@ pub fn catches_up(record: &Record, within: SimDuration) -> DetailedVerdict {
             };
             // A node that has left the membership owes nothing.
             let mut earlier = std::mem::take(&mut followers);
+            let mut is_overdue = false;
             for member in &log.members {
                 let mut follower = earlier.remove(&member.node).unwrap_or_default();
                 follower.observe(sample.at, member);
-                if let Some((since, index)) = follower.owed.first().filter(|_| sample.excuse.is_none()) {
-                    longest.note(*since, sample.at, (*member, *index));
+                if let Some((since, index)) = follower.owed.first() {
+                    longest.note(*since, sample, (*member, *index));
+                    is_overdue |= sample.at.since(*since) >= within;
                 }
                 followers.insert(member.node, follower);
             }
             have_caught_up |=
                 followers.len() > 1 && followers.values().all(|follower| follower.has_caught_up);
+            have_caught_up &= !is_overdue;
         }
     }
     if let Some(wait) = longest.beyond(within) {
@@ -105,10 +111,10 @@ pub fn catches_up(record: &Record, within: SimDuration) -> DetailedVerdict {
             record,
             within,
             "not every follower caught up",
-            "it needs followers, and clients that write",
+            "it needs a leader, a follower and clients that write",
         );
     }
-    pass(format!("no connected follower stayed behind for {within}"))
+    pass(format!("no undisturbed follower stayed behind for {within}"))
 }
 
 /// Checks that no live member lacks a fact for `within`.
@@ -127,8 +133,9 @@ pub fn learns(record: &Record, within: SimDuration) -> DetailedVerdict {
             let is_telling = had_news || sample.at.since(sample.unchanged_since) >= within;
             have_learned |= is_telling && news.oldest.is_none_or(|(_, since)| since > first);
             exception = news.exception;
-            if let Some((gap, since)) = news.oldest.filter(|_| sample.excuse.is_none()) {
-                longest.note(since, sample.at, (gap, news.uninformed));
+            if let Some((gap, since)) = news.oldest {
+                longest.note(since, sample, (gap, news.uninformed));
+                have_learned &= sample.at.since(since) < within;
             }
         }
     }
@@ -151,7 +158,7 @@ pub fn learns(record: &Record, within: SimDuration) -> DetailedVerdict {
         return undecided(record, within, "no news reached every member", "raise `run.recovery`");
     }
     let exception = exception.map(|exception| format!(", except that {exception}")).unwrap_or_default();
-    pass(format!("no live member lacked news for {within}{exception}"))
+    pass(format!("no undisturbed member lacked news for {within}{exception}"))
 }
 
 fn stretches(record: &Record) -> impl Iterator<Item = &[ProgressSample]> {
@@ -177,7 +184,7 @@ fn undecided(record: &Record, within: SimDuration, missing: &str, remedy: &str) 
         format!("{missing} in the {} after the last fault", moment(span.0, record.ended.0))
     };
     match last.excuse {
-        Some(excuse) => unknown(format!("{period}, but {excuse}")),
+        Some(excuse) => unknown(format!("progress is missing at the end of the run, but {excuse}")),
         // The first sample of a stretch may come a fraction of the deadline after its start.
         None if span < within.times(1.25) => {
             unknown(format!("{period}, which is too short to judge (limit: {within}); raise `run.recovery`"))
@@ -243,8 +250,10 @@ impl<T> Default for LongestWait<T> {
 }
 
 impl<T> LongestWait<T> {
-    fn note(&mut self, from: Time, until: Time, subject: T) {
-        if self.0.as_ref().is_none_or(|wait| until.since(from) > wait.length()) {
+    /// Notes that `subject` has waited from `from` until `sample`, unless the sample has an excuse.
+    fn note(&mut self, from: Time, sample: &ProgressSample, subject: T) {
+        let until = sample.at;
+        if sample.excuse.is_none() && self.0.as_ref().is_none_or(|wait| until.since(from) > wait.length()) {
             self.0 = Some(Wait { from, until, subject });
         }
     }

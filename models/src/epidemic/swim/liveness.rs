@@ -1,7 +1,7 @@
 //! The progress that SWIM promises: every member detects each crash, and every suspicion ends (SWIM §3.1, §4.2).
 //!
 //! The verdict "dead" is final in the paper. Only the periodic exchange of full states is certain to bring a live member
-//! back into every list.
+//! back into every list. A deadline must leave time for two exchanges: one to tell the member, and one to spread its reply.
 
 use sim_core::__private::{Gap, Topic};
 use sim_core::Peer;
@@ -19,6 +19,7 @@ impl ProgressProbe<SwimNode> for Swim {
     fn progress(&self, nodes: &[(Peer, &SwimNode)], scope: &Scope<'_>) -> Observed {
         let indexes = (0..).zip(scope.connected);
         let down: Vec<u32> = indexes.filter(|(_, is_up)| !**is_up).map(|(index, _)| index).collect();
+        let promises_return = self.sync.is_some_and(|sync| sync.times(2.0) <= scope.within);
         let (mut gaps, mut exception) = (Vec::new(), None);
         for &(peer, node) in nodes {
             let mut lacks = |topic| gaps.push(Gap { node: peer, topic, version: 0 });
@@ -37,9 +38,9 @@ impl ProgressProbe<SwimNode> for Swim {
             for &(member, _) in nodes {
                 match node.belief(member.raw()).status {
                     Status::Alive => {}
-                    Status::Dead if self.sync.is_none() => {
+                    Status::Dead if !promises_return => {
                         exception =
-                            Some("live members that were declared dead need an exchange of full states");
+                            Some("live members that were declared dead wait for an exchange of full states");
                     }
                     Status::Suspect | Status::Dead => lacks(Topic::Alive(member)),
                 }

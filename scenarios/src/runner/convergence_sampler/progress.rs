@@ -18,6 +18,7 @@ const LOSSY: &str = "the network loses over 10% of its messages; lower the loss 
 /// The samples of a run so far.
 pub(super) struct ProgressWatch {
     promise: Promise,
+    within: SimDuration,
     interval: SimDuration,
     heal_at: Time,
     /// Whether the run ends at the instant at which its faults heal.
@@ -38,6 +39,7 @@ impl ProgressWatch {
         let interval = (within.0 / SAMPLES_PER_DEADLINE).max(schedule.end_at.0 / SAMPLES_MAX).max(1);
         Some(ProgressWatch {
             promise,
+            within,
             interval: SimDuration(interval),
             heal_at: Time::ZERO + schedule.heal_at,
             ends_at_heal: schedule.heal_at == schedule.end_at,
@@ -69,7 +71,8 @@ impl ProgressWatch {
             self.open.clear();
         }
         let earlier = std::mem::take(&mut self.open);
-        let progress = match world.progress(&Scope { at, since, connected: &conditions.connected }) {
+        let scope = Scope { at, since, within: self.within, connected: &conditions.connected };
+        let progress = match world.progress(&scope) {
             None => Progress::NothingDue("this model declares no progress"),
             Some(Observed::NothingDue(reason)) => Progress::NothingDue(reason),
             Some(Observed::Log(log)) => Progress::Log(log),

@@ -5,8 +5,8 @@ use sim_core::SimDuration;
 
 use crate::format::schema::{CheckSpec, Expect, Scenario};
 use crate::format::validated::ValidScenario;
-use crate::runner::attempt;
 use crate::runner::failure_predicate::validation_error;
+use crate::runner::{CheckResult, attempt};
 
 /// Runs the scenario with every usual check of a hunt, and says which of them to add.
 pub(super) fn advice(scenario: &Scenario, seed: u64) -> String {
@@ -47,11 +47,16 @@ pub(super) fn advice(scenario: &Scenario, seed: u64) -> String {
     let (texts, checks): (Vec<&str>, Vec<CheckSpec>) =
         usual.into_iter().filter(|(_, check)| is_new(check) && is_valid(check)).unzip();
     let results = attempt(&ValidScenario::bare(with(checks)), seed).checks;
+    let is_learns = |result: &&CheckResult| result.name == CheckSpec::Learns(after).name();
+    let learns = results.iter().find(is_learns).map(|result| result.detail.clone());
     let passing = texts.into_iter().zip(results).filter(|(_, result)| result.verdict == Verdict::Pass);
     match passing.map(|(text, _)| text).collect::<Vec<_>>().as_slice() {
-        [] => "add clients that write, a client group that reads after the last fault, and a check such as Durable or \
-               Delivery"
-            .into(),
+        [] => match learns {
+            Some(detail) => format!("add Learns(\"1m\") to `checks`, if the system promises it; its plain run says: {detail}"),
+            None => "add clients that write, a client group that reads after the last fault, and a check such as Durable \
+                     or Delivery"
+                .into(),
+        },
         texts => format!("add to `checks` what the system promises; its plain run passes {}", texts.join(", ")),
     }
 }
