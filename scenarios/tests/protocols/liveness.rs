@@ -242,6 +242,12 @@ fn swim_without_a_timely_exchange_of_states_promises_no_return() {
 }
 
 #[test]
+fn a_suspicion_may_last_until_its_timeout() {
+    let set = [OUTAGE, "model.sync=None", r#"model.suspicion=Fixed("1h")"#];
+    expect(MEMBERS, &set, "learns", ("pass", "except that suspicions of live members may last longer"));
+}
+
+#[test]
 fn a_node_that_boots_in_the_last_instant_owes_nothing() {
     passes(MEMBERS, &[CRASH]);
 }

@@ -20,6 +20,7 @@ impl ProgressProbe<SwimNode> for Swim {
         let indexes = (0..).zip(scope.connected);
         let down: Vec<u32> = indexes.filter(|(_, is_up)| !**is_up).map(|(index, _)| index).collect();
         let promises_return = self.sync.is_some_and(|sync| sync.times(2.0) <= scope.within);
+        let (_, longest_suspicion, _) = self.suspicion(scope.connected.len() as u32);
         let (mut gaps, mut exception) = (Vec::new(), None);
         for &(peer, node) in nodes {
             let mut lacks = |topic| gaps.push(Gap { node: peer, topic, version: 0 });
@@ -41,6 +42,10 @@ impl ProgressProbe<SwimNode> for Swim {
                     Status::Dead if !promises_return => {
                         exception =
                             Some("live members that were declared dead wait for an exchange of full states");
+                    }
+                    // A member that has missed the refutation waits for its timer.
+                    Status::Suspect if !promises_return && longest_suspicion >= scope.within => {
+                        exception = exception.or(Some("suspicions of live members may last longer"));
                     }
                     Status::Suspect | Status::Dead => lacks(Topic::Alive(member)),
                 }

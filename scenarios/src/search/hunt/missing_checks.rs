@@ -34,7 +34,7 @@ pub(super) fn advice(scenario: &Scenario, seed: u64) -> String {
         ("Effects(after: \"1s\", may_repeat: true)", CheckSpec::Effects { after, repeats: true }),
         ("Commits(\"3s\")", CheckSpec::Commits(SimDuration::secs(3))),
         ("CatchesUp(\"3s\")", CheckSpec::CatchesUp(SimDuration::secs(3))),
-        ("Learns(\"1m\")", CheckSpec::Learns(SimDuration::secs(60))),
+        ("Learns(\"60s\")", CheckSpec::Learns(SimDuration::secs(60))),
     ];
     let with = |checks: Vec<CheckSpec>| Scenario {
         checks,
@@ -52,7 +52,7 @@ pub(super) fn advice(scenario: &Scenario, seed: u64) -> String {
     let passing = texts.into_iter().zip(results).filter(|(_, result)| result.verdict == Verdict::Pass);
     match passing.map(|(text, _)| text).collect::<Vec<_>>().as_slice() {
         [] => match learns {
-            Some(detail) => format!("add Learns(\"1m\") to `checks`, if the system promises it; its plain run says: {detail}"),
+            Some(detail) => format!("add Learns(\"60s\") to `checks`, if the system promises it; its plain run says: {detail}"),
             None => "add clients that write, a client group that reads after the last fault, and a check such as Durable \
                      or Delivery"
                 .into(),
