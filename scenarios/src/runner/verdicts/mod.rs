@@ -71,19 +71,22 @@ pub(crate) fn run_checks(
         .flatten();
     let trail = contract.as_ref().map(|contract| Trail::new(record, contract));
     let result = |check: &CheckSpec| {
-        let (verdict, detail) =
-            if let Some(judged) = trail.as_ref().and_then(|trail| audit(scenario, check, trail)) {
-                judged
-            } else if check.class() == CheckClass::Values && !scenario.model.get().constants().values {
-                unknown(format!("nothing to check: {} returns no values to clients", scenario.model.name()))
-            } else {
-                with_upper_bound(
-                    check,
-                    run_check(scenario, check, record, &phases, metrics),
-                    metrics,
-                    upper_bounds,
-                )
-            };
+        let (verdict, detail) = if let Some(judged) =
+            trail.as_ref().and_then(|trail| audit(scenario, check, trail))
+        {
+            judged
+        } else if check.class() == CheckClass::Values && !scenario.model.get().constants().values {
+            unknown(format!("nothing to check: {} returns no values to clients", scenario.model.name()))
+        } else if (matches!(check, CheckSpec::Live(_)) || check.is_liveness()) && record.violation.is_some() {
+            unknown("the run stopped early because the model violated an invariant")
+        } else {
+            with_upper_bound(
+                check,
+                run_check(scenario, check, record, &phases, metrics),
+                metrics,
+                upper_bounds,
+            )
+        };
         CheckResult { name: check.name(), verdict, detail }
     };
     let unsupported = unsupported_calls::unsupported_in_run(scenario, &record.history).map(|reason| {
@@ -112,9 +115,6 @@ fn run_check(
     phases: &Phases,
     metrics: &Metrics,
 ) -> DetailedVerdict {
-    if (matches!(check, CheckSpec::Live(_)) || check.is_liveness()) && record.violation.is_some() {
-        return unknown("the run stopped early because the model violated an invariant");
-    }
     let (history, names) = (&record.history, KeyNames::of_run(record.clients.len()));
     let named = NamedHistory::new(history, &names);
     let session = |guarantee| {

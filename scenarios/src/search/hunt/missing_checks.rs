@@ -52,7 +52,7 @@ pub(super) fn advice(scenario: &Scenario, seed: u64) -> String {
     let passing = texts.into_iter().zip(results).filter(|(_, result)| result.verdict == Verdict::Pass);
     match passing.map(|(text, _)| text).collect::<Vec<_>>().as_slice() {
         [] => match learns {
-            Some(detail) => format!("add Learns(\"60s\") to `checks`, if the system promises it; its plain run says: {detail}"),
+            Some(detail) => format!("a hunt can judge Learns, but the plain run does not pass Learns(\"60s\"): {detail}"),
             None => "add clients that write, a client group that reads after the last fault, and a check such as Durable \
                      or Delivery"
                 .into(),
