@@ -67,6 +67,9 @@ fn needs(scenario: &Scenario, check: &CheckSpec) -> Evidence {
         CheckSpec::Agrees(_)
         | CheckSpec::Consumed { .. }
         | CheckSpec::Effects { .. }
+        | CheckSpec::Commits(_)
+        | CheckSpec::CatchesUp(_)
+        | CheckSpec::Learns(_)
         | CheckSpec::Metric(..)
         | CheckSpec::Count(..)
         | CheckSpec::Reaches(_)

@@ -11,8 +11,8 @@ use std::ops::Range;
 
 use checks::__private::{
     DeliveryGuarantee, Finished, Goal, Guarantee, KeyNames, NamedHistory, Retention, Trail, agreement,
-    bounds, consumed, convergence, delivery, durability, effects, keys, linearizability, lost_update,
-    properties, retained, sessions, staleness, vacuity,
+    bounds, consumed, convergence, delivery, durability, effects, keys, linearizability, liveness,
+    lost_update, properties, retained, sessions, staleness, vacuity,
 };
 use checks::verdict::{self, DetailedVerdict, Verdict, Witness, unknown};
 use checks::{Metrics, Phases};
@@ -72,19 +72,22 @@ pub(crate) fn run_checks(
         .flatten();
     let trail = contract.as_ref().map(|contract| Trail::new(record, contract));
     let result = |check: &CheckSpec| {
-        let (verdict, detail) =
-            if let Some(judged) = trail.as_ref().and_then(|trail| audit(scenario, check, trail)) {
-                judged
-            } else if check.class() == CheckClass::Values && !scenario.model.get().constants().values {
-                unknown(format!("nothing to check: {} returns no values to clients", scenario.model.name()))
-            } else {
-                with_upper_bound(
-                    check,
-                    run_check(scenario, check, record, &phases, metrics),
-                    metrics,
-                    upper_bounds,
-                )
-            };
+        let (verdict, detail) = if let Some(judged) =
+            trail.as_ref().and_then(|trail| audit(scenario, check, trail))
+        {
+            judged
+        } else if check.class() == CheckClass::Values && !scenario.model.get().constants().values {
+            unknown(format!("nothing to check: {} returns no values to clients", scenario.model.name()))
+        } else if (matches!(check, CheckSpec::Live(_)) || check.is_liveness()) && record.violation.is_some() {
+            unknown("the run stopped early because the model violated an invariant")
+        } else {
+            with_upper_bound(
+                check,
+                run_check(scenario, check, record, &phases, metrics),
+                metrics,
+                upper_bounds,
+            )
+        };
         CheckResult { name: check.name(), verdict, detail }
     };
     let unsupported = unsupported_calls::unsupported_in_run(scenario, &record.history).map(|reason| {
@@ -113,9 +116,6 @@ fn run_check(
     phases: &Phases,
     metrics: &Metrics,
 ) -> DetailedVerdict {
-    if matches!(check, CheckSpec::Live(_) | CheckSpec::Recovers(_)) && record.violation.is_some() {
-        return unknown("the run stopped early because the model violated an invariant");
-    }
     let (history, names) = (&record.history, KeyNames::of_run(record.clients.len()));
     let named = NamedHistory::new(history, &names);
     let session = |guarantee| {
@@ -155,6 +155,9 @@ fn run_check(
         CheckSpec::Available(min) => properties::available(record, metrics, min.get()),
         CheckSpec::Live(min) => properties::live(record, metrics, phases, min.get()),
         CheckSpec::Recovers(within) => properties::recovers(record, phases, *within),
+        CheckSpec::Commits(within) => liveness::commits(record, *within),
+        CheckSpec::CatchesUp(within) => liveness::catches_up(record, *within),
+        CheckSpec::Learns(within) => liveness::learns(record, *within),
         CheckSpec::Latency { share, below } => properties::latency(record, share.get(), *below),
         CheckSpec::Objective { share, within, full, period } => {
             let goal = Goal { share: share.get(), within: *within, full: *full };
