@@ -36,7 +36,12 @@ const OF_PROCESSES: [&str; 11] = [
     "Commands",
 ];
 
-const SYSTEMS: [System; 4] = [
+const SYSTEMS: [System; 5] = [
+    System {
+        file: "members.ron",
+        idle: &["run.duration=300ms"],
+        defects: &[(&["model.Swim.suspicion=1h"], &["Learns"])],
+    },
     System {
         file: "raft.ron",
         idle: &["network.link.loss=100%", "faults=[]"],
@@ -47,11 +52,21 @@ const SYSTEMS: [System; 4] = [
                     "Linearizable",
                     "Sequential",
                     "Causal",
+                    "CausalMemory",
                     "ReadYourWrites",
                     "MonotonicReads",
                     "MonotonicWrites",
                     "WritesFollowReads",
                 ],
+            ),
+            (&["model.Raft.election_timeout=1h"], &["Commits"]),
+            (
+                &[
+                    "model.Raft.snapshots=(every: 5, chunk_bytes: 1)",
+                    "network.link.latency=20ms",
+                    "run.duration=8s",
+                ],
+                &["CatchesUp"],
             ),
             (&["model.Raft.bug=AppliesEarly"], &["Invariants"]),
             (
@@ -166,7 +181,7 @@ fn a_run_with_nothing_to_judge_does_not_pass_in_silence() {
 #[test]
 fn no_check_of_processes_passes_without_a_success() {
     let checks = format!("checks=[{}]", OF_PROCESSES.map(|name| format!("{name}()")).join(", "));
-    let (outcome, verdicts) = SYSTEMS[0].run(&["network.link.loss=100%", &checks], 1);
+    let (outcome, verdicts) = SYSTEMS[1].run(&["network.link.loss=100%", &checks], 1);
     assert_eq!(verdicts.len(), OF_PROCESSES.len());
     assert_eq!(outcome.checks.iter().find(|result| result.verdict == Verdict::Pass), None);
 }

@@ -168,7 +168,7 @@ pub mod retained {
 }
 
 pub mod sequential {
-    pub use crate::consistency::weak::sequential::{check, check_causal, check_model};
+    pub use crate::consistency::weak::sequential::{check, check_causal, check_causal_memory, check_model};
 }
 
 pub mod sessions {

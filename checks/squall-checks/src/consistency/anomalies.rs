@@ -39,6 +39,7 @@ const ANOMALIES: &[(&str, &str)] = &[
         "sequential consistency violation",
         "no order of the operations fits both their answers and the order of each client",
     ),
+    ("causal memory violation", "a client's reads fit no order of the writes that respects happened-before"),
     ("causal consistency violation", "whichever writes win, a read misses a write that happened before it"),
     ("divergence", "replicas, or reads of them, still differ after writes have settled"),
     ("diverging reads", "reads still differ after the last write of a key has settled"),

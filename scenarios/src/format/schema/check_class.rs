@@ -32,6 +32,7 @@ impl CheckSpec {
             CheckSpec::Linearizable
             | CheckSpec::Sequential
             | CheckSpec::Causal
+            | CheckSpec::CausalMemory
             | CheckSpec::ReadYourWrites
             | CheckSpec::MonotonicReads
             | CheckSpec::MonotonicWrites

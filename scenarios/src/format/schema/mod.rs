@@ -357,9 +357,12 @@ pub enum CheckSpec {
     /// Sequential consistency: one order of all operations keeps each client's order and explains every result. The
     /// verdict on a long history that is not linearizable may be unknown.
     Sequential,
-    /// Causal consistency: no read misses a write that happened before it, and all clients agree which of two
+    /// Causal convergence: no read misses a write that happened before it, and all clients agree which of two
     /// concurrent writes wins. The verdict may be unknown if a value is written twice.
     Causal,
+    /// Causal memory, the textbook's causal consistency: each client may see concurrent writes in an order of its own.
+    /// The verdict may be unknown if a value is written twice.
+    CausalMemory,
     /// A quorum that is up and connected commits within this time, whenever it has work or lacks a leader. The check
     /// applies to consensus models, also while a minority is down or cut off. Other faults suspend the deadline.
     Commits(SimDuration),
@@ -418,6 +421,7 @@ impl CheckSpec {
             CheckSpec::Linearizable => "linearizable".into(),
             CheckSpec::Sequential => "sequential".into(),
             CheckSpec::Causal => "causal".into(),
+            CheckSpec::CausalMemory => "causal memory".into(),
             CheckSpec::Commits(_) => "commits".into(),
             CheckSpec::CatchesUp(_) => "catches up".into(),
             CheckSpec::Learns(_) => "learns".into(),

@@ -70,7 +70,8 @@ built_in_models! {
 
 /// Built-in names that a release left free. Another crate's model or check with such a name replaces the built-in one,
 /// as it does those of `programs` and `servers`.
-const LATER_NAMES: [&str; 3] = ["Synod", "Sequential", "Causal"];
+const LATER_NAMES: [&str; 7] =
+    ["Synod", "Sequential", "Causal", "CausalMemory", "Commits", "CatchesUp", "Learns"];
 
 /// The checks of programs, and those that other crates register. All others are variants of [`CheckSpec`].
 static CHECKS: GlobalRegistry<CustomCheck> = GlobalRegistry::new(|| {

@@ -41,6 +41,7 @@ fn needs(scenario: &Scenario, check: &CheckSpec) -> Evidence {
         CheckSpec::Linearizable
         | CheckSpec::Sequential
         | CheckSpec::Causal
+        | CheckSpec::CausalMemory
         | CheckSpec::MonotonicReads
         | CheckSpec::MonotonicWrites
         | CheckSpec::WritesFollowReads

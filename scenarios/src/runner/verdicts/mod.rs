@@ -151,6 +151,9 @@ fn run_check(
         CheckSpec::Linearizable => linearizable(&scenario.clients, record),
         CheckSpec::Sequential => order::check_sequential(&scenario.clients, history, search_options(record)),
         CheckSpec::Causal => order::check_causal(&scenario.clients, history, &search_options(record)),
+        CheckSpec::CausalMemory => {
+            order::check_causal_memory(&scenario.clients, history, &search_options(record))
+        }
         CheckSpec::Invariants => invariants(scenario, record),
         CheckSpec::Available(min) => properties::available(record, metrics, min.get()),
         CheckSpec::Live(min) => properties::live(record, metrics, phases, min.get()),

@@ -1,4 +1,4 @@
-//! The checks `Sequential` and `Causal`, and the histories that they cannot judge.
+//! The checks `Sequential`, `Causal` and `CausalMemory`, and the histories that they cannot judge.
 
 use checks::__private::linearizability::{Model, Options, decide};
 use checks::__private::{NamedHistory, describe_anomaly, sequential, vacuity};
@@ -49,6 +49,17 @@ pub(super) fn check_causal(
     let passed =
         "no read missed a write that happened before it, and all agree on the winners (causal convergence)";
     check_registers(clients, history, passed, &|object| sequential::check_causal(history, object, options))
+}
+
+pub(super) fn check_causal_memory(
+    clients: &[ClientConfig],
+    history: &History,
+    options: &Options,
+) -> DetailedVerdict {
+    let passed = "each client's reads fit an order of the writes that respects happened-before";
+    check_registers(clients, history, passed, &|object| {
+        sequential::check_causal_memory(history, object, options)
+    })
 }
 
 /// Runs a checker that supports only reads and writes of whole values.

@@ -194,6 +194,7 @@ pub(super) fn has_deadline(check: &CheckSpec) -> bool {
             | CheckSpec::Linearizable
             | CheckSpec::Sequential
             | CheckSpec::Causal
+            | CheckSpec::CausalMemory
             | CheckSpec::Fresh
             | CheckSpec::ReadYourWrites
             | CheckSpec::MonotonicReads
