@@ -62,9 +62,9 @@ const SYSTEMS: [System; 5] = [
             (&["model.Raft.election_timeout=1h"], &["Commits"]),
             (
                 &[
-                    "model.Raft.snapshots=(every: 5, chunk_bytes: 1)",
-                    "network.link.latency=20ms",
-                    "run.duration=8s",
+                    "model=Raft(initial_leader: 0, snapshots: (every_entries: 2, chunk_bytes: 1))",
+                    "network.link.latency=10ms",
+                    r#"faults[0].target=Nodes(["n1"])"#,
                 ],
                 &["CatchesUp"],
             ),
