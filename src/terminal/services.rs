@@ -1,6 +1,7 @@
 //! Formats the summary tables for a run of a service graph: rate, errors and duration (RED); utilization, saturation
 //! and errors (USE); the calls between services; and the critical path.
 
+use checks::__private::metric::{self, Unit};
 use checks::__private::{GraphStats, SERVICE_MEASURES, graph_stats};
 use reports::__private::{FigureTable, service_tables};
 use scenarios::__private::Outcome;
@@ -26,9 +27,12 @@ pub fn summary(outcome: &Outcome) -> String {
 
 /// Returns true if the service tables already show this metric.
 pub fn in_tables(metric: &str) -> bool {
-    let Some(name) = metric.strip_prefix("measure_") else { return false };
-    let known = |start: &str| name.strip_prefix(start).is_some_and(|rest| rest.starts_with('_'));
-    SERVICE_MEASURES.iter().any(|measure| known(measure)) || Series::is_of_graph(name)
+    let is_measure = metric::quantity(metric).is_some_and(|quantity| quantity.unit == Unit::OfMeasure);
+    let Some((_, name)) = metric::family(metric).filter(|_| is_measure) else { return false };
+    let is_of = |measure: &&str| {
+        name.strip_prefix(measure).is_some_and(|rest| rest.is_empty() || rest.starts_with('_'))
+    };
+    SERVICE_MEASURES.iter().any(is_of) || Series::is_of_graph(name)
 }
 
 fn services(figures: &GraphStats) -> String {

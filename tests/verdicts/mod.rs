@@ -7,6 +7,7 @@ mod each_model;
 mod laws;
 mod limits;
 mod results;
+mod unended;
 mod unfinished;
 
 use std::process::{Command, Output};

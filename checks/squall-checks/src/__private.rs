@@ -141,9 +141,12 @@ pub mod lost_writes {
 }
 
 pub mod metric {
+    pub use crate::metric::declaration::{Kind, Quantity, Scope, Unended, Unit};
+    pub use crate::metric::spans::UNREACHED_MAX;
     pub use crate::metric::{
-        LOST_WORK, add, all, compute, compute_for_load, descriptor, is_delivery_time, is_extended, is_known,
-        is_latency, is_share, measure,
+        LOST_WORK, add, all, compute, compute_for_load, descriptor, family, is_delivery_time, is_extended,
+        is_known, is_latency, is_share, kind, measure, quantity, reach_of, samples_the_load, unit,
+        unreached_share,
     };
 }
 

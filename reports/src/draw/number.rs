@@ -1,6 +1,7 @@
 //! Formats metric values with their units, and SVG coordinates. The plain number formats are in
 //! [`sim_core::types::number`].
 
+use checks::__private::metric::{Unit, unit};
 use sim_core::__private::mean_with_interval;
 pub use sim_core::__private::{duration, fixed, instant, percent, short, whole};
 
@@ -14,10 +15,11 @@ pub fn coordinate(value: f64) -> String {
     if rest == 0 { format!("{sign}{whole}") } else { format!("{sign}{whole}.{rest}") }
 }
 
-/// Infers a metric's unit from its name; for example, `recover_ns` and `latency_ms_p99` are durations. Returns the
-/// display name, a unit that suits values up to `greatest`, and the divisor that converts to that unit.
+/// Returns a metric's display name, a unit that suits values up to `greatest`, and the divisor that converts to that
+/// unit. A metric without a declared unit has it in its name, as in `recover_ns`.
 #[must_use]
 pub fn unit_of(name: &str, greatest: f64) -> (String, &'static str, f64) {
+    let declared = unit(name);
     // Names of measures may contain spaces, as in `measure_done us_max`.
     let name = &name.replace(' ', "_");
     let plain = |stem: &str| stem.replace(['_', '.'], " ");
@@ -30,6 +32,14 @@ pub fn unit_of(name: &str, greatest: f64) -> (String, &'static str, f64) {
         };
         (plain(stem), unit, size / ns)
     };
+    match declared {
+        Some(Unit::Milliseconds(_)) => {
+            return time(&name.split('_').filter(|word| *word != "ms").collect::<Vec<_>>().join(" "), 1e6);
+        }
+        Some(Unit::PerSecond) => return (plain(name).replace(" per s", " per second"), "/s", 1.0),
+        Some(_) => return (plain(name), "", 1.0),
+        None => {}
+    }
     if let Some(stem) = name.strip_suffix("_per_second").or_else(|| name.strip_suffix("_per_s")) {
         return (format!("{} per second", plain(stem)), "/s", 1.0);
     }
@@ -78,7 +88,9 @@ mod tests {
     use super::{coordinate, metric, metric_within};
 
     #[test]
-    fn a_metric_has_the_unit_in_its_name() {
+    fn a_metric_has_its_declared_unit_or_that_in_its_name() {
+        assert_eq!(metric("latency_of_checkout_p99", 2.5), "2.5 ms");
+        assert_eq!(metric("lag_orders_us_max", 2_500.0), metric("backlog", 2_500.0));
         assert_eq!(metric("recover_ns", 2.5e9), "2.5 s");
         assert_eq!(metric("latency_ms_p99", 2.5), "2.5 ms");
         assert_eq!(metric("bytes_per_operation", 250.0), "250");

@@ -4,6 +4,7 @@
 //! Charts, checks and tables need no JavaScript, so the browser's search finds everything. The report of a recorded run
 //! has the player above them ([`crate::pages::player`]).
 
+use checks::__private::metric::{Kind, kind};
 use checks::__private::outcomes;
 use checks::verdict::{Verdict, Witness};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
@@ -287,23 +288,23 @@ fn witness_story(witness: &Witness, case: &ViolationContext<'_>) -> Markup {
 }
 
 /// Metric table titles, each with the name prefixes that it covers. The last table takes all other metrics.
-const METRIC_GROUPS: [(&str, &[&str]); 6] = [
-    ("Operations", &["operations", "availability", "throughput", "attempts"]),
-    ("Latency", &["latency"]),
-    ("Faults and recovery", &["outage", "recover", "failover", "faults", "crashes", "halts"]),
-    ("Leaders", &["elections", "leader", "leaderless"]),
-    ("Traffic", &["messages", "bytes"]),
+const METRIC_GROUPS: [(&str, &[Kind]); 6] = [
+    ("Operations", &[Kind::Operations, Kind::Availability, Kind::Throughput]),
+    ("Latency", &[Kind::Latency]),
+    ("Faults and recovery", &[Kind::Recovery, Kind::Faults]),
+    ("Leaders", &[Kind::FirstElection, Kind::Leadership]),
+    ("Traffic", &[Kind::Traffic]),
     ("Other metrics", &[]),
 ];
 
 fn metrics(metrics: &[(String, f64)]) -> Markup {
     let group = |name: &str| {
-        let word = name.split('_').next().unwrap_or(name);
-        let named = METRIC_GROUPS.iter().position(|(_, words)| words.contains(&word));
+        let named =
+            kind(name).and_then(|own| METRIC_GROUPS.iter().position(|(_, kinds)| kinds.contains(&own)));
         named.unwrap_or(METRIC_GROUPS.len() - 1)
     };
     let row = |(name, value): &(String, f64)| vec![unit_of(name, *value).0, metric(name, *value)];
-    let table_of = |(index, (title, _)): (usize, &(&str, &[&str]))| {
+    let table_of = |(index, (title, _)): (usize, &(&str, &[Kind]))| {
         let members = metrics.iter().filter(|(name, _)| group(name) == index);
         table(title, &["metric", "value"], &members.map(row).collect::<Vec<_>>(), &[1])
     };

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use checks::__private::FailureRate;
+use checks::__private::{FailureRate, metric};
 use checks::verdict::Verdict;
 use serde::{Deserialize, Serialize};
 
@@ -112,7 +112,21 @@ impl LoggedSummary {
         self.is_overloaded()
             || self.caveats.iter().any(|caveat| matches!(caveat, Caveat::ClientsBlocked { .. }))
             || self.unfinished_share() > UNFINISHED_MAX
-            || metrics.iter().any(|metric| self.unbounded.contains(metric))
+            || metrics.iter().any(|name| self.unbounded.contains(name) && metric::reach_of(name).is_none())
+    }
+
+    /// Returns whether `name` times an event that never ended, such as a failover, and not just a few stragglers.
+    pub(crate) fn is_unended(&self, name: &String) -> bool {
+        self.unbounded.contains(name)
+            && metric::reach_of(name).is_none()
+            && metric::kind(name).is_some_and(|kind| !kind.has_stragglers())
+    }
+
+    /// Returns the share of the live nodes that the time `name` leaves out, because the news never reached them.
+    pub(crate) fn unreached_share(&self, name: &String) -> f64 {
+        let share =
+            self.unbounded.contains(name).then(|| metric::unreached_share(name, &|reach| self.value(reach)));
+        share.flatten().unwrap_or(0.0)
     }
 }
 
@@ -142,6 +156,12 @@ pub(crate) fn value_of(metric: &str, stored: impl Fn(&str) -> Option<f64>) -> Op
         Some(part) => stored(&format!("{AVAILABILITY}{part}")).map(|availability| 1.0 - availability),
         None => stored(metric),
     }
+}
+
+/// Returns the names of the metrics that have no upper bound.
+pub(crate) fn unbounded_metrics(outcome: &Outcome) -> Vec<String> {
+    let unbounded = outcome.upper_bounds.iter().filter(|(_, upper)| upper.is_infinite());
+    unbounded.map(|(name, _)| name.clone()).collect()
 }
 
 impl Summarize for RunSummary {
@@ -190,8 +210,7 @@ impl Summarize for LoggedSummary {
         let failed_checks = names(Verdict::is_fail);
         let passed_checks = names(|verdict| *verdict == Verdict::Pass);
         let undecided_checks = names(|verdict| matches!(verdict, Verdict::Unknown(_)));
-        let unbounded = outcome.upper_bounds.iter().filter(|(_, upper)| upper.is_infinite());
-        let unbounded = unbounded.map(|(name, _)| name.clone()).collect();
+        let unbounded = unbounded_metrics(&outcome);
         let caveats = std::mem::take(&mut outcome.caveats);
         LoggedSummary {
             summary: RunSummary::of(outcome),

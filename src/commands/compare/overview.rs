@@ -1,5 +1,6 @@
 //! The one-screen summary that `compare` prints if neither `--metric` nor the comparison file selects metrics.
 
+use checks::__private::metric::{Kind, kind};
 use checks::__private::{Better, is_per_client};
 use scenarios::__private::compare::Plan;
 use scenarios::__private::{Comparison, MetricComparison};
@@ -87,9 +88,12 @@ fn most_important<'a>(differing: &[Named<'a>], main: &MainMetrics, count: usize)
     }
     others.retain(|(name, _)| !is_per_client(name));
     others.sort_by(|(_, a), (_, b)| spread(b).total_cmp(&spread(a)));
-    let family = |name: &'a str| name.split('_').next();
+    // One metric stands for its kind. Those that a model or a user defines stand alone.
+    let is_like = |one: &str, other: &str| {
+        kind(one).is_some_and(|own| own != Kind::Recorded && kind(other) == Some(own))
+    };
     for (name, metric) in others {
-        if shown.iter().all(|(other, known)| family(other) != family(name) && known.values != metric.values) {
+        if shown.iter().all(|(other, known)| !is_like(name, other) && known.values != metric.values) {
             shown.push((name, metric));
         }
     }

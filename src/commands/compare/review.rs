@@ -1,5 +1,6 @@
 //! A comparison as written and on its bad days, and the tables and sentences that cover them all.
 
+use checks::__private::metric::{self, Kind};
 use scenarios::__private::compare::{Judged, Regression, Reservations, on_all_days};
 use scenarios::__private::{CaveatTally, MetricComparison, varied};
 use serde_json::{Value, json};
@@ -16,12 +17,10 @@ pub struct Review {
 
 /// Formats a mean in its metric's unit.
 pub(super) fn amount(metric: &str, value: f64) -> String {
-    if metric.starts_with("availability") || metric.starts_with("error_rate") {
-        percent_trimmed(value, 2)
-    } else if metric.starts_with("latency") && metric.contains("_ms") {
-        milliseconds(value)
-    } else {
-        number(value)
+    match metric::kind(metric) {
+        Some(Kind::Availability | Kind::ErrorRate) => percent_trimmed(value, 2),
+        Some(Kind::Latency) => milliseconds(value),
+        _ => number(value),
     }
 }
 
@@ -195,13 +194,11 @@ pub(super) fn regression(day: &Judged, one: &Regression) -> String {
 
 fn cause(metric: &str, before: f64, after: f64) -> String {
     let share: fn(f64) -> String = |share| percent_trimmed(share, 1);
-    let (what, format): (String, fn(f64) -> String) = match metric.split_once('_') {
-        Some(("amplification", edge)) => (format!("the attempts for each call on {edge}"), number),
-        Some(("failures", edge)) => (format!("the failed calls on {edge}"), share),
-        Some(("critical", part)) => {
-            (format!("the share of {} in the critical path", part.trim_end_matches("_share")), share)
-        }
-        Some(("mark", event)) => (format!("the events \"{event}\" in a run"), number),
+    let (what, format): (String, fn(f64) -> String) = match metric::family(metric) {
+        Some(("amplification_<edge>", edge)) => (format!("the attempts for each call on {edge}"), number),
+        Some(("failures_<edge>", edge)) => (format!("the failed calls on {edge}"), share),
+        Some(("critical_<part>_share", part)) => (format!("the share of {part} in the critical path"), share),
+        Some(("mark_<name>", event)) => (format!("the events \"{event}\" in a run"), number),
         _ => (format!("the {}", metric.replace('_', " ")), number),
     };
     format!("{what}, from {} to {}", format(before), format(after))

@@ -9,7 +9,7 @@ use sim_core::__private::{counted, mean_with_interval};
 
 use crate::terminal::phrases;
 use crate::terminal::screen::Screen;
-use crate::terminal::summary::metrics::MainMetrics;
+use crate::terminal::summary::metrics::{MainMetrics, shows_zero};
 use crate::terminal::table::Column::{Left, Right};
 use crate::terminal::table::Table;
 
@@ -61,7 +61,7 @@ fn undecided(result: &Exploration) -> String {
 
 /// Returns the numbers of runs that failed or are undecided, with the first of them.
 pub fn verdicts(loaded: &ValidScenario, explored: &Explored, all: bool) -> Screen {
-    let Explored { found: result, caveats, properties } = explored;
+    let Explored { found: result, caveats, properties, .. } = explored;
     let is_open = |run: &&SeedRun| {
         let failed = run.result.as_ref().map(|summary| summary.failed.as_slice()).unwrap_or_default();
         !failed.is_empty() && !failed.iter().any(|check| check.is_fail())
@@ -133,12 +133,12 @@ pub fn summary(loaded: &ValidScenario, explored: &Explored, all: bool) -> Screen
     let mut screen = verdicts(loaded, explored, all);
     let rates = failure_rates(result);
     if rates.is_empty() {
-        screen.evidence.push(table(loaded, result, all));
+        screen.evidence.push(table(loaded, explored, all));
     } else {
         // The failing seeds come last, beside the commands that explain them.
         let failures = [screen.answer, screen.evidence].concat().join("\n");
         screen.answer = rates;
-        screen.evidence = vec![table(loaded, result, all), failures];
+        screen.evidence = vec![table(loaded, explored, all), failures];
     }
     let plain = result.marks.iter().filter(|(name, _)| loaded.scenario.model.property(name).is_none());
     let marks: Vec<String> = plain.map(|(name, count)| format!("{name} {count}")).collect();
@@ -163,13 +163,12 @@ fn at_limits(result: &Exploration) -> String {
     ended.iter().take(FAILURES_SHOWN).map(line).collect::<String>() + &more
 }
 
-/// Formats the table of metric distributions, omitting per-client metrics and metrics that are always zero, except
-/// availability.
-fn table(loaded: &ValidScenario, result: &Exploration, all: bool) -> String {
-    let (zero, other): (Vec<_>, Vec<_>) = result
-        .metrics
-        .iter()
-        .partition(|(name, s)| s.min == 0.0 && s.max == 0.0 && !name.starts_with("availability"));
+/// Formats the table of metric distributions, omitting per-client metrics and metrics that are always zero.
+fn table(loaded: &ValidScenario, explored: &Explored, all: bool) -> String {
+    let result = &explored.found;
+    let (zero, other): (Vec<_>, Vec<_>) = result.metrics.iter().partition(|(name, s)| {
+        s.min == 0.0 && s.max == 0.0 && !shows_zero(name, explored.unbounded.contains_key(*name))
+    });
     let (clients, mut shown): (Vec<_>, Vec<_>) = other.into_iter().partition(|(name, _)| is_per_client(name));
     let mut note = phrases::omitted_note(0, zero.len(), clients.len());
     if !all {
@@ -183,10 +182,14 @@ fn table(loaded: &ValidScenario, result: &Exploration, all: bool) -> String {
     }
     let mut table = Table::new(0, &[Left(0), Right(8)]);
     table.row(["metric", "mean ± 95%", "min", "p50", "p90", "p99", "max"]);
+    let mut bounds = String::new();
     for (name, own) in shown {
+        if let Some(runs) = explored.unbounded.get(name) {
+            bounds += &format!("{name} is only a lower bound in {runs} of {}\n", counted(own.runs, "run"));
+        }
         let quantiles =
             [own.min, own.p50, own.p90, own.p99, own.max].map(|value| phrases::quantile(value, own.ci95));
         table.row([name, &mean_with_interval(own.mean, own.ci95, own.runs)].into_iter().chain(&quantiles));
     }
-    table.render() + &note
+    table.render() + &bounds + &note
 }

@@ -1,5 +1,6 @@
 //! The metrics in a run's summary: which of them to show, and whether latencies are steady.
 
+use checks::__private::metric::{Kind, kind};
 use checks::__private::{SteadyState, is_per_client, resolution, steady_state};
 use checks::MetricDescriptor;
 use scenarios::__private::{CheckSpec, Outcome, ValidScenario};
@@ -79,7 +80,7 @@ impl MainMetrics {
 }
 
 /// Formats the metrics that `is_told` selects. If it selects fewer than 3, the first 12 metrics are shown too. A footer
-/// counts the metrics not shown. Zeros (except availability), per-client metrics and metrics already in the service
+/// counts the metrics not shown. Most zeros, per-client metrics and metrics already in the service
 /// tables are never shown.
 fn metric_table(outcome: &Outcome, is_told: impl Fn(&str) -> bool) -> String {
     const FEW: usize = 3;
@@ -88,8 +89,9 @@ fn metric_table(outcome: &Outcome, is_told: impl Fn(&str) -> bool) -> String {
         return String::new();
     }
     let listed = outcome.metrics.iter().filter(|(name, _)| !services::in_tables(name));
-    let (zero, other): (Vec<_>, Vec<_>) =
-        listed.partition(|(name, value)| **value == 0.0 && !name.starts_with("availability"));
+    let (zero, other): (Vec<_>, Vec<_>) = listed.partition(|(name, value)| {
+        **value == 0.0 && !shows_zero(name, outcome.upper_bounds.contains_key(*name))
+    });
     let (clients, overall): (Vec<_>, Vec<_>) = other.into_iter().partition(|(name, _)| is_per_client(name));
     let mut shown: Vec<_> = overall.iter().filter(|(name, _)| is_told(name)).collect();
     if shown.len() < FEW {
@@ -106,6 +108,11 @@ fn metric_table(outcome: &Outcome, is_told: impl Fn(&str) -> bool) -> String {
         .collect();
     let left = phrases::omitted_note(overall.len() - shown.len(), zero.len(), clients.len());
     format!("\nmetrics\n{}{left}", table::pairs(2, &lines))
+}
+
+/// Returns whether a value of 0 is news: it is an availability, or only a lower bound.
+pub fn shows_zero(name: &str, is_lower_bound: bool) -> bool {
+    is_lower_bound || kind(name) == Some(Kind::Availability)
 }
 
 fn with_bound(value: f64, upper_bound: Option<&f64>) -> String {

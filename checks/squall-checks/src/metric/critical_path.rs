@@ -10,14 +10,17 @@ use std::collections::BTreeMap;
 use sim_core::__private::{FxIndexMap, Record};
 use sim_core::{SimDuration, TraceSpan};
 
-use crate::metric::descriptor::{MetricDescriptor, Metrics};
+use crate::metric::Metrics;
+use crate::metric::declaration::{Kind, Quantity, Unit};
+use crate::metric::descriptor::Declared;
+
+const SHARE: Quantity = Quantity::new(Kind::Calls, Unit::Share);
 
 /// Descriptors of the metrics that this module computes.
-pub(crate) const METRICS: &[MetricDescriptor] = &[MetricDescriptor::neutral(
+pub(crate) const METRICS: &[Declared] = &[SHARE.neutral(
     "critical_<part>_share",
     "share of traced request time that a part of the critical path takes by itself",
-)
-.share()];
+)];
 
 /// One span on a critical path, with its self time.
 #[derive(Clone, Debug, PartialEq, Eq)]

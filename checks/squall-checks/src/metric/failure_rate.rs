@@ -1,16 +1,18 @@
 //! The failure rates of checks as metrics. A run's value is 1 or 0, so the mean over many runs is the rate.
 
-use super::MetricDescriptor;
+use crate::metric::declaration::{Kind, Quantity, Unit};
+use crate::metric::descriptor::Declared;
 
 const NAME: &str = "check_failure_rate";
 
-pub(super) const METRICS: &[MetricDescriptor] = &[
-    MetricDescriptor::less(NAME, "share of runs in which any check fails, in `compare` and `sweep`").share(),
-    MetricDescriptor::less(
+const FAILURE_RATE: Quantity = Quantity::new(Kind::CheckFailures, Unit::Share);
+
+pub(super) const METRICS: &[Declared] = &[
+    FAILURE_RATE.less(NAME, "share of runs in which any check fails, in `compare` and `sweep`"),
+    FAILURE_RATE.less(
         "check_failure_rate_<check>",
         "share of runs in which one check fails; `--metric` also takes the check's name alone",
-    )
-    .share(),
+    ),
 ];
 
 /// The checks whose failures a metric counts.

@@ -3,62 +3,67 @@
 use sim_core::__private::Record;
 use sim_core::SimDuration;
 
-use super::MetricDescriptor;
 use crate::metric::Metrics;
+use crate::metric::declaration::{Kind, Quantity, Scope, Unended, Unit};
+use crate::metric::descriptor::Declared;
 use crate::metric::phases::fault_phases;
 use crate::metric::scan::{HistoryScan, TimedOp};
 use crate::metric::unfinished::{UNBOUNDED, as_ms};
 use crate::stats::summary::select_percentiles;
 
-pub(super) const METRICS: &[MetricDescriptor] = &[
-    MetricDescriptor::less(
+const LATENCY: Quantity = Quantity::new(Kind::Latency, Unit::Milliseconds(Unended::AtAge));
+const BASELINE: Quantity = LATENCY.within(Scope::BeforeFaults);
+const OF_CLIENT: Quantity = LATENCY.within(Scope::Client);
+
+pub(super) const METRICS: &[Declared] = &[
+    LATENCY.less(
         "latency_ms_mean",
         "mean latency of successful operations, in ms; unfinished ones count with their age",
     ),
-    MetricDescriptor::less("latency_ms_p50", "median latency of successful operations"),
-    MetricDescriptor::less("latency_ms_p90", "90th percentile of latency"),
-    MetricDescriptor::less("latency_ms_p99", "99th percentile of latency"),
-    MetricDescriptor::less("latency_ms_p999", "99.9th percentile of latency"),
-    MetricDescriptor::less("latency_ms_max", "maximum latency"),
-    MetricDescriptor::less(
+    LATENCY.less("latency_ms_p50", "median latency of successful operations"),
+    LATENCY.less("latency_ms_p90", "90th percentile of latency"),
+    LATENCY.less("latency_ms_p99", "99th percentile of latency"),
+    LATENCY.less("latency_ms_p999", "99.9th percentile of latency"),
+    LATENCY.less("latency_ms_max", "maximum latency"),
+    LATENCY.less(
         "latency_<kind>_ms_p50",
         "median latency by kind of operation: read, write …; invoke0 is the first call of a service graph's users",
     ),
-    MetricDescriptor::less("latency_<kind>_ms_p99", "99th percentile of latency by kind of operation"),
-    MetricDescriptor::less("latency_<kind>_ms_p999", "99.9th percentile of latency by kind of operation"),
-    MetricDescriptor::less(
+    LATENCY.less("latency_<kind>_ms_p99", "99th percentile of latency by kind of operation"),
+    LATENCY.less("latency_<kind>_ms_p999", "99.9th percentile of latency by kind of operation"),
+    OF_CLIENT.less(
         "latency_<client>_ms_p50",
         "median latency by client (c0, c1 …), for up to 16 clients",
     ),
-    MetricDescriptor::less(
+    BASELINE.less(
         "latency_ms_mean_before",
         "mean latency of operations invoked before the first fault",
     ),
-    MetricDescriptor::less(
+    BASELINE.less(
         "latency_<kind>_ms_p99_before",
         "99th percentile of latency by kind of operation, for operations invoked before the first fault",
     ),
-    MetricDescriptor::less(
+    BASELINE.less(
         "latency_ms_p50_before",
         "median latency of operations invoked before the first fault",
     ),
-    MetricDescriptor::less(
+    LATENCY.less(
         "latency_ms_p50_during",
         "median latency of operations invoked from the first fault until the last fault ended",
     ),
-    MetricDescriptor::less(
+    LATENCY.less(
         "latency_ms_p50_after",
         "median latency of operations invoked after the last fault",
     ),
-    MetricDescriptor::less(
+    BASELINE.less(
         "latency_ms_p99_before",
         "99th percentile of latency, for operations invoked before the first fault",
     ),
-    MetricDescriptor::less(
+    LATENCY.less(
         "latency_ms_p99_during",
         "99th percentile of latency, from the first fault until the last fault ended",
     ),
-    MetricDescriptor::less(
+    LATENCY.less(
         "latency_ms_p99_after",
         "99th percentile of latency, for operations invoked after the last fault",
     ),

@@ -3,38 +3,47 @@
 use std::collections::BTreeMap;
 
 use sim_core::__private::Record;
-use sim_core::{Call, Entry, Time, Value};
+use sim_core::{Call, Entry, SimDuration, Time, Value};
 
-use super::{MetricDescriptor, Metrics};
+use crate::metric::declaration::{Kind, Quantity, Unended, Unit};
+use crate::metric::descriptor::Declared;
+use crate::metric::spans::Spans;
+use crate::metric::unfinished::{Measured, as_ms};
 
 /// The mark that counts the messages that involve no client. Only runs with this mark get these metrics.
 pub const SERVER_MESSAGES: &str = "server messages";
 
-pub(super) const METRICS: &[MetricDescriptor] = &[
-    MetricDescriptor::less(
+const MESSAGES: Quantity = Quantity::new(Kind::Traffic, Unit::Ratio);
+const STABILITY: Quantity = Quantity::new(Kind::Convergence, Unit::Milliseconds(Unended::AtAge));
+
+pub(super) const METRICS: &[Declared] = &[
+    MESSAGES.less(
         "server_messages_per_operation",
         "messages among programs and services, per invoked operation (Maelstrom's `:servers :msgs-per-op`)",
     ),
-    MetricDescriptor::less(
+    STABILITY.less(
         "stable_latency_ms_p50",
         "median time from an element's acknowledgement to the last read that misses it (`:stable-latencies`)",
     ),
-    MetricDescriptor::less("stable_latency_ms_p95", "95th percentile of the stable latency"),
-    MetricDescriptor::less("stable_latency_ms_p99", "99th percentile of the stable latency"),
-    MetricDescriptor::less("stable_latency_ms_max", "longest stable latency"),
+    STABILITY.less("stable_latency_ms_p95", "95th percentile of the stable latency"),
+    STABILITY.less("stable_latency_ms_p99", "99th percentile of the stable latency"),
+    STABILITY.less("stable_latency_ms_max", "longest stable latency"),
 ];
 
-pub(super) fn measure(record: &Record, metrics: &mut Metrics) {
+pub(super) fn measure(record: &Record, measured: &mut Measured) {
     let entries = &record.history.entries;
     let Some(messages) = record.marks.get(SERVER_MESSAGES).filter(|_| !entries.is_empty()) else { return };
-    metrics.insert("server_messages_per_operation".into(), *messages as f64 / entries.len() as f64);
+    measured.put("server_messages_per_operation", *messages as f64 / entries.len() as f64, true);
     let latencies = stable_latencies(entries);
     for (name, share) in [("p50", 0.5), ("p95", 0.95), ("p99", 0.99), ("max", 1.0)] {
-        // The rank that Jepsen's `frequency-distribution` takes.
-        let rank = ((latencies.len() as f64 * share) as usize).min(latencies.len().saturating_sub(1));
-        if let Some(latency) = latencies.get(rank) {
-            metrics.insert(format!("stable_latency_ms_{name}"), *latency as f64 / 1e6);
-        }
+        let percentile = |all: &[SimDuration]| {
+            // The rank that Jepsen's `frequency-distribution` takes.
+            let rank = ((all.len() as f64 * share) as usize).min(all.len() - 1);
+            let mut sorted = all.to_vec();
+            sorted.sort_unstable();
+            as_ms(sorted[rank])
+        };
+        latencies.put(&format!("stable_latency_ms_{name}"), &percentile, measured);
     }
 }
 
@@ -46,9 +55,10 @@ struct Element {
     last_read: usize,
 }
 
-/// Returns the sorted stable latencies in nanoseconds, as Jepsen's `set-full` defines them. An element is known once
-/// its insertion or a read that has it completes. It is stable from the start of the last read that misses it.
-fn stable_latencies(entries: &[Entry]) -> Vec<u64> {
+/// Returns the stable latencies, as Jepsen's `set-full` defines them. An element is known once
+/// its insertion or a read that has it completes. It is stable from the start of the last read that misses it. If
+/// the final read misses it, its latency is open.
+fn stable_latencies(entries: &[Entry]) -> Spans {
     let mut elements: BTreeMap<&Value, Element> = BTreeMap::new();
     // The start of each read, in order.
     let mut reads = vec![Time::ZERO];
@@ -72,17 +82,18 @@ fn stable_latencies(entries: &[Entry]) -> Vec<u64> {
             _ => {}
         }
     }
-    let stable =
-        elements.values().filter(|element| element.last_read > 0 && element.last_read + 1 == reads.len());
-    let mut latencies: Vec<u64> =
-        stable.map(|element| element.missed.0.saturating_sub(element.known.0)).collect();
-    latencies.sort_unstable();
+    let mut latencies = Spans::default();
+    for element in elements.values() {
+        let is_stable = element.last_read > 0 && element.last_read + 1 == reads.len();
+        let missed = if is_stable { element.missed } else { reads[reads.len() - 1] };
+        latencies.add(missed.since(element.known), is_stable);
+    }
     latencies
 }
 
 #[cfg(test)]
 mod tests {
-    use sim_core::{Answer, Call, Entry, Operation, Outcome, Time, Value};
+    use sim_core::{Answer, Call, Entry, Operation, Outcome, SimDuration, Time, Value};
 
     use super::stable_latencies;
 
@@ -115,6 +126,7 @@ mod tests {
             read(50, &[1, 2]),
         ];
         // 1 is never missed, 2 is known at 3 and missed at 30, and 3 is lost.
-        assert_eq!(stable_latencies(&history), [0, 27]);
+        let found = stable_latencies(&history);
+        assert_eq!((found.ended, found.open), (vec![SimDuration(0), SimDuration(27)], vec![SimDuration(45)]));
     }
 }

@@ -5,6 +5,7 @@
 pub(crate) mod availability;
 pub(crate) mod critical_path;
 pub(crate) mod custom;
+pub(crate) mod declaration;
 pub(crate) mod descriptor;
 pub(crate) mod direction;
 pub(crate) mod failure_rate;
@@ -16,6 +17,7 @@ mod phases;
 pub(crate) mod replicas;
 mod scan;
 pub(crate) mod services;
+pub(crate) mod spans;
 #[cfg(test)]
 mod tests;
 mod traffic;
@@ -32,6 +34,8 @@ pub use availability::recovery::{resolution, sustained_recovery};
 pub use custom::{add, all, is_extended};
 pub use descriptor::{MetricDescriptor, Metrics};
 
+use declaration::{Kind, Quantity, Scope, Unended, Unit};
+use descriptor::{Better, Declared};
 use scan::HistoryScan;
 use unfinished::{Measured, Outlook};
 
@@ -66,16 +70,17 @@ pub fn measure(record: &Record, phases: &Phases, load: Range<Time>) -> Measured 
     let (metrics, in_flight) = (&mut measured.metrics, walk.in_flight);
     let ok = availability::measure(record, phases, &walk, load, metrics);
     latency::measure(record, &walk, metrics);
-    availability::recovery::measure(record, phases, in_flight, metrics);
-    traffic::measure(record, ok, metrics);
-    availability::leadership::measure(record, metrics);
+    availability::recovery::measure(record, phases, in_flight, &mut measured);
+    traffic::measure(record, ok, &mut measured.metrics);
+    availability::leadership::measure(record, &mut measured);
+    let metrics = &mut measured.metrics;
     services::edges::measure(record, metrics);
     services::entry_points::measure(record, in_flight, Outlook::AsSeen, metrics);
     critical_path::measure(record, metrics);
     replicas::staleness::measure(record, metrics);
     replicas::anomalies::measure(record, metrics);
-    replicas::convergence::measure(record, metrics);
-    replicas::visibility::measure(record, metrics);
+    replicas::convergence::measure(record, &mut measured);
+    replicas::visibility::measure(record, &mut measured);
     if let Some(unfinished) = walk.unfinished(record) {
         measured.unfinished.push(unfinished);
         walk.assume_done_late();
@@ -90,16 +95,16 @@ pub fn measure(record: &Record, phases: &Phases, load: Range<Time>) -> Measured 
         measured.unfinished.extend(doubt.or_else(|| in_flight.majority(record).filter(|_| is_silent)));
     }
     messaging::tasks::measure(record, phases.stop_at, &mut measured);
-    gossip::measure(record, &mut measured.metrics);
-    gossip::detection::measure(record, &mut measured.metrics);
+    gossip::measure(record, &mut measured);
+    gossip::detection::measure(record, &mut measured);
     messaging::consumer_lag::measure(record, phases.stop_at, &mut measured);
     messaging::subscriptions::measure(record, phases.stop_at, &mut measured);
     messaging::projection::measure(record, phases.stop_at, &mut measured);
     services::cost::measure(record, &mut measured.metrics);
     messaging::jobs::measure(record, in_flight, &mut measured);
+    messaging::backlog::measure(record, &mut measured.metrics);
+    maelstrom::measure(record, &mut measured);
     let Measured { metrics, upper_bounds, .. } = &mut measured;
-    messaging::backlog::measure(record, metrics);
-    maelstrom::measure(record, metrics);
     custom::measure(record, phases, metrics);
     upper_bounds.retain(|name, upper| metrics.get(name).is_some_and(|value| value < upper));
     measured
@@ -121,7 +126,7 @@ fn share_of(some: u64, all: u64) -> Option<f64> {
 }
 
 /// The metrics that each module declares and computes.
-const DECLARED: [&[MetricDescriptor]; 21] = [
+const DECLARED: [&[Declared]; 21] = [
     availability::METRICS,
     latency::METRICS,
     availability::recovery::METRICS,
@@ -154,10 +159,65 @@ pub const METRICS: &[MetricDescriptor] = &descriptor::flat::<COUNT>(&DECLARED);
 #[deprecated = "METRICS also says which way each is better"]
 pub const CATALOGUE: &[(&str, &str)] = &descriptor::pairs::<COUNT>(METRICS);
 
-/// Looks up a metric's descriptor by name. An exact match takes priority over a pattern.
+/// Looks up a metric's descriptor by name. An exact match takes priority over a pattern, and a client's pattern over
+/// the others.
 #[must_use]
 pub fn descriptor(name: &str) -> Option<&'static MetricDescriptor> {
-    all().find(|metric| metric.name == name).or_else(|| all().find(|metric| metric.matches(name)))
+    let exact = all().find(|metric| metric.name == name);
+    let of_client = || METRICS.iter().find(|metric| metric.matches_client(name));
+    exact.or_else(of_client).or_else(|| all().find(|metric| metric.matches(name)))
+}
+
+/// Returns the declared name of a metric, such as `failures_<edge>`, and the part of `name` that stands for `<…>`.
+#[must_use]
+pub fn family(name: &str) -> Option<(&'static str, &str)> {
+    let metric = descriptor(name)?;
+    Some((metric.name, metric.variable_part(name)?))
+}
+
+/// Returns the kind and the unit of a built-in metric.
+#[must_use]
+pub fn quantity(name: &str) -> Option<Quantity> {
+    descriptor(name)?.quantity
+}
+
+/// Returns the kind of a built-in metric.
+#[must_use]
+pub fn kind(name: &str) -> Option<Kind> {
+    quantity(name).map(|quantity| quantity.kind)
+}
+
+/// Returns a metric's declared unit. Returns `None` for a custom metric or a model's measure, whose author states the unit
+/// in its name.
+#[must_use]
+pub fn unit(name: &str) -> Option<Unit> {
+    quantity(name).map(|quantity| quantity.unit).filter(|unit| *unit != Unit::OfMeasure)
+}
+
+/// Returns the share of the nodes that the time `name` leaves out, because the news never reached them. Returns `None`
+/// for other metrics.
+pub fn unreached_share(name: &str, value_of: &dyn Fn(&str) -> Option<f64>) -> Option<f64> {
+    let reach = reach_of(name)?;
+    let value = value_of(reach)?;
+    Some(if direction::better(reach) == Better::Less { value } else { 1.0 - value })
+}
+
+/// Returns the metric that tells how many nodes the time `name` covers, if it covers only those that some news reached.
+#[must_use]
+pub fn reach_of(name: &str) -> Option<&'static str> {
+    match quantity(name)?.unended()? {
+        Unended::Unreached(reach) => Some(reach),
+        Unended::AtAge | Unended::Impossible => None,
+    }
+}
+
+/// Returns true for an availability or a latency that takes the clients' operations for a fair sample of the run, up to
+/// its end.
+#[must_use]
+pub fn samples_the_load(name: &str) -> bool {
+    quantity(name).is_some_and(|Quantity { kind, scope, .. }| {
+        matches!(kind, Kind::Availability | Kind::Latency | Kind::JobTime) && scope != Scope::BeforeFaults
+    })
 }
 
 /// Returns true if `name` matches a built-in or custom metric.
@@ -169,13 +229,13 @@ pub fn is_known(name: &str) -> bool {
 /// Returns true for a metric that is a fraction from 0 to 1.
 #[must_use]
 pub fn is_share(name: &str) -> bool {
-    descriptor(name).is_some_and(|metric| metric.is_share)
+    unit(name) == Some(Unit::Share)
 }
 
 /// Returns true for the time that messages take, which leaves out dead letters.
 #[must_use]
 pub fn is_delivery_time(name: &str) -> bool {
-    ["done_ms_", "task_ms_"].iter().any(|family| name.starts_with(family))
+    kind(name) == Some(Kind::DeliveryTime)
 }
 
 /// The metrics that count work which a system accepted and then gave up. They may count the same work.
@@ -184,8 +244,7 @@ pub const LOST_WORK: [&str; 4] = ["jobs_lost", "dead_letters", "mark_async faile
 /// Returns true for a latency metric, which leaves out the operations that failed.
 #[must_use]
 pub fn is_latency(name: &str) -> bool {
-    descriptor(name)
-        .is_some_and(|metric| ["latency_", "job_ms_"].iter().any(|family| metric.name.starts_with(family)))
+    matches!(kind(name), Some(Kind::Latency | Kind::JobTime))
 }
 
 /// Measures that are excluded from the generic `measure_<name>_*` metrics. They feed dedicated metrics, and most of
@@ -210,7 +269,5 @@ pub const IDENTITIES: &[&str] = &[
 /// Returns true for a per-client metric. Tables and charts omit these, but JSON output includes them.
 #[must_use]
 pub fn is_per_client(metric: &str) -> bool {
-    let client = metric.strip_prefix("latency_c").or_else(|| metric.strip_prefix("stale_c"));
-    let digits = client.and_then(|rest| rest.split_once('_')).map(|(digits, _)| digits);
-    digits.is_some_and(|digits| !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit()))
+    METRICS.iter().any(|declared| declared.matches_client(metric))
 }

@@ -136,7 +136,13 @@ fn recovery_counts_from_the_injection_and_from_the_heal() {
         ],
     );
     let never = record(1000..6000, faults());
-    assert!(compute(&never, &PHASES).get("recover_sustained_ms").is_none());
+    let unended = super::measure(&never, &PHASES, at(0)..PHASES.stop_at);
+    // The last operation is invoked at 4900 ms.
+    for (name, age) in
+        [("recover_sustained_ms", 2900.0), ("recover_heal_ms", 2900.0), ("outage_ms_longest", 3900.0)]
+    {
+        assert_eq!((unended.metrics[name], unended.upper_bounds[name]), (age, f64::INFINITY), "{name}");
+    }
     assert!(properties::recovers(&never, &PHASES, SimDuration::secs(1)).0.is_fail());
     let late = record(1000..2400, faults());
     assert!(properties::recovers(&late, &PHASES, SimDuration::ms(400)).0.is_fail());

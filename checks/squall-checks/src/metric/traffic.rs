@@ -2,31 +2,39 @@
 
 use sim_core::__private::{ProcessEvent, Record};
 
-use super::MetricDescriptor;
+use crate::metric::declaration::{Kind, Quantity, Unit};
+use crate::metric::descriptor::Declared;
 use crate::metric::messaging::subscriptions;
 use crate::metric::{IDENTITIES, Metrics};
 use crate::stats::summary::select_percentiles;
 
-pub(super) const METRICS: &[MetricDescriptor] = &[
-    MetricDescriptor::neutral("mark_<name>", "number of occurrences of a mark, in `compare` and `sweep`"),
-    MetricDescriptor::less("messages", "messages sent, including requests and replies"),
-    MetricDescriptor::less("messages_per_operation", "messages per successful operation"),
-    MetricDescriptor::less("bytes_per_operation", "bytes per successful operation"),
-    MetricDescriptor::less("messages_lost", "messages lost on links"),
-    MetricDescriptor::less("messages_blocked", "messages blocked by partitions"),
-    MetricDescriptor::less(
+const MARKS: Quantity = Quantity::new(Kind::Recorded, Unit::Count);
+const MESSAGE_RATIO: Quantity = Quantity::new(Kind::Traffic, Unit::Ratio);
+const MESSAGES: Quantity = Quantity::new(Kind::Traffic, Unit::Count);
+const BYTES: Quantity = Quantity::new(Kind::Traffic, Unit::Bytes);
+const MEASURE: Quantity = Quantity::new(Kind::Recorded, Unit::OfMeasure);
+const FAULTS: Quantity = Quantity::new(Kind::Faults, Unit::Count);
+
+pub(super) const METRICS: &[Declared] = &[
+    MARKS.neutral("mark_<name>", "number of occurrences of a mark, in `compare` and `sweep`"),
+    MESSAGES.less("messages", "messages sent, including requests and replies"),
+    MESSAGE_RATIO.less("messages_per_operation", "messages per successful operation"),
+    BYTES.less("bytes_per_operation", "bytes per successful operation"),
+    MESSAGES.less("messages_lost", "messages lost on links"),
+    MESSAGES.less("messages_blocked", "messages blocked by partitions"),
+    MESSAGES.less(
         "messages_dropped",
         "messages dropped: queue or inbox full, message corrupted, or receiver down",
     ),
-    MetricDescriptor::neutral("faults", "injected faults"),
-    MetricDescriptor::neutral("crashes", "processes stopped from outside"),
-    MetricDescriptor::neutral("halts", "processes that stopped themselves"),
-    MetricDescriptor::neutral(
+    FAULTS.neutral("faults", "injected faults"),
+    FAULTS.neutral("crashes", "processes stopped from outside"),
+    FAULTS.neutral("halts", "processes that stopped themselves"),
+    MEASURE.neutral(
         "measure_<name>_mean",
         "mean of a value that nodes record, such as a queue length or a lag (durations in ms)",
     ),
-    MetricDescriptor::neutral("measure_<name>_p99", "99th percentile of a value that nodes record"),
-    MetricDescriptor::neutral("measure_<name>_max", "maximum of a value that nodes record"),
+    MEASURE.neutral("measure_<name>_p99", "99th percentile of a value that nodes record"),
+    MEASURE.neutral("measure_<name>_max", "maximum of a value that nodes record"),
 ];
 
 /// Records the metrics. `ok` is the number of successful operations.

@@ -52,6 +52,21 @@ pub struct Measured {
     pub unfinished: Vec<Unfinished>,
 }
 
+impl Measured {
+    /// Records a metric, which has no upper bound unless its event has ended.
+    pub(crate) fn put(&mut self, name: &str, value: f64, has_ended: bool) {
+        self.metrics.insert(name.into(), value);
+        if !has_ended {
+            self.lift_bound(name);
+        }
+    }
+
+    /// Leaves a metric without an upper bound.
+    pub(crate) fn lift_bound(&mut self, name: &str) {
+        self.upper_bounds.insert(name.into(), f64::INFINITY);
+    }
+}
+
 /// The assumption about unfinished work under which a metric is computed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Outlook {
@@ -73,6 +88,11 @@ pub(crate) const UNBOUNDED: SimDuration = SimDuration(u64::MAX);
 
 pub(crate) fn as_ms(duration: SimDuration) -> f64 {
     if duration == UNBOUNDED { f64::INFINITY } else { duration.0 as f64 / 1e6 }
+}
+
+/// Returns whether an open event is older than a run's end can excuse, given the slowest one that ended.
+pub(crate) fn is_overdue(age: SimDuration, slowest: SimDuration) -> bool {
+    age > slowest.times(2.0)
 }
 
 /// Returns whether `open` is more than twice the standard deviation of `total` Poisson arrivals.
@@ -184,9 +204,22 @@ impl<'a> Waits<'a> {
         }
     }
 
-    /// Records the metrics `done_ms_…` of a subscription, and its unfinished messages.
+    /// Lifts the upper bounds of a queue's metrics: that of its oldest message's `age` if one is unfinished, and those
+    /// of its `lengths` if it grows.
+    pub(crate) fn bound_queue(&self, age: &str, lengths: [&str; 2], measured: &mut Measured) {
+        if !self.unfinished.is_empty() {
+            measured.lift_bound(age);
+        }
+        if self.is_growing {
+            lengths.into_iter().for_each(|length| measured.lift_bound(length));
+        }
+    }
+
+    /// Records the metrics `done_ms_…` of a subscription, its unfinished messages, and the bounds of its lag.
     pub(crate) fn put_subscription(&self, name: &str, stop: Time, measured: &mut Measured) {
         self.put(&format!("done_ms_{name}"), measured);
+        let (mean, max) = (format!("lag_{name}_mean"), format!("lag_{name}_max"));
+        self.bound_queue(&format!("queue_age_ms_{name}_max"), [&mean, &max], measured);
         let drained = (!self.is_growing).then(|| self.drained(stop)).flatten().unwrap_or_default();
         for (ages, backlog) in
             [(&self.unfinished, Backlog::at_end(self.is_growing)), (&drained, Backlog::Drained)]

@@ -1,11 +1,11 @@
 //! Checks that compare a number with bounds: service-level objectives, success rates, metrics and mark counts.
 
-use sim_core::__private::{Record, counted, trimmed, whole};
+use sim_core::__private::{Record, counted, percent_trimmed, trimmed, whole};
 use sim_core::{Entry, SimDuration, Time};
 
 use crate::metric::availability::in_flight::InFlight;
 use crate::metric::unfinished::Outlook;
-use crate::metric::{Metrics, Phases, downtime, resolution};
+use crate::metric::{Metrics, Phases, downtime, resolution, unreached_share};
 use crate::properties::{DetailedVerdict, depends_on_unfinished};
 use crate::verdict::{self, Verdict, nothing_to_check, unknown};
 
@@ -69,7 +69,11 @@ pub fn metric_of_run(
     name: &str,
     bounds: (f64, f64),
 ) -> DetailedVerdict {
-    let (verdict, line) = metric(metrics, name, bounds);
+    let (verdict, mut line) = metric(metrics, name, bounds);
+    let unreached = unreached_share(name, &|name| metrics.get(name).copied());
+    if let Some(share) = unreached.filter(|share| *share > 0.0 && metrics.contains_key(name)) {
+        line += &format!("; {} of the nodes never heard", percent_trimmed(share, 2));
+    }
     let resolution = resolution(name, |name| metrics.get(name).copied());
     let has_faults = record.effective_faults().next().is_some();
     let other_side = downtime(record, phases, name).and_then(|found| {

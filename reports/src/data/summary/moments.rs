@@ -141,7 +141,10 @@ fn convergence(run: &Run<'_>, all: &mut Candidates) {
         let after = run.metrics.iter().find(|(name, _)| name == "converged_after_heal_ms");
         if let (Some(heal), Some((_, after))) = (heal, after) {
             let at = heal + SimDuration((after * 1e6) as u64);
-            all.add(65, Kind::Heal, at, "every update is everywhere".into());
+            // A value that reaches the end of the run is only a lower bound.
+            if at + SimDuration::us(1) < record.ended {
+                all.add(65, Kind::Heal, at, "every update is everywhere".into());
+            }
         }
         return;
     };

@@ -5,6 +5,7 @@ use sim_core::__private::{number, percent_trimmed};
 
 use super::search::Trial;
 use crate::campaigns::run_summary::value_of;
+use crate::decide::compare::undone::has_events;
 use crate::decide::options::goal::Requirement;
 use crate::format::error::ScenarioError;
 use crate::format::schema::{CheckSpec, Scenario};
@@ -94,7 +95,13 @@ impl Objective {
             let Some(least) = value(outcome, &bound.metric) else {
                 return Some(format!("{} is missing", bound.metric));
             };
-            let most = outcome.upper_bounds.get(&bound.metric).copied().filter(|upper| upper.is_finite());
+            let most = outcome.upper_bounds.get(&bound.metric).copied();
+            if most.is_some_and(|most| most.is_infinite() && !bound.holds(most)) && has_events(&bound.metric)
+            {
+                return Some(format!("{} is {} or more", bound.metric, number(least)));
+            }
+            // A few stragglers are no miss, and an overload is one of its own.
+            let most = most.filter(|upper| upper.is_finite());
             let beyond = [least].into_iter().chain(most).find(|value| !bound.holds(*value));
             beyond.map(|value| format!("{} is {}", bound.metric, number(value)))
         };

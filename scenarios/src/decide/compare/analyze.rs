@@ -7,8 +7,8 @@ use super::answers::Answers;
 pub use super::comparison::{Bound, Comparison, MetricComparison};
 use super::comparison::{failure_counts, is_sound, pairs};
 use super::reservations::Reservations;
-use super::summary::Standing;
-use super::undone::{Undone, may_win};
+use super::standing::Standing;
+use super::undone::{Undone, has_events, may_win};
 use super::{Plan, RunKey, RunSummary, RunTable, dominance, outage, summary};
 use crate::decide::intervals;
 use crate::decide::options::goal::Requirement;
@@ -40,20 +40,26 @@ fn analyze(
     let failed: Vec<u64> = (0..count).map(|c| those(c, RunSummary::has_failed).len() as u64).collect();
     let unexpected: Vec<u64> = bad.iter().map(|item| item.len() as u64).collect();
     let compared = |wanted: Metric| metric(plan, runs, &seeds, &wanted).map(|found| (wanted.name, found));
-    let mut metrics = selected_metrics(plan, runs, &seeds).into_iter().filter_map(compared).collect();
+    let mut metrics: IndexMap<String, MetricComparison> =
+        selected_metrics(plan, runs, &seeds).into_iter().filter_map(compared).collect();
     let mut panicked = vec![false; count];
     runs.panics().for_each(|(key, _)| panicked[key.candidate] = true);
     let outages: Vec<Vec<u64>> = (0..count).map(|c| outage::seeds(runs, &seeds, c)).collect();
     let kept = failure_counts(seeds.len() as u64, &unexpected, &failed, &outages);
     let names: Vec<String> = plan.all_metrics().into_iter().map(|metric| metric.name).collect();
-    let undone: Vec<Undone> =
-        (0..count).map(|c| Undone::of(runs, seeds.iter().copied(), c, &names)).collect();
+    let undone_by = |names: &[String]| -> Vec<Undone> {
+        (0..count).map(|c| Undone::of(runs, seeds.iter().copied(), c, names)).collect()
+    };
+    let undone = undone_by(&names);
     let may_win = may_win(&undone, &names);
     // A candidate that cannot win sets no standard for the others.
     let rivals: Vec<(u64, u64)> = (0..count).filter(|c| may_win[*c]).map(|c| kept[c]).collect();
     let sound: Vec<bool> =
         (0..count).map(|c| may_win[c] && !panicked[c] && is_sound(&rivals, kept[c])).collect();
-    adjust_and_rank(&mut metrics, plan.baseline, &sound);
+    let timed = metrics.keys().filter(|name| has_events(name));
+    let by_metric = timed.map(|name| (name.clone(), undone_by(std::slice::from_ref(name)))).collect();
+    let standing = Standing { sound, may_win, undone, by_metric, reservations };
+    adjust_and_rank(&mut metrics, plan.baseline, &standing);
     let costs = (0..count).map(|c| dominance::cost(runs, &seeds, c)).collect();
     let mut found = Comparison {
         title: String::new(),
@@ -77,7 +83,7 @@ fn analyze(
         bounds: plan
             .bounds
             .iter()
-            .map(|bound| proven(self::bound(bound, &metrics, count), &may_win))
+            .map(|bound| proven(self::bound(bound, &metrics, count), &standing.may_win))
             .collect(),
         metrics,
         passages: Vec::new(),
@@ -85,11 +91,13 @@ fn analyze(
         stopped,
     };
     reservations.amend_bounds(&mut found);
-    let prefers_smallest =
-        plan.metrics.first().is_some_and(|first| plan.bounds.iter().any(|bound| bound.metric == first.name));
-    let standing = Standing { sound, may_win, undone, reservations };
     found.conclusions = summary::conclusions(plan, &found, &standing);
-    Answers { found, sound: standing.sound, prefers_smallest }
+    Answers { found, sound: standing.sound, prefers_smallest: prefers_smallest(plan) }
+}
+
+/// Returns whether the first metric has a bound, so that the smallest candidate within it wins.
+fn prefers_smallest(plan: &Plan) -> bool {
+    plan.metrics.first().is_some_and(|first| plan.bounds.iter().any(|bound| bound.metric == first.name))
 }
 
 /// Returns the seeds that every candidate has run.
@@ -197,7 +205,7 @@ fn difference(samples: &[f64], other: &[f64], first_stage: Option<usize>) -> Dif
 ///
 /// A candidate that equals the baseline on a metric in every run can never differ significantly, so the correction does
 /// not count that test.
-fn adjust_and_rank(metrics: &mut IndexMap<String, MetricComparison>, baseline: usize, sound: &[bool]) {
+fn adjust_and_rank(metrics: &mut IndexMap<String, MetricComparison>, baseline: usize, standing: &Standing) {
     let differs = |d: &Difference| d.smaller + d.greater > 0;
     let family: Vec<(usize, usize)> = metrics
         .values()
@@ -210,8 +218,9 @@ fn adjust_and_rank(metrics: &mut IndexMap<String, MetricComparison>, baseline: u
         metrics[m].p_adjusted[c] = p;
     }
     let count = metrics.len();
-    for metric in metrics.values_mut() {
-        metric.best = best(metric, baseline, sound);
+    for (name, metric) in metrics {
+        let sound = standing.eligible(name);
+        metric.best = best(metric, baseline, &sound);
         metric.alike =
             metric.best.map(|best| tied_with_best(metric, best, count, baseline)).unwrap_or_default();
         metric.alike.retain(|c| sound[*c]);

@@ -153,7 +153,11 @@ impl Gate {
                 .count() as u64;
             let metrics: Vec<String> = found.metrics.keys().cloned().collect();
             let undone = |candidate| Undone::of(runs, found.seeds.iter().copied(), candidate, &metrics);
-            if undone(candidate).loses_more_than(&undone(found.baseline)) {
+            let alone = std::slice::from_ref(&self.metric);
+            let reach = |candidate| Undone::of(runs, found.seeds.iter().copied(), candidate, alone);
+            if undone(candidate).loses_more_than(&undone(found.baseline))
+                || reach(candidate).misses_more_than(&reach(found.baseline))
+            {
                 lacks = found.seeds.len() as u64;
             }
         }

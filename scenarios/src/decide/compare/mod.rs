@@ -22,6 +22,7 @@ mod outage;
 mod ranges;
 pub(crate) mod reservations;
 pub(crate) mod review;
+mod standing;
 mod summary;
 pub(crate) mod undone;
 pub(crate) mod validate_metrics;

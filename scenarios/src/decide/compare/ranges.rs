@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use checks::__private::metric::{self, Kind};
 use models::__private::Unknown;
 
 use super::answers::{Answers, Evidence, Question};
@@ -84,7 +85,7 @@ impl Prober<'_, '_> {
         let is_same = |key: RunKey, name: &String| match [&runs, self.runs]
             .map(|runs| runs.logged(key).and_then(|run| run.value(name)))
         {
-            [Some(own), Some(usual)] if name.starts_with("availability") => {
+            [Some(own), Some(usual)] if metric::kind(name) == Some(Kind::Availability) => {
                 (own - usual).abs() <= 0.01 * (1.0 - usual)
             }
             [Some(own), Some(usual)] => (own - usual).abs() <= 0.01 * usual.abs(),

@@ -1,6 +1,6 @@
 //! Judges the candidates as written and on each bad day, across the ranges of the unknown numbers.
 
-use checks::__private::{Better, Difference};
+use checks::__private::{Better, Difference, metric};
 
 use super::answers::{Answers, Question};
 use super::dominance::is_within_margin;
@@ -15,7 +15,13 @@ use crate::format::error::ScenarioError;
 use crate::runner::attempt;
 
 /// The families of metrics that can explain a regression: amplified and failed calls, the critical path, and marks.
-const CAUSES: [&str; 5] = ["amplification_", "failures_", "critical_", "attempts_per_operation", "mark_"];
+const CAUSES: [&str; 5] = [
+    "amplification_<edge>",
+    "failures_<edge>",
+    "critical_<part>_share",
+    "attempts_per_operation",
+    "mark_<name>",
+];
 
 /// Most seeds that run again to explain a regression.
 const SEEDS_TO_EXPLAIN: u64 = 20;
@@ -237,7 +243,8 @@ impl Judged {
                 .then(|| ((*name).clone(), mean, mean + change.mean))
         };
         let largest = |family: &&str| {
-            let rises = names.iter().filter(|name| name.starts_with(family)).filter_map(rise);
+            let is_member = |name: &&&String| metric::family(name).is_some_and(|(own, _)| own == *family);
+            let rises = names.iter().filter(is_member).filter_map(rise);
             rises.max_by(|a, b| (a.2 - a.1).total_cmp(&(b.2 - b.1)))
         };
         CAUSES.iter().filter_map(largest).collect()

@@ -6,54 +6,9 @@ use sim_core::__private::{difference_with_interval, rounded_to, ungrouped};
 use super::Plan;
 use super::answers::Question;
 use super::comparison::{Bound, Comparison, MetricComparison, pairs};
-use super::reservations::Reservations;
-use super::undone::{ALL_BEHIND, Undone, failures_beside};
+use super::standing::Standing;
+use super::undone::none_may_win;
 use crate::decide::intervals;
-
-/// The facts beside the metrics that decide which candidates may be recommended.
-pub(super) struct Standing<'a> {
-    /// Whether a candidate may win, never panicked, and does as well on its checks as any other that may.
-    pub(super) sound: Vec<bool>,
-    /// See [`may_win`](super::undone::may_win).
-    pub(super) may_win: Vec<bool>,
-    pub(super) undone: Vec<Undone>,
-    pub(super) reservations: &'a Reservations,
-}
-
-impl Standing<'_> {
-    /// Names the candidates that unfinished or lost work rules out.
-    fn notes(&self, found: &Comparison) -> Vec<String> {
-        let note = |c: usize| {
-            let undone @ Undone { runs, runs_behind, lost, .. } = self.undone[c];
-            let what = if undone.is_behind() {
-                format!("leaves work unfinished in {runs_behind} of {runs} runs")
-            } else {
-                format!("gives up {lost:.1} accepted jobs a run, more than another candidate")
-            };
-            format!("{}: {what}; not recommended", found.labels[c])
-        };
-        (0..found.labels.len()).filter(|c| !self.may_win[*c]).map(note).collect()
-    }
-
-    /// Lists the failures beside a latency: those of all candidates if they are few, or else of the baseline and `chosen`.
-    fn failures(&self, found: &Comparison, metric: &str, chosen: Option<usize>) -> String {
-        let is_shown = |c: &usize| found.labels.len() <= 4 || *c == found.baseline || Some(*c) == chosen;
-        let shown = (0..found.labels.len()).filter(is_shown);
-        failures_beside(
-            metric,
-            &shown.map(|c| (found.labels[c].as_str(), self.undone[c])).collect::<Vec<_>>(),
-        )
-    }
-
-    /// Explains why the candidates with better means are not chosen.
-    fn objection(&self) -> &'static str {
-        if self.may_win.contains(&false) {
-            "better candidates fail their checks or leave work undone"
-        } else {
-            "better candidates fail their checks"
-        }
-    }
-}
 
 /// Returns the minimum number of seeds for a significant result. With fewer, even winning on every seed could be
 /// chance, given the number of pairs tested.
@@ -90,7 +45,7 @@ pub(super) fn conclusions(plan: &Plan, found: &Comparison, standing: &Standing) 
         sentences.extend(
             found.bounds.iter().filter(|_| !found.is_outage()).map(|bound| bound_summary(found, bound)),
         );
-        sentences.push(if found.is_outage() { ALL_OUT } else { ALL_BEHIND }.into());
+        sentences.push(if found.is_outage() { ALL_OUT } else { none_may_win(&standing.undone) }.into());
         return sentences;
     }
     if !has_selection {
@@ -293,7 +248,8 @@ fn recommend(found: &Comparison, standing: &Standing, name: &str, metric: &Metri
     let Some(best) = metric.best else {
         return differences(found, name, metric).unwrap_or_default();
     };
-    let frugal = found.cheapest_near_best(metric, best, |c| standing.sound[c]);
+    let eligible = standing.eligible(name);
+    let frugal = found.cheapest_near_best(metric, best, |c| eligible[c]);
     if frugal != best {
         let gain = (metric.candidates[best].mean - metric.candidates[frugal].mean).abs();
         let more = if found.costs.is_some() { "costs more" } else { "is larger" };
@@ -315,7 +271,7 @@ fn recommend(found: &Comparison, standing: &Standing, name: &str, metric: &Metri
         let gain = |c: &usize| metric.gain(*c);
         let worse = different.iter().copied().filter(|c| metric.gain(*c) < 0.0);
         let Some(next) = worse.max_by(|a, b| gain(a).total_cmp(&gain(b))) else {
-            return format!("{name}: stay with {base}; {}{but}", standing.objection());
+            return format!("{name}: stay with {base}; {}{but}", standing.objection(name));
         };
         return format!(
             "{name}: stay with {base}; {} is worse by {}{but}",
@@ -324,8 +280,8 @@ fn recommend(found: &Comparison, standing: &Standing, name: &str, metric: &Metri
         );
     }
     let words = difference(found, metric, best);
-    let is_plain = standing.sound[found.baseline] || metric.gain(best) >= 0.0;
-    let though = if is_plain { String::new() } else { format!("; {}", standing.objection()) };
+    let is_plain = eligible[found.baseline] || metric.gain(best) >= 0.0;
+    let though = if is_plain { String::new() } else { format!("; {}", standing.objection(name)) };
     format!("{name}: choose {} ({words} against {base}, {seed_count} seeds){but}{though}", labels[best])
 }
 

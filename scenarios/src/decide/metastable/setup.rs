@@ -3,6 +3,7 @@
 
 use std::ops::Range as Seeds;
 
+use checks::__private::metric::{Kind, kind};
 use sim_core::__private::Trigger;
 use sim_core::{Distribution, Load, SimDuration};
 
@@ -165,9 +166,12 @@ impl Setup {
             let whole = metric == "availability_after" && scenario.scenario.faults.is_empty();
             let metric = if whole { "availability" } else { metric };
             match world.value(metric) {
-                Some(value) => stuck += u32::from(run.is_overloaded() || !self.recovered.holds(value)),
+                Some(value) => {
+                    let is_unended = run.is_overloaded() || run.is_unended(&self.recovered.metric);
+                    stuck += u32::from(is_unended || !self.recovered.holds(value));
+                }
                 // A run that panicked, or had no requests after the faults, has not shown that it recovered.
-                None if world.metrics.is_empty() || metric.starts_with("availability") => stuck += 1,
+                None if world.metrics.is_empty() || kind(metric) == Some(Kind::Availability) => stuck += 1,
                 None => {
                     let near = nearest(metric, world.metrics.keys().map(String::as_str))
                         .unwrap_or("availability_calm");

@@ -110,8 +110,8 @@ impl BoundError {
 impl FromStr for Requirement {
     type Err = String;
 
-    /// Parses `metric<bound`, `metric<=bound`, `metric>bound` or `metric>=bound`. The bound uses the unit in the
-    /// metric's name unless it has an explicit unit (`200ms`, `0.1%`).
+    /// Parses `metric<bound`, `metric<=bound`, `metric>bound` or `metric>=bound`. The bound uses the
+    /// metric's unit unless it has an explicit unit (`200ms`, `0.1%`).
     fn from_str(text: &str) -> Result<Requirement, String> {
         let wrong = || {
             format!("expected a bound such as latency_ms_p99<200 or availability>=0.999, found \"{text}\"")
@@ -149,9 +149,12 @@ impl Requirement {
     }
 }
 
-/// Returns the length in nanoseconds of the time unit in a metric's name, or `None` if the name has no time unit. The
-/// unit of a rate, as in `throughput_per_s`, does not count.
+/// Returns the length in nanoseconds of a metric's unit, or `None` if it is no time. A metric without a declared unit has
+/// it in its name, where that of a rate, as in `orders_per_s`, does not count.
 fn unit_ns(metric: &str) -> Option<f64> {
+    if let Some(unit) = metric::unit(metric) {
+        return matches!(unit, metric::Unit::Milliseconds(_)).then_some(1e6);
+    }
     let parts: Vec<&str> = metric.split('_').collect();
     let has = |unit: &str| (0..parts.len()).any(|i| parts[i] == unit && (i == 0 || parts[i - 1] != "per"));
     [("ns", 1.0), ("us", 1e3), ("ms", 1e6), ("s", 1e9)]
@@ -170,6 +173,7 @@ mod tests {
         let p99 = read("latency_ms_p99<200");
         assert!(p99.holds(199.0) && !p99.holds(200.0) && (p99.excess(300.0) - 0.5).abs() < 1e-9);
         assert_eq!(read("latency_ms_p99<0.2s").bound, 200.0);
+        assert_eq!(read("latency_of_checkout_p99<0.2s").bound, 200.0);
         assert_eq!(read("availability >= 99.9%").bound, 0.999);
         assert!(read("availability>=0.999").holds(0.999));
         for wrong in ["", "x", "<5", "x<", "x<y", "x<5/s", "availability<5ms"] {

@@ -14,7 +14,7 @@ use super::Plan;
 pub use super::sensitivity::Sensitivity;
 use super::sensitivity::{self, sensitivity};
 use crate::decide::compare::comparison::{is_sound, summary_json};
-use crate::decide::compare::undone::{ALL_BEHIND, Undone, failures_beside, may_win};
+use crate::decide::compare::undone::{Undone, failures_beside, may_win, none_may_win};
 use crate::decide::compare::{RunKey, RunSummary, RunTable, dominance};
 use crate::decide::intervals;
 use crate::decide::options::goal::{Objective, Requirement};
@@ -237,7 +237,7 @@ fn conclude(
 ) -> Vec<String> {
     let mut sentences = Vec::new();
     if sweep.is_infeasible(plan) {
-        let reason = if may_win.contains(&true) { "no point keeps all bounds" } else { ALL_BEHIND };
+        let reason = if may_win.contains(&true) { "no point keeps all bounds" } else { none_may_win(undone) };
         sentences.push(reason.to_string());
     }
     if let Some((objective, best)) = plan.spec.objective.as_ref().zip(sweep.best) {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use checks::__private::metric::is_latency;
+use checks::__private::metric::{Kind, is_latency, kind};
 use indexmap::IndexSet;
 use sim_core::{Distribution, ProcessorConfig, SimDuration};
 
@@ -51,7 +51,7 @@ pub fn of_study(candidates: &[Candidate], metrics: &[String], runs: &RunTable) -
             tally.add_to_all(*first, Caveat::Setting(warning));
         }
     }
-    let is_about_speed = metrics.iter().any(|name| is_latency(name) || name.starts_with("throughput"));
+    let is_about_speed = metrics.iter().any(|name| is_latency(name) || kind(name) == Some(Kind::Throughput));
     let is_overloaded =
         runs.iter().filter_map(|(key, ..)| runs.logged(key)).any(LoggedSummary::is_overloaded);
     if is_about_speed

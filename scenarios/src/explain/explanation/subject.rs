@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use checks::__private::InFlight;
+use checks::__private::metric::{self, Kind, Unit};
 use checks::verdict::{Verdict, Witness};
 use models::__private::external;
 use sim_core::__private::{FxIndexMap, FxIndexSet, Record, Roles};
@@ -234,23 +235,24 @@ fn symptom(scenario: &Scenario, record: &Record, name: &str, witness: &Witness) 
     }
 }
 
-/// Chooses the symptom by the family of one of Squall's metrics.
+/// Chooses the symptom by the kind of one of Squall's metrics.
 fn of_metric(record: &Record, metric: &str, max: f64) -> Found {
-    let is = |families: &[&str]| families.iter().any(|family| metric.starts_with(family));
-    if let Some((name, _)) = metric.strip_prefix("measure_").and_then(|name| name.rsplit_once('_')) {
+    let is_measure = metric::quantity(metric).is_some_and(|quantity| quantity.unit == Unit::OfMeasure);
+    if let Some((_, name)) = metric::family(metric).filter(|_| is_measure) {
         let beyond = samples(record, name).iter().find(|sample| sample.value as f64 > max);
-        (Symptom::Metric(beyond.map(|sample| (name.to_string(), *sample))), Vec::new())
-    } else if is(&["task_ms", "done_ms"]) {
-        slowest_work(record).map_or(UNCLEAR, |slowest| (Symptom::SlowWork, vec![slowest]))
-    } else if is(&["latency"]) {
-        slow(record, SimDuration::from_secs_f64(max.clamp(0.0, 1e9) / 1e3))
-    } else if is(&["false_positive"]) {
-        (Symptom::Accusations, Vec::new())
-    } else if is(&["election", "leaderless"]) {
-        (Symptom::Elections, Vec::new())
-    } else {
-        let failed = failed(record, Time::ZERO, Time::NEVER);
-        if failed.1.len() * 100 > record.history.entries.len() { failed } else { UNCLEAR }
+        return (Symptom::Metric(beyond.map(|sample| (name.to_string(), *sample))), Vec::new());
+    }
+    match metric::kind(metric) {
+        Some(Kind::DeliveryTime) => {
+            slowest_work(record).map_or(UNCLEAR, |slowest| (Symptom::SlowWork, vec![slowest]))
+        }
+        Some(Kind::Latency) => slow(record, SimDuration::from_secs_f64(max.clamp(0.0, 1e9) / 1e3)),
+        Some(Kind::FalsePositives) => (Symptom::Accusations, Vec::new()),
+        Some(Kind::Leadership) => (Symptom::Elections, Vec::new()),
+        _ => {
+            let failed = failed(record, Time::ZERO, Time::NEVER);
+            if failed.1.len() * 100 > record.history.entries.len() { failed } else { UNCLEAR }
+        }
     }
 }
 

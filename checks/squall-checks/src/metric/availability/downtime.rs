@@ -14,6 +14,7 @@ use sim_core::__private::Record;
 use sim_core::{Call, Entry, SimDuration, Time};
 
 use crate::metric::availability::in_flight::{InFlight, is_open};
+use crate::metric::unfinished::is_overdue;
 
 /// If no operation is invoked for this many times the mean interval between invocations, the workload counts as paused.
 /// With Poisson arrivals, only one interval in 10⁹ is that long.
@@ -31,6 +32,8 @@ pub struct Downtime {
     pub min: SimDuration,
     /// Upper bound: the longest outage that the operations cannot rule out.
     pub max: SimDuration,
+    /// True if the outage lasts until the end of the run, and is overdue by the rule for unfinished work.
+    pub(crate) is_unended: bool,
 }
 
 impl Downtime {
@@ -107,7 +110,7 @@ impl<'r> Timeline<'r> {
     /// method may use a different database.
     pub(crate) fn write_downtime(&self) -> Option<Downtime> {
         if self.is_one_method() {
-            return self.overall_downtime().filter(|_| self.record.history.entries.iter().any(Entry::is_ok));
+            return self.overall_downtime();
         }
         let mut methods: BTreeMap<u32, usize> = BTreeMap::new();
         let class = |entry: &Entry| match entry.operation.call {
@@ -117,8 +120,12 @@ impl<'r> Timeline<'r> {
             }
             ref call => (!call.is_read_only()).then_some(0),
         };
-        let sweeps = self.sweep_classes(1, class).filter(Sweep::has_success);
-        sweeps.map(Sweep::finish).reduce(Downtime::longer)
+        let mut sweeps: Vec<Sweep<'_>> = self.sweep_classes(1, class).collect();
+        // A method that never works beside others that do has no outage.
+        if sweeps.iter().any(Sweep::has_success) {
+            sweeps.retain(Sweep::has_success);
+        }
+        sweeps.into_iter().map(Sweep::finish).reduce(Downtime::longer)
     }
 
     /// Returns true if all operations call the same method of a service. One sweep then serves every kind of downtime.
@@ -319,7 +326,10 @@ impl<'t> Sweep<'t> {
             || timeline.is_faulty(since, end)
             || timeline.faults.is_empty() && recovered.is_some();
         let max = if is_suspect { end.since(since) } else { length };
-        self.longest = self.longest.longer(Downtime { length, recovered, min: min.min(length), max });
+        let is_unended =
+            recovered.is_none() && gap.failed.is_some() && is_overdue(length, self.longest.length);
+        self.longest =
+            self.longest.longer(Downtime { length, recovered, min: min.min(length), max, is_unended });
     }
 
     fn finish(mut self) -> Downtime {

@@ -7,60 +7,52 @@ pub(crate) mod in_flight;
 pub(crate) mod leadership;
 pub(crate) mod outage;
 pub(crate) mod recovery;
+mod stalls;
 
 use std::ops::Range;
 
 use sim_core::__private::Record;
 use sim_core::{Entry, Time};
 
-use super::MetricDescriptor;
+use crate::metric::declaration::{Kind, Quantity, Scope, Unit};
+use crate::metric::descriptor::Declared;
 use crate::metric::scan::HistoryScan;
 use crate::metric::unfinished::Outlook;
 use crate::metric::{Metrics, Phases, share_of};
 use in_flight::InFlight;
 
-pub(super) const METRICS: &[MetricDescriptor] = &[
-    MetricDescriptor::neutral("operations", "operations that clients invoked"),
-    MetricDescriptor::more("operations_ok", "operations that succeeded"),
-    MetricDescriptor::less("operations_failed", "operations that certainly did not take effect"),
-    MetricDescriptor::less("operations_unknown", "operations with an unknown outcome"),
-    MetricDescriptor::neutral(
+const OPERATIONS: Quantity = Quantity::new(Kind::Operations, Unit::Count);
+const AVAILABILITY: Quantity = Quantity::new(Kind::Availability, Unit::Share);
+const BASELINE: Quantity = AVAILABILITY.within(Scope::BeforeFaults);
+const ERROR_RATE: Quantity = Quantity::new(Kind::ErrorRate, Unit::Share);
+const THROUGHPUT: Quantity = Quantity::new(Kind::Throughput, Unit::PerSecond);
+const ATTEMPTS: Quantity = Quantity::new(Kind::Operations, Unit::Ratio);
+
+pub(super) const METRICS: &[Declared] = &[
+    OPERATIONS.neutral("operations", "operations that clients invoked"),
+    OPERATIONS.more("operations_ok", "operations that succeeded"),
+    OPERATIONS.less("operations_failed", "operations that certainly did not take effect"),
+    OPERATIONS.less("operations_unknown", "operations with an unknown outcome"),
+    OPERATIONS.neutral(
         "operations_in_flight",
         "operations that the end of the run cut off while a reply was still likely",
     ),
-    MetricDescriptor::more(
-        "availability",
-        "share of operations that succeeded, without those in flight at the end",
-    )
-    .share(),
-    MetricDescriptor::more(
-        "availability_before",
-        "availability of operations invoked before the first fault",
-    )
-    .share(),
-    MetricDescriptor::more(
-        "availability_during",
-        "availability of operations invoked while a fault was active",
-    )
-    .share(),
-    MetricDescriptor::more("availability_after", "availability of operations invoked after the last fault")
-        .share(),
-    MetricDescriptor::more(
+    AVAILABILITY
+        .more("availability", "share of operations that succeeded, without those in flight at the end"),
+    BASELINE.more("availability_before", "availability of operations invoked before the first fault"),
+    AVAILABILITY.more("availability_during", "availability of operations invoked while a fault was active"),
+    AVAILABILITY.more("availability_after", "availability of operations invoked after the last fault"),
+    AVAILABILITY.more(
         "availability_calm",
         "availability in the quiet period, when the faults have healed and the system has settled",
-    )
-    .share(),
-    MetricDescriptor::less("error_rate", "1 − availability, in `compare` and `sweep`").share(),
-    MetricDescriptor::less(
-        "error_rate_<part>",
-        "error rate by time of invocation: before, during, after and calm",
-    )
-    .share(),
-    MetricDescriptor::more(
+    ),
+    ERROR_RATE.less("error_rate", "1 − availability, in `compare` and `sweep`"),
+    ERROR_RATE.less("error_rate_<part>", "error rate by time of invocation: before, during, after and calm"),
+    THROUGHPUT.more(
         "throughput_per_s",
         "successful operations per second, from the start of the first clients until the last are done",
     ),
-    MetricDescriptor::less("attempts_per_operation", "mean number of attempts per operation"),
+    ATTEMPTS.less("attempts_per_operation", "mean number of attempts per operation"),
 ];
 
 /// Records the availability metrics and returns the number of successful operations.

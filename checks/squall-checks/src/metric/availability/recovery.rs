@@ -4,43 +4,48 @@
 use sim_core::__private::Record;
 use sim_core::{Entry, SimDuration, Time};
 
+use crate::metric::Phases;
 use crate::metric::availability::downtime::{Downtime, Timeline};
-use crate::metric::availability::in_flight::InFlight;
+use crate::metric::availability::in_flight::{InFlight, is_open};
+use crate::metric::availability::leadership::has_elections;
+use crate::metric::declaration::{Kind, Quantity, Unended, Unit};
+use crate::metric::descriptor::Declared;
 use crate::metric::latency::CLIENTS_MAX;
-use crate::metric::{MetricDescriptor, Metrics, Phases, elections_won};
+use crate::metric::spans::Spans;
+use crate::metric::unfinished::Measured;
 
-pub(crate) const METRICS: &[MetricDescriptor] = &[
-    MetricDescriptor::less(
+const RESOLUTION: Quantity = Quantity::new(Kind::Recovery, Unit::Milliseconds(Unended::Impossible));
+const RECOVERY: Quantity = Quantity::new(Kind::Recovery, Unit::Milliseconds(Unended::AtAge));
+
+pub(crate) const METRICS: &[Declared] = &[
+    RECOVERY.less(
         "outage_ms_longest",
         "longest time from a request that failed or waited until any operation succeeded, start-up excluded",
     ),
-    MetricDescriptor::neutral(
+    RESOLUTION.neutral(
         "outage_resolution_ms",
         "largest possible error of `outage_ms_longest` at the run's request rate",
     ),
-    MetricDescriptor::less(
+    RECOVERY.less(
         "outage_client_ms_longest",
         "longest outage of one client's reads, or of its updates, for up to 16 clients",
     ),
-    MetricDescriptor::neutral(
-        "outage_client_resolution_ms",
-        "largest possible error of `outage_client_ms_longest`",
-    ),
-    MetricDescriptor::less("recovery_time_ms", "longest write outage, in systems with leader failover"),
-    MetricDescriptor::neutral("recovery_time_resolution_ms", "largest possible error of `recovery_time_ms`"),
-    MetricDescriptor::less(
+    RESOLUTION.neutral("outage_client_resolution_ms", "largest possible error of `outage_client_ms_longest`"),
+    RECOVERY.less("recovery_time_ms", "longest write outage, in systems with leader failover"),
+    RESOLUTION.neutral("recovery_time_resolution_ms", "largest possible error of `recovery_time_ms`"),
+    RECOVERY.less(
         "recover_injection_ms_mean",
         "mean time from the start of a fault to the first success of an operation invoked since",
     ),
-    MetricDescriptor::less(
+    RECOVERY.less(
         "recover_injection_ms_max",
         "longest time from the start of a fault to the first success of an operation invoked since",
     ),
-    MetricDescriptor::less(
+    RECOVERY.less(
         "recover_heal_ms",
         "time from the end of the last fault to the first success of an operation invoked since",
     ),
-    MetricDescriptor::less(
+    RECOVERY.less(
         "recover_sustained_ms",
         "time from the end of the last fault until at least 90% of operations succeed in every 250 ms window",
     ),
@@ -61,7 +66,7 @@ const OUTAGES: [(&str, &str, MeasureOutage); 3] = [
         (record.clients.len() <= CLIENTS_MAX).then(|| timeline.client_downtime())?
     }),
     ("recovery_time_ms", "recovery_time_resolution_ms", |record, timeline| {
-        (elections_won(record) > 0).then(|| timeline.write_downtime())?
+        has_elections(record).then(|| timeline.write_downtime())?
     }),
 ];
 
@@ -82,13 +87,12 @@ pub(crate) fn downtime(record: &Record, phases: &Phases, metric: &str) -> Option
     measure(record, &Timeline::new(record, phases.stop_at, InFlight::of(record)))
 }
 
-pub(crate) fn measure(record: &Record, phases: &Phases, in_flight: InFlight, metrics: &mut Metrics) {
-    let mut put = |name: &str, span: SimDuration| _ = metrics.insert(name.into(), span.as_ms_f64());
+pub(crate) fn measure(record: &Record, phases: &Phases, in_flight: InFlight, measured: &mut Measured) {
     let timeline = Timeline::new(record, phases.stop_at, in_flight);
     for (name, resolution, measure) in OUTAGES {
         if let Some(downtime) = measure(record, &timeline) {
-            put(name, downtime.length);
-            put(resolution, downtime.resolution());
+            measured.put(name, downtime.length.as_ms_f64(), !downtime.is_unended);
+            measured.put(resolution, downtime.resolution().as_ms_f64(), true);
         }
     }
     if record.effective_faults().next().is_none() {
@@ -96,19 +100,26 @@ pub(crate) fn measure(record: &Record, phases: &Phases, in_flight: InFlight, met
     }
     let entries = &record.history.entries;
     let firsts = first_success_since(entries);
-    let recovery = |at: Time| recovery(entries, &firsts, in_flight, at);
-    let from_injection: Vec<SimDuration> =
-        record.effective_faults().filter_map(|fault| recovery(fault.at)).collect();
-    if let Some(max) = from_injection.iter().max() {
-        let sum: u128 = from_injection.iter().map(|span| u128::from(span.0)).sum();
-        put("recover_injection_ms_mean", SimDuration((sum / from_injection.len() as u128) as u64));
-        put("recover_injection_ms_max", *max);
-    }
-    if let Some(span) = recovery(last_heal(record, phases)) {
-        put("recover_heal_ms", span);
-    }
-    if let Some(span) = sustained(record, phases, in_flight) {
-        put("recover_sustained_ms", span);
+    let last_failure = entries.iter().rfind(|entry| !entry.is_ok() && !in_flight.contains(entry));
+    // Returns the time for which clients are known to have gone unserved since `at`.
+    let age = |at: Time| {
+        let last = last_failure.filter(|last| last.invoked >= at)?;
+        Some(if is_open(last) { record.ended } else { last.invoked }.since(at))
+    };
+    let add = |spans: &mut Spans, at: Time| match recovery(entries, &firsts, in_flight, at) {
+        Some(span) => spans.ended.push(span),
+        None => spans.open.extend(age(at)),
+    };
+    let (mut from_injection, mut from_heal) = (Spans::default(), Spans::default());
+    record.effective_faults().for_each(|fault| add(&mut from_injection, fault.at));
+    from_injection.put_mean("recover_injection_ms_mean", measured);
+    from_injection.put_max("recover_injection_ms_max", measured);
+    let healed = last_heal(record, phases);
+    add(&mut from_heal, healed);
+    from_heal.put_max("recover_heal_ms", measured);
+    let sustained = sustained(record, phases, in_flight);
+    if let Some(span) = sustained.or_else(|| age(healed)) {
+        measured.put("recover_sustained_ms", span.as_ms_f64(), sustained.is_some());
     }
 }
 

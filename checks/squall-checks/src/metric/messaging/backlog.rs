@@ -6,10 +6,14 @@ use sim_core::{Entry, SimDuration, Value};
 
 use crate::consistency::workloads::backlog;
 use crate::consistency::workloads::effects::call_value;
-use crate::metric::{MetricDescriptor, Metrics};
+use crate::metric::Metrics;
+use crate::metric::declaration::{Kind, Quantity, Unit};
+use crate::metric::descriptor::Declared;
 
-pub(crate) const METRICS: &[MetricDescriptor] =
-    &[MetricDescriptor::less("backlog", "jobs, records or messages that still waited at the end of the run")];
+const BACKLOG: Quantity = Quantity::new(Kind::Backlog, Unit::Count);
+
+pub(crate) const METRICS: &[Declared] =
+    &[BACKLOG.less("backlog", "jobs, records or messages that still waited at the end of the run")];
 
 /// Returns the ages of the acknowledged jobs among `undone` that still wait. Without a backlog, all of them may.
 pub(crate) fn ages<'a>(record: &Record, undone: impl Iterator<Item = &'a Entry>) -> Vec<SimDuration> {

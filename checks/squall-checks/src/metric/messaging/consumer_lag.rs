@@ -5,40 +5,47 @@ use sim_core::__private::Record;
 use sim_core::{Entry, Time};
 
 use crate::consistency::workloads::consumed::{self, EffectsByAppend};
-use crate::metric::MetricDescriptor;
+use crate::metric::declaration::{Kind, Quantity, Unended, Unit};
+use crate::metric::descriptor::Declared;
 use crate::metric::messaging::progress::of_consumer_group;
 use crate::metric::unfinished::Measured;
 
-pub(crate) const METRICS: &[MetricDescriptor] = &[
-    MetricDescriptor::less(
+const DELIVERY: Quantity = Quantity::new(Kind::DeliveryTime, Unit::Milliseconds(Unended::AtAge));
+const MEAN_LAG: Quantity = Quantity::new(Kind::Backlog, Unit::Ratio);
+const LAG: Quantity = Quantity::new(Kind::Backlog, Unit::Count);
+const AGE: Quantity = Quantity::new(Kind::Backlog, Unit::Milliseconds(Unended::AtAge));
+const REPEATS: Quantity = Quantity::new(Kind::Waste, Unit::Count);
+
+pub(crate) const METRICS: &[Declared] = &[
+    DELIVERY.less(
         "done_ms_<group>_p50",
         "median time from publishing a record until a consumer group is done with it",
     ),
-    MetricDescriptor::less(
+    DELIVERY.less(
         "done_ms_<group>_p99",
         "99th percentile of the time until a consumer group is done with a record",
     ),
-    MetricDescriptor::less(
+    DELIVERY.less(
         "done_ms_<group>_max",
         "longest time until a consumer group was done with a record",
     ),
-    MetricDescriptor::less(
+    MEAN_LAG.less(
         "lag_<group>_mean",
         "mean number of acknowledged records that a consumer group has not handled yet",
     ),
-    MetricDescriptor::less(
+    LAG.less(
         "lag_<group>_max",
         "maximum number of acknowledged records that a consumer group has not handled yet",
     ),
-    MetricDescriptor::less(
+    AGE.less(
         "queue_age_ms_<group>_max",
         "longest time that an acknowledged record waited for a consumer group",
     ),
-    MetricDescriptor::less(
+    REPEATS.less(
         "repeats_<group>",
         "duplicate effects of records that a consumer group had already handled",
     ),
-    MetricDescriptor::less(
+    LAG.less(
         "unhandled_<group>",
         "acknowledged records that a consumer group had not handled at the end of the run, its backlog included",
     ),

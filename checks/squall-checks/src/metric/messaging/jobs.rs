@@ -7,27 +7,28 @@ use sim_core::{Call, Entry, Time, Value};
 use crate::consistency::workloads::backlog;
 use crate::consistency::workloads::effects::call_value;
 use crate::intern::Table;
-use crate::metric::MetricDescriptor;
 use crate::metric::availability::in_flight::InFlight;
+use crate::metric::declaration::{Kind, Quantity, Unended, Unit};
+use crate::metric::descriptor::Declared;
 use crate::metric::messaging::backlog::ages;
 use crate::metric::unfinished::{Measured, Waits};
 
-pub(crate) const METRICS: &[MetricDescriptor] = &[
-    MetricDescriptor::less("job_ms_p50", "median time from the request for a job until it is done"),
-    MetricDescriptor::less(
-        "job_ms_p99",
-        "99th percentile of the time from the request for a job until it is done",
-    ),
-    MetricDescriptor::less("job_ms_max", "longest time from the request for a job until it was done"),
-    MetricDescriptor::less(
+const TIME: Quantity = Quantity::new(Kind::JobTime, Unit::Milliseconds(Unended::AtAge));
+const LOST: Quantity = Quantity::new(Kind::Waste, Unit::Count);
+const UNDONE: Quantity = Quantity::new(Kind::Backlog, Unit::Share);
+
+pub(crate) const METRICS: &[Declared] = &[
+    TIME.less("job_ms_p50", "median time from the request for a job until it is done"),
+    TIME.less("job_ms_p99", "99th percentile of the time from the request for a job until it is done"),
+    TIME.less("job_ms_max", "longest time from the request for a job until it was done"),
+    LOST.less(
         "jobs_lost",
         "acknowledged jobs that are neither done nor in the backlog at the end of the run",
     ),
-    MetricDescriptor::less(
+    UNDONE.less(
         "jobs_undone_share",
         "share of requested jobs that nobody did by the end of the run, the backlog included",
-    )
-    .share(),
+    ),
 ];
 
 /// Names of the measures that nodes record, with the job's value, when they finish a job.

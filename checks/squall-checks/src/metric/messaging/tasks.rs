@@ -5,40 +5,36 @@
 use sim_core::__private::Record;
 use sim_core::Time;
 
-use crate::metric::MetricDescriptor;
+use crate::metric::declaration::{Kind, Quantity, Unended, Unit};
+use crate::metric::descriptor::Declared;
 use crate::metric::messaging::progress::of_task_queue;
 use crate::metric::unfinished::Measured;
 
-pub(crate) const METRICS: &[MetricDescriptor] = &[
-    MetricDescriptor::more("tasks_done", "tasks with a result"),
-    MetricDescriptor::less("tasks_repeated", "duplicate results of tasks that were already done"),
-    MetricDescriptor::less("task_ms_p50", "median time from the enqueueing of a task to its first result"),
-    MetricDescriptor::less(
-        "task_ms_p99",
-        "99th percentile of the time from the enqueueing of a task to its first result",
-    ),
-    MetricDescriptor::less("task_ms_max", "maximum time from the enqueueing of a task to its first result"),
-    MetricDescriptor::more(
-        "worker_tasks_per_s",
-        "tasks that a worker completes per second, excluding idle time",
-    ),
-    MetricDescriptor::less(
-        "redeliveries",
-        "tasks or messages that returned to their queue or topic for another delivery",
-    ),
-    MetricDescriptor::less(
+const DONE: Quantity = Quantity::new(Kind::Throughput, Unit::Count);
+const WASTE: Quantity = Quantity::new(Kind::Waste, Unit::Count);
+const DELIVERY: Quantity = Quantity::new(Kind::DeliveryTime, Unit::Milliseconds(Unended::AtAge));
+const RATE: Quantity = Quantity::new(Kind::Throughput, Unit::PerSecond);
+const MEAN_DEPTH: Quantity = Quantity::new(Kind::Backlog, Unit::Ratio);
+const DEPTH: Quantity = Quantity::new(Kind::Backlog, Unit::Count);
+const AGE: Quantity = Quantity::new(Kind::Backlog, Unit::Milliseconds(Unended::AtAge));
+
+pub(crate) const METRICS: &[Declared] = &[
+    DONE.more("tasks_done", "tasks with a result"),
+    WASTE.less("tasks_repeated", "duplicate results of tasks that were already done"),
+    DELIVERY.less("task_ms_p50", "median time from the enqueueing of a task to its first result"),
+    DELIVERY
+        .less("task_ms_p99", "99th percentile of the time from the enqueueing of a task to its first result"),
+    DELIVERY.less("task_ms_max", "maximum time from the enqueueing of a task to its first result"),
+    RATE.more("worker_tasks_per_s", "tasks that a worker completes per second, excluding idle time"),
+    WASTE
+        .less("redeliveries", "tasks or messages that returned to their queue or topic for another delivery"),
+    WASTE.less(
         "dead_letters",
         "tasks or messages that their queue or topic gave up after too many deliveries",
     ),
-    MetricDescriptor::less(
-        "queue_depth_mean",
-        "mean number of tasks in the queue, those at workers included",
-    ),
-    MetricDescriptor::less(
-        "queue_depth_max",
-        "maximum number of tasks in the queue, those at workers included",
-    ),
-    MetricDescriptor::less("queue_age_ms_max", "maximum age of the oldest task in the queue"),
+    MEAN_DEPTH.less("queue_depth_mean", "mean number of tasks in the queue, those at workers included"),
+    DEPTH.less("queue_depth_max", "maximum number of tasks in the queue, those at workers included"),
+    AGE.less("queue_age_ms_max", "maximum age of the oldest task in the queue"),
 ];
 
 pub(crate) fn measure(record: &Record, stop: Time, measured: &mut Measured) {
@@ -67,6 +63,7 @@ pub(crate) fn measure(record: &Record, stop: Time, measured: &mut Measured) {
     put("tasks_repeated", (measures_of("task_done").len() - progress.done.len()) as f64);
     let waits = progress.waits();
     waits.put("task_ms", measured);
+    waits.bound_queue("queue_age_ms_max", ["queue_depth_mean", "queue_depth_max"], measured);
     waits.put_subscription(&progress.name, stop, measured);
     let metrics = &mut measured.metrics;
     for (own, common) in COMMON_NAMES {

@@ -2,18 +2,23 @@
 //! and from sampled replica states.
 
 use sim_core::__private::Record;
-use sim_core::{Call, Entry, SimDuration, Time};
+use sim_core::{Call, Entry, Peer, Time};
 
 use crate::consistency::weak::agreement;
 use crate::intern::Keys;
-use crate::metric::{MetricDescriptor, Metrics};
+use crate::metric::declaration::{Kind, Quantity, Unended, Unit};
+use crate::metric::descriptor::Declared;
+use crate::metric::spans::Spans;
+use crate::metric::unfinished::Measured;
 
-pub(crate) const METRICS: &[MetricDescriptor] = &[
-    MetricDescriptor::less(
+const CONVERGENCE: Quantity = Quantity::new(Kind::Convergence, Unit::Milliseconds(Unended::AtAge));
+
+pub(crate) const METRICS: &[Declared] = &[
+    CONVERGENCE.less(
         "converged_ms",
         "time from the last write and the last fault until no read differed from the final value",
     ),
-    MetricDescriptor::less(
+    CONVERGENCE.less(
         "agreed_ms",
         "time from the last write and the last fault until all replicas stayed identical (sampled every 10 ms)",
     ),
@@ -28,16 +33,25 @@ struct KeyState<'r> {
     last: Option<&'r Entry>,
     /// Invocation time of the last read that differed from the final value.
     differed: Option<Time>,
+    /// The nodes that returned the final value after that read.
+    agreeing: Vec<Option<Peer>>,
+    /// True if the node that answered that read is not among them.
+    is_split: bool,
 }
 
-pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {
+pub(crate) fn measure(record: &Record, measured: &mut Measured) {
+    let differing =
+        record.measures.get("replicas_unsettled").and_then(|all| all.last().filter(|last| last.value > 0));
     if let Some(from) = agreement::agreed_from(record) {
-        metrics.insert("agreed_ms".into(), from.since(agreement::quiet_from(record)).as_ms_f64());
+        measured.put("agreed_ms", from.since(agreement::quiet_from(record)).as_ms_f64(), true);
+    } else if let Some(last) = differing {
+        let open = vec![last.at.since(agreement::quiet_from(record))];
+        Spans { ended: Vec::new(), open }.put_max("agreed_ms", measured);
     }
-    measure_reads(record, metrics);
+    measure_reads(record, measured);
 }
 
-fn measure_reads(record: &Record, metrics: &mut Metrics) {
+fn measure_reads(record: &Record, measured: &mut Measured) {
     let (mut keys, mut objects) = (Keys::default(), Vec::<KeyState<'_>>::new());
     // Iterate backward, so that the first read found for a key is its final read.
     for entry in record.history.entries.iter().rev() {
@@ -48,10 +62,13 @@ fn measure_reads(record: &Record, metrics: &mut Metrics) {
         let object = &mut objects[index];
         match &entry.operation.call {
             Call::Txn(_) | Call::Invoke { .. } => return,
-            Call::Read if entry.is_ok() => {
+            Call::Read if entry.is_ok() && object.differed.is_none() => {
                 let last = *object.last.get_or_insert(entry);
                 if last.value() != entry.value() {
-                    object.differed = object.differed.max(Some(entry.invoked));
+                    object.differed = Some(entry.invoked);
+                    object.is_split = !object.agreeing.contains(&entry.answered_by);
+                } else if !object.agreeing.contains(&entry.answered_by) {
+                    object.agreeing.push(entry.answered_by);
                 }
             }
             call if call.is_read_only() => {}
@@ -64,13 +81,13 @@ fn measure_reads(record: &Record, metrics: &mut Metrics) {
     let healed = record.faults.iter().map(|fault| fault.until.unwrap_or(record.ended)).max();
     let times = objects.iter().filter_map(|object| {
         let start = object.last_write?.max(healed.unwrap_or(Time::ZERO));
-        if object.last?.invoked < start {
-            return None;
-        }
+        let last = object.last.map(|last| last.invoked).filter(|last| *last >= start)?;
         let differed = object.differed.unwrap_or(start);
-        Some(if differed > start { differed.since(start) } else { SimDuration::ZERO })
+        let took = differed.since(start);
+        // Reads that agree for as long as they differed have converged, even if one node got no more of them.
+        Some((took, !object.is_split || last.since(differed) >= took))
     });
-    if let Some(longest) = times.max() {
-        metrics.insert("converged_ms".into(), longest.as_ms_f64());
+    if let Some((longest, has_ended)) = times.reduce(|one, other| (one.0.max(other.0), one.1 && other.1)) {
+        measured.put("converged_ms", longest.as_ms_f64(), has_ended);
     }
 }

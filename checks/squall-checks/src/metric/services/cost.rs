@@ -2,10 +2,14 @@
 
 use sim_core::__private::Record;
 
-use crate::metric::{MetricDescriptor, Metrics};
+use crate::metric::Metrics;
+use crate::metric::declaration::{Kind, Quantity, Unit};
+use crate::metric::descriptor::Declared;
 
-pub(crate) const METRICS: &[MetricDescriptor] =
-    &[MetricDescriptor::less(NAME, "cost of the run by the prices in the scenario, in their currency")];
+const COST: Quantity = Quantity::new(Kind::Cost, Unit::Currency);
+
+pub(crate) const METRICS: &[Declared] =
+    &[COST.less(NAME, "cost of the run by the prices in the scenario, in their currency")];
 
 pub const NAME: &str = "cost";
 

@@ -4,22 +4,19 @@
 use sim_core::__private::{FxIndexMap, Record, Series};
 use sim_core::Peer;
 
+use crate::metric::Metrics;
+use crate::metric::declaration::{Kind, Quantity, Unit};
+use crate::metric::descriptor::Declared;
 use crate::metric::services::instance::service_of;
-use crate::metric::{MetricDescriptor, Metrics};
 
-pub(crate) const METRICS: &[MetricDescriptor] = &[
-    MetricDescriptor::less("amplification_<edge>", "attempts per call on an edge between services"),
-    MetricDescriptor::neutral("failures_<edge>", "share of calls on an edge that failed").share(),
-    MetricDescriptor::neutral(
-        "lesser_<edge>",
-        "share of calls on an edge that got a degraded reply from a fallback",
-    )
-    .share(),
-    MetricDescriptor::neutral(
-        "error_share_<service>",
-        "share of a service's requests that ended in an error",
-    )
-    .share(),
+const ATTEMPTS: Quantity = Quantity::new(Kind::Calls, Unit::Ratio);
+const SHARE: Quantity = Quantity::new(Kind::Calls, Unit::Share);
+
+pub(crate) const METRICS: &[Declared] = &[
+    ATTEMPTS.less("amplification_<edge>", "attempts per call on an edge between services"),
+    SHARE.neutral("failures_<edge>", "share of calls on an edge that failed"),
+    SHARE.neutral("lesser_<edge>", "share of calls on an edge that got a degraded reply from a fallback"),
+    SHARE.neutral("error_share_<service>", "share of a service's requests that ended in an error"),
 ];
 
 pub(crate) fn measure(record: &Record, metrics: &mut Metrics) {

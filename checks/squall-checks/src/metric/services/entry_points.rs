@@ -6,20 +6,18 @@ use sim_core::__private::Record;
 use sim_core::{Call, Entry, Value};
 
 use crate::metric::availability::in_flight::InFlight;
+use crate::metric::declaration::{Kind, Quantity, Unended, Unit};
+use crate::metric::descriptor::Declared;
 use crate::metric::unfinished::Outlook;
-use crate::metric::{MetricDescriptor, Metrics, latency};
+use crate::metric::{Metrics, latency};
 
-pub(crate) const METRICS: &[MetricDescriptor] = &[
-    MetricDescriptor::more(
-        "availability_of_<entry point>",
-        "availability of one entry point of a service graph",
-    )
-    .share(),
-    MetricDescriptor::less("latency_of_<entry point>_p50", "median latency of one entry point, in ms"),
-    MetricDescriptor::less(
-        "latency_of_<entry point>_p99",
-        "99th percentile of one entry point's latency, in ms",
-    ),
+const AVAILABILITY: Quantity = Quantity::new(Kind::Availability, Unit::Share);
+const LATENCY: Quantity = Quantity::new(Kind::Latency, Unit::Milliseconds(Unended::AtAge));
+
+pub(crate) const METRICS: &[Declared] = &[
+    AVAILABILITY.more("availability_of_<entry point>", "availability of one entry point of a service graph"),
+    LATENCY.less("latency_of_<entry point>_p50", "median latency of one entry point, in ms"),
+    LATENCY.less("latency_of_<entry point>_p99", "99th percentile of one entry point's latency, in ms"),
 ];
 
 pub(crate) fn measure(record: &Record, in_flight: InFlight, outlook: Outlook, metrics: &mut Metrics) {

@@ -1,5 +1,9 @@
 //! Properties that the metrics of every model must satisfy, with regression cases.
 
+mod declared;
+mod pairs;
+mod unended;
+
 use checks::verdict::Verdict;
 use scenarios::__private::{Outcome, ValidScenario, catalog, run};
 use scenarios::RunOptions;
