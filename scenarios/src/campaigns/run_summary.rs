@@ -112,20 +112,24 @@ impl LoggedSummary {
         self.is_overloaded()
             || self.caveats.iter().any(|caveat| matches!(caveat, Caveat::ClientsBlocked { .. }))
             || self.unfinished_share() > UNFINISHED_MAX
-            || metrics.iter().any(|name| self.unbounded.contains(name) && metric::reach_of(name).is_none())
+            || metrics.iter().any(|name| self.is_unbounded(name) && metric::reach_of(name).is_none())
+    }
+
+    fn is_unbounded(&self, name: &str) -> bool {
+        self.unbounded.iter().any(|unbounded| unbounded == name)
     }
 
     /// Returns whether `name` times an event that never ended, such as a failover, and not just a few stragglers.
-    pub(crate) fn is_unended(&self, name: &String) -> bool {
-        self.unbounded.contains(name)
+    pub(crate) fn is_unended(&self, name: &str) -> bool {
+        self.is_unbounded(name)
             && metric::reach_of(name).is_none()
             && metric::kind(name).is_some_and(|kind| !kind.has_stragglers())
     }
 
     /// Returns the share of the live nodes that the time `name` leaves out, because the news never reached them.
-    pub(crate) fn unreached_share(&self, name: &String) -> f64 {
+    pub(crate) fn unreached_share(&self, name: &str) -> f64 {
         let share =
-            self.unbounded.contains(name).then(|| metric::unreached_share(name, &|reach| self.value(reach)));
+            self.is_unbounded(name).then(|| metric::unreached_share(name, &|reach| self.value(reach)));
         share.flatten().unwrap_or(0.0)
     }
 }

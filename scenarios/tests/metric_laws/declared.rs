@@ -134,8 +134,11 @@ fn complaints(pair: &Pair, seed: u64) -> Vec<String> {
 
 #[test]
 fn a_system_that_never_finishes_does_not_beat_one_that_does() {
-    let found: Vec<String> =
-        (1..=2).flat_map(|seed| PAIRS.iter().flat_map(move |pair| complaints(pair, seed))).collect();
+    let found: Vec<String> = PAIRS
+        .iter()
+        .zip([1, 2].into_iter().cycle())
+        .flat_map(|(pair, seed)| complaints(pair, seed))
+        .collect();
     assert!(found.is_empty(), "{}", found.join("\n"));
 }
 

@@ -1,6 +1,6 @@
 //! Cases of leaders that serve nobody, of rumors that miss nodes, and of faults that heal as a run ends.
 
-use scenarios::__private::Outcome;
+use scenarios::__private::{Outcome, load};
 
 use super::declared::parse;
 use super::pairs::{RAFT, RUMOR, SWIM};
@@ -50,11 +50,13 @@ fn a_leader_that_still_serves_has_not_failed() {
     let cut = r#"faults=[(when: At("6s"), target: Role("primary"), fault: Partition(shape: Isolate))]"#;
     let primary = outcome(&system(named("Sentinel"), 20.0, &[cut, "run.duration=7s"]), 1);
     // Its replicas are paused before any client has started.
-    let unasked = outcome(
-        &scenarios::__private::load("replication/switchover", &["run.duration=4s".into()])
-            .expect("a scenario"),
-        1,
-    );
+    let set = [
+        "faults[1].when=At(\"3900ms\")",
+        "faults[1].target=Nodes([\"n2\"])",
+        "run=(duration: \"4s\")",
+        "checks=[]",
+    ];
+    let unasked = outcome(&load("replication/switchover", &set.map(String::from)).expect("a scenario"), 1);
     for found in [follower, primary, unasked] {
         assert_eq!(found.metrics["leaderless_ms_longest"], 0.0, "{:?}", found.metrics);
     }

@@ -47,46 +47,51 @@ pub(super) fn measure(record: &Record, measured: &mut Measured) {
     }
 }
 
-/// The times at which one element of a set was known, and last missing.
+/// The time at which one element of a set was known, and the reads that saw it.
 struct Element {
     known: Time,
-    missed: Time,
+    /// Number of the last read that misses it before one has it, from 1.
+    missed: usize,
     /// Number of the last read that has it, from 1.
     last_read: usize,
 }
 
 /// Returns the stable latencies, as Jepsen's `set-full` defines them. An element is known once
-/// its insertion or a read that has it completes. It is stable from the start of the last read that misses it. If
-/// the final read misses it, its latency is open.
+/// its insertion or a read that has it completes. It is stable from the start of the last read that misses it. Its
+/// latency is open if the final read misses it, or if the reads end soon after a node's own last one missed it.
 fn stable_latencies(entries: &[Entry]) -> Spans {
     let mut elements: BTreeMap<&Value, Element> = BTreeMap::new();
-    // The start of each read, in order.
-    let mut reads = vec![Time::ZERO];
+    // The start of each read and the node that answered it, in order, and the number of each node's last read.
+    let (mut reads, mut last_reads) = (vec![(Time::ZERO, None)], BTreeMap::new());
     for entry in entries {
         match (&entry.operation.call, entry.value()) {
             (Call::Insert(value), _) => {
                 let known = if entry.is_ok() { entry.completed } else { Time::NEVER };
-                elements.insert(value, Element { known, missed: Time::ZERO, last_read: 0 });
+                elements.insert(value, Element { known, missed: 0, last_read: 0 });
             }
             (Call::Read, Some(Value::List(items))) => {
-                let (number, previous) = (reads.len(), reads[reads.len() - 1]);
+                let number = reads.len();
                 for item in items {
                     let Some(element) = elements.get_mut(item) else { continue };
                     if element.last_read + 1 < number {
-                        element.missed = previous;
+                        element.missed = number - 1;
                     }
                     (element.known, element.last_read) = (element.known.min(entry.completed), number);
                 }
-                reads.push(entry.invoked);
+                reads.push((entry.invoked, entry.answered_by));
+                last_reads.insert(entry.answered_by, number);
             }
             _ => {}
         }
     }
     let mut latencies = Spans::default();
     for element in elements.values() {
-        let is_stable = element.last_read > 0 && element.last_read + 1 == reads.len();
-        let missed = if is_stable { element.missed } else { reads[reads.len() - 1] };
-        latencies.add(missed.since(element.known), is_stable);
+        let last = reads.len() - 1;
+        let missed = if element.last_read == last { element.missed } else { last };
+        let (at, node) = reads[missed];
+        let latency = at.since(element.known);
+        let is_doubtful = last_reads.get(&node) == Some(&missed) && reads[last].0.since(at) < latency;
+        latencies.add(latency, element.last_read > 0 && missed < last && !is_doubtful);
     }
     latencies
 }

@@ -6,6 +6,8 @@
 //! FOCS'03, §2) is tracked by `error_ppb` and `settled` (recorded when a node enters or leaves the tolerance).
 
 pub(crate) mod detection;
+#[cfg(test)]
+mod detection_tests;
 pub(crate) mod infection_curve;
 
 use std::collections::BTreeMap;
