@@ -66,7 +66,9 @@ const OUTAGES: [(&str, &str, MeasureOutage); 3] = [
         (record.clients.len() <= CLIENTS_MAX).then(|| timeline.client_downtime())?
     }),
     ("recovery_time_ms", "recovery_time_resolution_ms", |record, timeline| {
-        has_elections(record).then(|| timeline.write_downtime())?
+        let found = has_elections(record).then(|| timeline.write_downtime())??;
+        // Without a success, a length of 0 shows nothing.
+        (found.length > SimDuration::ZERO || record.history.entries.iter().any(Entry::is_ok)).then_some(found)
     }),
 ];
 
