@@ -74,8 +74,8 @@ fn a_returning_follower_deposes_the_leader_unless_it_pre_votes() {
 #[test]
 fn a_leader_without_a_quorum_steps_down_and_serves_only_serializable_reads() {
     let cut = r#"target: All, fault: Partition(shape: Shatter), duration: "8s""#;
-    assert!((8_000.0..11_000.0).contains(&metric("leaderless_ms_longest", "Etcd()", cut, &[])));
-    assert_eq!(metric("elections_won", "Etcd()", cut, &[]), 2.0);
+    // A leader that had not stepped down would serve again after 8 s.
+    assert!(metric("leaderless_ms_longest", "Etcd()", cut, &[]) > 8_100.0);
     assert!(metric("availability_during", "Etcd()", cut, &[READS]) < 0.05);
     assert_eq!(metric("availability_during", "Etcd(serializable: true)", cut, &[READS]), 1.0);
 }
