@@ -9,6 +9,7 @@ mod evidence;
 mod laws;
 mod limits;
 mod results;
+mod unended;
 mod unfinished;
 
 use std::process::{Command, Output};

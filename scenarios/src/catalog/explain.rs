@@ -140,7 +140,8 @@ fn explain_thing(name: &str) -> Result<String, Vec<String>> {
 fn explain_from_tables(name: &str) -> Vec<String> {
     let mut sections = Vec::new();
     if let Some(metric) = metric::descriptor(name) {
-        sections.push(format!("metric {}: {}", metric.name, metric.text));
+        let declared = metric::quantity(name).map(|quantity| format!("\n\n{quantity}")).unwrap_or_default();
+        sections.push(format!("metric {}: {}{declared}", metric.name, metric.text));
     }
     if let Some(about) = anomalies::describe_anomaly(name) {
         sections.push(format!("violation \"{name}\": {about}."));

@@ -11,6 +11,7 @@ pub use checks::Summary;
 
 use crate::campaigns::caveat_tally::CaveatTally;
 use crate::campaigns::property_tally::PropertyTally;
+use crate::campaigns::run_summary::unbounded_metrics;
 use crate::campaigns::seeds::Seeds;
 use crate::campaigns::{Campaign, RunKey, Summarize};
 use crate::format::schema::{CheckSpec, Expect};
@@ -35,16 +36,20 @@ pub(crate) struct LoggedRun {
     run: Option<SeedSummary>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     caveats: Vec<Caveat>,
+    /// The metrics without an upper bound.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    unbounded: Vec<String>,
 }
 
 impl Summarize for LoggedRun {
     fn of(mut outcome: Outcome) -> LoggedRun {
         let caveats = std::mem::take(&mut outcome.caveats);
-        LoggedRun { panic: None, run: Some(SeedSummary::new(outcome)), caveats }
+        let unbounded = unbounded_metrics(&outcome);
+        LoggedRun { panic: None, run: Some(SeedSummary::new(outcome)), caveats, unbounded }
     }
 
     fn panicked(message: String) -> LoggedRun {
-        LoggedRun { panic: Some(message), run: None, caveats: Vec::new() }
+        LoggedRun { panic: Some(message), run: None, caveats: Vec::new(), unbounded: Vec::new() }
     }
 
     fn is_failure(&self) -> bool {
@@ -350,6 +355,8 @@ pub struct Explored {
     pub found: Exploration,
     pub caveats: CaveatTally,
     pub properties: PropertyTally,
+    /// For each metric, the number of runs in which it has no upper bound, if any.
+    pub unbounded: IndexMap<String, u64>,
 }
 
 impl Explored {
@@ -357,9 +364,13 @@ impl Explored {
     pub(crate) fn of(loaded: &ValidScenario, runs: Vec<(RunKey, LoggedRun)>, stopped: bool) -> Explored {
         let mut caveats = CaveatTally::default();
         runs.iter().for_each(|(key, run)| caveats.add(key.seed, None, &run.caveats));
+        let mut unbounded: IndexMap<String, u64> = IndexMap::new();
+        for name in runs.iter().flat_map(|(_, run)| &run.unbounded) {
+            *unbounded.entry(name.clone()).or_default() += 1;
+        }
         let runs = runs.into_iter().map(|(key, run)| run.into_seed_run(key.seed)).collect();
         let found = Exploration::of(loaded, runs, stopped);
-        Explored { properties: found.properties(loaded), found, caveats }
+        Explored { properties: found.properties(loaded), found, caveats, unbounded }
     }
 
     /// Returns the JSON document that `explore --json` prints.
@@ -367,6 +378,9 @@ impl Explored {
     pub fn to_json(&self) -> Value {
         let mut document = self.found.to_json();
         document["caveats"] = self.caveats.to_json();
+        if !self.unbounded.is_empty() {
+            document["unbounded"] = json!(self.unbounded);
+        }
         self.properties.add_to(&mut document);
         document
     }

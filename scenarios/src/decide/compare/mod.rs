@@ -23,6 +23,7 @@ mod ranges;
 pub(crate) mod reservations;
 pub(crate) mod review;
 mod safety_gate;
+mod standing;
 mod summary;
 pub(crate) mod undone;
 pub(crate) mod validate_metrics;

@@ -44,9 +44,7 @@ fn samples_the_load(check: &CheckSpec) -> bool {
         | CheckSpec::Live(_)
         | CheckSpec::Latency { .. }
         | CheckSpec::Objective { .. } => true,
-        CheckSpec::Metric(name, ..) => {
-            (metric::is_latency(name) || name.starts_with("availability")) && !name.ends_with("_before")
-        }
+        CheckSpec::Metric(name, ..) => metric::samples_the_load(name),
         _ => false,
     }
 }

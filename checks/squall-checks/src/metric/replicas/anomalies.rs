@@ -14,27 +14,30 @@ use crate::consistency::weak::lost_writes::{Version, Writers, classify_writes, o
 use crate::consistency::weak::reported_losses::stored;
 use crate::intern::Table;
 use crate::metric::availability::leadership::elections;
+use crate::metric::declaration::{Kind, Quantity, Unended, Unit};
+use crate::metric::descriptor::Declared;
 use crate::metric::phases::fault_phases;
-use crate::metric::{MetricDescriptor, Metrics, elections_won};
+use crate::metric::{Metrics, elections_won};
 
-pub(crate) const METRICS: &[MetricDescriptor] = &[
-    MetricDescriptor::less(
+const WINDOW: Quantity = Quantity::new(Kind::Consistency, Unit::Milliseconds(Unended::Impossible));
+const ANOMALIES: Quantity = Quantity::new(Kind::Consistency, Unit::Count);
+
+pub(crate) const METRICS: &[Declared] = &[
+    ANOMALIES.less(
         "session_anomalies",
         "reads that returned an older version than their session had read or written",
     ),
-    MetricDescriptor::less(
+    ANOMALIES.less(
         "session_anomalies_<part>",
         "session anomalies by time of invocation: before, during and after the faults",
     ),
-    MetricDescriptor::less(
+    ANOMALIES.less(
         "lost_writes",
         "acknowledged writes that were lost: no log has them, or every replica holds an older version",
     ),
-    MetricDescriptor::less(
-        "lost_writes_<part>",
-        "lost writes by time of invocation: before, during and after the faults",
-    ),
-    MetricDescriptor::less(
+    ANOMALIES
+        .less("lost_writes_<part>", "lost writes by time of invocation: before, during and after the faults"),
+    WINDOW.less(
         "recovery_point_ms",
         "longest window of writes lost in one failure or failover, from the first lost write to the last",
     ),

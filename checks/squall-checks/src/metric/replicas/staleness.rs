@@ -7,43 +7,36 @@ use sim_core::{Call, Entry, Key, SimDuration, Value};
 
 use crate::consistency::weak::staleness::{self, Age};
 use crate::intern::Table;
+use crate::metric::Metrics;
+use crate::metric::declaration::{Kind, Quantity, Scope, Unended, Unit};
+use crate::metric::descriptor::Declared;
 use crate::metric::latency::CLIENTS_MAX;
 use crate::metric::phases::fault_phases;
-use crate::metric::{MetricDescriptor, Metrics};
 
-pub(crate) const METRICS: &[MetricDescriptor] = &[
-    MetricDescriptor::less("stale_share", "share of reads that missed a write completed before they began")
-        .share(),
-    MetricDescriptor::less(
-        "stale_share_before",
-        "share of stale reads among those invoked before the first fault",
-    )
-    .share(),
-    MetricDescriptor::less(
+const SHARE: Quantity = Quantity::new(Kind::Consistency, Unit::Share);
+const AGE: Quantity = Quantity::new(Kind::Consistency, Unit::Milliseconds(Unended::Impossible));
+const CLIENT_SHARE: Quantity = SHARE.within(Scope::Client);
+const CLIENT_AGE: Quantity = AGE.within(Scope::Client);
+
+pub(crate) const METRICS: &[Declared] = &[
+    SHARE.less("stale_share", "share of reads that missed a write completed before they began"),
+    SHARE.less("stale_share_before", "share of stale reads among those invoked before the first fault"),
+    SHARE.less(
         "stale_share_during",
         "share of stale reads among those invoked from the first fault until the last fault ended",
-    )
-    .share(),
-    MetricDescriptor::less(
-        "stale_share_after",
-        "share of stale reads among those invoked after the last fault",
-    )
-    .share(),
-    MetricDescriptor::neutral(
+    ),
+    SHARE.less("stale_share_after", "share of stale reads among those invoked after the last fault"),
+    SHARE.neutral(
         "within_<k>_versions",
         "share of reads that returned one of the last k versions, for k from 1 to 3",
-    )
-    .share(),
-    MetricDescriptor::less(
+    ),
+    AGE.less(
         "stale_ms_max",
         "maximum age of a stale read: time since the first write that it missed completed",
     ),
-    MetricDescriptor::less(
-        "stale_<client>_share",
-        "share of stale reads by client (c0, c1 …), for up to 16 clients",
-    )
-    .share(),
-    MetricDescriptor::less("stale_<client>_ms_max", "maximum age of a stale read by client"),
+    CLIENT_SHARE
+        .less("stale_<client>_share", "share of stale reads by client (c0, c1 …), for up to 16 clients"),
+    CLIENT_AGE.less("stale_<client>_ms_max", "maximum age of a stale read by client"),
 ];
 
 /// A key and the value that a write or compare-and-set stored in it.
