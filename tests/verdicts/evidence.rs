@@ -52,6 +52,18 @@ fn background_errors_delay_no_recovery() {
     assert_says(noisy, 0, "10 runs, 0 failed");
 }
 
+#[test]
+fn an_earlier_pause_excuses_no_waiting_message() {
+    let run = |more: &str| {
+        document(&format!(
+            "run paused-consumer.yaml --set run.duration=30s --set faults[0].duration=10s {more}"
+        ))
+    };
+    assert_eq!(run("")["caveats"], json!([]));
+    let paused = run(r#"--set faults+=(when:At(29s),target:Group("mail"),fault:Pause)"#);
+    assert_eq!(paused["caveats"][0]["subscription"], "orders/mail");
+}
+
 /// Requests waited for 4 s in the first pause. The second one holds them for up to 500 ms when the run ends.
 #[test]
 fn an_earlier_pause_excuses_no_wait_at_the_end() {

@@ -13,6 +13,7 @@ pub(crate) mod gossip;
 mod latency;
 pub(crate) mod maelstrom;
 pub(crate) mod messaging;
+mod past_faults;
 mod phases;
 pub(crate) mod replicas;
 mod scan;

@@ -1,6 +1,6 @@
 //! The rule that tells unfinished work from the work that any run has in progress at its end.
 //!
-//! An open request or message is unfinished if it has waited twice as long as the slowest one that ended, or if it waits
+//! An open request or message is unfinished if it has waited twice as long as the slowest healthy one, or if it waits
 //! in a growing queue. It will take at least its age. A metric counts it at that age, and also has an upper bound.
 
 use std::cell::LazyCell;
@@ -8,6 +8,7 @@ use std::cell::LazyCell;
 use sim_core::{SimDuration, Time};
 
 use super::Metrics;
+use super::past_faults::PastFaults;
 use crate::stats::summary::{select_percentile, select_percentiles};
 
 /// Number of equal windows in which the waits of a run are compared.
@@ -160,10 +161,22 @@ pub(crate) struct Waits<'a> {
 
 impl<'a> Waits<'a> {
     /// `done` has the end and the duration of each finished piece of work, and `open` the age of the others at `end`.
-    pub(crate) fn of(done: &'a [(Time, SimDuration)], open: &'a [SimDuration], end: Time) -> Waits<'a> {
+    pub(crate) fn of(
+        done: &'a [(Time, SimDuration)],
+        open: &'a [SimDuration],
+        end: Time,
+        faults: &PastFaults,
+    ) -> Waits<'a> {
         let usual = growing_queue(done.iter().copied(), open.to_vec(), done.len() + open.len(), end);
         let slowest = || done.iter().map(|(_, took)| *took).max().unwrap_or_default();
-        let longest = LazyCell::new(|| usual.unwrap_or_else(|| slowest().times(2.0)));
+        let healthy = || {
+            let oldest = open.iter().max().filter(|_| !faults.is_empty())?;
+            let span = |(end, took): &(Time, SimDuration)| (Time(end.0.saturating_sub(took.0)), *end);
+            let mut spans: Vec<(Time, Time)> = done.iter().map(span).collect();
+            spans.sort_unstable();
+            faults.slowest_healthy(spans.into_iter(), *oldest)
+        };
+        let longest = LazyCell::new(|| usual.unwrap_or_else(|| healthy().unwrap_or_else(slowest).times(2.0)));
         let unfinished = open.iter().copied().filter(|age| *age > *longest).collect();
         Waits { done, open, end, unfinished, is_growing: usual.is_some() }
     }
@@ -239,7 +252,7 @@ impl<'a> Waits<'a> {
 mod tests {
     use sim_core::{Rng, SimDuration, Time};
 
-    use super::Waits;
+    use super::{PastFaults, Waits};
 
     const END: f64 = 60.0;
 
@@ -259,7 +272,8 @@ mod tests {
             }
             at += exponential(0.01, rng);
         }
-        let Waits { unfinished, is_growing, .. } = Waits::of(&done, &open, Time::ZERO + seconds(END));
+        let Waits { unfinished, is_growing, .. } =
+            Waits::of(&done, &open, Time::ZERO + seconds(END), &PastFaults::default());
         Found { unfinished, is_growing }
     }
 

@@ -29,7 +29,7 @@ fn percent(share: f64) -> String {
 
 /// Returns the verdict of a check whose result depends on how unfinished work ends.
 fn depends_on_unfinished(line: &str) -> DetailedVerdict {
-    unknown(format!("{line}, but unfinished work could change that. Raise `run.drain` to let it finish"))
+    unknown(format!("{line}, but unfinished work could change that. If it can finish, raise `run.drain`"))
 }
 
 /// Returns the history indexes of up to 10 unsuccessful operations, starting at the one-second interval with the most

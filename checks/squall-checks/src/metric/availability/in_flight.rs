@@ -3,6 +3,7 @@
 use sim_core::__private::Record;
 use sim_core::{Call, Entry, Outcome, Reason, SimDuration, Time};
 
+use crate::metric::past_faults::PastFaults;
 use crate::metric::share_of;
 use crate::metric::unfinished::{
     Backlog, Outlook, Unfinished, growing_queue, is_level, is_many, last_arrival,
@@ -87,7 +88,10 @@ impl InFlight {
         let first = entries.partition_point(|entry| entry.invoked < hopeful_since);
         let oldest =
             entries[first..].iter().find(|entry| is_open(entry)).map(|entry| end.since(entry.invoked));
-        let healthy = oldest.and_then(|age| slowest_healthy(record, age)).or(success);
+        let successes =
+            entries.iter().filter(|entry| entry.is_ok()).map(|entry| (entry.invoked, entry.completed));
+        let healthy =
+            oldest.and_then(|age| PastFaults::of(record).slowest_healthy(successes, age)).or(success);
         let since = twice(healthy);
         let slowest = healthy.max(failures.slowest);
         let timing_out = (failures.timed_out, twice(slowest.max(failures.longest_timeout(end))));
@@ -179,29 +183,6 @@ impl InFlight {
     pub fn others(self, record: &Record) -> impl Iterator<Item = &Entry> + Clone {
         record.history.entries.iter().filter(move |entry| !self.contains(entry))
     }
-}
-
-/// Returns the latency of the slowest success that no past fault has delayed, unless that excuses a wait of `age`.
-///
-/// A fault delays the operations that overlap it, and those that queue behind them. One that lasts until the end is no
-/// past fault: the system may be slower under it, and keep up.
-fn slowest_healthy(record: &Record, age: SimDuration) -> Option<SimDuration> {
-    let past = record.effective_faults().map(|fault| (fault.at, fault.until.unwrap_or(fault.at)));
-    let mut past = past.filter(|(_, until)| *until < record.ended).peekable();
-    let (mut slowest, mut delayed_until) = (None, Time::ZERO);
-    for entry in record.history.entries.iter().filter(|entry| entry.is_ok()) {
-        while past.next_if(|(_, until)| *until < entry.invoked).is_some() {}
-        if past.peek().is_some_and(|(at, _)| *at <= entry.completed) {
-            delayed_until = delayed_until.max(entry.completed);
-        } else if entry.invoked >= delayed_until {
-            let took = entry.completed.since(entry.invoked);
-            if took.saturating_add(took) >= age {
-                return None;
-            }
-            slowest = slowest.max(Some(took));
-        }
-    }
-    slowest
 }
 
 /// Returns a bit for the operations that may share a queue: those of one entry point, or else the reads or the updates.

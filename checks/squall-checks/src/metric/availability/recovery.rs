@@ -116,9 +116,13 @@ pub(crate) fn measure(record: &Record, phases: &Phases, in_flight: InFlight, mea
     let healed = last_heal(record, phases);
     add(&mut from_heal, healed);
     from_heal.put_max("recover_heal_ms", measured);
-    let sustained = sustained(record, phases, in_flight);
-    if let Some(span) = sustained.or_else(|| age(healed)) {
-        measured.put("recover_sustained_ms", span.as_ms_f64(), sustained.is_some());
+    let (span, has_ended) = match sustained::after(record, healed, in_flight) {
+        Recovery::After { took, .. } => (Some(took), true),
+        Recovery::Unclear { earliest, .. } => (Some(earliest), false),
+        Recovery::Never | Recovery::Unseen => (age(healed), false),
+    };
+    if let Some(span) = span {
+        measured.put("recover_sustained_ms", span.as_ms_f64(), has_ended);
     }
 }
 
@@ -160,11 +164,7 @@ fn recovery(entries: &[Entry], firsts: &[Time], in_flight: InFlight, at: Time) -
 /// every later 250 ms window, apart from background errors. Returns `None` if that never happens or there were no operations.
 #[must_use]
 pub fn sustained_recovery(record: &Record, phases: &Phases) -> Option<SimDuration> {
-    sustained(record, phases, InFlight::of(record))
-}
-
-fn sustained(record: &Record, phases: &Phases, in_flight: InFlight) -> Option<SimDuration> {
-    match sustained::after(record, last_heal(record, phases), in_flight) {
+    match sustained::after(record, last_heal(record, phases), InFlight::of(record)) {
         Recovery::After { took, .. } => Some(took),
         Recovery::Unclear { latest, .. } => latest,
         Recovery::Never | Recovery::Unseen => None,

@@ -11,6 +11,7 @@ use crate::metric::availability::in_flight::InFlight;
 use crate::metric::declaration::{Kind, Quantity, Unended, Unit};
 use crate::metric::descriptor::Declared;
 use crate::metric::messaging::backlog::ages;
+use crate::metric::past_faults::PastFaults;
 use crate::metric::unfinished::{Measured, Waits};
 
 const TIME: Quantity = Quantity::new(Kind::JobTime, Unit::Milliseconds(Unended::AtAge));
@@ -68,7 +69,7 @@ pub(crate) fn measure(record: &Record, in_flight: InFlight, measured: &mut Measu
     let (calls, queued): (Vec<&Entry>, Vec<&Entry>) = unfinished.iter().partition(|entry| is_call(entry));
     let mut open = ages(record, queued.into_iter());
     open.extend(calls.into_iter().filter_map(|entry| in_flight.unfinished_age(entry)));
-    Waits::of(&took, &open, record.ended).put("job_ms", measured);
+    Waits::of(&took, &open, record.ended, &PastFaults::of(record)).put("job_ms", measured);
     let mut put = |name: &str, value: f64| _ = measured.metrics.insert(name.to_string(), value);
     let mut undone = unfinished.iter().filter(|entry| entry.is_ok()).peekable();
     match &backlog {

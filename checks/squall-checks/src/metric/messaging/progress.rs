@@ -8,6 +8,7 @@ use sim_core::{Call, Measure, SimDuration, Time, Value};
 use crate::consistency::workloads::consumed;
 use crate::intern::Table;
 use crate::metric::messaging::backlog;
+use crate::metric::past_faults::PastFaults;
 use crate::metric::services::measures_named;
 use crate::metric::unfinished::{Outlook, Waits};
 use crate::stats::summary::select_percentile;
@@ -28,6 +29,7 @@ pub struct Progress {
     /// The age of each message that still waits when the run ends.
     open: Vec<SimDuration>,
     end: Time,
+    faults: PastFaults,
 }
 
 impl Progress {
@@ -44,7 +46,7 @@ impl Progress {
     }
 
     pub(crate) fn waits(&self) -> Waits<'_> {
-        Waits::of(&self.done, &self.open, self.end)
+        Waits::of(&self.done, &self.open, self.end, &self.faults)
     }
 }
 
@@ -81,7 +83,14 @@ pub(crate) fn of_topic(record: &Record, name: &str) -> Progress {
         samples.map(|sample| (sample.at, SimDuration(sample.value.unsigned_abs())))
     };
     let (done, open) = (samples(Series::Done).collect(), samples(Series::Open).map(|(_, age)| age).collect());
-    Progress { name: name.into(), lag: Vec::new(), done, open, end: record.ended }
+    Progress {
+        name: name.into(),
+        lag: Vec::new(),
+        done,
+        open,
+        end: record.ended,
+        faults: PastFaults::of(record),
+    }
 }
 
 /// Returns the progress of a log's consumer group, without its lag. `appends` are indexes into the history.
@@ -104,6 +113,7 @@ pub(crate) fn of_consumer_group(
         done,
         open: backlog::ages(record, undone),
         end: record.ended,
+        faults: PastFaults::of(record),
     }
 }
 
@@ -140,7 +150,14 @@ pub(crate) fn of_task_queue(record: &Record) -> Option<Progress> {
     }
     done.sort_unstable();
     let open = backlog::ages(record, undone.into_iter());
-    Some(Progress { name: "workers".into(), lag, done, open, end: record.ended })
+    Some(Progress {
+        name: "workers".into(),
+        lag,
+        done,
+        open,
+        end: record.ended,
+        faults: PastFaults::of(record),
+    })
 }
 
 fn highest_per_instant(samples: &[Measure]) -> Vec<(Time, u64)> {

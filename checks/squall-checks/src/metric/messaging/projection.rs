@@ -4,6 +4,7 @@ use sim_core::__private::Record;
 use sim_core::{Call, Key, Time, Value};
 
 use crate::intern::Table;
+use crate::metric::past_faults::PastFaults;
 use crate::metric::unfinished::{Measured, Waits};
 
 /// The measure that a read model records with the value of each event that it has applied, and with `i64::MIN`
@@ -31,6 +32,10 @@ pub(crate) fn measure(record: &Record, stop: Time, measured: &mut Measured) {
     }
     done.sort_unstable();
     if done.len() + open.len() > 0 {
-        Waits::of(&done, &open, record.ended).put_subscription("projection", stop, measured);
+        Waits::of(&done, &open, record.ended, &PastFaults::of(record)).put_subscription(
+            "projection",
+            stop,
+            measured,
+        );
     }
 }
