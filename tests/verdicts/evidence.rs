@@ -34,6 +34,44 @@ fn a_wiped_cluster_never_passes_in_silence() {
 }
 
 #[test]
+fn wipes_of_single_nodes_add_up() {
+    let wipe = |node| format!(r#"(when:At(3s),target:Nodes(["n{node}"]),fault:Crash(Wipe),duration:100ms)"#);
+    let faults = [0, 1, 2].map(wipe).join(",");
+    let run = document(&format!(
+        "run wiped-cluster.yaml --seed 4 --set faults=[{faults}] --set clients[0].workload.keys=1"
+    ));
+    assert_eq!(
+        (&run["verdict"], &run["caveats"][0]["kind"]),
+        (&json!("pass"), &json!("no_read_after_fault"))
+    );
+}
+
+#[test]
+fn a_fault_that_delays_the_first_election_is_no_start_up() {
+    let early = "run wiped-cluster.yaml --set faults=[(when:At(50ms),target:All,fault:Pause,duration:4s)]";
+    assert!((0.8..0.9).contains(&super::metric(&document(early), "leaderless_share")));
+}
+
+/// Two of five servers leave, so the leader and one follower are a majority.
+#[test]
+fn former_members_stall_no_leader() {
+    let run = document(
+        "run wiped-cluster.yaml --set cluster.nodes=5 --set clients[0].workload.operations=[(Read,1)] \
+         --set model=Raft(initial_leader:0,admin:[(at:1s,do:RemoveServer(4)),(at:2s,do:RemoveServer(3))]) \
+         --set faults=[(when:At(3s),target:Nodes([\"n2\",\"n3\",\"n4\"]),fault:Crash(KeepAll))]",
+    );
+    assert!(super::metric(&run, "leaderless_share") < 0.01, "{}", run["metrics"]);
+}
+
+#[test]
+fn another_model_skips_only_the_files_checks_of_progress() {
+    let chain = "run laws/raft.ron --set model=Chain() --set faults=[] --set checks";
+    assert_says(&format!("{chain}+=NoStaleReads"), 1, "does not declare that progress: commits, catches up");
+    assert_says(&format!("{chain}+=Learns(1s)"), 2, "declares no progress");
+    assert!(!super::said(&super::squall(&format!("{chain}=[Linearizable]"))).contains("skipped"));
+}
+
+#[test]
 fn a_share_of_few_operations_is_a_caveat() {
     let run = "run healthy-service.yaml --set load.api=5/s --set checks=";
     assert_says(&format!("{run}[Available(99%)]"), 0, "to get at least 100");

@@ -244,6 +244,10 @@ pub struct RunTable {
 }
 
 impl RunTable {
+    pub(crate) fn with_promises(promises: Vec<Vec<String>>) -> RunTable {
+        RunTable { table: BTreeMap::new(), promises }
+    }
+
     #[must_use]
     pub fn contains(&self, key: RunKey) -> bool {
         self.table.contains_key(&key)

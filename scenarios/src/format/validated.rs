@@ -87,7 +87,12 @@ impl ValidScenario {
         let hash = scenario.hash();
         let states = |line: &String| line.trim_start().starts_with("expect");
         let written = (!overrides.is_empty()).then(|| read(name, text, arrivals, &[]).ok());
-        let unpromised = written.iter().flatten().find_map(|written| unpromised_note(written, &scenario));
+        let keeps_checks = !overrides.iter().any(|line| line.starts_with("checks="));
+        let unpromised = written
+            .iter()
+            .flatten()
+            .filter(|_| keeps_checks)
+            .find_map(|written| unpromised_note(written, &scenario));
         let differs = written.is_some_and(|written| {
             written.is_none_or(|written| behaviour_hash(written) != behaviour_hash(scenario.clone()))
         });
@@ -258,10 +263,12 @@ fn read(
         // A check added by an override replaces the `shows` check with the same name.
         let names: Vec<String> = scenario.checks.iter().map(CheckSpec::name).collect();
         scenario.shows.retain(|check| !names.contains(&check.name()));
-    } else if overrides.iter().any(|line| line.starts_with("model=")) {
+    }
+    let model = scenario.model.clone();
+    if !overrides.is_empty() && !scenario.checks.iter().all(|check| check.fits(&model)) {
         // The file's checks of progress are about the file's model.
-        let model = scenario.model.clone();
-        scenario.checks.retain(|check| check.fits(&model));
+        let written = read(name, text, arrivals, &[]).map(|plain| plain.checks).unwrap_or_default();
+        scenario.checks.retain(|check| check.fits(&model) || !written.contains(check));
     }
     valid(&document, scenario)
 }

@@ -319,7 +319,7 @@ fn merge_comparison(
         part: SeedShard::WHOLE,
         margin: comparison.margin.unwrap_or(MARGIN),
     };
-    let mut worlds = RunTable::default();
+    let mut worlds = plan.empty_table();
     worlds.add(collector.runs(&job.hashes, |part| plan.seeds_of(part, plan.seeds.clone()))?);
     let rest = plan.seeds.end..plan.until(&worlds);
     worlds.add(collector.runs(&job.hashes, |part| plan.seeds_of(part, rest.clone()))?);

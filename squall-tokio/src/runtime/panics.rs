@@ -86,7 +86,8 @@ fn fail(process: &Process, line: Option<String>, message: &str) -> bool {
     is_first
 }
 
-fn starter() -> Option<Arc<Process>> {
+/// Returns the process that has started this real thread, directly or through another.
+pub(crate) fn starter() -> Option<Arc<Process>> {
     STARTER.try_with(|starter| starter.get()?.upgrade()).ok()?
 }
 

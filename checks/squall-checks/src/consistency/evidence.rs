@@ -12,20 +12,24 @@ impl NamedHistory<'_> {
     #[must_use]
     pub fn order_vacuity(self) -> Option<&'static str> {
         let entries = &self.history.entries;
-        // The history index of the first update of each key.
-        let mut first: Table<Key, usize> = Table::default();
+        // The history index of the first two operations that update each key. The first may be the reader itself.
+        let mut first: Table<Key, (usize, Option<usize>)> = Table::default();
         for (index, entry) in entries.iter().enumerate().filter(|(_, entry)| !entry.is_failed()) {
             for key in updated(entry) {
-                first.entry(key).or_insert(index);
+                let (one, other) = first.entry(key).or_insert((index, None));
+                if *one != index {
+                    other.get_or_insert(index);
+                }
             }
         }
         let (mut has_read, mut shares_key) = (false, false);
         for (index, entry) in entries.iter().enumerate().filter(|(_, entry)| entry.is_ok()) {
             for key in observed(entry) {
                 has_read = true;
-                let Some(&update) = first.get(&key) else { continue };
+                let Some(&(one, other)) = first.get(&key) else { continue };
                 shares_key = true;
-                if update != index && entries[update].invoked_index < entry.completed_index {
+                let update = if one == index { other } else { Some(one) };
+                if update.is_some_and(|update| entries[update].invoked_index < entry.completed_index) {
                     return None;
                 }
             }

@@ -5,7 +5,8 @@ use sim_core::{SimDuration, Time};
 
 /// The start and the end of each fault that ended before the run did, in the order of their starts.
 ///
-/// A fault that lasts until the end is not among them: the system may be slower under it, and keep up.
+/// A fault that lasts until the end is not among them: the system may be slower under it, and keep up. One without
+/// a recorded end is a single event.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct PastFaults(Vec<(Time, Time)>);
 

@@ -110,7 +110,7 @@ pub fn catches_up(record: &Record, within: SimDuration) -> DetailedVerdict {
         return undecided(
             record,
             within,
-            "not every follower caught up",
+            "the followers had no new entry to catch up with, or no time for it,",
             "it needs a leader, a follower and clients that write",
         );
     }

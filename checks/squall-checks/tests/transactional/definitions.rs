@@ -80,6 +80,35 @@ fn registers_may_have_an_initial_value() {
     }
 }
 
+#[test]
+fn deletes_and_initial_values_hide_no_anomaly() {
+    for (text, initial, anomaly) in [
+        ("0 rx0 wx1\n1 rx0 wx2\n2 rx2", Some(Value::Int(0)), "lost-update"),
+        ("0 rx. wx1\n1 rx. wx2\n2 rx2\n2 wx.", None, "lost-update"),
+        ("0 wx1\n1 wx2 rx.\n2 rx2\n2 wx.", None, "internal"),
+        ("0 wx1 wx.\n1 rx1", None, "G1b"),
+    ] {
+        let (consistency, anomalies) = (["read-uncommitted".to_owned()], [anomaly.to_owned()]);
+        let args = QueryArgs {
+            model: "rw-register",
+            initial,
+            consistency: &consistency,
+            anomalies: &anomalies,
+            ..QueryArgs::default()
+        };
+        let query = Query::new(&args).expect("a query");
+        assert_ne!(query.ask(&parsed(script(text))).word(), "pass", "{text}");
+    }
+    for text in ["0 wx1 wx.\n1 rx1", "!0 wx1\n!0 wx1\n0 wx2\n1 rx1"] {
+        assert_eq!(ask(&script(text), "rw-register", "read-committed").verdict.word(), "fail", "{text}");
+    }
+}
+
+#[test]
+fn the_first_writer_may_read_a_later_one() {
+    assert_eq!(ask(&script("@0-5 0 rx2 wx1\n@1-2 1 wx2"), "rw-register", "").verdict.word(), "pass");
+}
+
 /// Returns 2,100 transactions of ten clients on five keys. Each takes effect at a random point of its interval. One
 /// of them reads the state of `lag` transactions ago.
 fn long(lag: usize) -> History {

@@ -39,6 +39,12 @@ fn sessions_are_judged_in_spite_of_deletes() {
 }
 
 #[test]
+fn a_search_for_sources_that_gives_up_is_no_pass() {
+    let text = format!("0 wx1\n{}2 rx1\n2 rx.\n2 rx1", "1 wx.\n".repeat(350));
+    assert_ne!(sessions::check(&script(&text), ALL[1], &Value::Nil).word(), "pass");
+}
+
+#[test]
 fn two_deletes_hide_no_lost_write() {
     for (text, expected) in [("0 wx.\n0 wx.\n0 wx1\n1 rx.", "fail"), ("0 wx.\n0 wx1\n0 wx.\n1 rx.", "pass")] {
         assert_eq!(

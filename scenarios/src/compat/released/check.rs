@@ -2,9 +2,9 @@
 
 use checks::__private::{Check, Finished};
 use checks::verdict::DetailedVerdict;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use sim_core::__private::Shape;
-use sim_core::__private::compat::{Frozen, frozen_enum, like_living};
+use sim_core::__private::compat::{Frozen, frozen_enum};
 use sim_core::{Describe, Ratio, SimDuration};
 
 use crate::format::schema::{self as living, CustomCheck};
@@ -71,7 +71,22 @@ frozen_enum! {
     }; carrier |text| CheckSpec::Own(CustomCheck::new(NewerCheck(text)))
 }
 
-like_living!(CheckSpec);
+impl Describe for CheckSpec {
+    const SHAPE: Shape = living::CheckSpec::SHAPE;
+}
+
+impl Serialize for CheckSpec {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        Serialize::serialize(&self.thaw(), serializer)
+    }
+}
+
+/// Unlike other frozen copies, this one reads newer variants, because the library's scenarios gain them.
+impl<'de> Deserialize<'de> for CheckSpec {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<CheckSpec, D::Error> {
+        Deserialize::deserialize(deserializer).map(|check| CheckSpec::freeze(&check))
+    }
+}
 
 impl CheckSpec {
     #[must_use]

@@ -58,6 +58,11 @@ impl Frozen for Scenario {
     fn thaw(&self) -> living::Scenario {
         let mut model = self.model.clone();
         let origin = model.origin.take().map(Arc::unwrap_or_clone);
+        let mut checks = self.checks.thaw();
+        if origin.is_none() {
+            // The program has replaced the model, and cannot know the checks of progress that came with the old one.
+            checks.retain(|check| check.fits(&model));
+        }
         let origin = origin.unwrap_or_else(|| living::Scenario::of(model.clone(), self.run.clone()));
         let mut clients = self.clients.thaw();
         let loaded = Vec::freeze(&origin.clients);
@@ -70,7 +75,7 @@ impl Frozen for Scenario {
             model,
             clients,
             faults: self.faults.thaw(),
-            checks: self.checks.thaw(),
+            checks,
             shows: self.shows.thaw(),
             about: self.about.clone(),
             tags: self.tags.clone(),

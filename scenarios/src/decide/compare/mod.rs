@@ -79,8 +79,7 @@ impl Plan {
 
     /// Executes the runs and analyzes them. If the campaign is interrupted, analyzes the runs finished so far.
     pub fn run(&self, campaign: &mut Campaign) -> (Comparison, RunTable) {
-        let mut runs = RunTable::default();
-        runs.promises = self.candidates.iter().map(safety_gate::promises).collect();
+        let mut runs = self.empty_table();
         let variants = variants(&self.candidates);
         runs.add(campaign.run_all(&variants, &self.seeds_of(self.part, self.seeds.clone())));
         let mut until = self.seeds.end;
@@ -91,6 +90,11 @@ impl Plan {
         // Skip seeds that never ran.
         let until = until.min(runs.end().max(self.seeds.start));
         (analyze::judge(self, &runs, until, campaign.is_stopped()), runs)
+    }
+
+    /// Returns the table for this plan's runs.
+    pub(crate) fn empty_table(&self) -> RunTable {
+        RunTable::with_promises(self.candidates.iter().map(safety_gate::promises).collect())
     }
 
     /// Returns the exclusive end of the seed range. With `precision`, it is computed from the first stage's results.

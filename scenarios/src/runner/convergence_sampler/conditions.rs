@@ -1,11 +1,10 @@
 //! Follows the faults of a run in progress, to tell which nodes are up and connected, and whether they owe progress.
 
 use models::__private::Promise;
-use sim_core::__private::{Fault, ProcessEvent, Record};
+use sim_core::__private::{Fault, FaultKind, ProcessEvent, Record};
 use sim_core::{Ratio, Time};
 
-const DISTURBED: &str =
-    "a fault slows the nodes or loses their messages; end it earlier, or raise `run.recovery`";
+const DISTURBED: &str = "a fault is in force that may hold it up; end it earlier, or raise `run.recovery`";
 const MOSTLY_DOWN: &str = "most members are down; end the fault earlier, or raise `run.recovery`";
 const DAMAGED: &str =
     "a fault has destroyed synced data or forged messages, which the protocol need not survive";
@@ -55,10 +54,15 @@ impl Conditions {
         }
     }
 
-    /// Returns the injections in force, other than those that only keep processes down.
+    /// Returns the injections in force, other than those that only keep processes down or set wall clocks.
     fn disturbances<'a>(&'a self, record: &'a Record) -> impl Iterator<Item = usize> + 'a {
-        let stops = |index: &usize| matches!(record.faults[*index].planned(), Some(Fault::Crash(_)));
-        self.active.iter().copied().filter(move |index| !stops(index))
+        let is_harmless = |index: &usize| {
+            matches!(
+                record.faults[*index].fault,
+                FaultKind::Crash | FaultKind::ClockForward | FaultKind::ClockBack
+            )
+        };
+        self.active.iter().copied().filter(move |index| !is_harmless(index))
     }
 
     /// Gossip picks its partners among all members, so it is slow if it can reach only a few.

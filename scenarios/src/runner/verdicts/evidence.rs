@@ -1,11 +1,12 @@
 //! Counts the evidence on which the checks have passed, and makes a caveat of too little.
 
 use std::cell::LazyCell;
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use checks::__private::{InFlight, vacuity};
 use checks::verdict::Verdict;
-use sim_core::__private::{FaultParameters, Injection, Record};
+use sim_core::__private::{Fault, Injection, Record};
 use sim_core::{Entry, Load, Time};
 
 use super::{CheckResult, phases};
@@ -167,8 +168,17 @@ fn of_observers(
     })
 }
 
-/// Returns whether a fault destroys data on most nodes. A later write would then hide the loss.
+/// Returns whether a fault destroys data on most nodes, alone or with those in force. A later write would hide the loss.
 fn destroys_most_copies(record: &Record, fault: &Injection) -> bool {
-    let destroys = matches!(&fault.parameters, Some(FaultParameters::Planned(own)) if own.destroys_data());
-    destroys && 2 * fault.targets.len() > record.node_count as usize
+    let destroys = |fault: &Injection| fault.planned().is_some_and(Fault::destroys_data);
+    let is_in_force =
+        |other: &&Injection| other.at <= fault.at && other.until.is_none_or(|until| until >= fault.at);
+    let damaged = || {
+        record
+            .effective_faults()
+            .filter(is_in_force)
+            .filter(|other| destroys(other))
+            .flat_map(|other| &other.targets)
+    };
+    destroys(fault) && 2 * damaged().collect::<BTreeSet<_>>().len() > record.node_count as usize
 }

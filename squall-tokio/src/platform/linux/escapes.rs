@@ -102,8 +102,12 @@ unsafe extern "C" fn pthread_create(id: *mut pthread_t, settings: *const pthread
         routine(data)
     }
     let create = |routine, data| real!(pthread_create(id: *mut pthread_t, settings: *const pthread_attr_t, routine: Routine, data: *mut c_void) -> c_int);
+    let create_tracked = |start: Start| create(tracked, Box::into_raw(Box::new(start)).cast());
     if !ambient::is_inside() {
-        return create(routine, data);
+        return match panics::starter() {
+            Some(process) => create_tracked((routine, data, Arc::downgrade(&process), Arc::default())),
+            None => create(routine, data),
+        };
     }
     let process = Process::current();
     if threads::is_announced() {
@@ -111,8 +115,7 @@ unsafe extern "C" fn pthread_create(id: *mut pthread_t, settings: *const pthread
         process.threads.after_creation(error == 0);
         return error;
     }
-    let start: Start = (routine, data, Arc::downgrade(&process), process.start_real_thread());
-    create(tracked, Box::into_raw(Box::new(start)).cast())
+    create_tracked((routine, data, Arc::downgrade(&process), process.start_real_thread()))
 }
 
 fn opens(path: Text, flags: c_int) -> Action {

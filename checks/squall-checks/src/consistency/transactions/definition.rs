@@ -98,7 +98,8 @@ pub(crate) fn of_registers(
     has_all_reads: bool,
 ) -> Verdict {
     let sufficient = claim.sufficient(Workload::RwRegister);
-    if claim.holds_for_any_order() && (has_all_reads || !sufficient.prohibited().contains(anomaly("G1a"))) {
+    let ignores_reads = matches!(claim, Claim::Holds(_)) && !sufficient.prohibited().contains(anomaly("G1a"));
+    if claim.holds_for_any_order() && (has_all_reads || ignores_reads) {
         return Verdict::Pass;
     }
     let wanted: ModelSet = match claim {
@@ -117,8 +118,12 @@ pub(crate) fn of_registers(
         true => Verdict::Pass,
         false => Verdict::Unknown(String::new()),
     });
-    if by_orders == Verdict::Pass {
-        return Verdict::Pass;
+    let is_forbidden =
+        |name: &str| ["G1a", "G1b"].contains(&name) && sufficient.prohibited().contains(anomaly(name));
+    match &by_orders {
+        Verdict::Pass => return by_orders,
+        Verdict::Fail(witness) if is_forbidden(&witness.anomaly) => return by_orders,
+        Verdict::Fail(_) | Verdict::Unknown(_) => {}
     }
     let (weaker, stronger) = (wanted.with_weaker(), wanted.with_stronger());
     // The searches share their limits, so after one has given up the others would too.

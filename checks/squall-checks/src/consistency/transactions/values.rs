@@ -60,12 +60,17 @@ impl<'l> Values<'l> {
         }
         let mut history = self.log.history.clone();
         for (index, txn) in self.log.numbered() {
-            let kept = self.log.steps(index).filter(|(key, step)| match step {
-                MicroOp::Write(_, value) | MicroOp::Read(_, Some(value)) => self.is_unique(*key, value),
-                MicroOp::Read(_, None) => false,
-                MicroOp::Append(..) => true,
-            });
-            let steps: Vec<MicroOp> = kept.map(|(_, step)| step.clone()).collect();
+            let kept = |(key, step): (u32, &MicroOp)| match step {
+                MicroOp::Read(name, Some(value)) if self.is_initial(key, value) => {
+                    Some(MicroOp::Read(*name, Some(Value::Nil)))
+                }
+                MicroOp::Write(_, value) | MicroOp::Read(_, Some(value)) => {
+                    self.is_unique(key, value).then(|| step.clone())
+                }
+                MicroOp::Read(_, None) => None,
+                MicroOp::Append(..) => Some(step.clone()),
+            };
+            let steps: Vec<MicroOp> = self.log.steps(index).filter_map(kept).collect();
             let entry = &mut history.entries[txn.entry as usize];
             if entry.is_ok() {
                 entry.outcome = Outcome::Ok(Answer::Txn(steps.clone()));
@@ -73,6 +78,11 @@ impl<'l> Values<'l> {
             entry.operation.call = Call::Txn(steps);
         }
         Some(history)
+    }
+
+    /// Returns whether a value can only be the initial one, which the inference knows as nil.
+    fn is_initial(&self, key: u32, value: &Value) -> bool {
+        value == self.initial && !self.writes.contains_key(&(key, value))
     }
 
     /// Returns whether the inference finds the right source of a value. It takes nil for the initial state.

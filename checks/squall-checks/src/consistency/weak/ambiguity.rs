@@ -19,45 +19,29 @@ pub(crate) type Checker<'c> = &'c dyn Fn(ReadsFrom<'_>) -> Verdict;
 
 /// Judges all reads of a history. The verdict is unknown if the search for their sources gives up.
 pub(crate) fn judge(named: NamedHistory<'_>, initial: &Value, checker: Checker<'_>) -> Verdict {
-    search(named, initial, Scope::All, checker).unwrap_or_else(|open| Verdict::Unknown(open.reason))
+    search(named, initial, Scope::All, checker)
 }
 
-/// Like [`judge`], for guarantees about single reads. If the search gives up, the verdict covers the other reads.
+/// Like [`judge`], for guarantees about single reads. Their sources have begun before they end.
 pub(crate) fn judge_reads(named: NamedHistory<'_>, initial: &Value, checker: Checker<'_>) -> Verdict {
-    match search(named, initial, Scope::Begun, checker) {
-        Ok(verdict) => verdict,
-        Err(open) if open.has_other_reads => Verdict::Pass,
-        Err(open) => Verdict::Unknown(open.reason),
-    }
+    search(named, initial, Scope::Begun, checker)
 }
 
-/// A search that gave up, on a history that passes without its ambiguous reads.
-struct Undecided {
-    reason: String,
-    has_other_reads: bool,
-}
-
-fn search(
-    named: NamedHistory<'_>,
-    initial: &Value,
-    scope: Scope,
-    checker: Checker<'_>,
-) -> Result<Verdict, Undecided> {
+fn search(named: NamedHistory<'_>, initial: &Value, scope: Scope, checker: Checker<'_>) -> Verdict {
     let seen = match ReadsFrom::picking(named, initial, scope, &|_| Pick::Skip) {
         Ok(seen) => seen,
-        Err(verdict) => return Ok(verdict),
+        Err(verdict) => return verdict,
     };
-    let Some(reason) = seen.ambiguity() else { return Ok(checker(seen)) };
+    let Some(reason) = seen.ambiguity() else { return checker(seen) };
     let reads = seen.ambiguous.clone();
-    let has_other_reads = (1..seen.len() as u32).any(|txn| !seen.reads(txn).is_empty());
     let checks_left = (OPERATIONS_MAX / seen.len()).clamp(CHECKS.0, CHECKS.1);
     let without = checker(seen);
     if without != Verdict::Pass {
-        return Ok(without);
+        return without;
     }
     let picks = vec![None; reads.len()];
     let mut search = Search { named, initial, scope, checker, reads, picks, checks_left };
-    search.complete().ok_or(Undecided { reason, has_other_reads })
+    search.complete().unwrap_or(Verdict::Unknown(reason))
 }
 
 struct Search<'a> {

@@ -130,7 +130,8 @@ pub fn check_run(record: &Record, guarantee: &DeliveryGuarantee) -> Verdict {
     }
     let after = guarantee.after;
     Verdict::Unknown(nothing_to_check(&format!(
-        "the run ended less than {after} after the first acknowledged record or the last fault"
+        "the run ended less than {after} after the first acknowledged record or the end of the last fault; raise \
+         `run.recovery`"
     )))
 }
 

@@ -26,7 +26,7 @@ pub(crate) const METRICS: &[Declared] = &[
     ELECTIONS
         .less("leader_changes", "number of times that leadership moved to another node after the start-up"),
     FIRST_TIME.less("leader_first_ms", "time until the first leader"),
-    GAP.less("leaderless_ms_longest", "longest time without a leader that can serve, after the first one"),
+    GAP.less("leaderless_ms_longest", "longest time without a leader that can serve, after the start-up"),
     FIRST_EPOCH.less(
         "leader_first_epoch",
         "term, view or ballot of the first leader; 1 if the first election succeeded",
@@ -40,7 +40,7 @@ pub(crate) const METRICS: &[Declared] = &[
         "longest time from a leader's crash, pause or isolation until a node leads again",
     ),
     GAP_SHARE
-        .less("leaderless_share", "share of the time without a leader that can serve, after the first one"),
+        .less("leaderless_share", "share of the time without a leader that can serve, after the start-up"),
 ];
 
 /// Returns whether `role` is one of the conventional names for a leader. To also recognize the roles that a run's model
@@ -84,7 +84,12 @@ pub(crate) fn measure(record: &Record, measured: &mut Measured) {
     let Leadership { elections, changes, leaderless, leaderless_since, mut failovers, lost, .. } =
         Leadership::with_stalls(record);
     let Some(first) = elections.first() else { return measure_endless_election(record, measured) };
-    let ended = leaderless.iter().map(|(from, until)| until.since(*from)).collect();
+    // If the first election had to wait for a fault to end, the start-up is over when that fault begins.
+    let is_over = |until: Option<Time>| until.is_some_and(|until| until <= first.at);
+    let held_up =
+        record.effective_faults().find(|fault| is_over(fault.until)).map(|fault| (fault.at, first.at));
+    let start = held_up.map_or(first.at, |(from, _)| from);
+    let ended = held_up.iter().chain(&leaderless).map(|(from, until)| until.since(*from)).collect();
     let gaps = Spans { ended, open: leaderless_since.iter().map(|from| record.ended.since(*from)).collect() };
     measured.put("elections_won", elections.len() as f64, true);
     measured.put("leader_changes", changes as f64, true);
@@ -93,7 +98,7 @@ pub(crate) fn measure(record: &Record, measured: &mut Measured) {
     measured.put("leaderless_ms_longest", 0.0, true);
     gaps.put_max("leaderless_ms_longest", measured);
     let without: u64 = gaps.ended.iter().chain(&gaps.open).map(|gap| gap.0).sum();
-    measured.put("leaderless_share", without as f64 / record.ended.since(first.at).0.max(1) as f64, true);
+    measured.put("leaderless_share", without as f64 / record.ended.since(start).0.max(1) as f64, true);
     failovers.open.extend(lost.iter().map(|(at, _)| record.ended.since(*at)));
     failovers.put_mean("failover_ms_mean", measured);
     failovers.put_max("failover_ms_max", measured);

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::__private::{Fault, FaultParameters, Injection, ProcessEvent, Record, Roles};
+use sim_core::__private::{Fault, Injection, ProcessEvent, Record, Roles};
 use sim_core::{Entry, PartitionShape, Peer, RoleClass, Time};
 
 use crate::metric::services::service_of;
@@ -53,11 +53,12 @@ pub(super) fn changes(record: &Record, roles: &Roles, leading: RoleClass) -> Vec
                 Some(by) => !peers.contains(&by) && entry.completed < replaced.unwrap_or(until),
                 None => false,
             };
-            let has_evidence =
-                || holds_elections || replaced.is_some() || updates(record, from, until).next().is_some();
-            if cause == Hindrance::NoMajority
-                && (!has_evidence() || updates(record, from, until).any(is_served))
-            {
+            let updates =
+                || invoked(record, from, until).filter(|entry| !entry.operation.call.is_read_only());
+            // The peers may include former members, so a leader that serves every request has not stalled either.
+            let is_idle = || holds_elections && !invoked(record, from, until).any(is_served);
+            let has_evidence = || replaced.is_some() || updates().next().is_some() || is_idle();
+            if cause == Hindrance::NoMajority && (!has_evidence() || updates().any(is_served)) {
                 continue;
             }
             // A stall that follows another one at once continues it.
@@ -104,15 +105,8 @@ fn events(record: &Record) -> Vec<(Time, Event)> {
     events
 }
 
-fn planned(injection: &Injection) -> Option<&Fault> {
-    match &injection.parameters {
-        Some(FaultParameters::Planned(fault)) => Some(fault),
-        _ => None,
-    }
-}
-
 fn blocks_all_messages(injection: &Injection) -> bool {
-    match planned(injection) {
+    match injection.planned() {
         Some(Fault::Partition { share, only: None, .. } | Fault::Loss(share)) => share.get() >= 1.0,
         _ => false,
     }
@@ -122,7 +116,7 @@ fn blocks_all_messages(injection: &Injection) -> bool {
 fn separates(record: &Record, index: usize, pair: [Peer; 2]) -> bool {
     let injection = &record.faults[index];
     let [is_one_target, is_other_target] = pair.map(|node| injection.targets.contains(&node));
-    match planned(injection) {
+    match injection.planned() {
         Some(Fault::Loss(_)) => is_one_target || is_other_target,
         Some(Fault::Partition { shape: PartitionShape::Outbound | PartitionShape::Inbound, .. }) => {
             is_one_target != is_other_target
@@ -174,9 +168,9 @@ fn hindrances(
     found
 }
 
-/// Returns the updates that were invoked within an interval.
-fn updates(record: &Record, from: Time, until: Time) -> impl Iterator<Item = &Entry> {
+/// Returns the operations that were invoked within an interval.
+fn invoked(record: &Record, from: Time, until: Time) -> impl Iterator<Item = &Entry> {
     let entries = &record.history.entries;
     let later = entries[entries.partition_point(|entry| entry.invoked <= from)..].iter();
-    later.take_while(move |entry| entry.invoked < until).filter(|entry| !entry.operation.call.is_read_only())
+    later.take_while(move |entry| entry.invoked < until)
 }

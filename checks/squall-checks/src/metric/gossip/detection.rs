@@ -63,7 +63,10 @@ pub(crate) const METRICS: &[Declared] = &[
     DETECTION.less("detection_ms", "membership: mean time from a crash to the first declaration of death"),
     DISSEMINATION
         .less("dissemination_ms", "membership: mean time from the first declaration of death to the last"),
-    REACH.neutral("disseminated", "membership: share of the other nodes that declared the crashed node dead"),
+    REACH.neutral(
+        "disseminated",
+        "membership: share of the other live nodes that declared the crashed node dead",
+    ),
 ];
 
 /// Downtime intervals in time order, keyed by node index. Nodes that never went down are absent.
@@ -345,7 +348,15 @@ impl Detections {
         let is_open = has_died_out(declared.len() as u64, uninformed.len() as u64);
         self.has_uninformed |= !is_open && !uninformed.is_empty() && is_overdue(age, took);
         self.times.entry("dissemination_ms").or_default().add(if is_open { age } else { took }, !is_open);
-        self.shares.push(declared.len() as f64 / f64::from(record.node_count.saturating_sub(1).max(1)));
+        // A node that is down cannot declare anything.
+        let is_down =
+            |spans: &[(Time, Time)]| spans.iter().any(|(from, until)| *from <= first.at && *until >= last.at);
+        let has_declared = |node: i64| declared.iter().any(|measure| i64::from(measure.node.raw()) == node);
+        let absent = outages
+            .iter()
+            .filter(|(node, spans)| **node != crash.node && is_down(spans) && !has_declared(**node));
+        let others = (record.node_count as usize).saturating_sub(1 + absent.count());
+        self.shares.push(declared.len() as f64 / others.max(1) as f64);
     }
 }
 
