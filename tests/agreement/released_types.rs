@@ -143,7 +143,9 @@ fn both_records_have_one_stored_form() {
     let mut reserved = Vec::new();
     for name in ["operations/cleanest-hour", "service/pool-deadlock", "tx/compensation-overtakes"] {
         let loaded = scenarios::load(name, &[]).expect("a library scenario");
-        let old: Record = scenarios::commands::run(&loaded, 1, &RunOptions::default()).record;
+        let mut old: Record = scenarios::commands::run(&loaded, 1, &RunOptions::default()).record;
+        // The caveats belong to the outcome.
+        old.measures.retain(|name, _| !name.starts_with(Record::DOUBTS));
         let mut new =
             living::run(&living::load(name, &[]).expect("a library scenario"), 1, &RunOptions::default())
                 .record;

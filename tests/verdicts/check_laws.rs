@@ -39,7 +39,7 @@ const OF_PROCESSES: [&str; 11] = [
 const SYSTEMS: [System; 5] = [
     System {
         file: "members.ron",
-        idle: &["run.duration=300ms"],
+        idle: &["run.duration=300ms", "faults=[]"],
         defects: &[(&["model.Swim.suspicion=1h"], &["Learns"])],
     },
     System {

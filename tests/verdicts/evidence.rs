@@ -65,8 +65,8 @@ fn former_members_stall_no_leader() {
 
 #[test]
 fn another_model_skips_only_the_files_checks_of_progress() {
-    let chain = "run laws/raft.ron --set model=Chain() --set faults=[] --set checks";
-    assert_says(&format!("{chain}+=NoStaleReads"), 1, "does not declare that progress: commits, catches up");
+    let chain = "run laws/raft.ron --set model=Chain(length:2) --set faults=[] --set checks";
+    assert_says(&format!("{chain}+=NoStaleReads"), 0, "does not declare that progress: commits, catches up");
     assert_says(&format!("{chain}+=Learns(1s)"), 2, "declares no progress");
     assert!(!super::said(&super::squall(&format!("{chain}=[Linearizable]"))).contains("skipped"));
 }

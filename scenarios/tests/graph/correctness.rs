@@ -195,7 +195,8 @@ fn a_log_keeps_the_order_of_a_key_unless_it_ignores_keys() {
                 r#"model.topics.orders=(broker: PartitionedLog(partitions: 4{partitioner}), subscriptions: [(deliver: (to: "billing"), concurrency: 4, redelivery_delay: "50ms")])"#
             ),
             r#"load.shop=(rate: "60/s", keys: 3, start: "1s", stop: "2s")"#.into(),
-            r#"checks=[Consumed(after: "1s")]"#.into(),
+            // The group takes until 3 s to form.
+            r#"checks=[Consumed(after: "3s")]"#.into(),
         ]
     };
     check(TOPIC, &set("").each_ref().map(String::as_str), &["pass"]);

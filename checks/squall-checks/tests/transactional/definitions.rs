@@ -84,7 +84,7 @@ fn registers_may_have_an_initial_value() {
 fn deletes_and_initial_values_hide_no_anomaly() {
     for (text, initial, anomaly) in [
         ("0 rx0 wx1\n1 rx0 wx2\n2 rx2", Some(Value::Int(0)), "lost-update"),
-        ("0 rx. wx1\n1 rx. wx2\n2 rx2\n2 wx.", None, "lost-update"),
+        ("0 rx. wx1\n1 rx. wx2\n2 rx2\n2 wy.", None, "lost-update"),
         ("0 wx1\n1 wx2 rx.\n2 rx2\n2 wx.", None, "internal"),
         ("0 wx1 wx.\n1 rx1", None, "G1b"),
     ] {

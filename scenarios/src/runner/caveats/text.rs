@@ -11,22 +11,21 @@ use crate::format::warnings::BOOTS_AT_ONCE;
 /// Maximum number of faults or services that a sentence names.
 const NAMES_MAX: usize = 12;
 
+const NO_READ_AFTER_WRITE: &str = "no operation could see an update of its key, so `linearizable` has tested little; mix \
+                                   reads and writes on fewer keys";
+
 impl fmt::Display for Caveat {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let paths = |faults: &[usize]| list(faults.iter().map(|index| format!("faults[{index}]")));
         match self {
             Caveat::UnfinishedWork { subscription, open, total, oldest_ns, overload, drained } => {
-                let work = subscription.as_ref().map_or("operations".into(), |name| format!("items queued for {name}"));
+                let work = subscription
+                    .as_ref()
+                    .map_or("operations".into(), |name| format!("items queued for {name}"));
                 let work = format!("{} of {} {work}", whole(*open), whole(*total));
                 f.write_str(&unfinished(&work, *oldest_ns, *overload, *drained))
             }
-            Caveat::NoReadAfterFault { faults, checks } => write!(
-                f,
-                "no operation read the earlier data after {}, so {} may miss a loss; raise `run.recovery`, and \
-                 read before writing again",
-                paths(faults),
-                list(checks.iter().map(|check| format!("`{check}`")))
-            ),
+            Caveat::NoReadAfterFault { faults, checks } => f.write_str(&unread(&paths(faults), checks)),
             Caveat::FewOperations { check, operations, needed } => write!(
                 f,
                 "`{check}` rests on only {}; raise the clients' rate or lengthen the run, to get at least {needed}",
@@ -36,17 +35,16 @@ impl fmt::Display for Caveat {
                 f,
                 "no operation succeeded, so `{check}` has tested little; use milder faults, or raise `run.recovery`"
             ),
-            Caveat::NothingToRecoverFrom => f.write_str("`recovers` has tested nothing; add a fault to `faults`"),
+            Caveat::NothingToRecoverFrom => {
+                f.write_str("`recovers` has tested nothing; add a fault to `faults`")
+            }
             Caveat::ClientsBlocked { longest_ns } => write!(
                 f,
                 "closed-loop clients sent nothing for up to {} while they waited, so availability and latency leave \
                  that time out; give them a timeout",
                 milliseconds(*longest_ns as f64 / 1e6)
             ),
-            Caveat::NoReadAfterWrite => f.write_str(
-                "no operation could see an update of its key, so `linearizable` has tested little; mix reads and \
-                 writes on fewer keys",
-            ),
+            Caveat::NoReadAfterWrite => f.write_str(NO_READ_AFTER_WRITE),
             Caveat::NotReady { node, limit_ns } => write!(
                 f,
                 "{node} is not ready at the end; to test its recovery, raise `run.recovery` to at least {}",
@@ -54,7 +52,11 @@ impl fmt::Display for Caveat {
             ),
             Caveat::FaultNeverInjected { faults } => {
                 let verb = if faults.len() == 1 { "was" } else { "were" };
-                write!(f, "{} {verb} never injected: no trigger fired, or no node was a target", paths(faults))
+                write!(
+                    f,
+                    "{} {verb} never injected: no trigger fired, or no node was a target",
+                    paths(faults)
+                )
             }
             Caveat::FaultWithoutEffect { faults, reason } => {
                 let first = if faults.len() == 1 { "" } else { ", the first" };
@@ -84,10 +86,22 @@ impl fmt::Display for Caveat {
             Caveat::Escape(escape) => escape.fmt(f),
             Caveat::Setting(warning) => warning.fmt(f),
             Caveat::NoVerdict => f.write_str("no check could decide, so the run has tested nothing"),
-            Caveat::OnlyAssertions => f.write_str("the scenario has no checks, so only a panic can fail a run"),
-            Caveat::NoCheck => f.write_str("the scenario has no checks, so no run can fail; add some to `checks`"),
+            Caveat::OnlyAssertions => {
+                f.write_str("the scenario has no checks, so only a panic can fail a run")
+            }
+            Caveat::NoCheck => {
+                f.write_str("the scenario has no checks, so no run can fail; add some to `checks`")
+            }
         }
     }
+}
+
+fn unread(faults: &str, checks: &[String]) -> String {
+    let checks = list(checks.iter().map(|check| format!("`{check}`")));
+    format!(
+        "no operation read the earlier data after {faults}, so {checks} may miss a loss; raise `run.recovery`, and \
+         read before writing again"
+    )
 }
 
 fn unfinished(work: &str, oldest_ns: u64, is_overload: bool, is_drained: bool) -> String {

@@ -118,6 +118,7 @@ fn run_check(
 ) -> DetailedVerdict {
     let (history, names) = (&record.history, KeyNames::of_run(record.clients.len()));
     let named = NamedHistory::new(history, &names);
+    let clients = &scenario.clients;
     let session = |guarantee| {
         let verdict = sessions::check(named, guarantee, &Value::Nil);
         let verdict = vacuity::unless_vacuous(verdict, || vacuity::session_vacuity(history, guarantee));
@@ -148,12 +149,10 @@ fn run_check(
         }
         CheckSpec::Consumed { after, may_repeat, may_lose } => effect(record, *after, *may_repeat, *may_lose),
         CheckSpec::Effects { after, repeats } => atomic_effects(record, *after, *repeats),
-        CheckSpec::Linearizable => linearizable(&scenario.clients, record),
-        CheckSpec::Sequential => order::check_sequential(&scenario.clients, history, search_options(record)),
-        CheckSpec::Causal => order::check_causal(&scenario.clients, history, &search_options(record)),
-        CheckSpec::CausalMemory => {
-            order::check_causal_memory(&scenario.clients, history, &search_options(record))
-        }
+        CheckSpec::Linearizable => linearizable(clients, record),
+        CheckSpec::Sequential => order::check_sequential(clients, history, search_options(record)),
+        CheckSpec::Causal => order::check_causal(clients, history, &search_options(record)),
+        CheckSpec::CausalMemory => order::check_causal_memory(clients, history, &search_options(record)),
         CheckSpec::Invariants => invariants(scenario, record),
         CheckSpec::Available(min) => properties::available(record, metrics, min.get()),
         CheckSpec::Live(min) => properties::live(record, metrics, phases, min.get()),
