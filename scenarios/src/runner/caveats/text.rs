@@ -26,11 +26,9 @@ impl fmt::Display for Caveat {
                 f.write_str(&unfinished(&work, *oldest_ns, *overload, *drained))
             }
             Caveat::NoReadAfterFault { faults, checks } => f.write_str(&unread(&paths(faults), checks)),
-            Caveat::FewOperations { check, operations, needed } => write!(
-                f,
-                "`{check}` rests on only {}; raise the clients' rate or lengthen the run, to get at least {needed}",
-                counted(*operations, "operation")
-            ),
+            Caveat::FewOperations { check, operations, needed } => {
+                f.write_str(&few(check, *operations, *needed))
+            }
             Caveat::NoSuccess { check } => write!(
                 f,
                 "no operation succeeded, so `{check}` has tested little; use milder faults, or raise `run.recovery`"
@@ -38,12 +36,7 @@ impl fmt::Display for Caveat {
             Caveat::NothingToRecoverFrom => {
                 f.write_str("`recovers` has tested nothing; add a fault to `faults`")
             }
-            Caveat::ClientsBlocked { longest_ns } => write!(
-                f,
-                "closed-loop clients sent nothing for up to {} while they waited, so availability and latency leave \
-                 that time out; give them a timeout",
-                milliseconds(*longest_ns as f64 / 1e6)
-            ),
+            Caveat::ClientsBlocked { longest_ns } => f.write_str(&blocked(*longest_ns)),
             Caveat::NoReadAfterWrite => f.write_str(NO_READ_AFTER_WRITE),
             Caveat::NotReady { node, limit_ns } => write!(
                 f,
@@ -65,12 +58,7 @@ impl fmt::Display for Caveat {
             Caveat::DurationIgnored { faults } => {
                 write!(f, "the duration of {} has no effect, because {BOOTS_AT_ONCE}", paths(faults))
             }
-            Caveat::PastRecordedLoad { services } => write!(
-                f,
-                "{} ran past the recorded load with a capacity that is unknown or guessed, so the real system may be \
-                 slower",
-                list(services.iter().cloned())
-            ),
+            Caveat::PastRecordedLoad { services } => f.write_str(&past_load(services)),
             Caveat::Assumed { numbers } => write!(
                 f,
                 "the result assumes the scenario's value for each unknown number ({}); `compare` and `capacity` try \
@@ -94,6 +82,29 @@ impl fmt::Display for Caveat {
             }
         }
     }
+}
+
+fn few(check: &str, operations: u64, needed: u64) -> String {
+    let operations = counted(operations, "operation");
+    format!(
+        "`{check}` rests on only {operations}; raise the clients' rate or lengthen the run, to get at least {needed}"
+    )
+}
+
+fn blocked(longest_ns: u64) -> String {
+    let longest = milliseconds(longest_ns as f64 / 1e6);
+    format!(
+        "closed-loop clients sent nothing for up to {longest} while they waited, so availability and latency leave \
+         that time out; give them a timeout"
+    )
+}
+
+fn past_load(services: &[String]) -> String {
+    let services = list(services.iter().cloned());
+    format!(
+        "{services} ran past the recorded load with a capacity that is unknown or guessed, so the real system may be \
+         slower"
+    )
 }
 
 fn unread(faults: &str, checks: &[String]) -> String {
