@@ -60,6 +60,26 @@ fn a_silent_leader_is_replaced_after_the_sync_limit() {
 }
 
 #[test]
+fn a_server_joins_an_ensemble_that_chose_its_leader_in_two_rounds() {
+    // n2 leads n0, restarts, and wins a second round. n1 has tried to connect all that time, with its first vote.
+    let set = [
+        "model=ZooKeeper()",
+        "network.link.latency=270us",
+        r#"faults=[(when: At("260ms"), target: Nodes(["n2"]), fault: Crash(KeepAll), duration: "30ms"),
+            (when: At("300ms"), target: Nodes(["n0"]), fault: Crash(KeepAll), duration: "1s")]"#,
+        r#"checks=[CatchesUp("5s")]"#,
+    ];
+    let found = outcome(&set, 239_264);
+    let elections_of_n1 = found
+        .record
+        .statuses
+        .iter()
+        .filter(|status| status.node.index() == 1 && status.role == "looking")
+        .count();
+    assert_eq!((mark(&found, "leader elected"), elections_of_n1), (2, 1));
+}
+
+#[test]
 fn a_short_partition_lasts_until_tcp_retransmits() {
     // The retransmissions are 0.2, 0.6, 1.4, 3.0 and 6.2 s after the first loss.
     check(&[ISOLATE, "faults[0].duration=1800ms"], 2900.0..3900.0, 1);

@@ -34,7 +34,8 @@ use crate::consensus::zab::{Reads, Zab};
 ///
 /// Sources: in release 3.8.0, `FastLeaderElection.lookForLeader`, `Leader.lead` and `waitForNewLeaderAck`,
 /// `LearnerHandler.run` and `ping`, `Learner.connectToLeader` and `syncWithLeader`,
-/// `ZooKeeperServer.processConnectRequest`, `ClientCnxn.SendThread`. In kazoo 2.8.0, `ConnectionHandler._connect_loop`.
+/// `ZooKeeperServer.processConnectRequest`, `ClientCnxn.SendThread`. For the votes of servers that have left an
+/// election, `Vote.equals` and `QuorumPeer.updateElectionVote`. In kazoo 2.8.0, `ConnectionHandler._connect_loop`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]

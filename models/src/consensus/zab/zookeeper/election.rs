@@ -15,8 +15,8 @@ use crate::consensus::zab::server::Role;
 pub(super) struct Election {
     /// The latest vote of each server in this round, including this server's.
     votes: BTreeMap<Peer, Candidate>,
-    /// The round and the vote of each server that has left the election.
-    settled: BTreeMap<Peer, (u64, Candidate)>,
+    /// The vote of each server that has left the election.
+    settled: BTreeMap<Peer, Candidate>,
     /// Silence after which this server repeats its vote.
     interval: SimDuration,
     /// Whether a majority agrees with this server, which now waits `finalizeWait` for a better candidate.
@@ -89,7 +89,7 @@ impl QuorumPeer {
             self.election.votes.insert(from, vote);
         }
         if !is_looking {
-            self.election.settled.insert(from, (round, vote));
+            self.election.settled.insert(from, vote);
             if self.is_established(round, vote) {
                 (self.round, self.vote) = (round, vote);
                 return self.leave_election(ctx);
@@ -104,14 +104,17 @@ impl QuorumPeer {
     }
 
     /// Returns whether a majority has chosen this leader, and the leader says that it leads (`checkLeader`).
+    ///
+    /// Servers may have chosen it in different rounds, so settled votes agree if their leader does. `Vote.equals` also
+    /// compares the epoch, which `QuorumPeer.updateElectionVote` makes equal as soon as a follower has synchronised.
     fn is_established(&self, round: u64, vote: Candidate) -> bool {
         let Election { votes, settled, .. } = &self.election;
         let voters = votes.values().filter(|other| round == self.round && **other == vote).count();
-        let members = settled.values().filter(|other| **other == (round, vote)).count();
+        let members = settled.values().filter(|other| other.server == vote.server).count();
         let leads = if vote.server == self.server.me {
             round == self.round
         } else {
-            settled.get(&vote.server) == Some(&(round, vote))
+            settled.get(&vote.server).is_some_and(|own| own.server == vote.server)
         };
         leads && voters.max(members) >= self.server.majority()
     }
