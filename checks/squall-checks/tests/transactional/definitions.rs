@@ -50,6 +50,22 @@ fn a_model_that_is_not_decided_does_not_pass() {
 }
 
 #[test]
+fn appends_that_no_read_saw_need_an_order() {
+    for (text, expected) in [
+        // Write skew, in which both transactions also append to z. Neither can come first.
+        ("0 rx. ay1 az1\n1 ry. ax2 az2\n2 rx2 ry1", "fail"),
+        ("3 az3\n0 rx. ay1 az1\n1 ry. ax2 az2\n2 rx2 ry1 rz3", "fail"),
+        // A third transaction appends to z instead.
+        ("0 rx. ay1 az1\n1 ry. ax2\n3 az2\n2 rx2 ry1", "pass"),
+        ("0 rx. ay1 az1\n!1 ry. ax2 az2\n3 az3\n2 rx. ry1", "pass"),
+    ] {
+        let answer = ask(&script(text), "list-append", "snapshot-isolation");
+        assert_eq!(answer.verdict.word(), expected, "{text}: {answer}");
+        assert_eq!(ask(&script(text), "list-append", "read-atomic").verdict.word(), "pass", "{text}");
+    }
+}
+
+#[test]
 fn every_model_of_transactions_obeys_the_laws() {
     for model in models() {
         for (workload, text, expected) in [

@@ -9,7 +9,9 @@ use sim_core::{Answer, Call, Entry, History, Key, MicroOp, Outcome, Value};
 use super::lattice::anomaly;
 use super::log::elements;
 use super::version_search::{self, Isolation, OrderConstraint};
-use super::{Anomaly, AnomalySet, Log, Model, ModelSet, Options, TxnOutcome, Workload, order};
+use super::{
+    Anomaly, AnomalySet, Log, Model, ModelSet, Options, TxnOutcome, Workload, order, unread_appends,
+};
 use crate::consistency::graph::topological;
 use crate::consistency::weak::ambiguity;
 use crate::consistency::weak::isolation::{self, Level};
@@ -164,7 +166,34 @@ pub(crate) fn of_lists(named: NamedHistory<'_>, claim: Claim<'_>) -> Verdict {
     let log = Log::new(named);
     match repeated_element(&log) {
         Some(reason) if !is_serial(&log) => Verdict::Unknown(reason),
-        _ => Verdict::Pass,
+        Some(_) => Verdict::Pass,
+        None => of_unread_appends(&log, claim, &sufficient),
+    }
+}
+
+/// Decides whether the appends that no read saw have an order that satisfies the claim.
+fn of_unread_appends(log: &Log<'_>, claim: Claim<'_>, sufficient: &Options) -> Verdict {
+    // Where all cycles are forbidden, or only those without an anti-dependency, a topological order serves.
+    let prohibited = sufficient.prohibited();
+    if !prohibited.contains(anomaly("G-single-item")) || prohibited.contains(anomaly("G2-item")) {
+        return Verdict::Pass;
+    }
+    let serial = match order::Kind::needed(prohibited) {
+        order::Kind::Data => "serializable",
+        order::Kind::Process => "strong-session-serializable",
+        order::Kind::Realtime => "strong-serializable",
+    };
+    let serial = Options { models: vec![model(serial)], ..Options::new(Workload::ListAppend) };
+    let has_cycle = |_: &History| super::check(log.named, &serial).verdict.is_fail();
+    let Some(registers) = unread_appends::as_registers(log).filter(has_cycle) else { return Verdict::Pass };
+    match of_registers((&registers).into(), &Value::Nil, claim, true) {
+        Verdict::Pass => Verdict::Pass,
+        Verdict::Fail(witness) => Verdict::Fail(Box::new(unread_appends::retold(log, *witness))),
+        Verdict::Unknown(_) => Verdict::Unknown(
+            "no read shows the order of some appends, and no order that Squall tried satisfies it; \
+             read every key at the end"
+                .to_owned(),
+        ),
     }
 }
 

@@ -23,6 +23,7 @@ mod order;
 mod registers;
 mod rw_register;
 mod schedule;
+mod unread_appends;
 pub(crate) mod values;
 pub(crate) mod version_search;
 mod versions;
