@@ -91,7 +91,7 @@ fn late_success(
 
 /// Returns the latency of the slowest success before the first fault, or else of those invoked from `served` on.
 fn usual_latency(record: &Record, served: Time) -> SimDuration {
-    let first_fault = record.effective_faults().map(|fault| fault.at).min().unwrap_or(Time::ZERO);
+    let first_fault = sustained::first_fault(record).unwrap_or(Time::ZERO);
     let slowest = |is_meant: &dyn Fn(&Entry) -> bool| {
         let successes = record.history.entries.iter().filter(|entry| entry.is_ok() && is_meant(entry));
         successes.map(|entry| entry.completed.since(entry.invoked)).max()

@@ -29,3 +29,4 @@ pub(crate) mod sessions;
 pub(crate) mod sources;
 pub(crate) mod staleness;
 mod version_order;
+mod writers;

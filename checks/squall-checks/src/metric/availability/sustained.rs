@@ -118,9 +118,14 @@ fn windows(record: &Record, healed: Time, in_flight: InFlight) -> Vec<Window> {
     all.filter(|window| window.tally.all > 0).collect()
 }
 
+/// Returns the start of the first fault that had an effect.
+pub(crate) fn first_fault(record: &Record) -> Option<Time> {
+    record.effective_faults().map(|fault| fault.at).min()
+}
+
 /// Counts the operations after the start-up that no fault can have hit.
 fn before_faults(record: &Record, healed: Time) -> Tally {
-    let first_fault = record.effective_faults().map(|fault| fault.at).min().unwrap_or(healed);
+    let first_fault = first_fault(record).unwrap_or(healed);
     let entries = &record.history.entries;
     let before = &entries[..entries.partition_point(|entry| entry.invoked < first_fault)];
     let is_early_success = |entry: &Entry| entry.is_ok() && entry.completed <= first_fault;
