@@ -63,6 +63,22 @@ fn a_leader_that_still_serves_has_not_failed() {
 }
 
 #[test]
+fn a_leader_needs_a_quorum_of_its_current_voters() {
+    let shrunk = r#"admin: [(at: "500ms", do: SetVoters([0, 1, 2]))]"#;
+    for (settings, down, leaderless) in [
+        (shrunk, r#""n2", "n3", "n4""#, 0.0),
+        (shrunk, r#""n1", "n2""#, 6_000.0),
+        ("voters: 3", r#""n2", "n3", "n4""#, 0.0),
+        ("quorums: (election: 4, commit: 2)", r#""n2", "n3", "n4""#, 0.0),
+    ] {
+        let model = format!("model=Raft(initial_leader: 0, check_quorum: false, {settings})");
+        let fault = format!("target: Nodes([{down}]), fault: Crash(KeepAll)");
+        let found = raft(&[&fault], &[&model, "cluster.nodes=5", "clients=[]"]);
+        assert_eq!(found.metrics["leaderless_ms_longest"], leaderless, "{settings}, {down}");
+    }
+}
+
+#[test]
 fn a_failover_that_the_run_cuts_off_is_unknown_unless_it_is_as_young_as_others() {
     let crash = |at: &str| {
         format!(r#"(when: At("{at}"), target: Role("leader"), fault: Crash(KeepAll), duration: "1s")"#)

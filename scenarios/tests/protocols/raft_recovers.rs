@@ -115,3 +115,12 @@ fn over_links_that_deliver_twice_every_scenario_sends_about_as_much() {
     }
     assert!(names >= 30, "{names}");
 }
+
+#[test]
+fn nobody_wins_a_term_of_the_initial_logs() {
+    let text = r#"(model: Raft(initial_logs: [[3]], pre_vote: false), cluster: (nodes: 3),
+        faults: [(when: At("0s"), target: Nodes(["n0"]), fault: Partition(shape: Isolate))],
+        run: (duration: "2s"), checks: [Invariants])"#;
+    let loaded = ValidScenario::parse("test", text, &[]).unwrap_or_else(|error| panic!("{error}"));
+    assert_eq!(run(&loaded, 1, &RunOptions::default()).metrics["leader_first_epoch"], 4.0);
+}

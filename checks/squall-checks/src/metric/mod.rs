@@ -259,11 +259,14 @@ pub const IDENTITIES: &[&str] = &[
     "handled",
     "lost_write_ns",
     messaging::projection::MEASURE,
+    "outgoing_voter",
     "settled",
     "suspected",
     "task_done",
     "trusted",
     "unanswered",
+    "voter",
+    "voters_needed",
     "watches",
 ];
 

@@ -75,7 +75,7 @@ pub struct Raft {
     /// (dissertation §3.10). Default: 0 for each node.
     pub priority: Vec<u32>,
     /// Each node's initial log as a list of terms, as drawn in the paper's figure 7. The entries are empty. Terms must
-    /// be at least 1 and must not decrease. Default: empty logs.
+    /// be at least 1 and must not decrease. Nobody gets a vote in these terms, or an earlier one. Default: empty logs.
     pub initial_logs: Vec<Vec<u64>>,
     /// Method of membership changes. Default: `Single`, one server at a time.
     #[serde(alias = "membership_change")]

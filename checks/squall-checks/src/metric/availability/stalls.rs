@@ -1,7 +1,8 @@
 //! Finds the times in which a node could serve nobody as a leader, because it is paused or reaches no majority.
 //!
-//! The majority is that of the node's peers: the nodes of its service that ever lead, follow or campaign. Some leaders
-//! need no majority, such as an asynchronous primary. A leader that still acknowledges updates has therefore not stalled.
+//! Unless the leader reports its [`Quorum`], the majority is that of its peers: the nodes of its service that ever lead,
+//! follow or campaign. Some leaders need no majority, such as an asynchronous primary. A leader that still acknowledges
+//! updates has therefore not stalled.
 //! Where no peer ever campaigns, a stall also needs evidence: a request for an update, or a new leader.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -55,7 +56,7 @@ pub(super) fn changes(record: &Record, roles: &Roles, leading: RoleClass) -> Vec
             };
             let updates =
                 || invoked(record, from, until).filter(|entry| !entry.operation.call.is_read_only());
-            // The peers may include former members, so a leader that serves every request has not stalled either.
+            // A leader that serves every request has not stalled either.
             let is_idle = || holds_elections && !invoked(record, from, until).any(is_served);
             let has_evidence = || replaced.is_some() || updates().next().is_some() || is_idle();
             if cause == Hindrance::NoMajority && (!has_evidence() || updates().any(is_served)) {
@@ -89,6 +90,45 @@ enum Event {
     /// The fault with this index starts to block messages.
     Cut(usize),
     Mend(usize),
+    /// A leader reports the voters that it needs.
+    Report,
+}
+
+/// The voters that a leader must reach to commit.
+struct Quorum {
+    since: Time,
+    voters: BTreeSet<Peer>,
+    needed: usize,
+    /// The voters that a joint change replaces. The leader needs a majority of them too.
+    outgoing: BTreeSet<Peer>,
+}
+
+impl Quorum {
+    /// Returns a majority of `peers`, and then the quorums that `node` has reported.
+    fn all_of(record: &Record, node: Peer, peers: &[Peer]) -> Vec<Quorum> {
+        let own =
+            |name: &str| record.measures.get(name).into_iter().flatten().filter(move |one| one.node == node);
+        let reported = own("voters_needed").map(|needed| {
+            let members = |name: &str| {
+                own(name).filter(|one| one.at == needed.at).map(|one| Peer::node(one.value as u32)).collect()
+            };
+            let (voters, outgoing) = (members("voter"), members("outgoing_voter"));
+            Quorum { since: needed.at, voters, needed: needed.value as usize, outgoing }
+        });
+        let majority = Quorum {
+            since: Time::ZERO,
+            voters: peers.iter().copied().collect(),
+            needed: peers.len() / 2 + 1,
+            outgoing: BTreeSet::new(),
+        };
+        std::iter::once(majority).chain(reported).collect()
+    }
+
+    fn is_met(&self, is_reached: &dyn Fn(Peer) -> bool) -> bool {
+        let count = |voters: &BTreeSet<Peer>| voters.iter().filter(|voter| is_reached(**voter)).count();
+        count(&self.voters) >= self.needed
+            && (self.outgoing.is_empty() || 2 * count(&self.outgoing) > self.outgoing.len())
+    }
 }
 
 fn events(record: &Record) -> Vec<(Time, Event)> {
@@ -101,6 +141,9 @@ fn events(record: &Record) -> Vec<(Time, Event)> {
         events.push((fault.at, Event::Cut(index)));
         events.extend(fault.until.map(|until| (until, Event::Mend(index))));
     }
+    events.extend(
+        record.measures.get("voters_needed").into_iter().flatten().map(|one| (one.at, Event::Report)),
+    );
     events.sort_by_key(|(at, _)| *at);
     events
 }
@@ -129,7 +172,7 @@ fn separates(record: &Record, index: usize, pair: [Peer; 2]) -> bool {
     }
 }
 
-/// Returns the intervals in which `node` is paused, or is up and reaches no majority of `peers`.
+/// Returns the intervals in which `node` is paused, or is up and reaches no quorum.
 fn hindrances(
     record: &Record,
     events: &[(Time, Event)],
@@ -138,28 +181,30 @@ fn hindrances(
 ) -> Vec<(Hindrance, Time, Time)> {
     let (mut lives, mut cuts) = (BTreeMap::new(), Vec::new());
     let (mut found, mut since) = (Vec::new(), None::<(Hindrance, Time)>);
+    let quorums = Quorum::all_of(record, node, peers);
     for instant in events.chunk_by(|one, other| one.0 == other.0) {
+        let now = instant[0].0;
         for (_, event) in instant {
             match *event {
                 Event::Life(peer, life) => _ = lives.insert(peer, life),
                 Event::Cut(index) => cuts.push(index),
                 Event::Mend(index) => cuts.retain(|cut| *cut != index),
+                Event::Report => {}
             }
         }
         let is_running =
             |peer: Peer| matches!(lives.get(&peer), None | Some(ProcessEvent::Up | ProcessEvent::Resumed));
-        let is_reached = |peer: &&Peer| {
-            **peer == node
-                || is_running(**peer) && !cuts.iter().any(|cut| separates(record, *cut, [node, **peer]))
+        let is_reached = |peer: Peer| {
+            peer == node || is_running(peer) && !cuts.iter().any(|cut| separates(record, *cut, [node, peer]))
         };
         let hindrance = if lives.get(&node) == Some(&ProcessEvent::Paused) {
             Some(Hindrance::Pause)
         } else {
-            let is_cut_off = is_running(node) && 2 * peers.iter().filter(is_reached).count() <= peers.len();
+            let quorum = &quorums[quorums.partition_point(|quorum| quorum.since <= now) - 1];
+            let is_cut_off = is_running(node) && !quorum.is_met(&is_reached);
             is_cut_off.then_some(Hindrance::NoMajority)
         };
         if hindrance != since.map(|(cause, _)| cause) {
-            let now = instant[0].0;
             found.extend(since.map(|(cause, from)| (cause, from, now)));
             since = hindrance.map(|cause| (cause, now));
         }

@@ -178,11 +178,15 @@ impl RaftNode {
             self.refusal = Some(Refusal::new(from, term, RefusalReason::HasLeader));
             return ctx.mark("vote disregarded");
         }
-        if term > self.term {
-            self.become_follower(term, ctx);
+        // The terms of the initial logs have had their leaders, so a vote in one of them could elect a second.
+        let past =
+            self.shared.raft.initial_logs.iter().filter_map(|log| log.last().copied()).max().unwrap_or(0);
+        if term.max(past) > self.term {
+            self.become_follower(term.max(past), ctx);
         }
         let objection = match self.vote {
             _ if term < self.term => Some(RefusalReason::OldTerm),
+            _ if term == past => Some(RefusalReason::AlreadyVoted),
             Some(vote) if vote != from => Some(RefusalReason::AlreadyVoted),
             _ => self.objection(candidate_log),
         };
@@ -251,6 +255,7 @@ impl RaftNode {
         ctx.mark("leader elected");
         let silence = now.since(self.leader_contact.unwrap_or(self.booted));
         ctx.measure("leaderless_ns", i64::try_from(silence.0).unwrap_or(i64::MAX));
+        self.report_quorums(ctx);
         self.leading = Some(Box::new(LeaderState::new(self.log.last_index() + 1)));
         self.update_followers(now);
         ctx.arm(Timer::Heartbeat, self.shared.raft.heartbeat);

@@ -12,9 +12,9 @@ use std::sync::Arc;
 
 use sim_core::{Context, Peer};
 
-use super::Membership;
 use super::admin::{Action, MembershipChange};
 use super::catch_up::CatchUpStatus;
+use super::{Membership, QuorumKind};
 use crate::consensus::raft::config::Bug;
 use crate::consensus::raft::log::entry::Payload;
 use crate::consensus::raft::message::{Message, Timer};
@@ -157,11 +157,26 @@ impl RaftNode {
             ctx.mark("membership changed");
         }
         self.append_entry(Payload::Membership(Arc::new(next)), ctx);
+        self.report_quorums(ctx);
         self.update_followers(ctx.now());
         self.sync_and_replicate(ctx);
         // The servers that have acknowledged the current heartbeat round for reads may already form a quorum of the new
         // membership.
         self.check_rounds(ctx);
+    }
+
+    /// Tells the metrics whom this leader must reach, unless that is always a majority of all servers.
+    pub(crate) fn report_quorums(&self, ctx: &mut Ctx<'_>) {
+        let raft = &self.shared.raft;
+        if raft.admin.is_empty() && raft.voters.is_none() && raft.quorums.is_none() {
+            return;
+        }
+        let membership = self.membership();
+        for (side, voters) in [("voter", &membership.voters), ("outgoing_voter", &membership.outgoing)] {
+            voters.iter().for_each(|voter| ctx.measure(side, voter.index() as i64));
+        }
+        let size = Membership::quorum_size(membership.voters.len(), raft.quorums, QuorumKind::Commit);
+        ctx.measure("voters_needed", size as i64);
     }
 
     /// Acts on a committed membership entry: steps down if this leader was removed, or starts a requested transfer.
