@@ -26,8 +26,8 @@ use checks::verdict::Verdict;
 use models::Model;
 use scenarios::__private::{
     Capsule, CheckSpec, Expect, Explored, Failing, Failure, Nondeterminism, Outcome, Recheck, Regressions,
-    SEED_VARIABLE, SeedRun, ValidScenario, attempt, command, determinism, explore_with_caveats, only_seed,
-    panics, registry,
+    SEED_VARIABLE, SeedRun, ValidScenario, attempt, command, determinism, explore_with_caveats, limits,
+    only_seed, panics, registry,
 };
 use scenarios::{Campaign, CheckResult, Exploration, Seeds};
 use sim_core::__private::counted;
@@ -78,7 +78,7 @@ pub fn check_scenario<M: Model>(name: &str, scenario: &scenarios::Scenario, seed
 ///
 /// # Panics
 /// Panics if the text is invalid or the model is not deterministic. Also panics if the run or a nearby run panics or
-/// fails the capsule's check.
+/// fails the capsule's check, or if a limit stops the run and those near it.
 pub fn check_capsule<M: Model>(text: &str) {
     registry::add::<M>();
     let capsule = Capsule::parse(text, "capsule").unwrap_or_else(|reason| panic!("{reason}"));
@@ -96,6 +96,9 @@ pub fn check_capsule<M: Model>(text: &str) {
             describe_failure(&nearby, &failure),
             nearby.to_text(),
         ),
+        Recheck::Stale(reasons) if is_cut_short(&capsule) => {
+            panic!("{name}\n  the saved run has no verdict: {}", reasons.join("; "));
+        }
         state => {
             let test = test_name().unwrap_or_else(|| name.clone());
             if let Some(warning) = recheck_warning(&format!("the capsule of {test}"), &state) {
@@ -103,6 +106,10 @@ pub fn check_capsule<M: Model>(text: &str) {
             }
         }
     }
+}
+
+fn is_cut_short(capsule: &Capsule) -> bool {
+    attempt(&capsule.loaded, capsule.seed).checks.iter().any(|check| check.name == limits::CHECK)
 }
 
 fn assert_kept_runs_pass(loaded: &ValidScenario, kept: &mut Regressions) {

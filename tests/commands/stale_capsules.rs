@@ -118,6 +118,13 @@ fn a_capsule_that_tests_nothing_is_stale() {
 }
 
 #[test]
+fn a_capsule_that_a_limit_stops_does_not_pass() {
+    let cut = LOST_WRITE.replace(r#"duration: "1s""#, r#"duration: "1s", limits: (events: 3)"#);
+    let message = fails(|| check_capsule::<Raft>(&cut));
+    assert!(message.contains("no verdict") && message.contains("limit of 3 events"), "{message}");
+}
+
+#[test]
 #[ignore = "the next test runs it"]
 fn a_fixed_bug() {
     check_capsule::<Raft>(&FORGOTTEN_VOTE.replace(BUG, ""));

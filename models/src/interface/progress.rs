@@ -53,7 +53,7 @@ impl Scope<'_> {
 
 impl Observed {
     pub(crate) const NO_QUORUM: Observed = Observed::NothingDue(
-        "no quorum that can elect a leader is up and connected; end the faults earlier, or use milder ones",
+        "no quorum that can elect a leader is up and connected; end the faults earlier, or raise `run.recovery`",
     );
 
     pub(crate) fn of_gaps(gaps: Vec<Gap>) -> Observed {

@@ -158,7 +158,7 @@ fn faults_that_void_the_promise_are_excused() {
         r#"target: Nodes(["n1", "n2"]), fault: Pause"#,
     ] {
         let fault = format!(r#"faults=[(when: At("1s"), {fault})]"#);
-        expect(LOG, &[basic, &fault], "commits", ("unknown", " earlier, or "));
+        expect(LOG, &[basic, &fault], "commits", ("unknown", "run.recovery"));
         passes(LOG, &[basic, &fault, "run.recovery=2s"]);
     }
     expect(LOG, &["network.link.loss=95%"], "commits", ("unknown", "lower the loss"));
