@@ -123,4 +123,7 @@ fn nobody_wins_a_term_of_the_initial_logs() {
         run: (duration: "2s"), checks: [Invariants])"#;
     let loaded = ValidScenario::parse("test", text, &[]).unwrap_or_else(|error| panic!("{error}"));
     assert_eq!(run(&loaded, 1, &RunOptions::default()).metrics["leader_first_epoch"], 4.0);
+    let chosen = ValidScenario::parse("test", text, &["model.initial_leader=1".into()]).expect("a scenario");
+    let metrics = run(&chosen, 1, &RunOptions::default()).metrics;
+    assert!(metrics["leader_first_epoch"] == 4.0 && metrics["leader_first_ms"] < 50.0, "{metrics:?}");
 }

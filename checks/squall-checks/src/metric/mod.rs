@@ -259,14 +259,14 @@ pub const IDENTITIES: &[&str] = &[
     "handled",
     "lost_write_ns",
     messaging::projection::MEASURE,
-    "outgoing_voter",
+    "quorum_outgoing_voter",
+    "quorum_voter",
+    "quorum_voters_needed",
     "settled",
     "suspected",
     "task_done",
     "trusted",
     "unanswered",
-    "voter",
-    "voters_needed",
     "watches",
 ];
 

@@ -287,6 +287,11 @@ impl Raft {
         self.election_timeout.mean().unwrap_or_else(|| self.election_timeout.least())
     }
 
+    /// Returns the highest term in `initial_logs`, or 0.
+    pub(super) fn last_initial_term(&self) -> u64 {
+        self.initial_logs.iter().filter_map(|log| log.last().copied()).max().unwrap_or(0)
+    }
+
     /// Returns whether the node with index `node` may become leader.
     #[must_use]
     pub fn is_eligible(&self, node: usize) -> bool {

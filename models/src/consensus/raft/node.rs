@@ -325,7 +325,9 @@ impl RaftNode {
         for term in terms.into_iter().flatten() {
             self.log.append(Arc::new(Entry::new(self.log.last_index() + 1, *term, Payload::Noop)));
         }
-        self.term = self.log.last().term;
+        // The initial leader must not campaign in a term that another log already has.
+        self.term =
+            if self.is_initial_leader() { shared.raft.last_initial_term() } else { self.log.last().term };
         if self.term > 0 {
             self.storage.append(self.log.entries(), self.log.last_index(), ctx);
             self.storage.save_hard_state(self.term, None, ctx);

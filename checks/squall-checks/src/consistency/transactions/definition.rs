@@ -191,7 +191,7 @@ fn of_unread_appends(log: &Log<'_>, claim: Claim<'_>, sufficient: &Options) -> V
         Verdict::Fail(witness) => Verdict::Fail(Box::new(unread_appends::retold(log, *witness))),
         Verdict::Unknown(_) => Verdict::Unknown(
             "no read shows the order of some appends, and no order that Squall tried satisfies it; \
-             read every key at the end"
+             a last read of every key would show that order"
                 .to_owned(),
         ),
     }

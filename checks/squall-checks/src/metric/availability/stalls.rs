@@ -8,9 +8,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use sim_core::__private::{Fault, Injection, ProcessEvent, Record, Roles};
-use sim_core::{Entry, PartitionShape, Peer, RoleClass, Time};
+use sim_core::{Entry, Measure, PartitionShape, Peer, RoleClass, Time};
 
 use crate::metric::services::service_of;
+
+/// The measure with which a leader reports its [`Quorum`]. Two others name the voters at the same instant.
+const VOTERS_NEEDED: &str = "quorum_voters_needed";
 
 /// The start or the end of a node's stall.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -106,13 +109,14 @@ struct Quorum {
 impl Quorum {
     /// Returns a majority of `peers`, and then the quorums that `node` has reported.
     fn all_of(record: &Record, node: Peer, peers: &[Peer]) -> Vec<Quorum> {
-        let own =
-            |name: &str| record.measures.get(name).into_iter().flatten().filter(move |one| one.node == node);
-        let reported = own("voters_needed").map(|needed| {
+        let reported = samples(record, VOTERS_NEEDED).iter().filter(|one| one.node == node).map(|needed| {
             let members = |name: &str| {
-                own(name).filter(|one| one.at == needed.at).map(|one| Peer::node(one.value as u32)).collect()
+                let all = samples(record, name);
+                let since = all[all.partition_point(|one| one.at < needed.at)..].iter();
+                let own = since.take_while(|one| one.at == needed.at).filter(|one| one.node == node);
+                own.map(|one| Peer::node(one.value as u32)).collect()
             };
-            let (voters, outgoing) = (members("voter"), members("outgoing_voter"));
+            let (voters, outgoing) = (members("quorum_voter"), members("quorum_outgoing_voter"));
             Quorum { since: needed.at, voters, needed: needed.value as usize, outgoing }
         });
         let majority = Quorum {
@@ -131,6 +135,10 @@ impl Quorum {
     }
 }
 
+fn samples<'r>(record: &'r Record, name: &str) -> &'r [Measure] {
+    record.measures.get(name).map_or(&[], Vec::as_slice)
+}
+
 fn events(record: &Record) -> Vec<(Time, Event)> {
     if record.faults.is_empty() {
         return Vec::new();
@@ -141,9 +149,7 @@ fn events(record: &Record) -> Vec<(Time, Event)> {
         events.push((fault.at, Event::Cut(index)));
         events.extend(fault.until.map(|until| (until, Event::Mend(index))));
     }
-    events.extend(
-        record.measures.get("voters_needed").into_iter().flatten().map(|one| (one.at, Event::Report)),
-    );
+    events.extend(samples(record, VOTERS_NEEDED).iter().map(|one| (one.at, Event::Report)));
     events.sort_by_key(|(at, _)| *at);
     events
 }

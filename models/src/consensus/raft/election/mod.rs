@@ -179,8 +179,7 @@ impl RaftNode {
             return ctx.mark("vote disregarded");
         }
         // The terms of the initial logs have had their leaders, so a vote in one of them could elect a second.
-        let past =
-            self.shared.raft.initial_logs.iter().filter_map(|log| log.last().copied()).max().unwrap_or(0);
+        let past = self.shared.raft.last_initial_term();
         if term.max(past) > self.term {
             self.become_follower(term.max(past), ctx);
         }

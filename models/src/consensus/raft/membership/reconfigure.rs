@@ -172,11 +172,13 @@ impl RaftNode {
             return;
         }
         let membership = self.membership();
-        for (side, voters) in [("voter", &membership.voters), ("outgoing_voter", &membership.outgoing)] {
+        for (side, voters) in
+            [("quorum_voter", &membership.voters), ("quorum_outgoing_voter", &membership.outgoing)]
+        {
             voters.iter().for_each(|voter| ctx.measure(side, voter.index() as i64));
         }
         let size = Membership::quorum_size(membership.voters.len(), raft.quorums, QuorumKind::Commit);
-        ctx.measure("voters_needed", size as i64);
+        ctx.measure("quorum_voters_needed", size as i64);
     }
 
     /// Acts on a committed membership entry: steps down if this leader was removed, or starts a requested transfer.
