@@ -1,9 +1,12 @@
 //! The tests of the import, in one binary.
 
+mod autoscalers;
 mod capacity;
 mod common;
 mod formats;
+mod load;
 mod manifests;
+mod mesh;
 mod metrics;
 mod periods;
 mod protobuf;

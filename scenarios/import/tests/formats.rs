@@ -186,3 +186,14 @@ fn an_incomplete_last_line_and_a_span_without_a_start_are_dropped() {
             && imported.notes[2].starts_with("dropped 1 torn line")
     );
 }
+
+#[test]
+fn the_unknown_fields_of_traces_are_named_unless_they_are_empty() {
+    let mut traces = crate::common::Traces::default();
+    traces.root("api", (0.0, 10.0));
+    traces.spans[0]["links"] = serde_json::json!([{ "spanId": "7" }]);
+    traces.spans[0]["baggage"] = serde_json::json!([]);
+    traces.spans[0]["events"] = serde_json::json!([{ "name": "cache miss" }]);
+    let notes = traces.import().notes;
+    assert!(notes.contains(&"the traces: ignored `links`".into()), "{notes:?}");
+}

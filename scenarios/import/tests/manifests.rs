@@ -14,7 +14,7 @@ pub fn traces() -> String {
     traces.text()
 }
 
-fn deployment(name: &str, version: &str, replicas: &str, container: &str) -> String {
+pub fn deployment(name: &str, version: &str, replicas: &str, container: &str) -> String {
     format!(
         "apiVersion: apps/v1\nkind: Deployment\nmetadata: {{name: {name}-{version}}}\nspec:\n  replicas: {replicas}\n  template:\n    \
          metadata: {{labels: {{app: {name}, version: {version}}}}}\n    spec:\n      containers: [{{name: main, {container}}}]\n---\n\
@@ -197,4 +197,15 @@ fn an_outside_host_does_not_get_the_manifest_of_its_first_label() {
         let imported = import(&[&traces().replace("api", host), &deployment("api", "v1", "7", "")]).unwrap();
         assert_eq!(summary(&imported, host).instances, instances);
     }
+}
+
+#[test]
+fn only_a_surge_may_exceed_all_replicas() {
+    let with = |limits: &str| {
+        let replicas = format!("2\n  strategy: {{rollingUpdate: {{{limits}}}}}");
+        import(&[&deployment("api", "v1", &replicas, "")])
+    };
+    let rollout = &service(&with("maxSurge: 200%").unwrap(), "api")["rollout"];
+    assert_eq!(rollout["strategy"]["Rolling"]["max_surge"], "100%");
+    assert!(with("maxUnavailable: 200%").err().unwrap().reason.contains("up to 100%"));
 }

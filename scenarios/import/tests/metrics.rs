@@ -143,3 +143,37 @@ fn a_limit_of_a_library_or_the_kernel_is_no_pool_of_workers() {
         );
     }
 }
+
+fn reply(series: &serde_json::Value, warnings: &[&str]) -> String {
+    json!({ "status": "success", "data": { "resultType": "matrix", "result": [series] }, "warnings": warnings }).to_string()
+}
+
+#[test]
+fn a_native_histogram_counts_requests() {
+    let sample = |at: f64, count: &str| json!([1e9 + at, { "count": count, "buckets": [[0, "0.0625", "0.125", count]] }]);
+    let series = json!({
+        "metric": { "__name__": "http_server_request_duration_seconds", "job": "front" },
+        "histograms": [sample(0.0, "100"), sample(10.0, "1100")],
+    });
+    let imported = import(&[&traces(), &reply(&series, &[])]).unwrap();
+    assert_eq!(summary(&imported, "front").rate.unwrap().round(), 100.0, "{:?}", imported.notes);
+}
+
+#[test]
+fn a_name_in_quotes_is_a_name() {
+    check_rate(&[("process_open_fds", 9.0), ("{'http.requests_total','service.name'='front'}", 50.0)], 50);
+}
+
+#[test]
+fn what_a_reply_has_besides_samples_is_named() {
+    let series =
+        json!({ "metric": { "__name__": "http_requests_total", "job": "front" }, "summaries": [[0, "1"]] });
+    let imported = import(&[&traces(), &reply(&series, &["partial response"])]).unwrap();
+    for part in [
+        "ignored the fields `summaries`",
+        "without a number of http_requests_total",
+        "warns: partial response",
+    ] {
+        assert!(has_note(&imported, part), "{part}: {:?}", imported.notes);
+    }
+}

@@ -143,3 +143,42 @@ fn two_scrapes_count_their_difference_and_grpc_has_its_own_status() {
     assert!(route["requests"] == 1_000 && route["errors"]["observed"] == 0.3, "{route}");
     assert_eq!(code(&bench.squall(&arguments)), 1);
 }
+
+const ANSWERS_IN_200_MS: &str = "model: {Service: {services: {api: {workers: 99, steps: [{Work: 200ms}]}}}}\nload: {api: 20/s}\nrun: {duration: 9s}";
+
+#[test]
+fn only_the_spans_of_servers_are_requests() {
+    let mut scrape = String::new();
+    for (kind, name, count, ms) in [("SERVER", "GET /", 1_000, 200.0), ("CLIENT", "SELECT", 5_000, 2.0)] {
+        for bound in [5.0, 100.0, 250.0, f64::INFINITY] {
+            let labels = format!(
+                "service_name=\"api\",span_name=\"{name}\",span_kind=\"SPAN_KIND_{kind}\",le=\"{bound}\""
+            );
+            let count = if ms <= bound { count } else { 0 };
+            scrape
+                .push_str(&format!("traces_span_metrics_duration_milliseconds_bucket{{{labels}}} {count}\n"));
+        }
+    }
+    let bench = Workbench::new("span-metrics");
+    bench.write("model.yaml", ANSWERS_IN_200_MS).write("scrape.prom", scrape);
+    let routes =
+        bench.json(&["validate", "model.yaml", "--against", "scrape.prom", "--seeds", "1"])["routes"].take();
+    assert!(routes[0]["requests"] == 1_000 && routes[0]["agrees"] == true && routes[1].is_null(), "{routes}");
+}
+
+#[test]
+fn a_native_histogram_gives_the_percentiles_of_its_period() {
+    let (fast, slow) =
+        (serde_json::json!([0, "0.001", "0.002", "9000"]), serde_json::json!([0, "0.19", "0.21", "500"]));
+    let reply = serde_json::json!({ "data": { "resultType": "matrix", "result": [{
+        "metric": { "__name__": "http_server_request_duration_seconds", "job": "api" },
+        "histograms": [[0, { "count": "9000", "buckets": [fast] }], [30, { "count": "9500", "buckets": [fast, slow] }]],
+    }] } });
+    let bench = Workbench::new("native");
+    bench.write("model.yaml", ANSWERS_IN_200_MS).write("reply.json", reply.to_string());
+    let route = bench.json(&["validate", "model.yaml", "--against", "reply.json", "--seeds", "1"])["routes"]
+        [0]
+    .take();
+    assert!(route["requests"] == 500 && route["agrees"] == true, "{route}");
+    assert!((route["p50_ms"]["observed"].as_f64().unwrap() - 200.0).abs() < 0.1, "{route}");
+}

@@ -92,11 +92,12 @@ impl Fitter<'_> {
     }
 
     pub(super) fn plain_edge(&self, target: u32) -> Edge {
-        let operation = self.recording.text(self.recording.route(target).operation).into();
+        let operation = self.recording.route(target).operation;
         Edge {
             to: self.recording.service_of(target),
             route: self.route_name(target),
-            operation,
+            operation: self.recording.text(operation).into(),
+            is_grpc: self.recording.spans.grpc_operations.contains(&operation),
             ..Edge::default()
         }
     }

@@ -5,13 +5,14 @@ mod calls;
 mod classes;
 mod distribution;
 mod flow;
+mod load;
 mod order;
 mod service;
 mod steps;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::__private::{counted, short, whole};
+use sim_core::__private::{counted, whole};
 
 use crate::capacity::{Capacity, Limit};
 use crate::recording::arrivals::{self, Arrivals};
@@ -19,7 +20,7 @@ use crate::recording::{Call, NONE, Recording, Request, Role};
 use crate::scenario::yaml::Item;
 use crate::scenario::{Entry, Graph, Line, Route, Service, Step, Topic};
 use crate::spans::{Name, Status};
-use crate::statistics::{Moments, peak_overlap, quantile, sorted, thinned};
+use crate::statistics::{Moments, peak_overlap, thinned};
 use flow::{Flow, flows};
 use steps::Builder;
 
@@ -272,7 +273,12 @@ impl<'a> Fitter<'a> {
             (self.plain_edge(*route), (peak as f32 * requests[0].weight).ceil() as u32)
         });
         let comment = counted(self.unanswered[topic as usize].len() as u64, "message");
-        Topic { name: self.recording.service_of(topic), comment, subscriptions: subscriptions.collect() }
+        Topic {
+            name: self.recording.service_of(topic),
+            comment,
+            subscriptions: subscriptions.collect(),
+            has_broker: false,
+        }
     }
 
     /// Returns the load of each entry point. Several sources of load for one route are added.
@@ -291,10 +297,9 @@ impl<'a> Fitter<'a> {
             let arrivals: Vec<(i64, f32)> =
                 sources.iter().flat_map(|source| source.arrivals.iter().copied()).collect();
             let is_partial = sources.iter().any(|source| source.is_partial);
-            let (rates, comment) = rates(&arrivals, self.arrivals.period, is_partial);
-            let burst =
-                self.arrivals.period.filter(|_| !is_partial).and_then(|period| burst(&arrivals, period));
-            notes.extend(burst.map(|burst| format!("{}: {burst}", self.recording.entry_name(target))));
+            let load::Load { rates, comment, notes: own } =
+                load::fit(&arrivals, self.arrivals.period, is_partial);
+            notes.extend(own.iter().map(|note| format!("{}: {note}", self.recording.entry_name(target))));
             Entry { edge, rates, comment }
         };
         by_target.into_iter().map(entry).collect()
@@ -309,32 +314,4 @@ fn failing(share: f64, statuses: &[Status], comment: &str) -> Vec<Line> {
     let reject = (http + grpc > 0).then_some(Step::Reject { share: rejected, is_grpc: grpc > http });
     let fail = (http + grpc < statuses.len()).then(|| Step::Fail((share - rejected) / (1.0 - rejected)));
     reject.into_iter().chain(fail).map(|step| step.because(comment)).collect()
-}
-
-/// Describes arrivals that fill less than a third of the period.
-fn burst(arrivals: &[(i64, f32)], period: f64) -> Option<String> {
-    let times = sorted(arrivals.iter().map(|(at, _)| *at));
-    let seconds = (quantile(&times, 0.95) - quantile(&times, 0.05)) as f64 / 0.9e9;
-    let weight: f64 = arrivals.iter().map(|(_, weight)| f64::from(*weight)).sum();
-    (times.len() >= 30 && seconds > 0.0 && seconds < period / 3.0).then(|| {
-        let [rate, seconds, period] = [weight / seconds, seconds, period].map(short);
-        format!("its requests come in a burst of {seconds} s within {period} s; if the export covers only that period, set its load to {rate}/s")
-    })
-}
-
-/// Returns one rate, or one for each part of the period if they differ by more than chance.
-fn rates(arrivals: &[(i64, f32)], period: Option<f64>, is_flat: bool) -> (Vec<f64>, String) {
-    let count = counted(arrivals.len() as u64, "trace");
-    let Some(period) = period else { return (vec![1.0], format!("guessed: {count} cannot show a rate")) };
-    let parts = if is_flat { 1 } else { (arrivals.len() / 200).clamp(1, 12) };
-    let mut rates = vec![0.0; parts];
-    for (at, weight) in arrivals {
-        rates[((*at as f64 / 1e9 / period * parts as f64) as usize).min(parts - 1)] +=
-            f64::from(*weight) * parts as f64 / period;
-    }
-    let mean = rates.iter().sum::<f64>() / parts as f64;
-    let by_chance = (4.0 / (arrivals.len() as f64 / parts as f64).sqrt()).max(0.15);
-    let varies = rates.iter().any(|rate| (rate / mean - 1.0).abs() > by_chance);
-    let comment = format!("{count} in {period:.1} s");
-    if varies { (rates, comment + "; the curve is stretched to the run") } else { (vec![mean], comment) }
 }

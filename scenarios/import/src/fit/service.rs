@@ -98,11 +98,13 @@ impl Fitter<'_> {
     }
 }
 
-/// Returns the rate in the busiest part of the period, as a multiple of the mean. A part has 500 requests on average.
+/// Returns the rate in the busiest part of the period, as a multiple of the mean. A part is a burst, or has 500 requests on
+/// average.
 fn peak_factor(starts: &[i64]) -> f64 {
     let size = starts.len().div_ceil((starts.len() / 500).clamp(1, 20));
     let length = |part: &[i64]| (part[part.len() - 1] - part[0]).max(1) as f64 / part.len() as f64;
-    starts.chunks_exact(size).map(|part| length(starts) / length(part)).fold(1.0, f64::max)
+    let busiest = starts.chunks_exact(size).map(|part| length(starts) / length(part)).fold(1.0, f64::max);
+    super::load::burst_factor(starts, busiest).unwrap_or(busiest)
 }
 
 fn waits(evidence: &Evidence, noun: &str) -> String {

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_core::__private::counted;
 
+use super::autoscalers;
 use super::cluster::{App, Cluster, WORKLOADS};
 use super::document::Node;
 
@@ -26,7 +27,8 @@ impl<'a> Cluster<'a> {
             let is_rule = matches!(object.kind(), "VirtualService" | "DestinationRule");
             let is_read = is_rule
                 || WORKLOADS.contains(&object.kind())
-                || matches!(object.kind(), "Service" | "HorizontalPodAutoscaler");
+                || autoscalers::KINDS.contains(&object.kind())
+                || object.kind() == "Service";
             if let (all, 0) = object.tally() {
                 named += all;
                 if !is_read {

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::ManifestCounts;
+use super::autoscalers::Autoscaler;
 use super::containers::{containers, variables};
 use super::document::{File, Node};
 use super::hosts::{Host, resolves_to};
@@ -185,10 +186,8 @@ impl<'a> Cluster<'a> {
 
     /// Returns the most replicas that a workload or its autoscaler states.
     fn size(&self, workload: Node<'a>) -> u32 {
-        let hpa = self
-            .all("HorizontalPodAutoscaler")
-            .find(|hpa| hpa.get("spec.scaleTargetRef.name").text() == workload.name());
-        hpa.map_or(workload.get("spec.replicas"), |hpa| hpa.get("spec.maxReplicas"))
+        self.autoscaler(&[workload])
+            .map_or(workload.get("spec.replicas"), Autoscaler::max)
             .text()
             .parse()
             .unwrap_or(1)

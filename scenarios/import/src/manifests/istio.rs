@@ -12,7 +12,7 @@ use super::cluster::{App, Cluster};
 use super::document::Node;
 use super::hosts::Host;
 use super::scope::Caller;
-use super::sidecar::{self, TrafficPolicy};
+use super::sidecar::{self, Callee, TrafficPolicy};
 use super::split::Version;
 use crate::error::ImportError;
 use crate::scenario::{Edge, Graph, Step};
@@ -58,7 +58,7 @@ fn injection(workload: Node<'_>) -> Option<Node<'_>> {
 
 impl<'a> Cluster<'a> {
     /// Returns whether there is a mesh, whose defaults apply without a rule.
-    fn has_mesh(&self) -> bool {
+    pub(super) fn has_mesh(&self) -> bool {
         let injects = |namespace: Node<'a>| {
             let labels = namespace.get("metadata.labels");
             let stated = label(labels, "istio-injection")
@@ -224,19 +224,16 @@ impl<'a, 'c> Rules<'a, 'c> {
         TrafficPolicy { layers, source: rule.map(Node::source).unwrap_or_default() }
     }
 
-    /// Returns whether the Service's ports say that it does not speak HTTP or gRPC.
-    fn is_opaque(&self) -> bool {
-        let is_opaque = |port: Node<'_>| {
+    /// Returns whether each of the Service's ports names one of the protocols.
+    fn speaks(&self, protocols: &[&str]) -> bool {
+        let speaks = |port: Node<'_>| {
             let mut names = [port.get("appProtocol").text(), port.get("name").text()].into_iter();
-            names.any(|name| {
-                ["tcp", "tls", "https", "udp", "redis", "mysql", "mongo"]
-                    .contains(&name.split('-').next().unwrap_or(name))
-            })
+            names.any(|name| protocols.contains(&name.split('-').next().unwrap_or(name)))
         };
         self.app
             .service
             .map(|service| service.get("spec.ports"))
-            .is_some_and(|ports| ports.items().next().is_some() && ports.items().all(is_opaque))
+            .is_some_and(|ports| ports.items().next().is_some() && ports.items().all(speaks))
     }
 
     /// Gives each call to a version its sidecar, except those from the services `direct`. `callers` has the services
@@ -257,12 +254,14 @@ impl<'a, 'c> Rules<'a, 'c> {
         callee.for_each_step(&mut |line| is_grpc |= matches!(line.step, Step::Reject { is_grpc: true, .. }));
         let has_defaults = self.cluster.has_mesh()
             && callee.demand.is_none_or(|demand| demand.is_traced)
-            && !self.is_opaque();
+            && !self.speaks(&["tcp", "tls", "https", "udp", "redis", "mysql", "mongo"]);
+        let is_http2 = self.speaks(&["grpc", "http2", "kubernetes.io/h2c"]);
         let mut result = Ok(());
         let mut change = |edge: &mut Edge, rules: &Rules<'a, '_>, sender: Sender| {
             if result.is_ok() {
                 let route = rules.route(&edge.operation, sender);
-                result = sidecar::apply(edge, route, &rules.traffic_policy(version.subset), is_grpc, remarks);
+                let callee = Callee { rejects_as_grpc: is_grpc, is_http2: is_http2 || edge.is_grpc };
+                result = sidecar::apply(edge, route, &rules.traffic_policy(version.subset), callee, remarks);
             }
         };
         let is_specific = |rule: &Node<'_>| !rule.get("spec.host").text().starts_with('*');

@@ -1,6 +1,7 @@
 //! Kubernetes and Istio manifests, laid over a graph.
 
 mod accounts;
+mod autoscalers;
 mod cluster;
 mod containers;
 mod document;
@@ -16,7 +17,7 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use crate::error::{ImportError, nearest};
-use crate::scenario::Graph;
+use crate::scenario::{Graph, Topic};
 use cluster::App;
 pub(crate) use cluster::Cluster;
 pub(crate) use document::File;
@@ -64,8 +65,7 @@ impl<'a> Cluster<'a> {
             let rules = istio::Rules::of(self, app, Caller::default());
             app.apply();
             for version in split::apply(graph, name, app, &rules, notes)? {
-                let service = graph.services.iter_mut().find(|service| service.summary.name == version.name);
-                service.map(|service| pods::apply(service, &version.workloads, self)).transpose()?;
+                self.apply_pods(graph, &version)?;
                 placed.push((app, version));
             }
         }
@@ -105,6 +105,20 @@ impl<'a> Cluster<'a> {
         let unused = self.note_unmatched(&names, &apps, notes);
         let [fields, fields_applied, fields_named] = self.account(&unused, notes);
         Ok(ManifestCounts { fields, fields_applied, fields_named, ..self.counts()? })
+    }
+
+    fn apply_pods(&self, graph: &mut Graph, version: &split::Version<'a>) -> Result<(), ImportError> {
+        let Some(service) = graph.services.iter_mut().find(|service| service.summary.name == version.name)
+        else {
+            return Ok(());
+        };
+        let delivers =
+            |topic: &&mut Topic| topic.subscriptions.iter().any(|(edge, _)| edge.to == version.name);
+        let topics: Vec<&mut Topic> = graph.topics.iter_mut().filter(delivers).collect();
+        if pods::apply(service, &version.workloads, self, !topics.is_empty())? {
+            topics.into_iter().for_each(|topic| topic.has_broker = true);
+        }
+        Ok(())
     }
 
     /// Notes the services without an application, and returns the applications without a service. `apps` has an item for

@@ -1,12 +1,13 @@
-//! Replicas, CPU, probes and autoscalers of Kubernetes, as settings of a service.
+//! Replicas, CPU, probes and rollouts of Kubernetes, as settings of a service.
 //!
 //! Omitted fields stay omitted, because Squall has Kubernetes' defaults. Fields: `apps/v1`, `core/v1` and `autoscaling/v2`
 //! in <https://github.com/kubernetes/api/tree/10b39a39b>.
 
 use sim_core::__private::counted;
 
+use super::autoscalers::{Autoscaler, Pods};
 use super::cluster::Cluster;
-use super::containers::containers;
+use super::containers::{containers, cpu_settings};
 use super::document::Node;
 use crate::error::ImportError;
 use crate::scenario::yaml::{Yaml, item};
@@ -14,33 +15,26 @@ use crate::scenario::{Service, set};
 
 type Fields = Vec<(&'static str, Yaml)>;
 
-/// Applies the workloads of a service. All give replicas, and the first gives the other settings.
-pub(super) fn apply(
+/// Applies the workloads of a service. All give replicas, and the first gives the other settings. `consumes` says that a
+/// topic delivers to the service. Returns whether it scales by the lag of those messages.
+pub(super) fn apply<'a>(
     service: &mut Service,
-    workloads: &[Node<'_>],
-    cluster: &Cluster<'_>,
-) -> Result<(), ImportError> {
-    let Some(&workload) = workloads.first() else { return Ok(()) };
-    let targets = |hpa: &Node<'_>| {
-        let is_beside = |one: &Node<'_>| {
-            hpa.namespace() == one.namespace() || hpa.namespace().is_empty() || one.namespace().is_empty()
-        };
-        workloads
-            .iter()
-            .filter(|one| is_beside(one))
-            .any(|one| hpa.get("spec.scaleTargetRef.name").text() == one.name())
-    };
-    let (hpa, source) = (cluster.all("HorizontalPodAutoscaler").find(targets), workload.source());
-    replicas(service, workloads, hpa)?;
+    workloads: &[Node<'a>],
+    cluster: &Cluster<'a>,
+    consumes: bool,
+) -> Result<bool, ImportError> {
+    let Some(&workload) = workloads.first() else { return Ok(false) };
+    let (autoscaler, source) = (cluster.autoscaler(workloads), workload.source());
+    replicas(service, workloads, autoscaler)?;
     rollout(service, workload)?;
     let all = containers(workload);
-    let Some(&container) = all.first() else { return Ok(()) };
+    let Some(&container) = all.first() else { return Ok(false) };
     let name = container.get("name").applied();
     if all.len() > 1 {
         let others = Vec::from_iter(all[1..].iter().map(|other| other.get("name").text())).join(", ");
         service.remarks.push(format!("read the container {name} of {source}, and ignored {others}"));
     }
-    let request = cpu(service, container, &source)?;
+    cpu(service, container, &source)?;
     for (field, key) in
         [("livenessProbe", "liveness"), ("readinessProbe", "readiness"), ("startupProbe", "startup")]
     {
@@ -57,13 +51,18 @@ pub(super) fn apply(
     if !lifecycle.is_empty() {
         set(&mut service.settings, "lifecycle", Yaml::map(lifecycle), format!("{source}; missing: `start`"));
     }
-    hpa.map_or(Ok(()), |hpa| autoscaler(service, hpa, name, request))
+    let pods = Pods { cluster, workload, consume: consumes };
+    autoscaler.map_or(Ok(false), |autoscaler| autoscaler.apply(service, &pods))
 }
 
-fn replicas(service: &mut Service, workloads: &[Node<'_>], hpa: Option<Node<'_>>) -> Result<(), ImportError> {
+fn replicas(
+    service: &mut Service,
+    workloads: &[Node<'_>],
+    autoscaler: Option<Autoscaler<'_>>,
+) -> Result<(), ImportError> {
     let stated: Vec<Option<u32>> =
         workloads.iter().map(|one| one.get("spec.replicas").count()).collect::<Result<_, _>>()?;
-    let least = hpa.map(|hpa| hpa.get("spec.minReplicas").count()).transpose()?.flatten().unwrap_or(0);
+    let least = autoscaler.map(|autoscaler| autoscaler.min().count()).transpose()?.flatten().unwrap_or(0);
     let replicas =
         stated.iter().fold(0u32, |sum, replicas| sum.saturating_add(replicas.unwrap_or(1))).max(least);
     let (traced, is_counted) =
@@ -77,7 +76,7 @@ fn replicas(service: &mut Service, workloads: &[Node<'_>], hpa: Option<Node<'_>>
     }
     let (replicas, traced) = (replicas.max(1), service.summary.instances);
     // A DaemonSet has no number of replicas, and an autoscaler overrides it. The traces know better.
-    if is_counted && (hpa.is_some() || workloads[0].kind() == "DaemonSet") {
+    if is_counted && (autoscaler.is_some() || workloads[0].kind() == "DaemonSet") {
         return Ok(());
     }
     let has_workers = is_counted
@@ -109,17 +108,13 @@ fn rollout(service: &mut Service, workload: Node<'_>) -> Result<(), ImportError>
     let strategy = workload.get("spec.strategy");
     let amount = |(field, key): (&'static str, &'static str)| {
         let node = strategy.get("rollingUpdate").get(field);
-        let is_valid = node
-            .applied()
-            .trim_end_matches('%')
-            .parse::<u32>()
-            .is_ok_and(|count| count <= 100 || !node.text().ends_with('%'));
-        node.exists().then(|| {
-            if is_valid {
-                Ok((key, Yaml::word(node.text())))
-            } else {
-                Err(node.invalid("a count, or a share up to 100%"))
-            }
+        let is_share = node.text().ends_with('%');
+        node.exists().then(|| match node.applied().trim_end_matches('%').parse::<u32>() {
+            Ok(count) if count <= 100 || !is_share => Ok((key, Yaml::word(node.text()))),
+            // The new ReplicaSet never has more pods than the Deployment, so a larger surge changes nothing.
+            Ok(_) if field == "maxSurge" => Ok((key, Yaml::word("100%"))),
+            _ if field == "maxSurge" => Err(node.invalid("a count, or a share such as 25%")),
+            _ => Err(node.invalid("a count, or a share up to 100%")),
         })
     };
     let mut fields =
@@ -173,12 +168,9 @@ fn seconds(node: Node<'_>, names: &[(&'static str, &'static str)]) -> Result<Fie
     names.iter().filter_map(one).collect()
 }
 
-/// Sets the CPU request and limit, and returns the request.
-fn cpu(service: &mut Service, container: Node<'_>, source: &str) -> Result<Option<f64>, ImportError> {
-    let cores =
-        |path| Ok(container.get(path).cores()?.filter(|cores| *cores > 0.0).map(|cores| cores.max(0.001)));
-    let (request, limit): (Option<f64>, Option<f64>) =
-        (cores("resources.requests.cpu")?, cores("resources.limits.cpu")?);
+/// Sets the CPU request and limit.
+fn cpu(service: &mut Service, container: Node<'_>, source: &str) -> Result<(), ImportError> {
+    let (request, limit) = cpu_settings(container)?;
     if let Some(limit) = limit.filter(|limit| request.is_some_and(|request| request > *limit)) {
         return Err(container
             .get("resources.requests.cpu")
@@ -193,7 +185,7 @@ fn cpu(service: &mut Service, container: Node<'_>, source: &str) -> Result<Optio
         .map(|limit| (limit, source.into()))
         .or(service.cpu_limit.take().filter(|(cores, _)| is_enough(*cores)));
     service.cores.take_if(|cores| !is_enough(cores.value.into()));
-    Ok(request.or(limit))
+    Ok(())
 }
 
 fn probe(node: Node<'_>) -> Result<Yaml, ImportError> {
@@ -221,91 +213,4 @@ fn probe(node: Node<'_>) -> Result<Yaml, ImportError> {
         );
     }
     Ok(Yaml::map(fields))
-}
-
-fn autoscaler(
-    service: &mut Service,
-    hpa: Node<'_>,
-    container: &str,
-    request: Option<f64>,
-) -> Result<(), ImportError> {
-    let (spec, source) = (hpa.get("spec"), hpa.source());
-    spec.get("scaleTargetRef").apply();
-    let min = spec.get("minReplicas").count()?.unwrap_or(1).max(1);
-    let max = spec.get("maxReplicas").count()?.filter(|max| *max >= min);
-    let max = max.ok_or_else(|| spec.get("maxReplicas").invalid(format!("at least minReplicas ({min})")))?;
-    let mut target = spec.get("targetCPUUtilizationPercentage").count()?.map(f64::from);
-    for metric in spec.get("metrics").items() {
-        let resource = if metric.get("resource").exists() {
-            metric.get("resource")
-        } else {
-            metric.get("containerResource")
-        };
-        if resource.get("name").text() != "cpu" {
-            service.remarks.push(format!("ignored a metric other than CPU in {source}"));
-            continue;
-        }
-        if !["", container].contains(&resource.get("container").text()) {
-            service.remarks.push(format!("ignored the CPU target of another container in {source}"));
-            continue;
-        }
-        [metric.get("type"), resource.get("name"), resource.get("container"), resource.get("target.type")]
-            .into_iter()
-            .for_each(Node::apply);
-        let share = resource
-            .get("target.averageUtilization")
-            .count()?
-            .or(resource.get("targetAverageUtilization").count()?);
-        let absolute = resource
-            .get("target.averageValue")
-            .cores()?
-            .zip(request)
-            .map(|(cores, request)| 100.0 * cores / request);
-        target = share.map(f64::from).or(absolute);
-    }
-    service.summary.instances = service.summary.instances.clamp(min, max);
-    let default = spec.get("metrics").items().next().is_none().then_some(80.0);
-    let Some(target) = target.or(default).filter(|target| *target > 0.0 && request.is_some()) else {
-        service
-            .remarks
-            .push(format!("ignored {source}, because it needs a CPU target and the pods a CPU request"));
-        return Ok(());
-    };
-    let cores = service.summary.rate.zip(service.summary.work_ms).map_or(0.0, |(rate, ms)| rate * ms / 1e3);
-    let share = 100.0 * cores / f64::from(service.summary.instances) / request.unwrap_or(1.0);
-    if share > 1.1 * target && service.summary.instances < max && service.cpu_seconds.is_none() {
-        service.remarks.push(format!(
-            "as CPU time, its work is {share:.0}% of the request, so {source} may scale up where the real one did not; \
-             import its CPU metrics, or set `cpu_share`"
-        ));
-    }
-    let rule = Yaml::variant("Target", Yaml::list([Yaml::variant("Cpu", Yaml::share(target / 100.0))]));
-    let mut fields = vec![("min", Yaml::word(min)), ("max", Yaml::word(max)), ("rule", rule)];
-    for (path, name) in [("behavior.scaleUp", "up"), ("behavior.scaleDown", "down")] {
-        let behavior = behavior(spec.get(path))?;
-        fields.extend((!behavior.is_empty()).then(|| (name, Yaml::map(behavior))));
-        Some(spec.get(path).get("selectPolicy"))
-            .filter(|choice| choice.text() == "Max")
-            .into_iter()
-            .for_each(Node::apply);
-    }
-    set(&mut service.settings, "autoscale", Yaml::map(fields), format!("{source}; missing: `start`"));
-    Ok(())
-}
-
-fn behavior(node: Node<'_>) -> Result<Fields, ImportError> {
-    let mut fields = seconds(node, &[("stabilizationWindowSeconds", "window")])?;
-    let limit = |policy: Node<'_>| {
-        let name = match policy.get("type").applied() {
-            "Pods" => "Instances",
-            "Percent" => "Percent",
-            _ => return Err(policy.get("type").invalid("Pods or Percent")),
-        };
-        let (value, period) =
-            (policy.get("value").count()?.unwrap_or(1), policy.get("periodSeconds").count()?.unwrap_or(15));
-        Ok(Yaml::variant(name, Yaml::list([Yaml::word(value), Yaml::word(format!("{period}s"))])))
-    };
-    let limits: Vec<Yaml> = node.get("policies").items().map(limit).collect::<Result<_, _>>()?;
-    fields.extend((!limits.is_empty()).then(|| ("limits", Yaml::list(limits))));
-    Ok(fields)
 }

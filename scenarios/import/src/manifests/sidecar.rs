@@ -33,6 +33,14 @@ impl<'a> TrafficPolicy<'a> {
     }
 }
 
+/// What the traces and the Service say about the callee's protocol.
+#[derive(Clone, Copy)]
+pub(super) struct Callee {
+    /// Whether it rejects requests with gRPC's `UNAVAILABLE`.
+    pub(super) rejects_as_grpc: bool,
+    pub(super) is_http2: bool,
+}
+
 /// Returns the count at `path` in a block. Istio reads 0 as its default.
 fn count(block: Option<Node<'_>>, path: &'static str) -> Result<Option<u32>, ImportError> {
     Ok(block.map(|block| block.get(path).count()).transpose()?.flatten().filter(|count| *count > 0))
@@ -51,13 +59,12 @@ fn either(key: &str, stated: Option<Yaml>, source: &str, default: Yaml) -> Item 
     stated.map_or_else(|| item(key, default, DEFAULT), |value| item(key, value, source))
 }
 
-/// Sends a call through a sidecar. The application's own timeouts and retries stay around it. `is_grpc` says that the
-/// callee rejects requests with gRPC's `UNAVAILABLE`.
+/// Sends a call through a sidecar. The application's own timeouts and retries stay around it.
 pub(super) fn apply(
     edge: &mut Edge,
     route: Option<Route<'_>>,
     policy: &TrafficPolicy<'_>,
-    is_grpc: bool,
+    callee: Callee,
     remarks: &mut BTreeSet<String>,
 ) -> Result<(), ImportError> {
     let (http, source) =
@@ -70,7 +77,7 @@ pub(super) fn apply(
     let retries = retries(
         http.map(|http| http.get("retries")).filter(|retries| retries.exists()),
         &source,
-        is_grpc,
+        callee.rejects_as_grpc,
         is_hashed,
     )?;
     // A timeout or retries that the traces show are the application's, unless they are these.
@@ -80,7 +87,7 @@ pub(super) fn apply(
     edge.policies.retain(|layer| if layer.key == "Timeout" { !is_ours } else { !has_retries });
     edge.has_mesh_timeout = times.iter().any(Option::is_some);
     settings.extend(retries);
-    settings.extend(cluster(policy)?);
+    settings.extend(cluster(policy, callee.is_http2)?);
     settings.extend(outlier_detection(policy, remarks)?);
     edge.settings.retain(|setting| setting.key != "balancer");
     set(&mut edge.settings, "sidecar", Yaml::Map(settings), "");
@@ -144,7 +151,7 @@ fn retries(
 }
 
 /// Returns the settings of the balancer, the connections and the circuit breakers.
-fn cluster(policy: &TrafficPolicy<'_>) -> Result<Vec<Item>, ImportError> {
+fn cluster(policy: &TrafficPolicy<'_>, is_http2: bool) -> Result<Vec<Item>, ImportError> {
     let (pool, source) = (policy.block("connectionPool"), policy.source.as_str());
     let algorithm = policy.block("loadBalancer").map(algorithm).transpose()?.flatten();
     let connect = time(pool, "tcp.connectTimeout")?.map(|time| Yaml::duration(time.max(1e6)));
@@ -152,12 +159,8 @@ fn cluster(policy: &TrafficPolicy<'_>) -> Result<Vec<Item>, ImportError> {
         either("lb_policy", algorithm.map(Yaml::word), source, Yaml::word("LEAST_REQUEST")),
         either("connect_timeout", connect, source, Yaml::word("10s")),
     ];
-    for (key, path) in [
-        ("max_connections", "tcp.maxConnections"),
-        ("max_pending_requests", "http.http1MaxPendingRequests"),
-        ("max_requests", "http.http2MaxRequests"),
-        ("max_retries", "http.maxRetries"),
-    ] {
+    settings.extend(connection_limits(pool, source, is_http2)?);
+    for (key, path) in [("max_requests", "http.http2MaxRequests"), ("max_retries", "http.maxRetries")] {
         settings.push(either(key, count(pool, path)?.map(Yaml::word), source, Yaml::word(u32::MAX)));
     }
     if let Some(budget) = policy.block("retryBudget") {
@@ -173,6 +176,23 @@ fn cluster(policy: &TrafficPolicy<'_>) -> Result<Vec<Item>, ImportError> {
         settings.push(item("retry_budget", Yaml::map(fields), format!("`retryBudget` of {source}")));
     }
     Ok(settings)
+}
+
+/// Returns the limits on connections and on the requests that wait for one. The preset has a connection for each request,
+/// but those of HTTP/2 share one, up to its limit of streams ("Connection pooling" in Envoy's manual).
+fn connection_limits(pool: Option<Node<'_>>, source: &str, is_http2: bool) -> Result<[Item; 2], ImportError> {
+    let mut connections = count(pool, "tcp.maxConnections")?;
+    let mut pending = count(pool, "http.http1MaxPendingRequests")?;
+    let mut source = source.to_owned();
+    let is_upgraded = pool.is_some_and(|pool| pool.get("http.h2UpgradePolicy").applied() == "UPGRADE");
+    if is_http2 || is_upgraded {
+        let streams = count(pool, "http.maxConcurrentStreams")?.unwrap_or(u32::MAX);
+        connections = connections.map(|connections| connections.saturating_mul(streams));
+        pending = pending.map(|pending| if streams == u32::MAX { streams } else { pending });
+        source.push_str("; with HTTP/2, calls share a connection");
+    }
+    let limits = [("max_connections", connections), ("max_pending_requests", pending)];
+    Ok(limits.map(|(key, stated)| either(key, stated.map(Yaml::word), &source, Yaml::word(u32::MAX))))
 }
 
 fn algorithm(balancer: Node<'_>) -> Result<Option<&'static str>, ImportError> {

@@ -41,9 +41,6 @@ const CONNECTIONS: [&str; 4] = [
 ];
 const CORES: [&str; 2] = ["go_sched_gomaxprocs_threads", "system_cpu_count"];
 
-/// Words of the routes that monitors call, and that are seldom traced.
-const PROBES: [&str; 7] = ["metrics", "prometheus", "health", "healthz", "readyz", "livez", "ready"];
-
 /// A number, and the name of the metric that states it.
 #[derive(Clone, Debug)]
 pub(crate) struct Stated<T> {
@@ -136,7 +133,7 @@ pub(crate) fn facts(metrics: &Metrics, notes: &mut Vec<String>) -> BTreeMap<Stri
     }));
     let probes =
         services.values().flatten().filter(|(name, _)| used.contains(*name)).flat_map(|(_, family)| family);
-    let probes = probes.filter(|series| !is_request(series)).count();
+    let probes = probes.filter(|series| !series.counts_requests()).count();
     notes.extend(
         (probes > 0)
             .then(|| format!("ignored {probes} series that count health checks, scrapes or outgoing calls")),
@@ -173,7 +170,7 @@ fn of_service<'a>(
         // A server of gRPC often has a counter of HTTP that sees only probes.
         let (name, family) = listed
             .chain(similar)
-            .find(|(_, family)| family.iter().any(|series| is_request(series)) || known != REQUESTS)?;
+            .find(|(_, family)| family.iter().any(|series| series.counts_requests()) || known != REQUESTS)?;
         used.insert(*name);
         Some(&family[..])
     };
@@ -206,7 +203,7 @@ fn of_service<'a>(
     };
     let requests = find(&REQUESTS, is_count_of_requests);
     let requests: Vec<&Series> =
-        requests.unwrap_or_default().iter().copied().filter(|series| is_request(series)).collect();
+        requests.unwrap_or_default().iter().copied().filter(|series| series.counts_requests()).collect();
     let (cpu, uptime) = (
         find(&CPU, |_, _| false).unwrap_or_default(),
         find(&["process_uptime_seconds"], |_, _| false).unwrap_or_default(),
@@ -285,12 +282,6 @@ fn is_size_of_workers(name: &str, service: &str) -> bool {
         && has(&["max", "size", "limit", "capacity"])
         && !has(&others)
         && !is_of_kernel
-}
-
-fn is_request(series: &Series) -> bool {
-    let is_probe = series.route().rsplit('/').take(2).any(|word| PROBES.contains(&word))
-        || series.label("grpc_service").starts_with("grpc.health");
-    !is_probe && matches!(series.label("span_kind"), "" | "SPAN_KIND_SERVER" | "SPAN_KIND_CONSUMER")
 }
 
 /// Returns the median over the instances of a gauge's highest value. Puma has a series for each process of an instance.

@@ -3,6 +3,7 @@
 
 mod facts;
 mod rates;
+mod reply;
 mod scrape;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,6 +15,7 @@ use crate::error::ImportError;
 use crate::recording::Recording;
 use crate::spans::Spans;
 pub(crate) use facts::{Facts, Stated};
+pub(crate) use reply::LOWER_BOUND;
 use scrape::Sample;
 pub(crate) use scrape::{Labels, Scrape};
 
@@ -33,6 +35,9 @@ const ENVIRONMENT_LABELS: [&str; 6] = [
 ];
 const ROUTE_LABELS: [&str; 8] =
     ["span_name", "http_route", "route", "handler", "uri", "path", "operation", "exported_endpoint"];
+
+/// Words of the routes that monitors call, and that are seldom traced.
+const PROBES: [&str; 7] = ["metrics", "prometheus", "health", "healthz", "readyz", "livez", "ready"];
 
 pub(crate) struct Metrics {
     pub(crate) series: Vec<Series>,
@@ -74,6 +79,14 @@ impl Series {
         ENVIRONMENT_LABELS.iter().find_map(|label| self.labels.get(*label))
     }
 
+    /// Returns false for a series that counts health checks, scrapes, or the service's own calls.
+    pub(crate) fn counts_requests(&self) -> bool {
+        let is_probe = self.route().rsplit('/').take(2).any(|word| PROBES.contains(&word))
+            || self.label("grpc_service").starts_with("grpc.health");
+        let kind = self.label("span_kind").trim_start_matches("SPAN_KIND_").to_ascii_lowercase();
+        !is_probe && matches!(kind.as_str(), "" | "server" | "consumer")
+    }
+
     pub(crate) fn route(&self) -> &str {
         // The Prometheus Operator adds `namespace`, and the name of the scraped port as `endpoint`.
         let endpoint = self
@@ -100,6 +113,7 @@ impl Metrics {
             target.sort_by(|a, b| age(a).partial_cmp(&age(b)).unwrap_or(std::cmp::Ordering::Equal));
             metrics.add_target(index, &target, services);
         }
+        metrics.notes.extend(scrapes.iter().flat_map(|scrape| scrape.notes.iter().cloned()));
         let torn = scrapes.iter().filter_map(|scrape| Some((scrape, scrape.torn.first()?)));
         metrics.notes.extend(torn.map(|(scrape, line)| {
             format!(

@@ -1,11 +1,9 @@
-//! Parses a file of Prometheus metrics: the text format, OpenMetrics, or a reply of the API's `query` or `query_range`.
+//! Parses a file of Prometheus metrics in the text format or OpenMetrics.
 //!
 //! Formats: `docs/instrumenting/exposition_formats.md` and `docs/specs/om/open_metrics_spec.md` in
-//! <https://github.com/prometheus/docs/tree/c105550aad>, and `docs/querying/api.md` in Prometheus.
+//! <https://github.com/prometheus/docs/tree/c105550aad>.
 
 use std::collections::BTreeMap;
-
-use serde::Deserialize;
 
 use crate::error::ImportError;
 
@@ -22,27 +20,21 @@ pub(crate) struct Scrape {
     pub(super) torn: Vec<usize>,
     /// Whether the last line has no line feed, so that its number may be cut.
     pub(super) lacks_end: bool,
-}
-
-#[derive(Deserialize)]
-struct Reply {
-    data: ReplyData,
-}
-
-#[derive(Deserialize)]
-struct ReplyData {
-    result: Vec<ReplySeries>,
-}
-
-#[derive(Deserialize)]
-struct ReplySeries {
-    metric: Labels,
-    value: Option<(f64, String)>,
-    #[serde(default)]
-    values: Vec<(f64, String)>,
+    /// Sentences on what the file has besides its samples.
+    pub(super) notes: Vec<String>,
 }
 
 impl Scrape {
+    pub(super) fn new(file: &str) -> Scrape {
+        Scrape {
+            file: file.into(),
+            series: BTreeMap::new(),
+            torn: Vec::new(),
+            lacks_end: false,
+            notes: Vec::new(),
+        }
+    }
+
     pub(crate) fn is_text(text: &str) -> bool {
         let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
         let is_sample =
@@ -54,8 +46,7 @@ impl Scrape {
     }
 
     pub(crate) fn of_text(file: &str, text: &str) -> Result<Scrape, ImportError> {
-        let mut scrape =
-            Scrape { file: file.into(), series: BTreeMap::new(), torn: Vec::new(), lacks_end: false };
+        let mut scrape = Scrape::new(file);
         let (is_open_metrics, last) = (text.contains("\n# EOF"), text.lines().count());
         // OpenMetrics counts seconds, also in a file that has lost its end.
         let seconds =
@@ -75,36 +66,25 @@ impl Scrape {
         Ok(scrape)
     }
 
-    pub(crate) fn of_reply(file: &str, text: &str) -> Result<Scrape, ImportError> {
-        let unreadable = |error: serde_json::Error| {
-            ImportError::at(file, error.line(), format!("expected a list of series: {error}"))
-        };
-        let mut scrape =
-            Scrape { file: file.into(), series: BTreeMap::new(), torn: Vec::new(), lacks_end: false };
-        for mut series in serde_json::from_str::<Reply>(text).map_err(unreadable)?.data.result {
-            let reason =
-                "this series has no name; query the metric itself, without a function such as `rate`";
-            let name = series.metric.remove("__name__").ok_or_else(|| ImportError::in_file(file, reason))?;
-            for (time, value) in series.values.into_iter().chain(series.value) {
-                scrape.add(&name, series.metric.clone(), (Some(time), value.parse().unwrap_or(f64::NAN)));
-            }
-        }
-        Ok(scrape)
-    }
-
-    fn add(&mut self, name: &str, labels: Labels, sample: Sample) {
+    pub(super) fn add(&mut self, name: &str, labels: Labels, sample: Sample) {
         if sample.1.is_finite() {
-            self.series.entry((name.into(), labels)).or_default().push(sample);
+            let labels = labels.into_iter().map(|(label, value)| (label.replace('.', "_"), value)).collect();
+            self.series.entry((name.replace('.', "_"), labels)).or_default().push(sample);
         }
     }
 }
 
 /// Parses a line as the name, the labels, the value and the timestamp.
 fn sample(line: &str) -> Option<(&str, Labels, f64, Option<f64>)> {
-    let (name, mut rest) = line.split_at(line.find(['{', ' ', '\t'])?);
+    let (mut name, mut rest) = line.split_at(line.find(['{', ' ', '\t'])?);
     let mut labels = Labels::new();
     if let Some(list) = rest.trim_start().strip_prefix('{') {
         rest = list.trim_start();
+        // A name with dots, as OpenTelemetry's, is quoted within the braces.
+        if let Some(quoted) = rest.strip_prefix('"').filter(|_| name.is_empty()) {
+            (name, rest) = quoted.split_once('"')?;
+            rest = rest.trim_start_matches([',', ' ']);
+        }
         while !rest.starts_with('}') {
             let (label, value) = rest.split_once('=')?;
             let (mut text, mut characters) = (String::new(), value.trim_start().strip_prefix('"')?.chars());
@@ -116,7 +96,7 @@ fn sample(line: &str) -> Option<(&str, Labels, f64, Option<f64>)> {
                     other => text.push(other),
                 }
             }
-            labels.insert(label.trim().into(), text);
+            labels.insert(label.trim().trim_matches('"').into(), text);
             rest = characters.as_str().trim_start_matches([',', ' ']);
         }
         rest = &rest[1..];

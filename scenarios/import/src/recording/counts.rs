@@ -34,6 +34,9 @@ pub struct TraceCounts {
     pub polls: u64,
     /// Spans that are a request, or a part of one.
     pub used: u64,
+    /// Those of them that a sidecar reported beside its application.
+    #[serde(skip)]
+    pub(super) of_sidecars: u64,
     /// Spans that belong to no request: a cycle of parents, or a part of a request whose own span is missing.
     pub unattached: u64,
     /// Calls to a traced service without a span of that service.
@@ -133,6 +136,7 @@ impl Recording {
             (counts.no_duration, "span", "without a valid start and end: dropped"),
             (counts.late_records, "record", "without times: merged into the span with the same id"),
             (counts.polls, "span", "that only fetched messages: dropped"),
+            (counts.of_sidecars, "span", "of Istio's sidecars: their time is a part of each call's `delay`"),
             (counts.duplicates, "span", "found twice: dropped"),
             (counts.unattached, "span", "outside any request: dropped"),
             (counts.merged_routes, "rare route", "merged into \"other\""),
@@ -151,9 +155,15 @@ impl Recording {
             .into_iter()
             .chain(found)
             .chain(torn)
+            .chain(self.unread_fields())
             .chain(self.mixtures())
             .chain(self.remarks.iter().cloned())
             .collect()
+    }
+
+    fn unread_fields(&self) -> Option<String> {
+        let quoted: Vec<String> = self.spans.unread_fields.iter().map(|field| format!("`{field}`")).collect();
+        (!quoted.is_empty()).then(|| format!("the traces: ignored {}", quoted.join(", ")))
     }
 
     /// Returns a sentence for each service whose spans come from several environments.

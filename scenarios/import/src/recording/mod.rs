@@ -135,10 +135,14 @@ impl Recording {
     pub fn of(mut spans: Spans, sampling: Option<f64>) -> Result<Recording, ImportError> {
         let mut all = std::mem::take(&mut spans.all);
         all.sort_unstable_by_key(|span| (span.trace, span.id, span.kind, span.start, span.end));
+        let folded = spans.fold_sidecars(&mut all);
         let mut assembler = assemble::Assembler::new(spans, sampling);
         all.chunk_by(|a, b| a.trace == b.trace).for_each(|trace| assembler.add(trace));
         drop(all);
-        let recording = assembler.finish();
+        let mut recording = assembler.finish();
+        recording.counts.spans += folded;
+        recording.counts.used += folded;
+        recording.counts.of_sidecars = folded;
         if recording.requests.is_empty() {
             let TraceCounts { spans, no_duration, .. } = recording.counts;
             let reason =

@@ -120,8 +120,10 @@ pub(crate) struct Route {
 pub(crate) struct Topic {
     pub(crate) name: String,
     pub(crate) comment: String,
-    /// Each delivery with its concurrency.
+    /// Each delivery with its concurrency in all instances together.
     pub(crate) subscriptions: Vec<(Edge, u32)>,
+    /// Whether more instances take more messages, as a consumer that scales by its lag needs.
+    pub(crate) has_broker: bool,
 }
 
 /// Load from outside.
@@ -139,6 +141,8 @@ pub(crate) struct Edge {
     pub(crate) route: Option<String>,
     /// The operation's name in the traces, also if it became the callee's `steps`.
     pub(crate) operation: String,
+    /// Whether the callee's spans are those of gRPC.
+    pub(crate) is_grpc: bool,
     /// Number of recorded calls.
     pub(crate) count: u64,
     pub(crate) policies: Vec<Item>,

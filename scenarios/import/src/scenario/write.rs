@@ -27,7 +27,7 @@ pub(crate) fn write(graph: &Graph, sources: &[String], notes: &[String]) -> (Str
     let mut model =
         vec![item("users", Yaml::map([("calls", calls)]), ""), item("services", Yaml::Map(services), "")];
     if !graph.topics.is_empty() {
-        model.push(item("topics", Yaml::Map(graph.topics.iter().map(topic).collect()), ""));
+        model.push(item("topics", Yaml::Map(graph.topics.iter().map(|one| topic(one, graph)).collect()), ""));
     }
     model.push(item("window", Yaml::word("1s"), ""));
     let latency = Yaml::variant("link", Yaml::variant("latency", Yaml::word("0s")));
@@ -50,9 +50,11 @@ pub(crate) fn write(graph: &Graph, sources: &[String], notes: &[String]) -> (Str
 fn load(entry: &Entry, seconds: f64, needs_keys: bool) -> Item {
     let name = target(&entry.edge);
     let time = |part: usize| Yaml::duration(seconds * 1e9 * part as f64 / entry.rates.len() as f64);
-    let steps = entry.rates.iter().enumerate();
-    let points =
-        steps.flat_map(|(part, rate)| [part, part + 1].map(|at| Yaml::list([time(at), Yaml::number(*rate)])));
+    let mut end = 0;
+    let points = entry.rates.chunk_by(|one, next| one == next).flat_map(|step| {
+        end += step.len();
+        [end - step.len(), end].map(|at| Yaml::list([time(at), Yaml::number(step[0])]))
+    });
     let (field, value) = match entry.rates[..] {
         [rate] if !needs_keys => return item(&name, Yaml::rate(rate), &entry.comment),
         [rate] => ("rate", Yaml::rate(rate)),
@@ -63,21 +65,29 @@ fn load(entry: &Entry, seconds: f64, needs_keys: bool) -> Item {
     item(&name, Yaml::map([(field, value)].into_iter().chain(keys)), &entry.comment)
 }
 
-fn topic(topic: &Topic) -> Item {
-    let subscriptions = topic.subscriptions.iter().map(|(delivery, concurrency)| {
+fn topic(topic: &Topic, graph: &Graph) -> Item {
+    let subscriptions = topic.subscriptions.iter().map(|(delivery, peak)| {
+        let consumer = graph.services.iter().find(|service| service.summary.name == delivery.to);
+        let (concurrency, scope) = match consumer.filter(|_| topic.has_broker) {
+            Some(consumer) => (peak.div_ceil(consumer.summary.instances), ", for each instance"),
+            None => (*peak, ""),
+        };
         let fields = vec![
             item("name", Yaml::text(&target(delivery)), ""),
             item("deliver", edge(delivery), ""),
             item(
                 "concurrency",
                 Yaml::word(concurrency),
-                "guessed: the most deliveries seen at the same time",
+                format!("guessed: the most deliveries seen at the same time{scope}"),
             ),
             item("attempts", Yaml::word(1), "guessed: redeliveries count as messages"),
         ];
         Yaml::Map(fields)
     });
-    item(&topic.name, Yaml::variant("subscriptions", Yaml::list(subscriptions)), &topic.comment)
+    let source = "guessed; a log such as `Kafka` has at most one consumer for each partition";
+    let broker = topic.has_broker.then(|| item("broker", Yaml::word("TaskQueue"), source));
+    let fields = broker.into_iter().chain([item("subscriptions", Yaml::list(subscriptions), "")]);
+    item(&topic.name, Yaml::Map(fields.collect()), &topic.comment)
 }
 
 /// Returns `SERVICE` or `SERVICE/ROUTE`.

@@ -23,6 +23,8 @@ pub(super) enum Attribute {
     Address,
     Version,
     Revision,
+    CanonicalService,
+    RpcSystem,
     Deployment,
     Environment,
     Namespace,
@@ -58,6 +60,8 @@ impl Attribute {
             "ip" | "k8s.pod.ip" => Attribute::Address,
             "service.version" => Attribute::Version,
             "istio.canonical_revision" => Attribute::Revision,
+            "istio.canonical_service" => Attribute::CanonicalService,
+            "rpc.system" | "rpc.system.name" => Attribute::RpcSystem,
             "k8s.deployment.name" => Attribute::Deployment,
             "deployment.environment.name" | "deployment.environment" => Attribute::Environment,
             "k8s.namespace.name" => Attribute::Namespace,
@@ -124,7 +128,13 @@ impl Attributes {
 
     /// Returns the attributes of a span that describe its process, if it has any.
     pub(super) fn of_process(&self) -> Option<Attributes> {
-        let own = [Attribute::InstanceId, Attribute::Pod, Attribute::Version, Attribute::Revision];
+        let own = [
+            Attribute::InstanceId,
+            Attribute::Pod,
+            Attribute::Version,
+            Attribute::Revision,
+            Attribute::CanonicalService,
+        ];
         self.ends.iter().find(|(attribute, _)| own.contains(attribute))?;
         let mut process = Attributes::default();
         own.into_iter()
@@ -156,6 +166,11 @@ impl Attributes {
 
     fn http_status(&self) -> Option<u16> {
         self.get(Attribute::HttpStatus)?.parse().ok()
+    }
+
+    pub(super) fn is_grpc(&self) -> bool {
+        self.get(Attribute::RpcSystem)
+            .map_or(self.get(Attribute::GrpcStatus).is_some(), |system| system == "grpc")
     }
 
     pub(super) fn is_error(&self) -> bool {

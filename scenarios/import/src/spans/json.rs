@@ -20,6 +20,8 @@ use super::{Dependency, Process, Span, Spans};
 use crate::error::ImportError;
 
 const DEPTH_MAX: usize = 32;
+/// Most unknown fields that a note names. One whose value is as short as `null` or `[]` is not named.
+const UNREAD_MAX: usize = 20;
 
 /// Marks a `Span::process` that is still Jaeger's `processID`, as a name.
 const UNRESOLVED: u32 = 1 << 31;
@@ -83,7 +85,9 @@ enum Field {
     Caller,
     Callee,
     Calls,
-    Other,
+    /// A field of a known format that says nothing about calls or times.
+    Irrelevant,
+    Unknown,
 }
 
 impl Field {
@@ -126,7 +130,28 @@ impl Field {
             "parent" => Field::Caller,
             "child" => Field::Callee,
             "callCount" => Field::Calls,
-            _ => Field::Other,
+            "scope"
+            | "instrumentationLibrary"
+            | "instrumentation_library"
+            | "schemaUrl"
+            | "schema_url"
+            | "flags"
+            | "events"
+            | "logs"
+            | "warnings"
+            | "shared"
+            | "debug"
+            | "childSpanIds"
+            | "hasChildren"
+            | "relativeStartTime"
+            | "depth"
+            | "total"
+            | "limit"
+            | "offset"
+            | "droppedAttributesCount"
+            | "droppedEventsCount"
+            | "droppedLinksCount" => Field::Irrelevant,
+            _ => Field::Unknown,
         }
     }
 }
@@ -197,11 +222,22 @@ impl Reader<'_> {
         } else if self.json.skip(b'{')? {
             let (first, mut object) = (self.spans.all.len(), Object::default());
             while self.json.has_item(b'}', std::mem::take(&mut is_first))? {
-                let field = self.json.parse(Key(Field::named))?;
+                let (field, unknown) = self.json.parse(Key(|key: &str| {
+                    let field = Field::named(key);
+                    (
+                        field,
+                        matches!(field, Field::Unknown).then(|| files::truncate_middle(key, 40).to_string()),
+                    )
+                }))?;
                 if !self.json.skip(b':')? {
                     return Err(self.json.expected("`:`"));
                 }
+                self.json.peek()?;
+                let start = self.json.offset();
                 self.read_field(field, &mut object, depth)?;
+                let is_listed =
+                    self.json.offset() - start > "null".len() && self.spans.unread_fields.len() < UNREAD_MAX;
+                self.spans.unread_fields.extend(unknown.filter(|_| is_listed));
             }
             self.store(&mut object)?;
             self.assign(first, object.process.as_ref(), &object.processes);
@@ -249,7 +285,7 @@ impl Reader<'_> {
             Field::Caller => json.parse(Text(&mut object.dependency.0))?,
             Field::Callee => json.parse(Text(&mut object.dependency.1))?,
             Field::Calls => object.dependency.2 = self.text()?.parse().ok(),
-            Field::Other => _ = json.parse(PhantomData::<IgnoredAny>)?,
+            Field::Irrelevant | Field::Unknown => _ = json.parse(PhantomData::<IgnoredAny>)?,
         }
         Ok(())
     }
@@ -296,7 +332,7 @@ impl Reader<'_> {
         let end = object.end.or(object.start.zip(object.duration).map(|(start, length)| start + length));
         let span = spans.completed(ids, &object.name, attributes, object.start.zip(end));
         if !zipkin_v1::store(span, &object.annotations, spans) {
-            self.own.extend(attributes.of_process().map(|own| (spans.all.len(), spans.described(&own))));
+            self.own.extend(spans.described_by_span(attributes).map(|own| (spans.all.len(), own)));
             spans.all.push(span);
         }
         Ok(())

@@ -7,6 +7,7 @@ mod cursor;
 mod json;
 mod names;
 mod protobuf;
+mod sidecars;
 mod values;
 mod zipkin_v1;
 
@@ -105,6 +106,21 @@ pub(crate) struct Process {
     pub(crate) host: Name,
     pub(crate) version: Name,
     pub(crate) environment: Name,
+    /// Whether it is a proxy of Istio.
+    is_sidecar: bool,
+}
+
+impl Process {
+    /// Takes the instance, the pod and the version from `other`, where this process has none.
+    fn or(self, other: Process) -> Process {
+        let either = |own: Name, other: Name| if own == 0 { other } else { own };
+        Process {
+            instance: either(self.instance, other.instance),
+            pod: either(self.pod, other.pod),
+            version: either(self.version, other.version),
+            ..self
+        }
+    }
 }
 
 /// The traces that begin in one file.
@@ -154,6 +170,10 @@ pub struct Spans {
     pub(crate) client_errors: u64,
     /// Whether a span names a sampler that keeps an unknown share of the traces.
     pub(crate) has_unknown_sampling: bool,
+    /// The names of the server spans of gRPC.
+    pub(crate) grpc_operations: BTreeSet<Name>,
+    /// The fields of JSON that have a value, and that the import does not know.
+    pub(crate) unread_fields: BTreeSet<String>,
 }
 
 impl Default for Spans {
@@ -168,6 +188,8 @@ impl Default for Spans {
             torn: Vec::new(),
             client_errors: 0,
             has_unknown_sampling: false,
+            grpc_operations: BTreeSet::new(),
+            unread_fields: BTreeSet::new(),
         }
     }
 }
@@ -217,6 +239,7 @@ impl Spans {
             host: name(resource.get(Attribute::Host)),
             version: name(resource.version()),
             environment: name(resource.first(&[Attribute::Environment, Attribute::Namespace])),
+            is_sidecar: false,
         }
     }
 
@@ -236,10 +259,12 @@ impl Spans {
             *start >= 0 && (0..i64::MAX / 2).contains(end) && (0..LENGTH_MAX).contains(&(end - start))
         };
         let (start, end) = times.filter(is_valid).unwrap_or((NO_TIME, NO_TIME));
+        let name = self.intern(&attributes.operation(name));
+        self.grpc_operations.extend((kind == Kind::Server && attributes.is_grpc()).then_some(name));
         Span {
             start,
             end,
-            name: self.intern(&attributes.operation(name)),
+            name,
             peer: if kind == Kind::Server { 0 } else { self.intern(&attributes.peer()) },
             sampling: attributes.sampling().map_or(0, |probability| self.sampling(probability)),
             kind,
@@ -248,16 +273,17 @@ impl Spans {
         }
     }
 
-    /// Applies the attributes of a span that describe its process, as Zipkin's and Envoy's do.
+    /// Returns the process that a span's own attributes describe, as Zipkin's and Envoy's do.
+    fn described_by_span(&mut self, span: &Attributes) -> Option<Process> {
+        let is_sidecar = span.get(Attribute::CanonicalService).is_some();
+        span.of_process().map(|own| Process { is_sidecar, ..self.described(&own) })
+    }
+
+    /// Gives a span the process of [`Spans::described_by_span`].
     fn refine(&mut self, index: usize, own: Process) {
         let known = self.processes[self.all[index].process as usize];
-        let either = |own: Name, known: Name| if own == 0 { known } else { own };
-        self.all[index].process = self.process(Process {
-            instance: either(own.instance, known.instance),
-            pod: either(own.pod, known.pod),
-            version: either(own.version, known.version),
-            ..known
-        });
+        let Process { instance, pod, version, is_sidecar, .. } = own.or(known);
+        self.all[index].process = self.process(Process { instance, pod, version, is_sidecar, ..known });
     }
 
     /// Notes that the spans from index `first` on are those of one file.

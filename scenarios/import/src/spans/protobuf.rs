@@ -201,7 +201,7 @@ fn store(resource: &ResourceSpans, spans: &mut Spans) {
         let times = span.start_time_unix_nano.try_into().ok().zip(span.end_time_unix_nano.try_into().ok());
         let span = spans.completed(ids, &span.name, &attributes, times);
         spans.all.push(Span { sampling: if span.sampling == 0 { sampling } else { span.sampling }, ..span });
-        if let Some(own) = attributes.of_process().map(|own| spans.described(&own)) {
+        if let Some(own) = spans.described_by_span(&attributes) {
             spans.refine(spans.all.len() - 1, own);
         }
     }

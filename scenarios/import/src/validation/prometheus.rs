@@ -8,7 +8,7 @@ use super::figures::{Estimate, Observed};
 use super::samples::Key;
 use crate::error::{ImportError, nearest};
 use crate::grpc::Code;
-use crate::metrics::{self, Labels, Metrics, Scrape};
+use crate::metrics::{self, LOWER_BOUND, Labels, Metrics, Scrape};
 
 /// The label `response_code` of a gRPC call is 200 whatever its outcome ("Istio Standard Metrics").
 const GRPC_LABELS: [&str; 4] =
@@ -45,12 +45,20 @@ pub(super) fn read(
 ) -> Result<(Vec<Series>, Vec<String>), ImportError> {
     let metrics = Metrics::of(scrapes, choice.services, &BTreeSet::new());
     let (families, file) = (families(&metrics), &scrapes[0].file);
-    let (name, family) = choose(&families, choice).map_err(|reason| ImportError::in_file(file, reason))?;
+    let (name, whole) = choose(&families, choice).map_err(|reason| ImportError::in_file(file, reason))?;
+    let mut family = whole.clone();
+    family.retain(|_, (series, _)| series.counts_requests());
     let mut notes = vec![format!(
         "read {name}, of {}; --metric selects another",
         counted(families.len() as u64, "histogram")
     )];
     notes.extend(metrics.notes.iter().cloned());
+    notes.extend((family.len() < whole.len()).then(|| {
+        format!(
+            "ignored {} series that count health checks, scrapes or outgoing calls",
+            whole.len() - family.len()
+        )
+    }));
     let unit = unit_ms(name).unwrap_or_else(|| {
         notes.push("its name has no unit, so its bounds count as seconds".into());
         1e3
@@ -118,7 +126,7 @@ fn choose<'a>(
 
 fn families(metrics: &Metrics) -> BTreeMap<String, Family<'_>> {
     let mut families: BTreeMap<String, Family<'_>> = BTreeMap::new();
-    for series in &metrics.series {
+    for series in metrics.series.iter().filter(|series| !series.labels.contains_key(LOWER_BOUND)) {
         let mut labels = series.labels.clone();
         let bound = labels.remove("le").and_then(|bound| bound.parse::<f64>().ok());
         if let Some((name, bound)) = series.name.strip_suffix("_bucket").zip(bound) {
@@ -130,7 +138,45 @@ fn families(metrics: &Metrics) -> BTreeMap<String, Family<'_>> {
                 .push((bound, series.increase()));
         }
     }
+    // A server can store a histogram in both forms. The native one is finer.
+    families.extend(native_families(metrics));
     families
+}
+
+/// Returns the native histograms, with cumulative counts at each bound that divides no bucket.
+fn native_families(metrics: &Metrics) -> BTreeMap<String, Family<'_>> {
+    let mut families: BTreeMap<String, (Family<'_>, Vec<(f64, f64)>)> = BTreeMap::new();
+    for series in &metrics.series {
+        let mut labels = series.labels.clone();
+        let [lower, upper] = [LOWER_BOUND, "le"].map(|label| labels.remove(label)?.parse::<f64>().ok());
+        let (Some(name), Some(lower), Some(upper)) = (series.name.strip_suffix("_bucket"), lower, upper)
+        else {
+            continue;
+        };
+        let (family, ranges) = families.entry(name.into()).or_default();
+        family
+            .entry((series.target, labels))
+            .or_insert((series, Vec::new()))
+            .1
+            .push((upper, series.increase()));
+        ranges.push((lower, upper));
+    }
+    for (family, ranges) in families.values_mut() {
+        ranges.sort_by(|a, b| a.0.total_cmp(&b.0).then(a.1.total_cmp(&b.1)));
+        ranges.dedup();
+        let mut bounds: Vec<f64> = ranges.iter().flat_map(|(lower, upper)| [*lower, *upper]).collect();
+        bounds.retain(|bound| !ranges.iter().any(|(lower, upper)| lower < bound && bound < upper));
+        bounds.push(f64::INFINITY);
+        bounds.sort_by(f64::total_cmp);
+        bounds.dedup();
+        for (_, buckets) in family.values_mut() {
+            let up_to = |bound: f64| {
+                buckets.iter().filter(|(upper, _)| *upper <= bound).map(|(_, count)| count).sum()
+            };
+            *buckets = bounds.iter().map(|bound| (*bound, up_to(*bound))).collect();
+        }
+    }
+    families.into_iter().map(|(name, (family, _))| (name, family)).collect()
 }
 
 /// Returns whether the requests of a series failed, or `None` if no label says.
