@@ -36,6 +36,12 @@ fn a_short_burst_keeps_its_height() {
 }
 
 #[test]
+fn a_burst_that_the_run_shortens_is_named() {
+    let imported = arrivals(1_800.0, 1, |now| if (900.0..906.0).contains(&now) { 50.0 } else { 0.5 });
+    assert!(has_note(&imported, "the run is shorter than the recording"), "{:?}", imported.notes);
+}
+
+#[test]
 fn a_steady_load_has_no_burst() {
     for (seed, rate) in (1..=6).zip([0.5, 2.0, 10.0].into_iter().cycle()) {
         let load = &scenario(&arrivals(200.0, seed, |_| rate))["load"]["api"];

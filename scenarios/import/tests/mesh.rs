@@ -69,6 +69,22 @@ fn a_call_that_ends_at_the_sidecar_is_a_call_to_its_application() {
 }
 
 #[test]
+fn a_sidecar_supplies_what_the_spans_of_its_application_lack() {
+    let mut traces = Traces::default();
+    for at in (0..20).map(|index| 100.0 * f64::from(index)) {
+        // The application has no server span, and its client span names no peer.
+        add(&mut traces, at, &[0, 2, 3]);
+        traces.spans.last_mut().unwrap()["remoteEndpoint"] = json!({ "serviceName": "pay" });
+    }
+    let imported = traces.import();
+    let web = summary(&imported, "web");
+    assert_eq!(
+        (&web.calls[..], web.work_ms, imported.services.len()),
+        (&["pay".to_owned()][..], Some(4.0), 2)
+    );
+}
+
+#[test]
 fn calls_by_http2_share_their_connections() {
     let mut grpc: Vec<Value> = serde_json::from_str(&traces()).unwrap();
     grpc.iter_mut().for_each(|span| span["tags"] = json!({ "rpc.system": "grpc" }));

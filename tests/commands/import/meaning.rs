@@ -170,9 +170,10 @@ fn only_the_spans_of_servers_are_requests() {
 fn a_native_histogram_gives_the_percentiles_of_its_period() {
     let (fast, slow) =
         (serde_json::json!([0, "0.001", "0.002", "9000"]), serde_json::json!([0, "0.19", "0.21", "500"]));
+    let coarser = serde_json::json!([0, "0.001", "0.004", "9000"]);
     let reply = serde_json::json!({ "data": { "resultType": "matrix", "result": [{
         "metric": { "__name__": "http_server_request_duration_seconds", "job": "api" },
-        "histograms": [[0, { "count": "9000", "buckets": [fast] }], [30, { "count": "9500", "buckets": [fast, slow] }]],
+        "histograms": [[0, { "count": "9000", "buckets": [fast] }], [30, { "count": "9500", "buckets": [coarser, slow] }]],
     }] } });
     let bench = Workbench::new("native");
     bench.write("model.yaml", ANSWERS_IN_200_MS).write("reply.json", reply.to_string());

@@ -2,6 +2,7 @@
 
 use sim_core::__private::{counted, short};
 
+use crate::scenario::run_seconds;
 use crate::statistics::{quantile, sorted};
 
 /// Most steps of a curve that follows bursts, and most intervals that it tells apart.
@@ -42,19 +43,28 @@ pub(super) fn fit(arrivals: &[(i64, f32)], period: Option<f64>, is_flat: bool) -
         notes.extend(only_burst(arrivals, period));
         let (steps, is_complete) = steps(arrivals, period);
         if peak(&steps) > BURST_MIN * peak(&rates) {
-            let seconds = steps.iter().filter(|rate| **rate == peak(&steps)).count() as f64 * period
-                / steps.len() as f64;
-            let smoothed = if is_complete { "" } else { ", but smooths smaller ones" };
-            notes.push(format!(
-                "its load peaks at {}/s for {} s; the curve follows that burst{smoothed}",
-                short(peak(&steps)),
-                short(seconds)
-            ));
+            notes.push(describe_peak(&steps, period, is_complete));
             rates = steps;
         }
     }
     let stretched = if rates.len() > 1 { "; the curve is stretched to the run" } else { "" };
     Load { rates, comment: format!("{count} in {period:.1} s{stretched}"), notes }
+}
+
+fn describe_peak(steps: &[f64], period: f64, is_complete: bool) -> String {
+    let (top, run) = (peak(steps), run_seconds(period));
+    let share = steps.iter().filter(|rate| **rate == top).count() as f64 / steps.len() as f64;
+    let treatment = if run < 0.9 * period {
+        format!(
+            "the run is shorter than the recording, and has it for only {} s; import the minutes around it",
+            short(share * run)
+        )
+    } else if is_complete {
+        "the curve follows that burst".into()
+    } else {
+        "the curve follows that burst, but smooths smaller ones".into()
+    };
+    format!("its load peaks at {}/s for {} s; {treatment}", short(top), short(share * period))
 }
 
 /// Returns the rate of the highest burst among sorted times as a multiple of the mean, if it is well above `usual`.

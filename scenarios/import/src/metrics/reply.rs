@@ -49,6 +49,16 @@ fn number(text: &str) -> f64 {
     text.parse().unwrap_or(f64::NAN)
 }
 
+/// The lower and the upper bound of a bucket.
+type Bounds<'a> = (&'a String, &'a String);
+
+fn widest<'a>(own: Bounds<'a>, all: &BTreeSet<Bounds<'a>>) -> Bounds<'a> {
+    let (lower, upper) = (number(own.0), number(own.1));
+    let width = |bounds: &Bounds<'a>| number(bounds.1) - number(bounds.0);
+    let enclosing = all.iter().copied().filter(|other| number(other.0) <= lower && upper <= number(other.1));
+    enclosing.max_by(|a, b| width(a).total_cmp(&width(b))).unwrap_or(own)
+}
+
 impl Scrape {
     pub(crate) fn of_reply(file: &str, text: &str) -> Result<Scrape, ImportError> {
         let unreadable = |error: serde_json::Error| {
@@ -86,12 +96,18 @@ impl Scrape {
 
     /// Adds a native histogram under the names of a classic one.
     fn add_native(&mut self, name: &str, labels: &Labels, samples: &[(f64, Histogram)]) {
-        let mut buckets: BTreeMap<(&String, &String), Vec<f64>> = BTreeMap::new();
+        let all = samples.iter().flat_map(|(_, histogram)| &histogram.buckets);
+        let ranges: BTreeSet<Bounds<'_>> = all.map(|(_, lower, upper, _)| (lower, upper)).collect();
+        // A client lowers its resolution when it has too many buckets, so each count goes to the widest that holds it.
+        let widest: BTreeMap<Bounds<'_>, Bounds<'_>> =
+            ranges.iter().map(|own| (*own, widest(*own, &ranges))).collect();
+        let mut buckets: BTreeMap<Bounds<'_>, Vec<f64>> = BTreeMap::new();
         for (index, (time, histogram)) in samples.iter().enumerate() {
             self.add(&format!("{name}_count"), labels.clone(), (Some(*time), number(&histogram.count)));
             for (_, lower, upper, count) in &histogram.buckets {
-                buckets.entry((lower, upper)).or_insert_with(|| vec![0.0; samples.len()])[index] =
-                    number(count);
+                let counts =
+                    buckets.entry(widest[&(lower, upper)]).or_insert_with(|| vec![0.0; samples.len()]);
+                counts[index] += number(count);
             }
         }
         for ((lower, upper), counts) in buckets {

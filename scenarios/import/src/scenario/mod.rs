@@ -10,7 +10,7 @@ use serde::Serialize;
 use crate::metrics::Stated;
 use crate::queueing::Queue;
 pub use ranges::Ranges;
-pub(crate) use write::write;
+pub(crate) use write::{run_seconds, write};
 use yaml::{Item, Yaml, item};
 
 /// Workers of a service whose capacity is unknown: so many that nobody waits for one.

@@ -7,6 +7,11 @@ use crate::recording::USERS;
 /// Shortest and longest run, in seconds.
 const DURATION: (f64, f64) = (30.0, 600.0);
 
+/// Returns the length of the run for a recording of `period` seconds.
+pub(crate) fn run_seconds(period: f64) -> f64 {
+    period.clamp(DURATION.0, DURATION.1).round()
+}
+
 /// Returns the text, and the most frequent edge as `CALLER->CALLEE`.
 pub(crate) fn write(graph: &Graph, sources: &[String], notes: &[String]) -> (String, Option<String>) {
     let mut text = String::new();
@@ -20,7 +25,7 @@ pub(crate) fn write(graph: &Graph, sources: &[String], notes: &[String]) -> (Str
     );
     notes.iter().for_each(|note| write_comment(&format!("- {note}"), 0, &mut text));
     let mut writer = Writer { caller: USERS.into(), busiest: None, has_halves: false };
-    let seconds = graph.period.unwrap_or(60.0).clamp(DURATION.0, DURATION.1).round();
+    let seconds = run_seconds(graph.period.unwrap_or(60.0));
     let calls = Yaml::list(graph.entries.iter().map(|entry| writer.call(&entry.edge)));
     let of_users = writer.busiest.take();
     let services = graph.services.iter().map(|service| writer.service(service)).collect();

@@ -13,45 +13,59 @@ impl Spans {
         if self.processes.iter().all(|process| !process.is_sidecar) {
             return 0;
         }
-        let mut in_front_of_spans = BTreeSet::new();
-        for trace in all.chunk_by(|a, b| a.trace == b.trace) {
-            let of_applications = trace.iter().filter(|span| !self.is_sidecar(span));
-            let inbound =
-                of_applications.filter_map(|span| parent(trace, span)).filter(|span| self.is_inbound(span));
-            in_front_of_spans.extend(inbound.map(|span| self.service(span)));
+        let mut in_front_of_servers = BTreeSet::new();
+        for trace in all.chunk_by_mut(|a, b| a.trace == b.trace) {
+            let servers = trace.iter().filter(|span| self.is_application_server(span));
+            let inbound = servers.filter_map(|span| parent(trace, span)).filter(|span| self.is_inbound(span));
+            in_front_of_servers.extend(inbound.map(|span| self.service(span)));
+            self.stand_in(trace);
         }
         let mut kept = Vec::with_capacity(all.len());
         for trace in all.chunk_by(|a, b| a.trace == b.trace) {
-            self.fold_trace(trace, &in_front_of_spans, &mut kept);
+            self.fold_trace(trace, &in_front_of_servers, &mut kept);
         }
         (std::mem::replace(all, kept).len() - all.len()) as u64
     }
 
-    fn fold_trace(&mut self, trace: &[Span], in_front_of_spans: &BTreeSet<Name>, kept: &mut Vec<Span>) {
-        let parents: BTreeSet<u64> = trace.iter().map(|span| span.parent).collect();
-        let of_applications: BTreeSet<u64> =
-            trace.iter().filter(|span| !self.is_sidecar(span)).map(|span| span.parent).collect();
-        let application = |spans: &Spans, span: &Span| {
-            parent(trace, span).filter(|above| !spans.is_sidecar(above)).copied()
-        };
-        let is_folded = |span: &&Span| match span.kind {
-            _ if !self.is_sidecar(span) || by_id(trace, span.id).is_none() => false,
-            Kind::Client => application(self, span).is_some_and(|above| above.kind.sends()),
-            // Without a span below it, the request has not reached the application. Its caller's span shows that.
-            Kind::Server if !parents.contains(&span.id) => {
-                span.parent != 0 && in_front_of_spans.contains(&self.service(span))
+    /// Gives a sidecar's span to its application, if that has other spans but none for this request or this call.
+    fn stand_in(&mut self, trace: &mut [Span]) {
+        let servers = trace.iter().filter(|span| self.is_application_server(span));
+        let above_servers: BTreeSet<u64> = servers.map(|span| span.parent).collect();
+        let of_applications = trace.iter().filter(|span| !self.is_sidecar(span));
+        let below: BTreeMap<u64, u32> = of_applications.map(|span| (span.parent, span.process)).collect();
+        for span in trace.iter_mut() {
+            let stands_in = self.is_inbound(span) && !above_servers.contains(&span.id);
+            if let Some(application) = below.get(&span.id).filter(|_| stands_in) {
+                span.process = self.completed_by(*application, span.process);
             }
-            Kind::Server => of_applications.contains(&span.id),
-            _ => false,
+        }
+        for index in 0..trace.len() {
+            if let Some(caller) = self.caller(trace, &trace[index]).filter(|caller| !caller.kind.sends()) {
+                trace[index].process = caller.process;
+            }
+        }
+    }
+
+    fn fold_trace(&mut self, trace: &[Span], in_front_of_servers: &BTreeSet<Name>, kept: &mut Vec<Span>) {
+        let parents: BTreeSet<u64> = trace.iter().map(|span| span.parent).collect();
+        let servers = trace.iter().filter(|span| self.is_application_server(span));
+        let above_servers: BTreeSet<u64> = servers.map(|span| span.parent).collect();
+        let is_folded = |span: &&Span| {
+            if !self.is_inbound(span) {
+                return self.caller(trace, span).is_some();
+            }
+            // Without a span below it, the request has not reached the application. Its caller's span shows that.
+            let is_refused = !parents.contains(&span.id) && span.parent != 0;
+            above_servers.contains(&span.id)
+                || is_refused && in_front_of_servers.contains(&self.service(span))
         };
-        let folded: BTreeMap<u64, &Span> =
-            trace.iter().filter(is_folded).map(|span| (span.id, span)).collect();
+        let folded = trace.iter().filter(|span| by_id(trace, span.id).is_some()).filter(is_folded);
+        let folded: BTreeMap<u64, &Span> = folded.map(|span| (span.id, span)).collect();
+        let outbound = folded.values().filter(|span| span.kind == Kind::Client);
+        let peers: BTreeMap<u64, Name> = outbound.map(|span| (span.parent, span.peer)).collect();
         for mut span in trace.iter().copied().filter(|span| !folded.contains_key(&span.id)) {
-            if let Some(above) =
-                application(self, &span).filter(|_| self.is_sidecar(&span) && span.kind == Kind::Client)
-            {
-                // The application has no span of its own for this call.
-                span.process = above.process;
+            if span.peer == 0 {
+                span.peer = peers.get(&span.id).copied().unwrap_or(0);
             }
             // A call passes two sidecars.
             for _ in 0..2 {
@@ -66,6 +80,12 @@ impl Spans {
         }
     }
 
+    /// Returns the application's span above that of its outbound sidecar.
+    fn caller(&self, trace: &[Span], span: &Span) -> Option<Span> {
+        let is_outbound = self.is_sidecar(span) && span.kind == Kind::Client;
+        parent(trace, span).filter(|above| is_outbound && !self.is_sidecar(above)).copied()
+    }
+
     /// Returns an application's process with the instance and the version that only its sidecar states.
     fn completed_by(&mut self, own: u32, sidecar: u32) -> u32 {
         let (own, sidecar) = (self.processes[own as usize], self.processes[sidecar as usize]);
@@ -78,6 +98,10 @@ impl Spans {
 
     fn is_inbound(&self, span: &Span) -> bool {
         self.is_sidecar(span) && span.kind == Kind::Server
+    }
+
+    fn is_application_server(&self, span: &Span) -> bool {
+        !self.is_sidecar(span) && span.kind == Kind::Server
     }
 
     fn service(&self, span: &Span) -> Name {

@@ -59,6 +59,9 @@ pub(super) fn read(
             whole.len() - family.len()
         )
     }));
+    notes.extend(has_changed_resolution(&metrics, name).then(|| {
+        "its buckets differ between the files, so some count from the start of their process; use one reply of `query_range`".into()
+    }));
     let unit = unit_ms(name).unwrap_or_else(|| {
         notes.push("its name has no unit, so its bounds count as seconds".into());
         1e3
@@ -141,6 +144,21 @@ fn families(metrics: &Metrics) -> BTreeMap<String, Family<'_>> {
     // A server can store a histogram in both forms. The native one is finer.
     families.extend(native_families(metrics));
     families
+}
+
+/// Returns whether a series of a native histogram has two buckets with a bound in common, of which one holds the other.
+fn has_changed_resolution(metrics: &Metrics, name: &str) -> bool {
+    let mut seen = BTreeSet::new();
+    let is_own = |series: &&metrics::Series| {
+        series.name.strip_suffix("_bucket") == Some(name) && series.labels.contains_key(LOWER_BOUND)
+    };
+    !metrics.series.iter().filter(is_own).all(|series| {
+        [LOWER_BOUND, "le"].into_iter().all(|bound| {
+            let mut labels = series.labels.clone();
+            labels.remove(bound);
+            seen.insert((series.target, labels))
+        })
+    })
 }
 
 /// Returns the native histograms, with cumulative counts at each bound that divides no bucket.
