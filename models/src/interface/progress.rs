@@ -31,7 +31,7 @@ pub struct Scope<'a> {
     pub connected: &'a [bool],
 }
 
-/// The result of a [`ProgressProbe`].
+/// The result of a `ProgressProbe`.
 pub enum Observed {
     Log(LogProgress),
     News {
