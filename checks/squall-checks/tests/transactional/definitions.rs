@@ -54,7 +54,7 @@ fn appends_that_no_read_saw_need_an_order() {
     for (text, expected) in [
         // Write skew, in which both transactions also append to z. Neither can come first.
         ("0 rx. ay1 az1\n1 ry. ax2 az2\n2 rx2 ry1", "fail"),
-        ("3 az3\n0 rx. ay1 az1\n1 ry. ax2 az2\n2 rx2 ry1 rz3", "fail"),
+        ("3 az3\n2 rz3\n0 rx. ay1 az1\n1 ry. ax2 az2\n2 rx2 ry1", "fail"),
         // A third transaction appends to z instead.
         ("0 rx. ay1 az1\n1 ry. ax2\n3 az2\n2 rx2 ry1", "pass"),
         ("0 rx. ay1 az1\n!1 ry. ax2 az2\n3 az3\n2 rx. ry1", "pass"),
