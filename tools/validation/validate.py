@@ -53,11 +53,12 @@ def main() -> None:
         return
     for experiment in experiments:
         if options.command == "list":
-            print(f"{experiment}: {experiment.title}")
+            print(f"{experiment}: {experiment.label}")
         elif options.command == "compare":
             if experiment.read("recordings"):
                 print(Result.of(experiment, squall))
         elif options.command == "try":
+            record.install(experiment.packages)
             command = [*record.CLUSTER, str(ROOT / "validate.py"), "cluster", str(experiment), "2"]
             lines = subprocess.run(command, stdout=subprocess.PIPE, text=True).stdout
             print(f"{experiment}: {lines.count('sample')} of 2 trials ended")

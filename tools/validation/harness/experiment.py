@@ -27,11 +27,16 @@ class Experiment:
     clusters: int = 1
     seeds: int = 40
     set: list[str] = field(default_factory=list)
+    policy: str = ""
     changed: str = ""
     remark: str = ""
 
     def __str__(self) -> str:
         return f"{self.product}/{self.name}"
+
+    @property
+    def label(self) -> str:
+        return f"{self.title} with {self.policy}" if self.policy else self.title
 
     def path(self, folder: str) -> Path:
         return ROOT / folder / self.product / f"{self.name}.json"

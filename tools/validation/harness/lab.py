@@ -10,6 +10,8 @@ from pathlib import Path
 
 # Each node runs as a user of its own. That tells its processes and its connections from those of other nodes.
 FIRST_USER = 61000
+# Packages from PyPI, apart from Debian's and readable by the nodes' users.
+PYPI_FOLDER = "/var/cache/squall-validation"
 
 
 def iptables(rule: str) -> None:
@@ -109,6 +111,12 @@ class Lab:
         cuts += [(node.user, port) for node in side for other in others for port in other.ports]
         rules = (f"-A INPUT -p tcp -m connmark --mark {u} -m conntrack --ctorigdstport {p} -j DROP\n" for u, p in cuts)
         subprocess.run(["iptables-restore", "-n"], input=f"*filter\n{''.join(rules)}COMMIT\n", text=True, check=True)
+
+    def lose(self, nodes: Iterable[Node], share: float) -> None:
+        """Drops a random share of the packets to and from the nodes' ports. The sender gets no error."""
+        ports = ",".join(str(port) for node in nodes for port in node.ports)
+        chance = f"-m statistic --mode random --probability {share}"
+        iptables(f"-A INPUT -p tcp -m multiport --ports {ports} {chance} -j DROP")
 
     def heal(self) -> None:
         iptables("-F INPUT")

@@ -5,13 +5,14 @@ import math
 
 from harness.experiment import ROOT
 from harness.predict import Estimate
+from harness.ranking import TIE, Ranking, rankings
 from harness.result import TOLERANCE, Result
 
 PAGE = ROOT.parent.parent / "book/src/accuracy.md"
 README = ROOT.parent.parent / "README.md"
 
 METHOD = """\
-Each experiment puts a product from Debian 12 under load on one machine, and injects a fault. Squall runs the same
+Each experiment puts a product under load on one machine with Debian 12, and injects a fault. Squall runs the same
 experiment with [the product's preset](products.md). Both columns are means: of the trials, with a 95% confidence
 interval, and of Squall's runs. A miss is **bold**.
 
@@ -21,6 +22,10 @@ the first prediction and the reason. `tools/validation/` has the experiments, th
 
 Debian has neither Kafka nor Envoy, so their presets were checked only against their sources. All nodes share one
 machine, so these numbers say nothing about real networks, disks or large data."""
+
+RANKING_METHOD = """\
+Each pair of rows compares two policies. A difference within its own 95% confidence interval is a tie. A real tie
+neither confirms nor refutes Squall's ranking."""
 
 
 def headline(results: list[Result]) -> str:
@@ -46,7 +51,7 @@ def error(result: Result, estimate: Estimate) -> str:
 def row(result: Result) -> str:
     real = f"{number(result, result.real.mean)} ± {number(result, result.real.ci95)}"
     predicted = number(result, result.predicted.mean)
-    return f"| {result.experiment.title} | {result.trials} | {real} | {predicted} | {error(result, result.predicted)} |"
+    return f"| {result.experiment.label} | {result.trials} | {real} | {predicted} | {error(result, result.predicted)} |"
 
 
 def note(result: Result) -> str:
@@ -57,11 +62,35 @@ def note(result: Result) -> str:
     return " ".join(filter(None, [experiment.remark, changed, experiment.changed]))
 
 
+def ranking_row(ranking: Ranking) -> str:
+    def verdict(predicted: str) -> str:
+        return TIE if ranking.real == TIE else "yes" if predicted == ranking.real else "**no**"
+
+    predicted, agrees = ranking.predicted, verdict(ranking.predicted)
+    if ranking.first != ranking.predicted:
+        predicted += f" (at first: {ranking.first})"
+        agrees += f" (at first: {verdict(ranking.first)})"
+    return f"| {ranking.title} | {ranking.real} | {predicted} | {agrees} |"
+
+
+def ranking_table(ranked: list[Ranking]) -> list[str]:
+    right = sum(ranking.first == ranking.real != TIE for ranking in ranked)
+    summary = f"**The first predictions named the better policy in {right} of {len(ranked)} comparisons.**"
+    head = ["| comparison | better, real | better, predicted | agrees |", "|---|---|---|---|"]
+    return [summary, RANKING_METHOD, "", *head, *map(ranking_row, ranked), ""]
+
+
 def section(heading: str, results: list[Result]) -> str:
-    versions = results[0].experiment.read("recordings")["versions"]
+    recording = results[0].experiment.read("recordings")
+    versions, configuration = recording["versions"], recording["configuration"]
     lines = [f"## {heading}", "", "Packages: " + ", ".join(f"`{p}` {v}" for p, v in versions.items()) + ".", ""]
+    if "kernel" in configuration:
+        algorithm = configuration["congestion control"]
+        lines += [f"Kernel: Linux {configuration['kernel']}, with the congestion control `{algorithm}`.", ""]
     lines += ["| experiment | trials | real | predicted | error |", "|---|--:|--:|--:|--:|", *map(row, results), ""]
-    lines += [f"- *{result.experiment.title}.* {note(result)}" for result in results if note(result)]
+    if ranked := rankings(results):
+        lines += ranking_table(ranked)
+    lines += [f"- *{result.experiment.label}.* {note(result)}" for result in results if note(result)]
     return "\n".join(lines).strip()
 
 

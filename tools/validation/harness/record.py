@@ -2,6 +2,7 @@
 
 import contextlib
 import importlib
+import importlib.metadata
 import json
 import os
 import shutil
@@ -15,10 +16,11 @@ from pathlib import Path
 from typing import Any
 
 from harness.experiment import ROOT, Experiment
-from harness.lab import FIRST_USER, Lab
+from harness.lab import FIRST_USER, PYPI_FOLDER, Lab
 
 # Debian's Python has Debian's client libraries.
 CLUSTER = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc", "/usr/bin/python3", "-B"]
+DEBIAN_PYTHON = "3.11"
 TOOLS = ["iptables", "iproute2", "python3"]
 FAILED_CLUSTERS_MAX = 3
 # The clusters of an experiment share its file.
@@ -27,16 +29,28 @@ PRIORITY = -10
 
 
 def version(package: str) -> str:
+    """The installed version of a package, or nothing. `NAME==VERSION` is from PyPI, and any other from Debian."""
+    name, _, pinned = package.partition("==")
+    if pinned:
+        found = importlib.metadata.distributions(name=name, path=[PYPI_FOLDER])
+        return pinned if any(each.version == pinned for each in found) else ""
     query = ["dpkg-query", "--show", "--showformat=${db:Status-Status} ${Version}", package]
     status, _, number = subprocess.run(query, capture_output=True, text=True).stdout.partition(" ")
     return number if status == "installed" else ""
 
 
 def install(packages: list[str]) -> None:
-    """Installs what is missing, and keeps the packages from starting their services."""
+    """Installs what is missing."""
     missing = [package for package in packages + TOOLS if not version(package)]
-    if not missing:
-        return
+    if debian := [package for package in missing if "==" not in package]:
+        install_from_debian(debian)
+    if pypi := [package for package in missing if "==" in package]:
+        options = ["--upgrade", "--target", PYPI_FOLDER, "--python-version", DEBIAN_PYTHON, "--only-binary=:all:"]
+        subprocess.run([sys.executable, "-m", "pip", "install", "-q", *options, *pypi], check=True)
+
+
+def install_from_debian(missing: list[str]) -> None:
+    """Keeps the packages from starting their services."""
     policy = Path("/usr/sbin/policy-rc.d")
     is_ours = not policy.exists()
     try:
@@ -56,7 +70,7 @@ def record(experiment: Experiment) -> None:
     if not experiment.read("predictions"):
         raise SystemExit(f"{experiment} has no prediction; `predict` comes first")
     recording = experiment.read("recordings") or {
-        "versions": {package: version(package) for package in experiment.packages},
+        "versions": {package.partition("==")[0]: version(package) for package in experiment.packages},
         "setup": experiment.setup,
         "samples": [],
         "failed_clusters": [],
@@ -103,6 +117,7 @@ def run_cluster(experiment: Experiment, trials: int) -> None:
     folder.chmod(0o755)
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     add_users(folder)
+    sys.path.append(PYPI_FOLDER)
     lab, reports, sys.stdout = Lab(folder), sys.stdout, sys.stderr
     try:
         samples = importlib.import_module(f"products.{experiment.product}").trials(lab, experiment.setup)
