@@ -27,7 +27,7 @@ fn crates_depend_one_way() {
         ("sim-core/disk", &[]),
         ("sim-core/transport", &[]),
         ("programs/supervisor", &["disk", "transport"]),
-        ("sim-core", &["files", "squall-derive"]),
+        ("sim-core", &["files", "squall-derive", "transport"]),
         ("models", &["sim-core"]),
         ("scenarios/import", &["checks", "files", "sim-core"]),
         ("checks/squall-checks", &["files", "sim-core"]),

@@ -71,6 +71,7 @@ fn main() {
         schedule: Schedule { heal_at: end_at, stop_at, end_at },
         tie_break: None,
         has_plain_names: false,
+        hosting: Default::default(),
     };
     let mut world: World<<Service as Model>::Node> = World::create(config).expect("a sound world");
     assert!(world.run(Time::ZERO + end_at, &mut ()).is_continue());

@@ -52,6 +52,7 @@ fn primaries(seed: u64) -> BTreeSet<u32> {
         schedule: usual.schedule,
         tie_break: None,
         has_plain_names: false,
+        hosting: Default::default(),
     };
     let end = Time::ZERO + SimDuration::secs(20);
     config.run_for(SimDuration::secs(20));

@@ -43,6 +43,7 @@ pub use crate::policy::coalesce::Coalesce;
 pub use crate::policy::concurrency::{LimitConfig, Rule};
 pub use crate::policy::concurrency_limits::ConcurrencyLimits;
 pub use crate::policy::hedge::{HedgeConfig, HedgeDelay};
+pub use crate::policy::stack::shared::{SharedKind, SharedPolicies};
 pub use crate::policy::throttle::{Throttle, ThrottleConfig};
 pub use crate::policy::{
     Call, CancelReason, Guard, Layer, Outcome, PolicyAction, PolicyActions, Stack, TiedRequest, Token,
@@ -97,7 +98,7 @@ pub mod vec_growth {
     pub use crate::collections::vec_growth::reserve;
 }
 pub use crate::faults::{FaultArea, FaultKind};
-pub use crate::nodes::{Connections, Transit, UserLocation, UserNodes};
+pub use crate::nodes::{Connections, Hosting, Tcp, Transit, UserLocation, UserNodes};
 pub use crate::records::{Abort, DeadlockReport, FaultParameters, Limit, MarkSpan, Unready};
 
 /// For the `compat` modules of the other crates.

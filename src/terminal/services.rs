@@ -5,7 +5,7 @@ use checks::__private::metric::{self, Unit};
 use checks::__private::{GraphStats, SERVICE_MEASURES, graph_stats};
 use reports::__private::{FigureTable, service_tables};
 use scenarios::__private::Outcome;
-use sim_core::__private::{Series, number, percent_fixed};
+use sim_core::__private::{Record, Series, number, percent_fixed};
 
 use crate::terminal::table::Column::{Left, Right};
 use crate::terminal::table::Table;
@@ -22,7 +22,7 @@ pub fn summary(outcome: &Outcome) -> String {
         format!("\n{}\n{}", own.title, table(&[vec![head], own.rows].concat()))
     };
     let parts: String = service_tables(&outcome.record).into_iter().map(titled).collect();
-    [services(&figures), edges(&figures), parts, path(&figures)].concat()
+    [services(&figures), edges(&figures, &outcome.record), parts, path(&figures)].concat()
 }
 
 /// Returns true if the service tables already show this metric.
@@ -83,9 +83,13 @@ fn share(some: i64, all: i64) -> String {
     if all > 0 { percent_fixed(some as f64 / all as f64, 2) } else { "–".into() }
 }
 
-fn edges(figures: &GraphStats) -> String {
+fn edges(figures: &GraphStats, record: &Record) -> String {
+    let abandoned = |from: &str, to: &str| -> i64 {
+        let windows = record.measures.get(&Series::Abandoned.of(&Series::edge(from, to)));
+        windows.into_iter().flatten().map(|window| window.value).sum()
+    };
     let lesser = figures.edges.iter().any(|edge| edge.lesser > 0);
-    let head = ["edge", "calls", "attempts", "per call", "failed", "degraded", "breaker open"];
+    let head = ["edge", "calls", "attempts", "per call", "failed", "degraded", "abandoned", "breaker open"];
     let mut rows = vec![head.map(String::from).to_vec()];
     for edge in &figures.edges {
         rows.push(vec![
@@ -95,8 +99,12 @@ fn edges(figures: &GraphStats) -> String {
             if edge.calls > 0 { format!("{:.3}", edge.amplification()) } else { "–".into() },
             share(edge.failures, edge.calls),
             share(edge.lesser, edge.calls),
+            share(abandoned(&edge.from, &edge.to), edge.calls),
             edge.open.map_or_else(|| "–".into(), |open| percent_fixed(open, 1)),
         ]);
+    }
+    if figures.edges.iter().all(|edge| abandoned(&edge.from, &edge.to) == 0) {
+        rows.iter_mut().for_each(|row| drop(row.remove(6)));
     }
     if !lesser {
         rows.iter_mut().for_each(|row| drop(row.remove(5)));

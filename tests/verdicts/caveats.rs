@@ -12,6 +12,7 @@ use crate::common::{code, folder};
 /// `not_ready`, and `import/advice.rs` there has `assumed`. `biting.rs`, `evidence.rs` and `unfinished.rs` have those
 /// that qualify a check.
 /// `squall-tokio/tests/escapes.rs` has `escape`, and `races.rs` there has `delay_never_applied`.
+/// `scenarios/tests/graph/infrastructure.rs` has `survives_zone`.
 const CAVEATS: [(&str, &str, &str); 7] = [
     ("unfinished_work", "operations unfinished", "--set model.Service.services.api.steps=[Work(500ms)]"),
     (
@@ -147,4 +148,12 @@ fn a_fault_that_never_fires_is_told_apart_from_one_that_sometimes_does() {
         "{}",
         said(&squall(&explore))
     );
+}
+
+#[test]
+fn a_comparison_of_single_messages_under_loss_says_so() {
+    let compare = "compare healthy-service.yaml --seeds 2 --vary model.Service.services.api.workers=2,3";
+    let warns = |set: &str| said(&squall(&format!("{compare} {set}"))).contains("a lost packet ends a call");
+    assert!(warns("--set network.link.loss=1%") && warns("--set faults[0].fault=Loss(1%)"));
+    assert!(!warns("--set network.link.loss=1% --set model.Service.tcp=true") && !warns("--set faults=[]"));
 }

@@ -33,10 +33,14 @@ fn node_name(record: &Record, node: Peer) -> String {
 fn windows(record: &Record, names: &[String]) -> BTreeMap<(Time, usize), Vec<Option<i64>>> {
     let mut rows: BTreeMap<(Time, usize), Vec<Option<i64>>> = BTreeMap::new();
     for (column, name) in names.iter().enumerate() {
+        let is_state =
+            [Series::Breaker, Series::OpenHosts].iter().any(|series| series.subject_in(name).is_some());
         for measure in measures_named(record, name) {
             let row =
                 rows.entry((measure.at, measure.node.index())).or_insert_with(|| vec![None; names.len()]);
-            row[column] = Some(measure.value);
+            // Each place from which a node calls on an edge has its own measure.
+            let join = |known: i64| if is_state { known.max(measure.value) } else { known + measure.value };
+            row[column] = Some(row[column].map_or(measure.value, join));
         }
     }
     rows
@@ -68,7 +72,7 @@ pub fn services(record: &Record) -> String {
 #[must_use]
 pub fn edge_windows(record: &Record) -> String {
     let mut text =
-        "window_end_s,node,from,to,calls,attempts,failures,lesser,breaker,hosts_open\n".to_string();
+        "window_end_s,node,from,to,calls,attempts,failures,lesser,breaker,hosts_open,abandoned\n".to_string();
     for (edge, from, to) in edges(record) {
         for ((at, node), row) in windows(record, &Series::OF_EDGES.map(|series| series.of(edge))) {
             let name = node_name(record, Peer::node(node as u32));
@@ -174,7 +178,7 @@ mod tests {
         assert_eq!(text.lines().nth(1), Some("1.000000000,users0,users,100,10,,,,,,"));
         assert_eq!(text.lines().nth(2), Some("1.000000000,db0,db,75,,,,,,40,1"));
         let text = edge_windows(&record());
-        assert_eq!(text.lines().nth(2), Some("2.000000000,users0,users,db,100,150,15,,2,"));
+        assert_eq!(text.lines().nth(2), Some("2.000000000,users0,users,db,100,150,15,,2,,"));
     }
 
     #[test]

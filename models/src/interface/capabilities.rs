@@ -1,7 +1,7 @@
 //! Optional capabilities of a model. Generic code asks [`Model::capabilities`](super::Model) for one, and never for the
 //! model's name. A new fact about models becomes a method of a capability, or a new capability.
 
-use sim_core::__private::{ClientConfig, Contract, Fact, Fault, Unready};
+use sim_core::__private::{ClientConfig, Contract, Fact, Fault, Hosting, Unready};
 use sim_core::{Node, NodeGroup, Peer, SimDuration, Time, TraceSpan};
 
 use super::deadlock::Deadlocks;
@@ -19,6 +19,7 @@ pub struct Capabilities<'a> {
     pub sizing: Option<&'a dyn Sizing>,
     pub clients: Option<&'a dyn ClientRules>,
     pub faults: Option<&'a dyn FaultWarnings>,
+    pub infrastructure: Option<&'a dyn Infrastructure>,
     pub tracing: Option<&'a dyn Tracing>,
     pub exchanges: Option<&'a dyn Exchanges>,
     pub roles: Option<&'a dyn RoleWords>,
@@ -45,6 +46,15 @@ pub struct Probes<'a, N: Node> {
 
 /// The nodes that are up, in index order.
 pub type LiveNodes<'a, 'n, N> = &'a mut dyn Iterator<Item = (Peer, &'n N)>;
+
+/// A timer for which a new cluster waits before it serves. A store of a service graph shortens these at the start.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StartUpWait {
+    /// Each node sets it at boot, and the first to time out becomes the leader.
+    Election,
+    /// A pause within the election or the promotion.
+    Pause,
+}
 
 /// A cluster with nodes that [`Model::NODE_COUNT`](super::Model) does not count.
 pub trait Sizing {
@@ -75,6 +85,17 @@ pub trait ClientRules {
 /// A model that reacts to some faults unlike the products that users may take it for.
 pub trait FaultWarnings {
     fn warning(&self, cluster: &Cluster, fault: &Fault) -> Option<String>;
+}
+
+/// A model that simplifies the machines or the network of a real system. The settings must be valid.
+pub trait Infrastructure {
+    fn hosting(&self, cluster: &Cluster) -> Hosting;
+
+    /// Returns a setting and a reason if a lost packet ends a call that a real system would retransmit. `is_lossy` says
+    /// whether a group of nodes loses packets.
+    fn warning_under_loss(&self, _is_lossy: &dyn Fn(&str) -> bool) -> Option<(&'static str, String)> {
+        None
+    }
 }
 
 /// A model whose roles differ between its groups of nodes, or have other names in a product's documentation.
@@ -144,6 +165,12 @@ impl Capabilities<'_> {
     #[must_use]
     pub fn other_nodes(self) -> u32 {
         self.sizing.map_or(0, Sizing::other_nodes)
+    }
+
+    /// See [`Infrastructure::hosting`].
+    #[must_use]
+    pub fn hosting(self, cluster: &Cluster) -> Hosting {
+        self.infrastructure.map(|model| model.hosting(cluster)).unwrap_or_default()
     }
 }
 

@@ -175,6 +175,12 @@ pub trait Model:
         None
     }
 
+    /// Returns how a timer delays the first service of a new cluster, if it does.
+    #[doc(hidden)]
+    fn start_up_wait(&self, _timer: &<Self::Node as Node>::Timer) -> Option<capabilities::StartUpWait> {
+        None
+    }
+
     /// Returns a warning about a fault to which this model reacts unlike the products that users may take it for.
     fn doubtful_fault(&self, cluster: &Cluster, fault: &sim_core::Fault) -> Option<String> {
         crate::compat::hooks::doubtful_fault(self, cluster, fault)

@@ -39,6 +39,7 @@ use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{Cluster, Delays, Model, NodeState, StateView, Vocabulary, compile_here};
 use messages::vocabulary;
 use node::ServiceNode;
+use plan::names::intern;
 use plan::{NodePlan, Part, Plan, audit, spans};
 use runtime::database::Database;
 use runtime::{database, server};
@@ -59,6 +60,15 @@ impl Model for Service {
         self.check(cluster)
     }
 
+    fn doubtful(&self) -> Option<(&'static str, String)> {
+        let of_store = self.stores.iter().find_map(|(name, store)| {
+            let (field, reason) = store.model.doubtful()?;
+            Some((format!("stores[\"{name}\"].model"), format!("{field}: {reason}")))
+        });
+        let (path, reason) = of_store.or_else(|| self.unequal_namesakes())?;
+        Some((intern(&path), reason))
+    }
+
     fn has_planned_stops(&self) -> bool {
         true
     }
@@ -75,7 +85,8 @@ impl Model for Service {
             let configured = configured.or(self.stores.get(part.name).map(|spec| &spec.places));
             let configured = configured.or(self.topics.get(part.name).map(|spec| &spec.places));
             let configured = configured.or((number == 0).then_some(&self.users.places));
-            let zones = configured.unwrap_or(&cluster.places);
+            // The remaining parts are the autoscalers and the controllers.
+            let zones = configured.map_or(self.control_plane_zone.as_slice(), Vec::as_slice);
             NodeGroup {
                 name: part.name.to_string(),
                 count: part.count,
@@ -83,7 +94,7 @@ impl Model for Service {
                 processor: cluster.processor.clone(),
                 disk: cluster.disk.clone(),
                 clock: cluster.clock,
-                places: if zones.is_empty() { cluster.places.clone() } else { zones.clone() },
+                places: if zones.is_empty() { cluster.places.clone() } else { zones.to_vec() },
             }
         };
         plan.parts.iter().enumerate().map(group).collect()
@@ -209,6 +220,7 @@ impl Model for Service {
     fn capabilities(&self) -> Capabilities<'_> {
         Capabilities {
             clients: Some(self),
+            infrastructure: Some(self),
             tracing: Some(self),
             exchanges: Some(self),
             roles: Some(self),

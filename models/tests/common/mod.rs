@@ -80,6 +80,7 @@ pub fn cluster(raft: Raft, nodes: u32, seed: u64, faults: Vec<FaultSpec>) -> Con
         schedule: config.schedule,
         tie_break: None,
         has_plain_names: false,
+        hosting: Default::default(),
     }
 }
 

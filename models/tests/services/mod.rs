@@ -122,6 +122,7 @@ impl Run {
             schedule: Schedule { heal_at: end_at, stop_at, end_at },
             tie_break: None,
             has_plain_names: false,
+            hosting: Default::default(),
         }
     }
 

@@ -195,7 +195,7 @@ fn a_probe_with_calls_fails_with_what_it_calls() {
 
 #[test]
 fn calls_go_to_ready_instances_only() {
-    let settings = format!("{QUICK}, lifecycle: (start: Fixed(\"20s\"))");
+    let settings = format!("{QUICK}, endpoint_delay: Some(\"0s\"), lifecycle: (start: Fixed(\"20s\"))");
     let (_, probed) = run(3, &format!("{settings}, readiness: (check: TcpSocket, period: \"1s\")"));
     assert_eq!(success(&probed, 10, 98), 1.0);
     // Without a probe, the process counts as ready while it starts.

@@ -256,6 +256,7 @@ pub fn run(setting: Setting) -> Record {
         },
         tie_break: None,
         has_plain_names: false,
+        hosting: Default::default(),
     };
     let mut world: World<Toy> = World::create(config).expect("a valid world");
     let _ = world.run(Time::ZERO + setting.end, &mut ());

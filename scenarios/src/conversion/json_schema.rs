@@ -271,7 +271,7 @@ fn plain(name: &str, words: &str) -> Value {
         "u64" | "usize" => json!({"type": "integer", "minimum": 0}),
         "i8" | "i16" | "i32" | "i64" => json!({"type": "integer"}),
         "SimDuration" | "Time" => quantity(
-            "ns|us|µs|μs|ms|s|min|h|d",
+            "ns|us|µs|μs|ms|s|min|h|d|((us|ms|s|m|min|h|d) *[0-9.][0-9_.]* *)+(ns|us|µs|μs|ms|s|m|min|h)",
             Some(json!({"enum": [0], "errorMessage": message, "doNotSuggest": true})),
         ),
         "Ratio" => quantity("%?", Some(json!({"minimum": 0, "maximum": 1}))),

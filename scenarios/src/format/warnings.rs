@@ -3,7 +3,8 @@
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use sim_core::Describe as _;
+use sim_core::__private::Fault;
+use sim_core::{Describe as _, LinkConfig, Ratio, Target};
 
 use crate::format::schema::{NetworkSpec, Scenario, plain_link};
 use crate::format::unsupported_calls::unsupported;
@@ -64,6 +65,41 @@ pub(crate) fn of(scenario: &Scenario) -> Vec<Warning> {
     }
     found.extend(unsupported(scenario).into_iter().map(|message| Warning::UnsupportedOperations { message }));
     found
+}
+
+/// Returns the model's warning if the scenario loses packets that a real system would retransmit. It concerns studies,
+/// whose ranking that can reverse.
+pub(crate) fn under_loss(scenario: &Scenario) -> Option<Warning> {
+    let model = scenario.model.get().capabilities().infrastructure?;
+    let loses =
+        |link: &LinkConfig| link.loss != Ratio::ZERO || link.corrupt != Ratio::ZERO || link.burst.is_some();
+    let has_lossy_link =
+        scenario.network.topology.as_ref().map_or(loses(&scenario.network.link), |topology| {
+            [&topology.within_zone, &topology.between_regions]
+                .into_iter()
+                .chain(&topology.within_region)
+                .any(loses)
+        });
+    let faults = scenario.faults.iter().filter(|line| match line.fault {
+        Fault::Loss(share) | Fault::Corrupt(share) => share != Ratio::ZERO,
+        Fault::BurstLoss(_) => true,
+        _ => false,
+    });
+    let is_lossy = |group: &str| has_lossy_link || faults.clone().any(|line| may_hit(&line.target, group));
+    let (field, reason) = model.warning_under_loss(&is_lossy)?;
+    Some(Warning::Doubtful { setting: format!("model.{}.{field}", scenario.model.name()), reason })
+}
+
+fn may_hit(target: &Target, group: &str) -> bool {
+    match target {
+        Target::Group(name) => name == group,
+        Target::OneOf(names) => names.iter().any(|name| name == group),
+        Target::Nodes(names) => names
+            .iter()
+            .filter_map(|name| name.strip_prefix(group))
+            .any(|number| number.parse::<u32>().is_ok()),
+        _ => true,
+    }
 }
 
 /// Returns a note for each restart with a needless duration. Only a run that injects it has the caveat.

@@ -64,7 +64,7 @@ fn a_cache_that_has_nothing_from_a_database_is_no_stale_read() {
 fn a_blue_green_rollout_switches_even_if_a_drain_has_evicted_the_old_pods() {
     let graph = r#"services: {"api": (workers: 8, steps: [Effect], lifecycle: (start: "500ms", pre_stop: "2s"),
         readiness: (check: OwnThread, period: "100ms"), rollout: (from: "100ms", strategy: BlueGreen()),
-        drains: [("200ms", [0])])}"#;
+        drains: [("200ms", [0])], endpoint_delay: "0s")}"#;
     let load = r#"load: {"api": (rate: "10/s", arrivals: Even, start: "1s")}"#;
     assert_eq!(marks(&outcome(graph, load, 1), "effect"), 20);
 }

@@ -3,7 +3,7 @@
 use proptest::prelude::{Just, Strategy, any, prop, proptest};
 use proptest::test_runner::{Config, RngSeed};
 
-use super::yaml::{assert_near, outcome};
+use super::yaml::{assert_near, marks, outcome};
 
 const WITHIN_ZONE_MS: u32 = 1;
 const BETWEEN_ZONES_MS: u32 = 7;
@@ -107,6 +107,37 @@ faults: [{{when: {{At: 2s}}, target: {{Zone: {lost}}}, fault: {{Crash: LoseUnsyn
 run: {{duration: 10s, drain: {}ms}}",
             self.attempts * self.timeout_ms()
         )
+    }
+}
+
+/// The load needs the autoscaler, the topic, and the store with its DCS.
+#[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
+fn no_zone_is_special_to_autoscalers_stores_and_topics() {
+    for (index, lost) in ZONES.iter().enumerate() {
+        for fault in ["{Crash: LoseUnsynced}", "Pause", "{Partition: {shape: Isolate}}"] {
+            let text = format!(
+                "
+model:
+  Service:
+    users: {{calls: [{{to: api, policies: [Timeout: 2s]}}]}}
+    services:
+      api: {{instances: 4, workers: 1, requests: {{cpu: 1}}, steps: [Work: 100ms, Publish: {{to: jobs}}],
+        autoscale: {{min: 4, max: 40, rule: {{Target: [Cpu: 30%]}}}}}}
+      worker: {{workers: 100, zones: [{safe}], steps: [Call: {{to: db, policies: [Retry: {{attempts: 4}}, Timeout: 50ms]}}, Effect]}}
+    topics: {{jobs: {{subscriptions: [{{deliver: {{to: worker}}, concurrency: 50}}]}}}}
+    stores: {{db: {{nodes: 4, model: Patroni}}}}
+network: {{topology: {{regions: {{east: [a, b, c, d]}}, within_zone: {{latency: 100us}}}}}}
+load: {{api: {{Curve: {{points: [[0s, 0], [70s, 0], [370s, 50], [400s, 50]]}}}}}}
+faults: [{{when: {{At: 2s}}, target: {{Zone: {lost}}}, fault: {fault}, duration: 398s}}]
+run: {{duration: 400s, drain: 30s}}",
+                safe = ZONES[(index + 1) % 4]
+            );
+            let run = outcome(&text, &[]);
+            // Three pods would serve 30 of the 50 requests a second.
+            assert_eq!(run.metrics["availability"], 1.0, "{lost}, {fault}");
+            assert_eq!(marks(&run, "effect"), run.metrics["operations"], "{lost}, {fault}");
+        }
     }
 }
 

@@ -189,7 +189,8 @@ fn the_pod_of_a_silent_machine_becomes_unready_and_is_replaced() {
     for how in ["Crash(LoseUnsynced)", "Pause", "Partition(shape: Isolate)", r#"Loss("100%")"#] {
         let record = Deployment { settings: PODS, faults: &fault(61, "api0", how, 400), ..API }.run();
         // The last heartbeat is at 60 s, its lease expires at 110 s, and the next examination is at 115 s.
-        assert!(matches!(last_failure(&record), Some(112..=114)), "{how}: {:?}", last_failure(&record));
+        // Callers know a second later.
+        assert!(matches!(last_failure(&record), Some(113..=115)), "{how}: {:?}", last_failure(&record));
         assert_eq!(changes(&record, "serving"), ["415 api3"], "{how}");
         // The old pod ends when its machine is back.
         assert_eq!([460, 465].map(|at| serving(&record, at)), [4, 3], "{how}");
@@ -213,7 +214,7 @@ fn without_a_spare_machine_the_replacement_waits() {
         let settings = "instances: 3, readiness: (check: OwnThread)";
         let record = Deployment { settings, faults: &fault(61, "api0", how, 400), ..API }.run();
         assert_eq!(["no spare machine", "instance ready"].map(|mark| marks(&record, mark)), [1, 1], "{how}");
-        assert!(last_failure(&record) < Some(115), "{how}");
+        assert!(last_failure(&record) < Some(116), "{how}");
     }
 }
 

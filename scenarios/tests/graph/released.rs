@@ -67,6 +67,7 @@ fn run_plan(edit: impl FnOnce(&mut Plan)) -> (Arc<Plan>, Record) {
         schedule,
         tie_break: None,
         has_plain_names: false,
+        hosting: Default::default(),
     };
     let mut world: World<ServiceNode> = World::create(config).expect("a sound world");
     assert!(world.run(Time::ZERO + scenario.run.duration, &mut ()).is_continue());

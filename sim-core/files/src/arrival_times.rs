@@ -20,7 +20,7 @@ pub struct ArrivalTimes {
 const MIN_UNIX_TIME: f64 = 1e9;
 const MAX_UNIX_TIME: f64 = 4.1e9;
 
-/// Parses arrival times from the first column whose header names a time, or else from the first column. The default
+/// Parses arrival times from the column that its header or its dates identify, or else from the first column. The default
 /// unit is seconds; a header such as `time_ms` selects another. Dates such as `2026-03-01T12:00:00Z`, and Unix times,
 /// become seconds since the earliest.
 ///
@@ -46,11 +46,18 @@ pub fn parse_arrival_times(text: &str) -> Result<ArrivalTimes, TableError> {
         join_decimal_commas(&mut rows, &names, &lines)?;
     }
     validate_rows(&rows, &names, &lines)?;
-    // Prefer `time` to a header such as `response_time`, which is a duration.
-    let column = names.iter().position(|name| is_only_time(name));
-    let column = column.or(names.iter().position(|name| is_time(name))).unwrap_or(0);
+    let column = match heading {
+        Some(_) => time_column(&names, &rows, &lines)?,
+        None => 0,
+    };
     let heading = names.get(column).filter(|name| !name.is_empty()).map(|name| (*name).to_owned());
-    let unit = unit(heading.as_deref().unwrap_or(""));
+    // nginx's `msec` is a Unix time in seconds.
+    let is_nginx = heading.as_deref() == Some("msec")
+        && rows[0]
+            .cells
+            .get(column)
+            .is_some_and(|cell| cell.parse().is_ok_and(|time: f64| time >= MIN_UNIX_TIME));
+    let unit = if is_nginx { 1.0 } else { unit(heading.as_deref().unwrap_or("")) };
     let cells: Vec<(usize, &str)> =
         rows.iter().map(|row| (row.line, row.cells.get(column).copied().unwrap_or(""))).collect();
     if let Some((first, _)) = cells.iter().find_map(|(_, cell)| Some((*cell, parse_timestamp(cell)?))) {
@@ -76,6 +83,36 @@ pub fn parse_arrival_times(text: &str) -> Result<ArrivalTimes, TableError> {
         heading,
         origin,
     })
+}
+
+/// Returns the column of the arrivals in a table with a header. A name such as `request_time` may also be a duration.
+fn time_column(names: &[&str], rows: &[Row], lines: &[&str]) -> Result<usize, TableError> {
+    let cell =
+        |row: &Row, column: usize| row.cells.get(column).map_or(String::new(), |cell| cell.replace(',', "."));
+    let number = |row: &Row, column: usize| cell(row, column).parse::<f64>().ok();
+    let has_dates = |column: &usize| parse_timestamp(&cell(&rows[0], *column)).is_some();
+    let has_unix_times = |column: &usize| number(&rows[0], *column).is_some_and(|time| time >= MIN_UNIX_TIME);
+    let rises = |column: &usize| rows.iter().filter_map(|row| number(row, *column)).is_sorted();
+    let columns = || 0..names.len();
+    let named = || columns().filter(|column| is_time(names[*column]));
+    let is_duration = |column: &usize| words(names[*column]).any(|word| DURATION.contains(&word.as_str()));
+    let found = columns()
+        .find(|column| is_only_time(names[*column]))
+        .or_else(|| named().find(|column| has_dates(column) || has_unix_times(column)))
+        .or_else(|| named().find(|column| !is_duration(column)))
+        .or_else(|| columns().find(has_dates))
+        .or_else(|| columns().find(|column| names[*column] == "msec" && has_unix_times(column)))
+        .or_else(|| named().find(rises));
+    match (found, named().next()) {
+        (None, Some(column)) => {
+            let reason = format!(
+                "the column \"{}\" seems to hold durations; name the column of the arrivals \"time\"",
+                names[column]
+            );
+            Err(error_at(rows[0].line, rows[0].cells.get(column).copied().unwrap_or(""), lines, reason))
+        }
+        _ => Ok(found.unwrap_or(0)),
+    }
 }
 
 /// Converts Unix times to seconds since the earliest, and also names that time. Other values stay as they are.
@@ -264,6 +301,20 @@ fn validate_rows(rows: &[Row], names: &[&str], lines: &[&str]) -> Result<(), Tab
 const TIME: [&str; 12] =
     ["time", "timestamp", "ts", "t", "at", "seconds", "second", "sec", "s", "arrival", "arrivals", "offset"];
 
+/// Words with which the access logs of servers and load balancers name a duration.
+const DURATION: [&str; 10] = [
+    "request",
+    "response",
+    "upstream",
+    "processing",
+    "service",
+    "connect",
+    "taken",
+    "total",
+    "latency",
+    "duration",
+];
+
 /// Returns true if a column header contains a word for time.
 fn is_time(name: &str) -> bool {
     words(name).any(|word| TIME.contains(&word.as_str()))
@@ -388,6 +439,22 @@ mod tests {
             "the load has a decimal comma"
         );
         assert_eq!(thousands("time;load\n250;0.5\n1.200;0.7\n"), [250.0, 1.2]);
+    }
+
+    #[test]
+    fn a_duration_is_not_taken_for_an_arrival() {
+        for text in [
+            "request_time,time_iso8601\n0.1,2026-03-01T12:00:00Z\n0.3,2026-03-01T12:00:02Z\n",
+            "time-taken,date\n0.1,2026-03-01T12:00:00Z\n0.3,2026-03-01T12:00:02Z\n",
+            "response_time,request_time\n0.1,1772366400\n0.3,1772366402\n",
+            "request_time,msec\n0.1,1772366400.5\n0.3,1772366402.5\n",
+            "response_time,start_time\n0.1,0\n0.3,2\n",
+            "status,request_time\n200,0\n200,2\n",
+        ] {
+            assert_eq!(parse_arrival_times(text).map(|found| found.values), Ok(vec![0.0, 2.0]), "{text}");
+        }
+        let error = parse_arrival_times("status,request_time\n200,0.3\n200,0.1\n").expect_err("durations");
+        assert!(error.reason.contains("seems to hold durations"), "{error:?}");
     }
 
     #[test]

@@ -14,6 +14,7 @@ use crate::engine::nodes::dispatch::{EngineNode, NodeTraits};
 use crate::engine::observer::CausalLink;
 use crate::engine::queue::Queue;
 use crate::engine::slots::Hardware;
+use crate::engine::tcp::Recoveries;
 use crate::engine::{ColdSlot, Core, Flow, Slot, World, prefetch};
 use crate::env::clock::Clock;
 use crate::env::cpu::Processor;
@@ -94,6 +95,7 @@ impl Validated {
         if location == UserLocation::Near {
             leave_zones(&mut names);
         }
+        config.hosting.leave_zones(&mut names.places, config.network.topology.as_ref());
         Ok(Validated { record, traits, streams, placement, names })
     }
 }
@@ -142,6 +144,8 @@ impl Core {
             cold_slots,
             groups,
             network,
+            recoveries: Recoveries::default(),
+            hosting: config.hosting,
             clients,
             plan: Plan::new(config.faults, names, config.schedule.heal_at),
             streams,

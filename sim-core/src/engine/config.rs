@@ -12,6 +12,7 @@ use crate::env::network::{LinkRngScope, NetworkConfig};
 use crate::env::random::distribution::Distribution;
 use crate::faults::FaultSpec;
 use crate::faults::target::Names;
+use crate::nodes::Hosting;
 use crate::types::config_error::ConfigError;
 use crate::types::time::SimDuration;
 
@@ -35,6 +36,8 @@ pub struct WorldConfig<C> {
     pub tie_break: Option<u64>,
     /// Whether each node has its group's name, without a number.
     pub has_plain_names: bool,
+    /// The nodes that are no single machines of their own.
+    pub hosting: Hosting,
 }
 
 /// A group of identically configured nodes.
@@ -101,6 +104,7 @@ impl<C> WorldConfig<C> {
             },
             tie_break: None,
             has_plain_names: false,
+            hosting: Hosting::default(),
         }
     }
 
@@ -125,9 +129,18 @@ impl<C> WorldConfig<C> {
     #[doc(hidden)]
     #[must_use]
     pub fn with_groups<D>(self, groups: Vec<NodeGroup<D>>) -> WorldConfig<D> {
-        let WorldConfig { seed, groups: _, network, clients, faults, schedule, tie_break, has_plain_names } =
-            self;
-        WorldConfig { seed, groups, network, clients, faults, schedule, tie_break, has_plain_names }
+        let WorldConfig {
+            seed,
+            groups: _,
+            network,
+            clients,
+            faults,
+            schedule,
+            tie_break,
+            has_plain_names,
+            hosting,
+        } = self;
+        WorldConfig { seed, groups, network, clients, faults, schedule, tie_break, has_plain_names, hosting }
     }
 
     /// Separates the nodes' own configuration, by group, from the rest.

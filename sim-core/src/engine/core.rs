@@ -10,12 +10,13 @@ use crate::engine::limits::LimitChecker;
 use crate::engine::nodes::dispatch::NodeTraits;
 use crate::engine::queue::Queue;
 use crate::engine::slots::ColdSlot;
+use crate::engine::tcp::Recoveries;
 use crate::env::cpu::ProcessorConfig;
 use crate::env::disk::DiskConfig;
 use crate::env::fingerprint::Fingerprint;
 use crate::env::network::Network;
 use crate::env::random::Streams;
-use crate::nodes::{Reply, Request, RequestId};
+use crate::nodes::{Hosting, Reply, Request, RequestId};
 use crate::policy::failures::FailureKind;
 use crate::records::{Measure, Record};
 use crate::types::peer::Peer;
@@ -41,6 +42,8 @@ pub(super) struct Core {
     pub(super) groups: Vec<Group>,
     pub(super) streams: Streams,
     pub(super) network: Network,
+    pub(super) recoveries: Recoveries,
+    pub(super) hosting: Hosting,
     pub(super) clients: Clients,
     pub(super) plan: Plan,
     pub(super) tie_break: Option<u64>,

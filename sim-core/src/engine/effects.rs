@@ -274,7 +274,7 @@ impl Core {
     }
 
     #[inline(never)]
-    fn mark(&mut self, node: Peer, name: &'static str) {
+    pub(super) fn mark(&mut self, node: Peer, name: &'static str) {
         self.counts.mark_at(name, (self.now, node));
         if self.plan.listens() {
             self.check_triggers(TriggerEvent::Mark(name), node);

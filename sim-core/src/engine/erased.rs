@@ -49,6 +49,11 @@ pub(super) trait AnyWorld {
     fn call_on_silence(&mut self, node: Peer, silent: &[Peer], stopped: &[Peer]);
     /// Calls a node's `on_delegated_fault`.
     fn call_on_delegated_fault(&mut self, node: Peer);
+    /// Calls a node's `keeps_connection` with the stored message in `slot`.
+    fn keeps_connection(&self, node: Peer, slot: u32) -> bool;
+    /// Calls the sender's `on_connection_lost` with the stored message in `slot`.
+    fn call_on_connection_lost(&mut self, link: (Peer, Peer), slot: u32);
+    fn free_message(&mut self, slot: u32);
     /// Begins a Byzantine fault at one node.
     fn add_liar(&mut self, liar: Liar);
     /// Ends the Byzantine fault with this id.
@@ -230,6 +235,26 @@ impl<N: EngineNode, O: Observer<N>> AnyWorld for Observed<'_, N, O> {
         if let Some(timer) = self.world.slots[node.index()].state.as_mut().and_then(N::delegated_fault) {
             self.world.arm(node, timer, SimDuration::ZERO);
         }
+    }
+
+    fn keeps_connection(&self, node: Peer, slot: u32) -> bool {
+        let state = self.world.slots.get(node.index()).and_then(|own| own.state.as_ref());
+        state
+            .zip(self.world.messages.get(slot))
+            .is_none_or(|(state, message)| state.has_connection_of(message))
+    }
+
+    fn call_on_connection_lost(&mut self, (from, to): (Peer, Peer), slot: u32) {
+        if let Some(state) = self.world.slots.get_mut(from.index()).and_then(|own| own.state.as_mut())
+            && let Some(message) = self.world.messages.get(slot)
+            && let Some(timer) = state.lose_connection(to, message)
+        {
+            self.world.arm(from, timer, SimDuration::ZERO);
+        }
+    }
+
+    fn free_message(&mut self, slot: u32) {
+        self.world.messages.take(slot);
     }
 
     fn add_liar(&mut self, liar: Liar) {

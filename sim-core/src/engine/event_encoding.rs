@@ -129,6 +129,10 @@ pub(super) enum FaultEvent {
         node: Peer,
         boot: u32,
     },
+    /// A connection that has lost a packet gets an acknowledgement, or times out.
+    Recovery {
+        id: u32,
+    },
     Heal,
     /// The record's last escape stops the run.
     Escape {

@@ -29,6 +29,7 @@ pub(crate) mod queue;
 mod sending;
 pub(crate) mod shared_config;
 mod slots;
+mod tcp;
 mod timers;
 
 use std::ops::ControlFlow;

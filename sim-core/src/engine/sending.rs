@@ -9,7 +9,7 @@ use crate::engine::observer::SimEvent;
 use crate::engine::slots::Seq;
 use crate::engine::{Core, Flow, World};
 use crate::env::in_progress::LATEST_TIME;
-use crate::env::network::{DropReason, MessageDelivery};
+use crate::env::network::{DropReason, MessageDelivery, Route};
 use crate::nodes::{Effect, Reply, RequestId, Transit};
 use crate::policy::failures::FailureKind;
 use crate::types::peer::Peer;
@@ -119,6 +119,15 @@ impl<N: EngineNode> World<N> {
         let fate = if from == to {
             MessageDelivery::Deliver(SimDuration::ZERO)
         } else if self.core.node_traits.has_transit {
+            if self.core.may_wait()
+                && from == name
+                && let Some(tcp) = N::tcp_of(&self.configs[0], (from, to), &message)
+                && self.core.must_wait((from, to), tcp)
+            {
+                self.hold_unsent((from, to), tcp, message);
+                self.core.check_triggers(TriggerEvent::Sends(kind), from);
+                return None;
+            }
             let transit = N::way(&self.configs[0], (from, to), &message);
             self.core.decide_in_transit((from, to), (N::bytes(&message), kind), transit)
         } else {
@@ -171,9 +180,10 @@ impl<N: EngineNode> World<N> {
                     self.send_delayed((from, to), after, message.clone());
                 }
             }
-            MessageDelivery::Drop(reason) => {
-                return Some(DroppedMessage { from, to, kind: N::kind(&message), reason });
-            }
+            MessageDelivery::Drop(reason) => match self.retransmitter((from, to), &message) {
+                Some(tcp) => self.hold_lost((from, to), tcp, message),
+                None => return Some(DroppedMessage { from, to, kind: N::kind(&message), reason }),
+            },
         }
         None
     }
@@ -208,13 +218,28 @@ impl Core {
         message: (u32, &'static str),
         transit: Transit,
     ) -> MessageDelivery {
+        if self.hosting.is_loopback(link) {
+            return self.network.decide_on_loopback(
+                &self.streams,
+                link,
+                message.1,
+                transit.connection,
+                self.now,
+            );
+        }
+        let Route { roaming, .. } = self.route_of(link, transit);
+        self.network.decide_in_transit(&self.streams, link, message, (transit.connection, roaming), self.now)
+    }
+
+    #[inline(always)]
+    pub(super) fn route_of(&self, link: (Peer, Peer), transit: Transit) -> Route {
         let user = [link.0, link.1].into_iter().find(|end| self.is_user(*end));
         let roaming = user.zip(transit.process).and_then(|(user, process)| {
             let (client, _) = self.clients.owner(process);
             let zone = || self.network.zone_of(Peer::client(client as u32));
             self.clients.config(client).place.is_some().then(|| (user, zone()))
         });
-        self.network.decide_in_transit(&self.streams, link, message, (transit.connection, roaming), self.now)
+        Route { link, roaming }
     }
 
     /// Passes a user node's reply to its client. Returns true if the reply is in `local_replies`.

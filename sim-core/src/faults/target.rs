@@ -139,17 +139,18 @@ impl Target {
     }
 
     /// Resolves the target to concrete peers. `role` returns a running node's role. `turn` counts the earlier
-    /// injections of this fault. The nodes before `system` are users, which only a name selects.
+    /// injections of this fault. Only a name selects a sidecar, or one of the users, which are the nodes before `system`.
     pub(crate) fn resolve<'a>(
         &self,
         names: &Names,
-        system: Range<u32>,
+        (system, is_sidecar): (Range<u32>, &dyn Fn(Peer) -> bool),
         role: impl Fn(Peer) -> Option<&'a str>,
         progress: impl Fn(Peer) -> u64,
         (cause, turn): (Option<Peer>, u64),
         rng: &mut Rng,
     ) -> Vec<Peer> {
-        let (nodes, all_nodes) = (system.len() as u32, || system.clone().map(Peer::node));
+        let all_nodes = || system.clone().map(Peer::node).filter(|node| !is_sidecar(*node));
+        let count = || all_nodes().count() as u32;
         let with_users = || (0..system.end).map(Peer::node);
         let at_random = |count: u32, rng: &mut Rng| {
             let mut all: Vec<Peer> = all_nodes().collect();
@@ -161,8 +162,8 @@ impl Target {
         match self {
             Target::One => at_random(1, rng),
             Target::Some(count) => at_random(*count, rng),
-            Target::Minority => at_random(nodes.saturating_sub(1) / 2, rng),
-            Target::Majority => at_random(nodes / 2 + 1, rng),
+            Target::Minority => at_random(count().saturating_sub(1) / 2, rng),
+            Target::Majority => at_random(count() / 2 + 1, rng),
             Target::All => all_nodes().collect(),
             Target::Nodes(list) => list.iter().filter_map(|name| names.node(name)).collect(),
             Target::Role(wanted) => {
@@ -171,7 +172,8 @@ impl Target {
             }
             Target::NotRole(other) => {
                 let (nodes, other) = names.scope_of_role(other, system);
-                let mut rest: Vec<Peer> = nodes.filter(|node| role(*node) != Some(other)).collect();
+                let mut rest: Vec<Peer> =
+                    nodes.filter(|node| role(*node) != Some(other) && !is_sidecar(*node)).collect();
                 rng.shuffle(&mut rest);
                 rest.truncate(1);
                 rest
@@ -197,7 +199,7 @@ impl Target {
                 reporting.max_by_key(|node| (progress(*node), std::cmp::Reverse(*node))).into_iter().collect()
             }
             Target::InTurn => {
-                all_nodes().nth((turn % u64::from(nodes.max(1))) as usize).into_iter().collect()
+                all_nodes().nth((turn % u64::from(count().max(1))) as usize).into_iter().collect()
             }
             Target::Clients => (0..names.clients).map(Peer::client).collect(),
         }

@@ -1,5 +1,7 @@
 //! The kind of connection over which a protocol's nodes talk.
 
+use crate::types::time::SimDuration;
+
 /// The services that connections add to a network of datagrams. A node's handlers `refusal`, `reply_while_paused`, `resets`
 /// and `on_disconnect` supply the protocol's own messages and reactions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -12,6 +14,17 @@ pub struct Connections {
     pub stays_down: bool,
     /// Messages to which `Node::transit` gives the same connection keep their order.
     pub keeps_order: bool,
+}
+
+/// The TCP connection that carries a message, and retransmits it if the network loses it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Tcp {
+    /// The number of the connection among those between its two nodes, as in `Transit`.
+    pub connection: u64,
+    /// The sender's `TCP_USER_TIMEOUT`.
+    pub user_timeout: Option<SimDuration>,
+    /// Whether the message opens the connection, and so ends an earlier one with its number. The model repeats it itself.
+    pub opens: bool,
 }
 
 impl Connections {

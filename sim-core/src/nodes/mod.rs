@@ -8,6 +8,7 @@ mod connections;
 pub(crate) mod consistency_level;
 pub(crate) mod context;
 mod effect;
+mod hosting;
 pub(crate) mod machine;
 pub(crate) mod node_enum;
 pub(crate) mod payload;
@@ -23,9 +24,10 @@ use crate::env::disk::{SyncId, SyncResult};
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
 use crate::types::vocabulary::Vocabulary;
-pub use connections::Connections;
+pub use connections::{Connections, Tcp};
 pub use context::{Context, ScheduledWork};
 pub use effect::{Effect, Status};
+pub use hosting::Hosting;
 use payload::PayloadItem;
 pub use request::{Reply, Request, RequestId, Token};
 pub use users::{Transit, UserLocation, UserNodes};
@@ -160,6 +162,28 @@ pub trait Node: Sized {
     fn transit(config: &Self::Config, link: (Peer, Peer), message: &Self::Message) -> Transit {
         let _ = (config, link, message);
         Transit::default()
+    }
+
+    /// Returns the connection that retransmits a message. The engine asks only while packets are lost. Later messages
+    /// wait behind a lost one only if [`Connections::keeps_order`] is set.
+    #[doc(hidden)]
+    fn tcp(config: &Self::Config, link: (Peer, Peer), message: &Self::Message) -> Option<Tcp> {
+        let _ = (config, link, message);
+        None
+    }
+
+    /// Returns false if this node has aborted the connection of a message that it sent, which ends the retransmissions.
+    #[doc(hidden)]
+    fn keeps_connection(&self, message: &Self::Message) -> bool {
+        let _ = message;
+        true
+    }
+
+    /// Called when TCP gives up the connection of a message that this node sent. Returns a timer, which fires at once.
+    #[doc(hidden)]
+    fn on_connection_lost(&mut self, to: Peer, message: &Self::Message) -> Option<Self::Timer> {
+        let _ = (to, message);
+        None
     }
 
     /// True if nodes keep connections to each other. When a process is killed, halts or has stopped, every other node

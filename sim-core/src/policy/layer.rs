@@ -49,8 +49,8 @@ pub enum Layer {
     Resilience4j(Resilience4j),
     /// Adaptive throttling: the caller rejects calls locally, with the probability that the callee would reject them.
     Throttle(ThrottleConfig),
-    /// Bulkhead: a limit on concurrent calls, with an optional queue. Each call has its own; for a pool that
-    /// several calls share, use a service's `pools`.
+    /// Bulkhead: a limit on concurrent calls, with an optional queue. Calls between services share one if they name it
+    /// in `shared`.
     Bulkhead(BulkheadConfig),
     /// Adaptive limit on concurrent calls.
     Concurrency(LimitConfig),

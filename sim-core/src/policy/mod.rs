@@ -19,7 +19,7 @@ pub(crate) mod layer;
 mod outcome;
 pub(crate) mod resilience4j;
 pub(crate) mod retry;
-mod stack;
+pub(crate) mod stack;
 pub(crate) mod throttle;
 pub(crate) mod window;
 

@@ -16,6 +16,8 @@ pub enum Series {
     Breaker,
     /// Hosts of an edge whose own breaker is open.
     OpenHosts,
+    /// Calls on an edge whose caller stopped waiting before they had an outcome. A window without any has no measure.
+    Abandoned,
     /// Units of a pool or a lock that are held.
     Held,
     /// Size of a pool.
@@ -36,13 +38,14 @@ pub enum Series {
 
 impl Series {
     /// The series of an edge.
-    pub const OF_EDGES: [Series; 6] = [
+    pub const OF_EDGES: [Series; 7] = [
         Series::Calls,
         Series::Attempts,
         Series::Failures,
         Series::Degraded,
         Series::Breaker,
         Series::OpenHosts,
+        Series::Abandoned,
     ];
     /// The series of a pool or a lock.
     pub const OF_RESOURCES: [Series; 5] =
@@ -57,6 +60,7 @@ impl Series {
             Series::Degraded => ("lesser ", ""),
             Series::Breaker => ("breaker ", ""),
             Series::OpenHosts => ("hosts open ", ""),
+            Series::Abandoned => ("abandoned ", ""),
             Series::Held => ("held ", ""),
             Series::Size => ("size ", ""),
             Series::Waiting => ("waiting ", ""),
@@ -111,7 +115,7 @@ mod tests {
         let names = Series::OF_EDGES.map(|series| series.of(&Series::edge("a", "b")));
         assert_eq!(
             names.join(","),
-            "calls a→b,attempts a→b,failures a→b,lesser a→b,breaker a→b,hosts open a→b"
+            "calls a→b,attempts a→b,failures a→b,lesser a→b,breaker a→b,hosts open a→b,abandoned a→b"
         );
         let names = Series::OF_RESOURCES.map(|series| series.of("db"));
         assert_eq!(names.join(","), "held db,size db,waiting db,wait timeouts db,deadlocked db");

@@ -189,12 +189,13 @@ fn pad_decimal(f: &mut fmt::Formatter<'_>, mut number: u64, mut decimals: usize,
 }
 
 /// The accepted duration units and their lengths in nanoseconds.
-const UNITS: [(&str, u64); 8] = [
+const UNITS: [(&str, u64); 9] = [
     ("ns", 1),
     ("us", 1_000),
     ("µs", 1_000),
     ("ms", 1_000_000),
     ("min", 60_000_000_000),
+    ("m", 60_000_000_000),
     ("s", 1_000_000_000),
     ("h", 3_600_000_000_000),
     ("d", 86_400_000_000_000),
@@ -215,7 +216,8 @@ impl fmt::Display for SimDuration {
 impl std::str::FromStr for SimDuration {
     type Err = String;
 
-    /// Parses a decimal number with a unit (`ns us ms s min h d`), or a bare `0`.
+    /// Parses a decimal number with a unit (`ns us ms s min h d`), or a bare `0`. Parts with falling units add up, as in
+    /// `1m30s`. Alone, `30m` is an error, because it may be a mistyped `30ms`.
     ///
     /// # Errors
     /// Returns a message that describes the expected format.
@@ -224,18 +226,30 @@ impl std::str::FromStr for SimDuration {
         if text == "0" {
             return Ok(SimDuration::ZERO);
         }
-        let split = text.find(|c: char| !(c.is_ascii_digit() || c == '.' || c == '_')).unwrap_or(text.len());
-        let (number, unit) = text.split_at(split);
-        let Some(&(_, size)) = UNITS.iter().find(|(name, _)| *name == unit.trim()) else {
-            return Err(format!(
-                "expected a length of time such as \"150ms\" (units: ns us ms s min h d), found \"{text}\""
-            ));
-        };
-        let number: f64 = number
-            .replace('_', "")
-            .parse()
-            .map_err(|_| format!("expected a number before the unit, as in \"150ms\", found \"{text}\""))?;
-        let ns = number * size as f64;
+        let is_numeric = |c: char| c.is_ascii_digit() || c == '.' || c == '_';
+        let mut rest = text;
+        let mut ns = 0.0;
+        let mut last_size = u64::MAX;
+        loop {
+            let (number, tail) = rest.split_at(rest.find(|c| !is_numeric(c)).unwrap_or(rest.len()));
+            let (unit, tail) = tail.split_at(tail.find(is_numeric).unwrap_or(tail.len()));
+            let is_alone = rest.len() == text.len() && tail.is_empty();
+            let known = UNITS.iter().find(|(name, size)| *name == unit.trim() && *size < last_size);
+            let Some(&(_, size)) = known.filter(|(name, _)| !(is_alone && *name == "m")) else {
+                return Err(format!(
+                    "expected a length of time such as \"150ms\" (units: ns us ms s min h d), found \"{text}\""
+                ));
+            };
+            let number: f64 = number.replace('_', "").parse().map_err(|_| {
+                format!("expected a number before the unit, as in \"150ms\", found \"{text}\"")
+            })?;
+            ns += number * size as f64;
+            if tail.is_empty() {
+                break;
+            }
+            last_size = size;
+            rest = tail;
+        }
         if ns > 9.2e18 {
             return Err(format!("\"{text}\" is longer than a run can be (292 years)"));
         }
@@ -269,6 +283,9 @@ mod tests {
             ("1.5us", 1_500),
             ("2min", 120_000_000_000),
             ("7ns", 7),
+            ("1m30s", 90_000_000_000),
+            ("1h30m", 5_400_000_000_000),
+            ("2min 0.5s", 120_500_000_000),
             ("1_000s", 1_000_000_000_000),
         ] {
             let span: SimDuration = text.parse().expect(text);
@@ -279,7 +296,21 @@ mod tests {
 
     #[test]
     fn what_is_not_a_length_says_what_was_expected() {
-        for text in ["", "ms", "10", "10 parsecs", "-1s", "1.2.3s", "NaNs", "infs", "99999999999d"] {
+        for text in [
+            "",
+            "ms",
+            "10",
+            "10 parsecs",
+            "-1s",
+            "1.2.3s",
+            "NaNs",
+            "infs",
+            "99999999999d",
+            "30m",
+            "1m30",
+            "1s1s",
+            "5s1m",
+        ] {
             assert!(text.parse::<SimDuration>().is_err(), "{text}");
         }
     }

@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use crate::packet::{Segment, Stream};
 use crate::receiver::Receiver;
-use crate::sender::{Piece, Sender, TIMEOUT_MAX, discard};
+use crate::sender::{Piece, Sender, discard};
 use crate::socket::{Error, Options, Readiness, SocketId};
+use crate::timers::{RETRIES, TIMEOUT_MAX};
 
-/// Linux's defaults of `tcp_syn_retries`, `tcp_retries2` and `tcp_fin_timeout`.
+/// Linux's defaults of `tcp_syn_retries` and `tcp_fin_timeout`.
 const SYN_RETRIES: u32 = 6;
-const RETRIES: u32 = 15;
 const FIN_TIMEOUT: Duration = Duration::from_secs(60);
 const SYN_TIMEOUT: Duration = Duration::from_secs(1);
 

@@ -13,7 +13,9 @@ mod socket;
 mod stack;
 #[cfg(test)]
 mod tests;
+mod timers;
 
 pub use packet::Packet;
 pub use socket::{Error, Options, Protocol, Readiness, SocketId};
 pub use stack::Stack;
+pub use timers::{RETRIES, retransmission_timeout};

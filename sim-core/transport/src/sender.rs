@@ -8,10 +8,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::packet::Stream;
+use crate::timers::retransmission_timeout;
 
-/// Linux's `TCP_RTO_MIN` and `TCP_RTO_MAX`.
-const TIMEOUT_MIN_NS: u64 = 200_000_000;
-pub(crate) const TIMEOUT_MAX: Duration = Duration::from_secs(120);
 const INITIAL_SEGMENTS: u64 = 10;
 const DUPLICATE_ACKS: u32 = 3;
 
@@ -82,8 +80,7 @@ impl Sender {
     }
 
     pub(crate) fn timeout(&self) -> Duration {
-        let first = self.round_trip_ns + TIMEOUT_MIN_NS.max(self.round_trip_ns / 2);
-        Duration::from_nanos(first.saturating_mul(1 << self.timeouts.min(16))).min(TIMEOUT_MAX)
+        retransmission_timeout(self.round_trip_ns, self.timeouts)
     }
 
     /// Applies a segment's acknowledgement and window. Returns whether either has moved.

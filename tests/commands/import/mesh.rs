@@ -50,6 +50,24 @@ fn the_mesh_retries_a_refused_connection_by_default_and_never_panics() {
 }
 
 #[test]
+fn a_500_ejects_no_pod_as_a_gateway_error() {
+    let bench = traced("gateway", usize::MAX);
+    let rules = route("retries: {attempts: 0}")
+        + &policy(
+            "outlierDetection: {consecutiveGatewayErrors: 3, consecutive5xxErrors: 0, maxEjectionPercent: 100}",
+        );
+    // Two of three pods fail for three quarters of the time.
+    assert!(availability(&bench, &rules, &[ERRORS]) < 0.8);
+    assert!(availability(&bench, &rules, &[CRASH]) > 0.98);
+}
+
+#[test]
+fn an_imported_graph_retransmits() {
+    let bench = traced("loss", usize::MAX);
+    assert!(availability(&bench, "", &["network.link.loss=5%"]) > 0.99);
+}
+
+#[test]
 fn a_recorded_503_is_retried_as_a_gateway_error() {
     let bench = traced("unavailable", 10);
     assert!(availability(&bench, &route("retries: {attempts: 3, retryOn: gateway-error}"), &[]) > 0.995);

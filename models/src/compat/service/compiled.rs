@@ -30,7 +30,7 @@ frozen_structs! {
     compile::Plan {
         same { window: Option<SimDuration>, trace_every: Option<u64> }
         frozen { parts: Vec<Part> }
-        added { is_deadlock_free, user_location, zone_names, client_zones }
+        added { is_deadlock_free, tcp, user_location, zone_names, client_zones }
     }
     compile::Part {
         same {

@@ -1,6 +1,6 @@
 //! Runs the frozen `Service`. Its node wraps the living node, and converts messages and timers.
 
-use sim_core::__private::{Transit, UserNodes};
+use sim_core::__private::{Hosting, Tcp, Transit, UserNodes};
 use std::any::Any;
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use super::frozen::Frozen;
 use super::messages::{Message, Reminder};
 use super::settings::Service;
 use crate::interface::capabilities::{
-    AuditProbe, Capabilities, ClientRules, DeadlockProbe, LiveNodes, Probes,
+    AuditProbe, Capabilities, ClientRules, DeadlockProbe, Infrastructure, LiveNodes, Probes,
 };
 use crate::interface::deadlock::Deadlocks;
 use crate::interface::spans::SpanKind;
@@ -93,7 +93,7 @@ impl Model for Service {
     crate::compat::views::deprecated_views!();
 
     fn capabilities(&self) -> Capabilities<'_> {
-        Capabilities { clients: Some(self), ..Capabilities::default() }
+        Capabilities { clients: Some(self), infrastructure: Some(self), ..Capabilities::default() }
     }
 
     fn probes(&self) -> Probes<'_, ServiceNode> {
@@ -102,6 +102,12 @@ impl Model for Service {
             audit: Some(self),
             ..Probes::default()
         }
+    }
+}
+
+impl Infrastructure for Service {
+    fn hosting(&self, cluster: &Cluster) -> Hosting {
+        self.thaw().hosting(cluster)
     }
 }
 
@@ -191,6 +197,15 @@ impl Node for ServiceNode {
     }
     fn transit(config: &NodePlan, link: (Peer, Peer), message: &Message) -> Transit {
         LivingNode::transit(&config.living(), link, &message.thaw())
+    }
+    fn tcp(config: &NodePlan, link: (Peer, Peer), message: &Message) -> Option<Tcp> {
+        LivingNode::tcp(&config.living(), link, &message.thaw())
+    }
+    fn keeps_connection(&self, message: &Message) -> bool {
+        self.0.keeps_connection(&message.thaw())
+    }
+    fn on_connection_lost(&mut self, to: Peer, message: &Message) -> Option<Reminder> {
+        Frozen::freeze(&self.0.on_connection_lost(to, &message.thaw()))
     }
     fn watches_machines(config: &NodePlan) -> bool {
         LivingNode::watches_machines(&config.living())

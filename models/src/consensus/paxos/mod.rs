@@ -30,7 +30,7 @@ use std::sync::Arc;
 use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
 
 use crate::consensus::knobs::{majorities, random_timeout};
-use crate::interface::capabilities::Probes;
+use crate::interface::capabilities::{Probes, StartUpWait};
 use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, compile_here};
 pub use config::{Bug, Paxos, Proposers, Reads};
 pub use invariants::Invariants;
@@ -121,6 +121,10 @@ impl Model for Paxos {
     }
 
     crate::compat::views::deprecated_views!();
+
+    fn start_up_wait(&self, timer: &Timer) -> Option<StartUpWait> {
+        matches!(timer, Timer::Stand).then_some(StartUpWait::Election)
+    }
 
     compile_here!();
 

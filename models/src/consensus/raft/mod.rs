@@ -50,8 +50,9 @@ pub use membership::admin::{Action, Admin, MembershipChange};
 pub use node::{RaftConfig, RaftNode, Role};
 
 use crate::consensus::knobs::{majorities, random_timeout};
-use crate::interface::capabilities::{Capabilities, FaultWarnings, Probes};
+use crate::interface::capabilities::{Capabilities, FaultWarnings, Probes, StartUpWait};
 use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, compile_here};
+use message::Timer;
 
 /// Role, mark and message names that Raft servers emit.
 pub(crate) const WORDS: Vocabulary = Vocabulary {
@@ -210,6 +211,10 @@ impl Model for Raft {
         Some(observer) => world.run(until, observer),
         None => world.run(until, &mut ()),
     });
+
+    fn start_up_wait(&self, timer: &Timer) -> Option<StartUpWait> {
+        (self.initial_leader.is_none() && matches!(timer, Timer::Election)).then_some(StartUpWait::Election)
+    }
 
     compile_here!();
 

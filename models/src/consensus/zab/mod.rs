@@ -29,7 +29,7 @@ use std::sync::Arc;
 use sim_core::{Call, EpochName, Node, NodeGroup, Peer, RoleClass, Terminology};
 
 use crate::consensus::knobs::majorities;
-use crate::interface::capabilities::Probes;
+use crate::interface::capabilities::{Probes, StartUpWait};
 use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, compile_here};
 pub use config::{Reads, Zab};
 pub use invariants::Invariants;
@@ -127,6 +127,10 @@ impl Model for Zab {
     }
 
     crate::compat::views::deprecated_views!();
+
+    fn start_up_wait(&self, timer: &Timer) -> Option<StartUpWait> {
+        matches!(timer, Timer::Elected | Timer::Beat).then_some(StartUpWait::Pause)
+    }
 
     compile_here!();
 

@@ -306,8 +306,11 @@ impl Message {
             Message::Call { .. } => self.reply(Outcome::Refused),
             Message::Open { port } => Some(Message::Opened { port, ok: false }),
             Message::Ping { port } => Some(Message::GoAway { port }),
-            // Bounce the call back to the forwarding node, with the hop limit exhausted.
-            Message::Ask(asked) => Some(Message::Ask(DbCall { hops: u8::MAX, ..asked })),
+            // Bounce the call back to the forwarding node, with the hop limit exhausted. If that node is down too, the
+            // call ends there.
+            Message::Ask(asked) if asked.hops < u8::MAX => {
+                Some(Message::Ask(DbCall { hops: u8::MAX, ..asked }))
+            }
             Message::Connect { edge } => Some(Message::Connected { edge, ok: false }),
             Message::Probe { edge, round } => Some(Message::Health { edge, round, ok: false }),
             Message::Mail(ref mail) => Some(Message::Mail(Box::new(mail.refusal()?))),

@@ -3,18 +3,21 @@
 use sim_core::Peer;
 
 use super::{Role, ServiceNode};
-use crate::services::messages::address::Port;
+use crate::services::messages::address::{FIRST_PROXY_PORT, Port};
+use crate::services::messages::ending::Ending;
 use crate::services::messages::{Ctx, Message};
 use crate::services::plan::{Part, Plan};
-use crate::services::policy::Token;
+use crate::services::policy::{Outcome, Token};
 use crate::services::runtime::caller::OutgoingAttempt;
 use crate::services::runtime::caller::pool::Env;
 use crate::services::runtime::listener::Listener;
+use crate::services::runtime::proxy;
+use crate::services::runtime::timers::Wake;
 
 impl Role {
     pub(super) fn listener(&mut self) -> Option<&mut Listener> {
         match self {
-            Role::Server(server) => server.listener.as_deref_mut(),
+            Role::Server(server) => server.connections.listener_mut(),
             Role::Store(database) => database.listener.as_mut(),
             _ => None,
         }
@@ -46,6 +49,70 @@ impl ServiceNode {
             Message::Open { port } => {
                 self.with_server(part, ctx, |server, env| server.on_open((from, port), env));
                 self.with_database(part, ctx, |database, host| database.on_open((from, port), host));
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns whether a message belongs to an attempt with a connection of its own, which has ended. In a long outage,
+    /// a real caller has no open connections left, so these requests would never have left it.
+    pub(super) fn has_abandoned(&self, message: &Message) -> bool {
+        match *message {
+            Message::Call { edge, attempt, port: None, .. } if edge < FIRST_PROXY_PORT => {
+                !self.caller.awaits(edge, Token::from_raw(attempt))
+            }
+            Message::Probe { edge, round } if edge < FIRST_PROXY_PORT => !self.caller.is_probing(edge, round),
+            _ => false,
+        }
+    }
+
+    /// Forgets the connection on which TCP failed to deliver a message. Returns the timer that fails a caller's calls.
+    pub(super) fn lose_connection(&mut self, to: Peer, message: &Message) -> Option<Wake> {
+        match *message {
+            Message::Call { port: Some(port), .. }
+            | Message::Cancel { port: Some(port), .. }
+            | Message::Ping { port } => Some(Wake::ConnectionLost { port }),
+            Message::Call { edge, attempt, .. } => Some(Wake::AttemptLost { callee: to, edge, attempt }),
+            Message::Return { port: Some(port), .. } | Message::GoAway { port } | Message::Pong { port } => {
+                self.role.listener()?.on_close((to, port));
+                None
+            }
+            _ => None,
+        }
+    }
+
+    /// Fails the calls of a connection that TCP has given up.
+    #[cold]
+    pub(super) fn fail_lost_calls(&mut self, wake: Wake, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) {
+        let timers = &mut self.timers;
+        match (wake, &mut self.role) {
+            (Wake::ConnectionLost { port }, _) => {
+                self.caller.on_connection_lost(port, &mut Env { plan, part, timers, ctx });
+            }
+            (Wake::AttemptLost { callee, edge, attempt }, Role::Proxy(relay)) => {
+                ctx.mark("connection lost");
+                let reset = Message::Return {
+                    attempt,
+                    edge,
+                    outcome: Outcome::Reset,
+                    bytes: 0,
+                    port: None,
+                    process: None,
+                };
+                relay.on_message(callee, &reset, &mut proxy::Env { plan, part, timers, ctx });
+            }
+            (Wake::AttemptLost { edge, attempt, .. }, _)
+                if self.caller.awaits(edge, Token::from_raw(attempt)) =>
+            {
+                ctx.mark("connection lost");
+                self.caller.on_reply(
+                    plan,
+                    part,
+                    edge,
+                    Token::from_raw(attempt),
+                    Ending::of_reply(Outcome::Reset),
+                    ctx,
+                );
             }
             _ => {}
         }
@@ -87,7 +154,9 @@ impl ServiceNode {
         let mut process = Some(0);
         if let Role::Server(server) = &mut self.role {
             process = server.running_process();
-            while let Some(socket) = server.listener.as_mut().and_then(|listener| listener.take_ended()) {
+            while let Some(socket) =
+                server.connections.listener_mut().and_then(|listener| listener.take_ended())
+            {
                 self.caller.end_session(socket);
             }
         }

@@ -26,7 +26,7 @@ impl ServiceNode {
                     let machine = endpoints.machine(self.caller.me.index() as u32 - part.first);
                     instance = instance.ready(machine.ready.is_some());
                 }
-                view.show(&Occupancy::new(server.busy, server.queue.len().into()));
+                view.show(&Occupancy::new(server.workers.busy(), server.queue.len().into()));
                 show_resources(server, view);
                 for ((name, job), state) in spec.jobs.iter().zip(server.periodic_jobs()) {
                     view.show(&PeriodicJob::new(name, job.every, state.is_running()));

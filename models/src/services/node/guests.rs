@@ -198,6 +198,7 @@ impl ServiceNode {
         ctx: &mut Ctx<'_>,
     ) {
         let OutgoingAttempt { edge, attempt, deadline, .. } = sent;
+        part.bill.iter().for_each(|bill| bill.request(ctx.now()));
         // The span's ID names the topic as the caller, as with a topic that has no broker.
         let number = topic.cluster().filter(|_| baggage.traced).map(|cluster| cluster.next_span());
         let span = number.map(|number| ((u64::from(topic.first) + 1) << 32) | (number << 2));

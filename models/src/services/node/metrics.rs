@@ -30,8 +30,8 @@ impl ServiceNode {
                 }
                 server.red.emit(|name, value| ctx.measure(name, value));
                 let waiting = server.queue.len();
-                server.usage.emit(spec.workers, waiting, now, |name, value| ctx.measure(name, value));
-                server.listener.iter_mut().for_each(|listener| listener.emit_metrics(ctx));
+                server.workers.emit_metrics(spec.workers, waiting, ctx);
+                server.connections.listener_mut().into_iter().for_each(|listener| listener.emit_metrics(ctx));
                 if let Some(session) = server.resources() {
                     session.emit_metrics(Time(now.0 / window.0 * window.0), |name, value| {
                         ctx.measure(name, value)

@@ -18,7 +18,7 @@ mod wakes;
 use std::hint::cold_path;
 use std::sync::Arc;
 
-use sim_core::__private::{Connections, Transit, UserNodes};
+use sim_core::__private::{Connections, Tcp, Transit, UserNodes};
 use sim_core::{Node, PayloadItem, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time};
 
 use crate::services::messages::store::DbTimer;
@@ -97,7 +97,8 @@ impl Node for ServiceNode {
                 plain.map_or(Role::Broker, |state| Role::Topic(Topic::new(spec, state, part.audit.clone())))
             }
             PartKind::Store(db) => {
-                let mut host = DbContext { ctx, timers: &mut timers, first: part.first, replies: Vec::new() };
+                let mut host =
+                    DbContext { ctx, db, timers: &mut timers, first: part.first, replies: Vec::new() };
                 // The part has exactly as many nodes as the database, so the fallback is never used.
                 Database::boot(&plan, part, db, &mut host)
                     .map_or(Role::Users(Users::default()), |database| Role::Store(Box::new(database)))
@@ -220,12 +221,26 @@ impl Node for ServiceNode {
     }
 
     #[inline]
-    fn transit(config: &NodePlan, (from, _): (Peer, Peer), message: &Message) -> Transit {
-        transit::of(&config.plan, from, message)
+    fn transit(config: &NodePlan, link: (Peer, Peer), message: &Message) -> Transit {
+        transit::of(&config.plan, link, message)
+    }
+
+    fn tcp(config: &NodePlan, link: (Peer, Peer), message: &Message) -> Option<Tcp> {
+        transit::tcp(&config.plan, link, message)
+    }
+
+    fn keeps_connection(&self, message: &Message) -> bool {
+        !self.has_abandoned(message)
+    }
+
+    fn on_connection_lost(&mut self, to: Peer, message: &Message) -> Option<DbTimer> {
+        let wake = self.lose_connection(to, message)?;
+        self.timers.at(Time::ZERO, wake);
+        Some(DbTimer::Own)
     }
 
     fn watches_machines(config: &NodePlan) -> bool {
-        config.plan.parts.iter().any(|part| part.endpoints.is_some())
+        config.plan.parts.iter().any(|part| part.endpoints.is_some() || part.fleet.is_some())
     }
 
     fn on_silence(
@@ -388,7 +403,8 @@ impl ServiceNode {
             let (caller, timers) = (&mut self.caller, &mut self.timers);
             let (instance, name) = (ctx.me().index() as u32 - part.first, part.name);
             let (fleet, endpoints) = (part.fleet.as_ref(), part.endpoints.as_ref());
-            let (ledger, program) = (&program.ledger, program.for_version(server.runs_new_version));
+            let (ledger, program) =
+                (&program.ledger, program.for_version(server.lifecycle.runs_new_version()));
             let mut env =
                 Env { spec, program, ledger, name, instance, fleet, endpoints, caller, timers, ctx };
             handler(server, &mut env);
@@ -400,7 +416,7 @@ impl ServiceNode {
     fn program<'a>(&self, part: &'a Part) -> Option<&'a Program> {
         match (&self.role, &part.kind) {
             (Role::Server(server), PartKind::Service(_, program)) => {
-                Some(program.for_version(server.runs_new_version))
+                Some(program.for_version(server.lifecycle.runs_new_version()))
             }
             _ => None,
         }
@@ -413,9 +429,9 @@ impl ServiceNode {
         ctx: &mut Ctx<'_>,
         handler: impl FnOnce(&mut Database, &mut DbContext<'_, '_>),
     ) {
-        if let Role::Store(database) = &mut self.role {
+        if let (Role::Store(database), PartKind::Store(db)) = (&mut self.role, &part.kind) {
             let mut host =
-                DbContext { ctx, timers: &mut self.timers, first: part.first, replies: Vec::new() };
+                DbContext { ctx, db, timers: &mut self.timers, first: part.first, replies: Vec::new() };
             handler(database, &mut host);
             database.route_replies(&mut host);
         }
@@ -423,7 +439,7 @@ impl ServiceNode {
 
     #[inline]
     fn is_paused(&self) -> bool {
-        matches!(&self.role, Role::Server(server) if server.paused)
+        matches!(&self.role, Role::Server(server) if server.lifecycle.is_paused())
     }
 
     /// Executes the actions queued by policies until none are left.

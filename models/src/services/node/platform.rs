@@ -7,6 +7,7 @@ use crate::services::messages::Ctx;
 use crate::services::plan::{Part, Plan};
 use crate::services::runtime::platform::controller::Deployment;
 use crate::services::runtime::platform::manager::{ManagedService, Manager};
+use crate::services::runtime::platform::node_monitor::record_silent_instances;
 use crate::services::runtime::timers::{Timers, Wake};
 
 impl ServiceNode {
@@ -37,6 +38,9 @@ impl ServiceNode {
         let nodes = |part: &Part| (part.first..part.first + part.count).map(Peer::node);
         let mut earliest = Time::NEVER;
         for (service, part) in (0..).zip(&plan.parts) {
+            if part.fleet.is_some() && plan.parts.iter().flat_map(nodes).find(works) == Some(me) {
+                record_silent_instances(part, silent, now);
+            }
             let Some(pods) = Deployment::of(part) else { continue };
             let others = nodes(part).chain(plan.parts.iter().flat_map(nodes));
             if pods.endpoints.controller.into_iter().chain(others).find(works) == Some(me) {

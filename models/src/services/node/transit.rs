@@ -1,31 +1,27 @@
 //! Tells the network which connection carries each message, and for which user it travels.
 
-use sim_core::__private::Transit;
+use sim_core::__private::{Tcp, Transit, content_hash};
 use sim_core::Peer;
 
 use crate::services::messages::address::{FIRST_PROXY_PORT, Port, process_of};
 use crate::services::messages::{DbCall, Message};
 use crate::services::plan::{Part, PartKind, Plan};
 
-/// A connection between two nodes, in one direction.
+/// A connection between two nodes.
 #[derive(Hash)]
 enum Connection {
-    /// One that the sender keeps, or else the receiver.
-    Pooled(Port, Direction),
-    /// One of a proxy, by its port.
-    Proxied(u16, Direction),
+    /// One that a caller keeps: (port, caller).
+    Pooled(Port, Peer),
+    /// One of a proxy: (port, proxy).
+    Proxied(u16, Peer),
     /// One for a single attempt, which the caller may cancel: (edge, attempt).
     OfAttempt(u16, u64),
     /// The one between two guests of a broker: (topic, sender, receiver).
     OfGuests(u16, u32, u32),
     /// The one between two nodes of a database.
     OfStore,
-}
-
-#[derive(Hash)]
-enum Direction {
-    ToCallee,
-    ToCaller,
+    /// One that carries no other message in this direction, by the message's hash.
+    OfMessage(u64),
 }
 
 impl Part {
@@ -46,31 +42,75 @@ impl Part {
     }
 }
 
-pub(super) fn of(plan: &Plan, from: Peer, message: &Message) -> Transit {
+pub(super) fn of(plan: &Plan, link: (Peer, Peer), message: &Message) -> Transit {
     let process = match *message {
         Message::Call { baggage, .. } => Some(process_of(baggage.request)),
         Message::Return { process, .. } => process,
         _ => None,
     };
-    Transit { connection: connection(plan, from, message).map(Connection::number), process }
+    Transit { connection: connection(plan, link, message).map(Connection::number), process }
 }
 
-fn connection(plan: &Plan, from: Peer, message: &Message) -> Option<Connection> {
+/// Returns the connection that retransmits a message. Brokers and the protocols of stores repeat their messages
+/// themselves, and so do the handshakes of pools and proxies.
+pub(super) fn tcp(plan: &Plan, link @ (from, to): (Peer, Peer), message: &Message) -> Option<Tcp> {
+    let edge_of = |caller: Peer, edge: u16| plan.part_of(caller).edges.get(usize::from(edge));
+    let uses_tcp = |caller, edge| {
+        edge >= FIRST_PROXY_PORT || edge_of(caller, edge).is_some_and(|own| plan.uses_tcp(own))
+    };
+    let retransmits = match *message {
+        Message::Call { edge, .. } | Message::Cancel { edge, .. } | Message::Probe { edge, .. } => {
+            uses_tcp(from, edge)
+        }
+        Message::Return { edge, .. } | Message::Closed { edge } | Message::Health { edge, .. } => {
+            uses_tcp(to, edge)
+        }
+        Message::Ask(DbCall { caller, edge, .. }) | Message::Unask { caller, edge, .. } => {
+            uses_tcp(caller, edge)
+        }
+        Message::Told { .. } => plan.tcp || plan.part_of(from).has_pooled_callers,
+        Message::Open { .. }
+        | Message::Close { .. }
+        | Message::GoAway { .. }
+        | Message::Ping { .. }
+        | Message::Pong { .. } => true,
+        _ => false,
+    };
+    if !retransmits {
+        return None;
+    }
+    let connection = connection(plan, link, message).unwrap_or(Connection::OfMessage(content_hash(message)));
+    let user_timeout = match connection {
+        Connection::Pooled(port, caller) if caller == from => {
+            plan.part_of(from).pools.get(usize::from(port.pool))?.rules.tcp_user_timeout
+        }
+        _ => None,
+    };
+    Some(Tcp {
+        connection: connection.number(),
+        user_timeout,
+        opens: matches!(message, Message::Open { .. }),
+    })
+}
+
+/// Returns the connection on which a message keeps its order.
+#[inline(always)]
+fn connection(plan: &Plan, (from, to): (Peer, Peer), message: &Message) -> Option<Connection> {
     Some(match *message {
         Message::Call { port: Some(port), .. }
         | Message::Cancel { port: Some(port), .. }
         | Message::Open { port }
         | Message::Ping { port }
-        | Message::Close { port } => Connection::Pooled(port, Direction::ToCallee),
+        | Message::Close { port } => Connection::Pooled(port, from),
         Message::Return { port: Some(port), .. }
         | Message::Opened { port, .. }
         | Message::GoAway { port }
-        | Message::Pong { port } => Connection::Pooled(port, Direction::ToCaller),
+        | Message::Pong { port } => Connection::Pooled(port, to),
         Message::Call { edge, .. } | Message::Cancel { edge, .. } if edge >= FIRST_PROXY_PORT => {
-            Connection::Proxied(edge, Direction::ToCallee)
+            Connection::Proxied(edge, from)
         }
         Message::Return { edge, .. } | Message::Closed { edge } if edge >= FIRST_PROXY_PORT => {
-            Connection::Proxied(edge, Direction::ToCaller)
+            Connection::Proxied(edge, to)
         }
         Message::Call { edge, attempt, .. } | Message::Cancel { edge, attempt, .. } => {
             let cancels = plan.part_of(from).edges.get(usize::from(edge))?.spec.cancels;
@@ -87,6 +127,6 @@ fn connection(plan: &Plan, from: Peer, message: &Message) -> Option<Connection> 
 
 impl Connection {
     fn number(self) -> u64 {
-        sim_core::__private::content_hash(&self)
+        content_hash(&self)
     }
 }

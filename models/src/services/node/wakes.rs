@@ -35,6 +35,9 @@ impl ServiceNode {
                 self.with_database(part, ctx, |database, host| database.on_cores_timer(round, host));
             }
             Wake::Pool { pool, lane } => self.caller.on_pool_timer((pool, lane), ctx.now()),
+            Wake::ConnectionLost { .. } | Wake::AttemptLost { .. } => {
+                self.fail_lost_calls(wake, plan, part, ctx)
+            }
             Wake::Accepted { caller, port } => {
                 if let Some(listener) = self.role.listener() {
                     listener.on_timer((caller, port), &mut self.timers, ctx);
@@ -57,6 +60,9 @@ impl ServiceNode {
             | Wake::WriteBack { .. } => {
                 self.with_server(part, ctx, |server, env| wake_server(server, wake, env))
             }
+            Wake::EarlyCalls => {
+                self.with_database(part, ctx, |database, host| database.submit_early_calls(host))
+            }
             Wake::Window => self.emit_metrics(plan, part, ctx),
             Wake::Probe { edge } => self.caller.probe(plan, part, edge, &mut self.timers, ctx),
             Wake::ProbeLate { edge, round } => self.caller.on_probe_timeout(edge, round, ctx),
@@ -75,12 +81,7 @@ impl ServiceNode {
             Wake::Machines { service } => self.monitor_machines(plan, service, ctx),
             Wake::Open { .. } | Wake::Redeliver { .. } => self.wake_topic(wake, part, ctx),
             Wake::Proxy => self.wake_proxy(plan, part, ctx),
-            Wake::Pause => {
-                self.with_server(part, ctx, |server, env| server.toggle_pause(env));
-                if !self.is_paused() {
-                    self.drain_pause_buffer(plan, part, ctx);
-                }
-            }
+            Wake::Pause => self.toggle_pause(plan, part, ctx),
             Wake::Kubelet { life, duty } => {
                 let was_paused = self.is_paused();
                 self.with_server(part, ctx, |server, env| server.on_kubelet_timer(life, duty, env));
@@ -88,6 +89,13 @@ impl ServiceNode {
                     self.drain_pause_buffer(plan, part, ctx);
                 }
             }
+        }
+    }
+
+    fn toggle_pause(&mut self, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) {
+        self.with_server(part, ctx, |server, env| server.toggle_pause(env));
+        if !self.is_paused() {
+            self.drain_pause_buffer(plan, part, ctx);
         }
     }
 

@@ -6,6 +6,7 @@ pub(crate) mod audit;
 pub(crate) mod broker;
 pub(crate) mod cost;
 pub(crate) mod database;
+mod infrastructure;
 pub(crate) mod names;
 pub(crate) mod platform;
 pub(crate) mod pools;
@@ -52,6 +53,8 @@ pub struct Plan {
     pub trace_every: Option<u64>,
     /// Whether the steps rule out a deadlock, so that no search is needed.
     pub(crate) is_deadlock_free: bool,
+    /// Whether all calls use TCP.
+    pub(crate) tcp: bool,
     pub(crate) user_location: UserLocation,
     /// The name of each zone, by its index in `Part::zones`.
     pub(crate) zone_names: Vec<String>,
@@ -251,7 +254,7 @@ impl Plan {
         for (of, (label, spec)) in (1..).zip(&service.services) {
             let kind = if spec.has_scaler() { PartKind::Scaler(of) } else { PartKind::Controller(of) };
             if let Some(name) = manager_name(label, spec) {
-                add(&mut parts, &name, 1, &[], kind);
+                add(&mut parts, &name, 1, service.control_plane_zone.as_slice(), kind);
             }
         }
         link(service, &mut parts);
@@ -267,6 +270,7 @@ impl Plan {
             window,
             trace_every: service.trace_every,
             is_deadlock_free: service.is_deadlock_free(),
+            tcp: service.tcp,
             user_location,
             zone_names: zones,
             client_zones: OnceLock::new(),
@@ -374,6 +378,11 @@ impl Plan {
     #[inline]
     pub(in crate::services) fn part_of(&self, node: Peer) -> &Part {
         &self.parts[self.parts.partition_point(|part| part.first <= node.raw()) - 1]
+    }
+
+    /// Returns whether the calls on an edge retransmit.
+    pub(in crate::services) fn uses_tcp(&self, edge: &PlanEdge) -> bool {
+        self.tcp || edge.pool.is_some() || edge.spec.connect.is_some()
     }
 
     /// Returns the callee of the pool at this index in `caller.pools`.

@@ -63,6 +63,7 @@ pub(crate) struct PoolRules {
     pub(crate) idle_timeout: SimDuration,
     pub(crate) ping_after: SimDuration,
     pub(crate) ping_timeout: SimDuration,
+    pub(crate) tcp_user_timeout: Option<SimDuration>,
     pub(crate) open_time: Distribution,
     /// If connections open one at a time, the pause after each.
     pub(crate) open_pause: Option<SimDuration>,
@@ -151,6 +152,7 @@ impl PoolRules {
             idle_timeout: pool.idle_timeout.unwrap_or(NEVER),
             ping_after: NEVER,
             ping_timeout: NEVER,
+            tcp_user_timeout: pool.tcp_user_timeout,
             open_time: pool.open_time.clone(),
             open_pause: None,
             connect_timeout: pool.connect_timeout,
@@ -169,6 +171,7 @@ impl PoolRules {
             max_concurrent_streams,
             open_time,
             connect_timeout,
+            tcp_user_timeout,
             lifetime,
             lifetime_jitter,
             ping_after,
@@ -179,6 +182,7 @@ impl PoolRules {
             size: 1,
             open_time,
             connect_timeout,
+            tcp_user_timeout,
             lifetime,
             lifetime_jitter,
             reconnect,
@@ -217,11 +221,13 @@ impl PoolRules {
 
     fn of_grpc(grpc: &Grpc) -> PoolRules {
         let ms = |ms: u32| SimDuration::ms(ms.into());
+        let has_keepalive = grpc.keepalive_time_ms < Grpc::default().keepalive_time_ms;
         let http = Http2 {
             max_concurrent_streams: grpc.max_concurrent_streams,
             open_time: grpc.open_time.clone(),
             ping_after: Some(ms(grpc.keepalive_time_ms)),
             ping_timeout: ms(grpc.keepalive_timeout_ms),
+            tcp_user_timeout: has_keepalive.then(|| ms(grpc.keepalive_timeout_ms)),
             connect_timeout: ms(grpc.min_reconnect_backoff_ms),
             reconnect: Reconnect {
                 initial: ms(grpc.initial_reconnect_backoff_ms),

@@ -115,6 +115,8 @@ pub(in crate::services) struct EdgeCounters {
     pub(in crate::services) calls: u64,
     pub(in crate::services) attempts: u64,
     pub(in crate::services) failures: u64,
+    /// Calls whose result the caller no longer needed before they had one.
+    pub(in crate::services) abandoned: u64,
     /// Calls that got a degraded response from a fallback, here or downstream.
     pub(in crate::services) degraded: u64,
 }

@@ -29,6 +29,8 @@ pub(crate) enum Wake {
     Cores { round: u32 },
     /// A job's deadline expires, or a query's `statement_timeout`.
     Overdue { job: u32 },
+    /// A store that is starting tries its waiting calls again.
+    EarlyCalls,
     /// A metrics window ends.
     Window,
     /// The caller sends health checks to the instances of an edge.
@@ -43,6 +45,10 @@ pub(crate) enum Wake {
     Idle { caller: Peer, edge: u16 },
     /// A connection or a waiting call of a pool may be due.
     Pool { pool: u8, lane: u16 },
+    /// TCP has given up a kept connection of this caller.
+    ConnectionLost { port: Port },
+    /// TCP has given up the connection that an attempt has to itself.
+    AttemptLost { callee: Peer, edge: u16, attempt: u64 },
     /// An accepted connection may be too old, or idle for too long.
     Accepted { caller: Peer, port: Port },
     /// The next stage of a deployment begins.

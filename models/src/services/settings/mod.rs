@@ -15,6 +15,7 @@ pub(crate) mod platform;
 pub(crate) mod price;
 pub(crate) mod proxies;
 pub(crate) mod resources;
+pub(crate) mod shared;
 pub(crate) mod steps;
 pub(crate) mod store;
 pub(crate) mod topics;
@@ -71,6 +72,13 @@ pub struct Service {
     /// Prices by the name of a service, topic or database, for the metric `cost`. Default: none.
     #[serde(default, skip_serializing_if = "IndexMap::is_empty")]
     pub prices: IndexMap<String, Price>,
+    /// Whether calls without `connections` use TCP, so that a lost packet delays a call. Each has an open connection of its own. Default: false, so a call and its reply are single messages, which a loss ends.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub tcp: bool,
+    /// Zone of the autoscalers and the controllers of rollouts, which then fail with it. Default: none, so they
+    /// survive the loss of any zone.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub control_plane_zone: Option<String>,
     /// Interval at which every node reports its metrics, at least 1 ms. Default: never.
     #[serde(default)]
     pub window: Option<SimDuration>,
@@ -235,6 +243,10 @@ pub struct ServiceSpec {
     /// Startup and shutdown of an instance's process. Default: immediate startup, and 30 s to shut down.
     #[serde(default)]
     pub lifecycle: Option<Lifecycle>,
+    /// Time until callers and proxies learn that a pod has joined or left the endpoints. A shorter `lifecycle.pre_stop`
+    /// loses calls. Default: 1 s, the `minSyncPeriod` of kube-proxy.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub endpoint_delay: Option<SimDuration>,
     /// Name of a route whose steps each new process runs before it accepts connections, for example to fill a cache.
     /// If they fail, the process exits and restarts with backoff. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]

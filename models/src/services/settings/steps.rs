@@ -8,6 +8,7 @@ use super::balancer::BalancerConfig;
 use super::flow::{SagaStage, Times};
 use super::proxies::Envoy;
 use super::resources::LockMode;
+use super::shared::Shared;
 use crate::services::policy::Layer;
 use crate::services::policy::cache::CacheConfig;
 
@@ -217,6 +218,10 @@ pub struct Edge {
     /// Load balancer that chooses the instance.
     #[serde(default)]
     pub balancer: BalancerConfig,
+    /// Names under which this call shares its limiter, bulkhead, breaker, budget or balancer with the caller's other
+    /// calls. Default: none, so it has its own.
+    #[serde(default, skip_serializing_if = "Shared::is_empty")]
+    pub shared: Box<Shared>,
     /// Probability that the call is made. Default: 100%.
     #[serde(default = "always", alias = "probability")]
     #[describe(prefer_alias)]
@@ -246,7 +251,8 @@ pub struct Edge {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub delay: Option<Distribution>,
     /// Envoy through which each instance of the caller sends the call, as in a mesh. It replaces `balancer`, and needs
-    /// no `upstream`, `instances` or `zones`. A caller's calls with the same callee and settings share one. Default: none.
+    /// no `upstream`, `instances` or `zones`. A caller's calls to one callee share one if they differ only in timeouts
+    /// and retries. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sidecar: Option<Box<Envoy>>,
     /// Priority class of the call; 0 is the most important. Default: the class of the caller's own work.

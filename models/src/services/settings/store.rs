@@ -8,7 +8,7 @@ use sim_core::{
 };
 
 use super::{Cores, LeaseSpec};
-use crate::interface::capabilities::role_words_of;
+use crate::interface::capabilities::{Capabilities, role_words_of};
 use crate::interface::{Cluster, Model};
 use crate::stores::primary_backup::Reads;
 
@@ -47,7 +47,8 @@ pub struct StoreSpec {
     /// CPU time to accept one of a caller's `connections`, as for a new process and a login. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub connect_work: Option<Distribution>,
-    /// Zones of the nodes, assigned round-robin. Default: the cluster's zones.
+    /// Zones of the nodes, assigned round-robin. The DCS of `Patroni` fails with a zone only if the list has a further
+    /// entry for it. Default: the cluster's zones.
     #[serde(default, rename = "zones", alias = "places")]
     pub places: Vec<String>,
 }
@@ -99,9 +100,13 @@ macro_rules! settings {
         }
 
         impl Store {
-            /// Returns the number of nodes that the model needs beside its databases, such as sentinels.
-            fn other_nodes(&self) -> u32 {
-                match self { $(Store::$name(model) => model.capabilities().other_nodes()),+ }
+            pub(crate) fn capabilities(&self) -> Capabilities<'_> {
+                match self { $(Store::$name(model) => model.capabilities()),+ }
+            }
+
+            /// See [`Model::doubtful`].
+            pub(crate) fn doubtful(&self) -> Option<(&'static str, String)> {
+                match self { $(Store::$name(model) => Model::doubtful(model)),+ }
             }
 
             /// See [`RoleWords`](crate::interface::capabilities::RoleWords).
@@ -174,7 +179,11 @@ impl StoreSpec {
 
     /// Returns the number of nodes, with those that a preset adds to its databases.
     pub(crate) fn node_count(&self) -> u32 {
-        self.nodes.saturating_add(if self.model.is_preset() { self.model.other_nodes() } else { 0 })
+        self.nodes.saturating_add(if self.model.is_preset() {
+            self.model.capabilities().other_nodes()
+        } else {
+            0
+        })
     }
 
     /// Returns the database's nodes as a separate cluster. CPU, disk and clock are placeholders, because the graph's

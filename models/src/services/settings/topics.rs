@@ -32,7 +32,8 @@ pub struct TopicSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[describe(size)]
     pub nodes: Option<u32>,
-    /// Zones of the topic's nodes, assigned round-robin. Default: the cluster's zones.
+    /// Zones of the topic's nodes, assigned round-robin. Default: the cluster's zones, and without a `broker` the topic
+    /// survives the loss of any.
     #[serde(default, rename = "zones", alias = "places")]
     pub places: Vec<String>,
     /// Maximum number of messages in a subscription; beyond it, the topic rejects new ones. Default: unlimited.

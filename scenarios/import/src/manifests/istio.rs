@@ -6,7 +6,7 @@
 //! (`route.go`), `MergeSubsetTrafficPolicy` (`util.go`) and `injectRequired` (`inject.go`).
 
 use std::cell::LazyCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::cluster::{App, Cluster};
 use super::document::Node;
@@ -244,7 +244,6 @@ impl<'a, 'c> Rules<'a, 'c> {
         version: &Version<'_>,
         direct: &[&str],
         callers: &BTreeMap<&str, Caller<'a>>,
-        remarks: &mut BTreeSet<String>,
     ) -> Result<(), ImportError> {
         let Some(callee) = graph.services.iter_mut().find(|service| service.summary.name == version.name)
         else {
@@ -261,7 +260,7 @@ impl<'a, 'c> Rules<'a, 'c> {
             if result.is_ok() {
                 let route = rules.route(&edge.operation, sender);
                 let callee = Callee { rejects_as_grpc: is_grpc, is_http2: is_http2 || edge.is_grpc };
-                result = sidecar::apply(edge, route, &rules.traffic_policy(version.subset), callee, remarks);
+                result = sidecar::apply(edge, route, &rules.traffic_policy(version.subset), callee);
             }
         };
         let is_specific = |rule: &Node<'_>| !rule.get("spec.host").text().starts_with('*');

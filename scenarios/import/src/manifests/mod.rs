@@ -93,13 +93,7 @@ impl<'a> Cluster<'a> {
                     app.source
                 ));
             }
-            istio::Rules::of(self, app, Caller::default()).apply(
-                graph,
-                version,
-                &direct,
-                &callers,
-                &mut remarks,
-            )?;
+            istio::Rules::of(self, app, Caller::default()).apply(graph, version, &direct, &callers)?;
         }
         notes.extend(remarks);
         let unused = self.note_unmatched(&names, &apps, notes);

@@ -48,9 +48,8 @@ pub(super) fn apply<'a>(
     )?;
     lifecycle.extend(seconds(container, &[("lifecycle.preStop.sleep.seconds", "pre_stop")])?);
     lifecycle.extend(sleep(container.get("lifecycle.preStop.exec.command")).map(|time| ("pre_stop", time)));
-    if !lifecycle.is_empty() {
-        set(&mut service.settings, "lifecycle", Yaml::map(lifecycle), format!("{source}; missing: `start`"));
-    }
+    // Even an empty one makes the instances pods.
+    set(&mut service.settings, "lifecycle", Yaml::map(lifecycle), format!("{source}; missing: `start`"));
     let pods = Pods { cluster, workload, consume: consumes };
     autoscaler.map_or(Ok(false), |autoscaler| autoscaler.apply(service, &pods))
 }

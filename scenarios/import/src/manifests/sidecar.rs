@@ -5,8 +5,6 @@
 //! (`getDefaultCircuitBreakerThresholds`, `applyConnectionPool`, `applyRetryBudget`, `applyOutlierDetection`,
 //! `applyLoadBalancer`). `DefaultMeshConfig` in `pkg/config/mesh/mesh.go` has the connect timeout.
 
-use std::collections::BTreeSet;
-
 use super::document::Node;
 use super::istio::Route;
 use crate::error::ImportError;
@@ -65,7 +63,6 @@ pub(super) fn apply(
     route: Option<Route<'_>>,
     policy: &TrafficPolicy<'_>,
     callee: Callee,
-    remarks: &mut BTreeSet<String>,
 ) -> Result<(), ImportError> {
     let (http, source) =
         (route.map(|route| route.http), route.map(|route| route.rule.source()).unwrap_or_default());
@@ -88,7 +85,7 @@ pub(super) fn apply(
     edge.has_mesh_timeout = times.iter().any(Option::is_some);
     settings.extend(retries);
     settings.extend(cluster(policy, callee.is_http2)?);
-    settings.extend(outlier_detection(policy, remarks)?);
+    settings.extend(outlier_detection(policy)?);
     edge.settings.retain(|setting| setting.key != "balancer");
     set(&mut edge.settings, "sidecar", Yaml::Map(settings), "");
     Ok(())
@@ -213,10 +210,7 @@ fn algorithm(balancer: Node<'_>) -> Result<Option<&'static str>, ImportError> {
 }
 
 /// Istio ignores `consecutiveErrors`, and never ejects by the rate of successes.
-fn outlier_detection(
-    policy: &TrafficPolicy<'_>,
-    remarks: &mut BTreeSet<String>,
-) -> Result<Vec<Item>, ImportError> {
+fn outlier_detection(policy: &TrafficPolicy<'_>) -> Result<Vec<Item>, ImportError> {
     let (block, source) = (policy.block("outlierDetection"), policy.source.as_str());
     let panic =
         either("healthy_panic_threshold", count(block, "minHealthPercent")?.map(percent), source, percent(0));
@@ -224,17 +218,20 @@ fn outlier_detection(
     let of_5xx = Some(node.get("consecutive5xxErrors").count()?.unwrap_or(5)).filter(|count| *count > 0);
     let of_gateway =
         count(block, "consecutiveGatewayErrors")?.filter(|count| of_5xx.is_none_or(|other| *count < other));
-    let Some(errors) = of_gateway.or(of_5xx) else { return Ok(vec![panic]) };
-    remarks.extend(
-        of_gateway.map(|_| format!("{source}: `consecutiveGatewayErrors` also counts the status 500 here")),
-    );
-    let mut fields =
-        vec![("consecutive_5xx", Yaml::word(errors)), ("success_rate_minimum_hosts", Yaml::word(u32::MAX))];
+    if of_gateway.or(of_5xx).is_none() {
+        return Ok(vec![panic]);
+    }
+    let mut fields = vec![
+        ("consecutive_5xx", Yaml::word(of_5xx.unwrap_or(u32::MAX))),
+        ("success_rate_minimum_hosts", Yaml::word(u32::MAX)),
+    ];
     fields.extend(time(block, "interval")?.map(|time| ("interval", Yaml::duration(time.max(1e6)))));
     if let Some(base) = time(block, "baseEjectionTime")? {
         fields.push(("base_ejection_time", Yaml::duration(base)));
         fields.extend((base > 300e9).then(|| ("max_ejection_time", Yaml::duration(base))));
     }
     fields.extend(count(block, "maxEjectionPercent")?.map(|count| ("max_ejection_percent", percent(count))));
-    Ok(vec![item("outlier_detection", Yaml::map(fields), source), panic])
+    let mut settings = vec![item("outlier_detection", Yaml::map(fields), source), panic];
+    settings.extend(of_gateway.map(|count| item("consecutive_gateway_failure", Yaml::word(count), source)));
+    Ok(settings)
 }

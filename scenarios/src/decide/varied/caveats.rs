@@ -12,7 +12,7 @@ use crate::campaigns::run_summary::LoggedSummary;
 use crate::campaigns::{Candidate, RunKey, RunTable};
 use crate::catalog::field_paths::{outline, standard};
 use crate::format::validated::ValidScenario;
-use crate::format::warnings::Warning;
+use crate::format::warnings::{self, Warning};
 use crate::runner::caveats::Caveat;
 use crate::syntax::path_steps;
 
@@ -50,6 +50,9 @@ pub fn of_study(candidates: &[Candidate], metrics: &[String], runs: &RunTable) -
         if let Some(warning) = warning {
             tally.add_to_all(*first, Caveat::Setting(warning));
         }
+    }
+    if let Some(warning) = candidates.iter().find_map(|own| warnings::under_loss(&own.loaded.scenario)) {
+        tally.add_to_all(*first, Caveat::Setting(warning));
     }
     let is_about_speed = metrics.iter().any(|name| is_latency(name) || kind(name) == Some(Kind::Throughput));
     let is_overloaded =

@@ -472,6 +472,10 @@ impl Scenario {
         identities(&self.faults)
     }
 
+    pub(crate) fn hosting(&self) -> sim_core::__private::Hosting {
+        self.model.get().capabilities().hosting(&self.cluster.machines())
+    }
+
     /// Builds the engine's configuration for this scenario with the given node groups.
     pub(crate) fn world_config<C>(&self, groups: Vec<NodeGroup<C>>, seed: u64) -> WorldConfig<C> {
         WorldConfig {
@@ -483,6 +487,7 @@ impl Scenario {
             schedule: self.run.schedule(),
             tie_break: self.tie_break,
             has_plain_names: self.model.runtime().is_some_and(|runtime| runtime.has_plain_names()),
+            hosting: self.hosting(),
         }
     }
 }

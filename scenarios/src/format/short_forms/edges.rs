@@ -1,9 +1,12 @@
 //! Overrides that address calls by their ends: `shop->stock.policies=[…]` sets the field in each call from `shop` to
 //! `stock`. An end may name a route, as in `stock/GET /item`, or end in `*`. The default field is `policies`.
 //! A path may also begin with the name of a service.
+//!
+//! The calls of one edge share the limiters, bulkheads, breakers, budgets and balancers that such an override writes.
 
 use std::collections::BTreeSet;
 
+use super::shared_names::Written;
 use crate::format::schema::FILE_SHAPE;
 use crate::syntax::{Diagnostic, Document, Kind, Node, ParseError, SourceSpan, Step, nearest};
 
@@ -16,6 +19,7 @@ struct Call {
     from: Vec<String>,
     to: Vec<String>,
     path: Vec<Step>,
+    node: Node,
 }
 
 /// Returns the caller that an override names, and the offset of the callee.
@@ -41,11 +45,33 @@ pub(super) fn apply(document: &mut Document, line: &str) -> Result<(), Box<Diagn
     };
     let has_field = !callee[length..].trim().is_empty();
     let default = (!has_field).then(|| Step::Name("policies".into()));
-    let paths = matches
-        .filter(|(own, _)| *own == length)
-        .map(|(_, call)| call.path.iter().cloned().chain(default.clone()).collect::<Vec<_>>());
+    let addressed: Vec<&Call> = matches.filter(|(own, _)| *own == length).map(|(_, call)| call).collect();
+    let paths =
+        addressed.iter().map(|call| call.path.iter().cloned().chain(default.clone()).collect::<Vec<_>>());
     let field = start + path.len() - if has_field { callee.len() - length - 1 } else { 0 };
-    document.apply_below(&paths.collect::<Vec<_>>(), line, field)
+    document.apply_below(&paths.collect::<Vec<_>>(), line, field)?;
+    name_policies(document, &addressed, [from, &callee[..length]])
+}
+
+/// Names the policies that the last override has written after their edge. `ends` are those in the override.
+fn name_policies(
+    document: &mut Document,
+    addressed: &[&Call],
+    ends: [&str; 2],
+) -> Result<(), Box<Diagnostic>> {
+    let source = document.last_override().source;
+    for call in calls(document.root()) {
+        let places =
+            addressed.iter().filter(|other| other.from[0] == call.from[0] && other.to[0] == call.to[0]);
+        let has_several_places = places.count() > 1;
+        let [from, to] = [(ends[0], &call.from[0]), (ends[1], &call.to[0])]
+            .map(|(written, part)| if written.contains('/') { written } else { part });
+        let written = Written { call: &call.node, source, has_several_places };
+        for line in written.overrides(&format!("{from}->{to}")) {
+            document.apply_below(std::slice::from_ref(&call.path), &line, 0)?;
+        }
+    }
+    Ok(())
 }
 
 /// Applies an override whose path may begin with a service's name, as in `stock.workers=8`.
@@ -143,5 +169,5 @@ fn call(node: &Node, path: &[Step]) -> Option<Call> {
         ["services" | "topics", part, _, ..] => names(part, None),
         _ => return None,
     };
-    Some(Call { from, to, path: path.to_vec() })
+    Some(Call { from, to, path: path.to_vec(), node: node.clone() })
 }

@@ -13,6 +13,7 @@ mod entry_points;
 mod listing;
 mod node_count;
 mod ranges;
+mod shared_names;
 mod traffic;
 
 pub(crate) use contract::contracted;

@@ -8,8 +8,8 @@ use checks::__private::{Backlog, InFlight, Unfinished, is_open};
 use models::__private::PAST_RECORDED_LOAD;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use sim_core::__private::{Escape, Record};
-use sim_core::{Entry, Load, Time};
+use sim_core::__private::{Escape, Fault, PlannedFault, Record};
+use sim_core::{Entry, Load, Peer, Target, Time};
 
 use crate::format::schema::Scenario;
 use crate::format::warnings::Warning;
@@ -49,6 +49,14 @@ pub enum Caveat {
     /// These faults are restarts with a duration, in a model that boots at once.
     DurationIgnored {
         faults: Vec<usize>,
+    },
+    /// A zone has failed, but these nodes stand for replicated services and belong to none.
+    SurvivesZone {
+        nodes: Vec<String>,
+    },
+    /// These nodes stand for replicated services, but a list of zones has placed them in one that has failed.
+    FailsWithZone {
+        nodes: Vec<String>,
     },
     /// No async task came to the places of some delays that the scenario lists.
     DelayNeverApplied {
@@ -118,6 +126,7 @@ pub(crate) fn of_run(scenario: &Scenario, record: &Record, unfinished: Vec<Unfin
         let unused = total.saturating_sub(record.task_delays);
         caveats.extend((unused > 0).then_some(Caveat::DelayNeverApplied { unused, total }));
     }
+    caveats.extend(of_lost_zones(scenario, record));
     let services = record.marks.keys().filter_map(|mark| mark.strip_prefix(PAST_RECORDED_LOAD));
     let mut services: Vec<String> = services.map(String::from).collect();
     services.sort_unstable();
@@ -155,6 +164,35 @@ fn blocked_clients(scenario: &Scenario, record: &Record, unfinished: &[Unfinishe
         let is_blocked = waits.clone().map(|wait| wait as f64).sum::<f64>() > all_time / 20.0;
         is_blocked.then_some(Caveat::ClientsBlocked { longest_ns: waits.max()? })
     })
+}
+
+/// Says how replicated services fare if the scenario loses a zone.
+fn of_lost_zones(scenario: &Scenario, record: &Record) -> Vec<Caveat> {
+    let loses_zone = |line: &PlannedFault| {
+        let is_outage = match line.fault {
+            Fault::Crash(_) | Fault::Restart | Fault::Pause | Fault::Partition { .. } => true,
+            Fault::Loss(share) => share.get() >= 1.0,
+            _ => false,
+        };
+        is_outage && matches!(line.target, Target::Zone(_))
+    };
+    if !scenario.faults.iter().any(loses_zone) {
+        return Vec::new();
+    }
+    let losses = record.faults.iter().filter(|fault| scenario.faults.get(fault.line).is_some_and(loses_zone));
+    let names = |nodes: &[Peer], is_hit: bool| {
+        let nodes =
+            nodes.iter().filter(|node| losses.clone().any(|loss| loss.targets.contains(node)) == is_hit);
+        let names: Vec<String> =
+            nodes.filter_map(|node| Some(record.nodes.get(node.index())?.name.clone())).collect();
+        (!names.is_empty()).then_some(names)
+    };
+    let hosting = scenario.hosting();
+    let survivors = names(&hosting.replicated, false).map(|nodes| Caveat::SurvivesZone { nodes });
+    survivors
+        .into_iter()
+        .chain(names(&hosting.placed, true).map(|nodes| Caveat::FailsWithZone { nodes }))
+        .collect()
 }
 
 fn of_faults(scenario: &Scenario, record: &Record) -> impl Iterator<Item = Caveat> {

@@ -58,6 +58,8 @@ impl fmt::Display for Caveat {
             Caveat::DurationIgnored { faults } => {
                 write!(f, "the duration of {} has no effect, because {BOOTS_AT_ONCE}", paths(faults))
             }
+            Caveat::SurvivesZone { nodes } => f.write_str(&survivors(nodes)),
+            Caveat::FailsWithZone { nodes } => f.write_str(&casualties(nodes)),
             Caveat::PastRecordedLoad { services } => f.write_str(&past_load(services)),
             Caveat::Assumed { numbers } => write!(
                 f,
@@ -96,6 +98,22 @@ fn blocked(longest_ns: u64) -> String {
     format!(
         "closed-loop clients sent nothing for up to {longest} while they waited, so availability and latency leave \
          that time out; give them a timeout"
+    )
+}
+
+fn survivors(nodes: &[String]) -> String {
+    let nodes = list(nodes.iter().cloned());
+    format!(
+        "the result assumes that replicated services survive the loss of a zone ({nodes}); to lose one, state its zone \
+         or name it in a fault"
+    )
+}
+
+fn casualties(nodes: &[String]) -> String {
+    let nodes = list(nodes.iter().cloned());
+    format!(
+        "a replicated service failed with one zone, because `zones` has an entry for it ({nodes}); list only the zones \
+         of the databases to let it survive"
     )
 }
 

@@ -127,6 +127,7 @@ impl<C> WorldConfig<C> {
             schedule: self.schedule,
             tie_break: self.tie_break,
             has_plain_names: false,
+            hosting: Default::default(),
         }
     }
 }

@@ -21,7 +21,8 @@ impl Core {
         let mut users: Vec<Peer> = (0..self.node_traits.users.count).map(Peer::node).collect();
         let change = match fault {
             Fault::Partition { shape, clients, share, only } => {
-                let nodes: Vec<Peer> = self.exposed_nodes().map(Peer::node).collect();
+                let mut nodes: Vec<Peer> = self.exposed_nodes().map(Peer::node).collect();
+                nodes.retain(|node| !self.hosting.is_sidecar(*node) || targets.contains(node));
                 if !clients && matches!(self.plan.lines[line].spec.target, Target::Zone(_)) {
                     // Users who only have this zone's latencies belong to no side.
                     let is_near = |user: &Peer| {
@@ -33,12 +34,13 @@ impl Core {
                     }
                 }
                 let plan = shape.resolve(targets, (&users, &nodes), &self.plan.names, *clients, rng);
+                let named = [targets, &plan.groups.concat()].concat();
                 for (from, to) in plan.cuts {
                     let kind = only.clone();
                     self.network.cuts.add(PartitionRule {
                         id,
-                        from,
-                        to,
+                        from: self.with_sidecars(from, &named),
+                        to: self.with_sidecars(to, &named),
                         kind,
                         share: share.get(),
                         has_blocked: false,
@@ -63,7 +65,16 @@ impl Core {
         } else {
             PeerSet::of(targets.to_vec())
         };
+        let set = self.with_sidecars(set, &[]);
         self.network.link_faults.push(LinkFault { id, rng_key, set, change, has_affected: false });
         (self.plan.names.list(targets), Vec::new())
+    }
+
+    /// Adds the sidecars of a set's nodes, except those to which the fault gives a side by name.
+    fn with_sidecars(&self, set: PeerSet, named: &[Peer]) -> PeerSet {
+        let PeerSet::These(mut peers) = set else { return set };
+        let sidecars = self.hosting.sidecars_of(&peers);
+        peers.extend(sidecars.into_iter().filter(|node| !named.contains(node)));
+        PeerSet::of(peers)
     }
 }

@@ -22,7 +22,7 @@ use crate::engine::observer::SimEvent;
 use crate::engine::{Core, Flow, Kind};
 use crate::env::fingerprint::content_hash;
 use crate::env::random::{Purpose, Rng};
-use crate::faults::{Fault, FaultSpec, PartitionShape, Trigger, WITHOUT_TARGET};
+use crate::faults::{Crash, Fault, FaultSpec, PartitionShape, Trigger, WITHOUT_TARGET};
 use crate::records::{Abort, FaultParameters, Injection, PartitionGroups, Violation};
 use crate::types::peer::Peer;
 use crate::types::time::SimDuration;
@@ -62,6 +62,7 @@ impl dyn AnyWorld + '_ {
                 ControlFlow::Break(record.set_abort(Abort::Escape, *now, node, detail))
             }
             FaultEvent::Command { node, command } => self.obey(node, command),
+            FaultEvent::Recovery { id } => self.recover(tie, id),
             FaultEvent::Heal => self.heal(tie),
             FaultEvent::Timeout { index } => self.injector().fire_timer_early(tie, index),
             FaultEvent::Reseed { index } => self.injector().reseed(tie, index),
@@ -103,8 +104,7 @@ impl dyn AnyWorld + '_ {
             core.clients.end_skew(id);
         }
         core.network.cuts.remove(id);
-        let moves = core.network.end_fault(id, core.now);
-        core.reschedule_events(moves);
+        core.end_link_fault(id);
         for &node in active.targets.iter().filter(|peer| !peer.is_client()) {
             self.revert_node_fault(id, &fault, node)?;
         }
@@ -180,13 +180,17 @@ impl Injector<'_> {
         if matches!(spec.fault, Fault::Crash(_) | Fault::Restart) {
             exposed.end -= core.node_traits.lasting_nodes;
         }
-        let mut targets = spec.target.resolve(&core.plan.names, exposed.clone(), role, progress, cause, rng);
+        let is_sidecar = |node: Peer| core.hosting.is_sidecar(node);
+        let mut targets =
+            spec.target.resolve(&core.plan.names, (exposed.clone(), &is_sidecar), role, progress, cause, rng);
         targets.retain(|peer| peer.is_client() || peer.raw() < exposed.end);
+        let mut machines = targets.clone();
+        machines.retain(|node| !node.is_client() && !self.is_running(*node));
         if matches!(spec.fault, Fault::Crash(_) | Fault::Restart | Fault::Pause) {
             targets.retain(|node| !node.is_client() && self.is_running(*node));
             targets.retain(|node| spec.fault != Fault::Restart || !core.is_stopping(*node));
             if spec.min_running > 0 {
-                let nodes = exposed.map(Peer::node);
+                let nodes = exposed.map(Peer::node).filter(|node| !is_sidecar(*node));
                 let running = nodes.filter(|node| self.is_running(*node) && !core.is_stopping(*node)).count();
                 targets.truncate(running.saturating_sub(spec.min_running as usize));
             }
@@ -196,6 +200,13 @@ impl Injector<'_> {
         }
         if spec.min_running > 0 && spec.fault.destroys_data() {
             self.spare_intact_replicas(&mut targets, spec.min_running);
+        }
+        if matches!(spec.fault, Fault::Pause | Fault::Crash(Crash::LoseUnsynced | Crash::Torn | Crash::Wipe))
+        {
+            // A sidecar outlives its application, but not their machine.
+            machines.extend(&targets);
+            let sidecars = core.hosting.sidecars_of(&machines);
+            targets.extend(sidecars.into_iter().filter(|node| self.is_running(*node)));
         }
         targets
     }

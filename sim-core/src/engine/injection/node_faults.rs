@@ -49,13 +49,7 @@ impl dyn AnyWorld + '_ {
                 let rng = injector.core.streams.block(Purpose::Fault, rng_key, ERRORS_BLOCK | raw);
                 injector.hardware(node).chances.errors.push(ErrorReplies::new(id, share.get(), rng));
             }
-            Fault::Crash(how) => {
-                injector.core.cold_slots[node.index()].down += 1;
-                if *how == Crash::KeepAll {
-                    self.reset_connections(node)?;
-                }
-                self.injector().crash(node, *how, ProcessEvent::Crashed)?;
-            }
+            Fault::Crash(how) => self.apply_crash(node, *how)?,
             Fault::Pause => {
                 injector.hardware(node).processor.paused += 1;
                 if injector.hardware(node).processor.paused == 1 {
@@ -102,6 +96,19 @@ impl dyn AnyWorld + '_ {
             | Fault::BurstLoss(_)
             | Fault::Corrupt(_)
             | Fault::Mtu(_) => {}
+        }
+        ControlFlow::Continue(())
+    }
+
+    /// `KeepAll` kills the process. All other crashes cut the power.
+    fn apply_crash(&mut self, node: Peer, how: Crash) -> Flow {
+        self.core().cold_slots[node.index()].down += 1;
+        if how == Crash::KeepAll {
+            self.reset_connections(node)?;
+        }
+        self.injector().crash(node, how, ProcessEvent::Crashed)?;
+        if how != Crash::KeepAll {
+            self.core().recoveries.on_power_loss(node);
         }
         ControlFlow::Continue(())
     }

@@ -16,7 +16,7 @@ use crate::engine::observer::{CausalLink, DynObserver, ErasedObserver, Observer,
 use crate::engine::{NodeGroup, World};
 use crate::env::fingerprint::{Fingerprint, content_hash};
 use crate::nodes::payload::PayloadItem;
-use crate::nodes::{Context, Effect, Node, Transit};
+use crate::nodes::{Context, Effect, Node, Tcp, Transit};
 use crate::records::Violation;
 use crate::records::involved::Involved;
 use crate::types::peer::Peer;
@@ -103,6 +103,15 @@ impl EngineNode for AnyNode {
     fn way(config: &AnyConfig, link: (Peer, Peer), message: &AnyMessage) -> Transit {
         config.0.transit(link, message)
     }
+    fn tcp_of(config: &AnyConfig, link: (Peer, Peer), message: &AnyMessage) -> Option<Tcp> {
+        config.0.tcp(link, message)
+    }
+    fn has_connection_of(&self, message: &AnyMessage) -> bool {
+        self.0.keeps_connection(message)
+    }
+    fn lose_connection(&mut self, to: Peer, message: &AnyMessage) -> Option<AnyTimer> {
+        self.0.lose_connection(to, message)
+    }
     fn start(config: &AnyConfig, ctx: &mut AnyContext<'_>) -> AnyNode {
         config.0.boot(ctx)
     }
@@ -158,6 +167,7 @@ trait DynConfig {
     fn manner(&self) -> NodeTraits;
     fn locate_clients(&self, zones: &[Option<&str>]);
     fn transit(&self, link: (Peer, Peer), message: &AnyMessage) -> Transit;
+    fn tcp(&self, link: (Peer, Peer), message: &AnyMessage) -> Option<Tcp>;
     fn boot(&self, ctx: &mut AnyContext<'_>) -> AnyNode;
 }
 
@@ -173,6 +183,8 @@ trait DynRunningNode {
         stopped: &[Peer],
     ) -> Option<(AnyTimer, SimDuration)>;
     fn delegated_fault(&mut self) -> Option<AnyTimer>;
+    fn keeps_connection(&self, message: &AnyMessage) -> bool;
+    fn lose_connection(&mut self, to: Peer, message: &AnyMessage) -> Option<AnyTimer>;
     fn reset(&self, send: &mut dyn FnMut(Peer, AnyMessage));
     fn progress(&self) -> u64;
     fn queued_bytes(&self) -> usize;
@@ -213,6 +225,9 @@ impl<N: Node + 'static> DynConfig for TypedConfig<N> {
     fn transit(&self, link: (Peer, Peer), message: &AnyMessage) -> Transit {
         N::transit(&self.0, link, message.0.as_any().downcast_ref().expect(ONE_TYPE))
     }
+    fn tcp(&self, link: (Peer, Peer), message: &AnyMessage) -> Option<Tcp> {
+        N::tcp(&self.0, link, message.get()?)
+    }
     fn boot(&self, ctx: &mut AnyContext<'_>) -> AnyNode {
         let mut effects = Vec::new();
         let node = with_typed_context::<N, _>(ctx, &mut effects, |ctx| N::boot(&self.0, ctx));
@@ -236,6 +251,9 @@ impl DynConfig for Upgraded {
     }
     fn transit(&self, link: (Peer, Peer), message: &AnyMessage) -> Transit {
         self.before.0.transit(link, message)
+    }
+    fn tcp(&self, link: (Peer, Peer), message: &AnyMessage) -> Option<Tcp> {
+        self.before.0.tcp(link, message)
     }
     fn boot(&self, ctx: &mut AnyContext<'_>) -> AnyNode {
         let version = if ctx.now() < self.at { &self.before } else { &self.next };
@@ -274,6 +292,12 @@ impl<N: Node + 'static> DynRunningNode for RunningNode<N> {
     }
     fn delegated_fault(&mut self) -> Option<AnyTimer> {
         Some(AnyTimer(Rc::new(self.node.on_delegated_fault()?)))
+    }
+    fn keeps_connection(&self, message: &AnyMessage) -> bool {
+        message.get().is_none_or(|message| self.node.keeps_connection(message))
+    }
+    fn lose_connection(&mut self, to: Peer, message: &AnyMessage) -> Option<AnyTimer> {
+        Some(AnyTimer(Rc::new(self.node.on_connection_lost(to, message.get()?)?)))
     }
     fn reset(&self, send: &mut dyn FnMut(Peer, AnyMessage)) {
         self.node.resets(&mut |to, message| send(to, erase::<N>(message)));

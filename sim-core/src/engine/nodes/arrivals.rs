@@ -89,8 +89,12 @@ impl<N: EngineNode> World<N> {
         stored: u32,
         observer: &mut AnyObserver<'_>,
     ) -> Flow {
-        let message = &self.messages.take(stored);
         let reason = self.core.network.blocks_arrival(from, to).then_some(DropReason::Blocked);
+        if let Some(tcp) = reason.and_then(|_| self.retransmitter((from, to), &self.messages[stored])) {
+            self.hold_blocked((from, to), tcp, tie, stored);
+            return ControlFlow::Continue(());
+        }
+        let message = &self.messages.take(stored);
         match reason {
             Some(_) => self.core.network.counts.blocked += 1,
             None => self.core.network.counts.to_dead += 1,

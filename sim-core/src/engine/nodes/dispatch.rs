@@ -11,7 +11,7 @@ use crate::compat::released as compat;
 use crate::engine::limits::TypeSizes;
 use crate::env::disk::{SyncId, SyncResult};
 use crate::env::fingerprint::content_hash;
-use crate::nodes::{Connections, Context, Node, Request, Transit, UserNodes};
+use crate::nodes::{Connections, Context, Node, Request, Tcp, Transit, UserNodes};
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
 use crate::types::vocabulary::Vocabulary;
@@ -104,6 +104,24 @@ pub trait EngineNode: Sized {
     fn way(config: &Self::Config, link: (Peer, Peer), message: &Self::Message) -> Transit {
         let _ = (config, link, message);
         Transit::default()
+    }
+    /// See [`Node::tcp`].
+    #[doc(hidden)]
+    fn tcp_of(config: &Self::Config, link: (Peer, Peer), message: &Self::Message) -> Option<Tcp> {
+        let _ = (config, link, message);
+        None
+    }
+    /// See [`Node::keeps_connection`].
+    #[doc(hidden)]
+    fn has_connection_of(&self, message: &Self::Message) -> bool {
+        let _ = message;
+        true
+    }
+    /// See [`Node::on_connection_lost`].
+    #[doc(hidden)]
+    fn lose_connection(&mut self, to: Peer, message: &Self::Message) -> Option<Self::Timer> {
+        let _ = (to, message);
+        None
     }
     /// See [`Node::resets`].
     fn reset(&self, send: &mut dyn FnMut(Peer, Self::Message));
@@ -286,6 +304,16 @@ impl<N: Node> EngineNode for N {
     #[inline(always)]
     fn way(config: &Self::Config, link: (Peer, Peer), message: &Self::Message) -> Transit {
         N::transit(config, link, message)
+    }
+    #[inline]
+    fn tcp_of(config: &Self::Config, link: (Peer, Peer), message: &Self::Message) -> Option<Tcp> {
+        N::tcp(config, link, message)
+    }
+    fn has_connection_of(&self, message: &Self::Message) -> bool {
+        Node::keeps_connection(self, message)
+    }
+    fn lose_connection(&mut self, to: Peer, message: &Self::Message) -> Option<Self::Timer> {
+        Node::on_connection_lost(self, to, message)
     }
     fn reset(&self, send: &mut dyn FnMut(Peer, Self::Message)) {
         self.resets(send);

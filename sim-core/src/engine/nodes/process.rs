@@ -77,6 +77,7 @@ impl Injector<'_> {
                 Crash::Wipe => disk.wipe(),
             }
         }
+        core.recoveries.on_exit(node);
         core.note_exit(node);
         core.hash_event(u64::from(node.raw()), Kind::Crash, node, how as u64);
         core.record_process_event(node, life, &mut self.observer)?;

@@ -8,7 +8,7 @@ use indexmap::IndexMap;
 
 use super::topology::ZoneId;
 use super::transit::{self, ConnectionKey};
-use super::{DropReason, LinkChange, LinkFault, MessageDelivery, Network, lane};
+use super::{DropReason, LinkChange, LinkFault, MessageDelivery, Network, Route, lane};
 use crate::env::in_progress::{InProgress, LATEST_TIME};
 use crate::env::random::Rng;
 use crate::types::peer::Peer;
@@ -16,9 +16,9 @@ use crate::types::time::{SimDuration, Time};
 use crate::types::units::{Bandwidth, Bytes};
 
 /// The effective parameters of a link for one message, after applying the active faults.
-struct LinkParams {
+pub(super) struct LinkParams {
     /// Latency after the message has been transmitted onto the wire.
-    latency: SimDuration,
+    pub(super) latency: SimDuration,
     /// Probability that the message is not lost.
     keep: f64,
     /// Probability that the message is not duplicated.
@@ -26,7 +26,7 @@ struct LinkParams {
     /// Probability that the message is corrupted.
     corrupt: f64,
     /// Maximum message size.
-    mtu: Option<Bytes>,
+    pub(super) mtu: Option<Bytes>,
     bandwidth: Option<Bandwidth>,
     /// The message's random stream, positioned after the latency draw.
     rng: Rng,
@@ -41,6 +41,8 @@ pub(super) struct DelayedMessage {
     rng: Rng,
     /// Progress of the message's transmission onto the wire.
     wire: InProgress,
+    /// Whether the message travelled in a packet of TCP, which has taken its place on the wire.
+    is_carried: bool,
     /// Arrival time of the previous message on an ordered link.
     previous_arrival: Time,
     /// The message's connection, and the arrival time of the previous message on it.
@@ -70,7 +72,7 @@ impl LinkFault {
 
 impl Network {
     /// Computes a link's effective parameters under the faults with ids up to `newest`.
-    fn link_params(&self, rng: &Rng, link: (Peer, Peer), kind: &str, newest: u32) -> LinkParams {
+    pub(super) fn link_params(&self, rng: &Rng, link: (Peer, Peer), kind: &str, newest: u32) -> LinkParams {
         let mut rng = rng.clone();
         let placed = self.placement.link(&self.config, link.0, link.1);
         let config = placed.config;
@@ -227,6 +229,7 @@ impl Network {
                 kind,
                 rng: draws,
                 wire,
+                is_carried: false,
                 previous_arrival,
                 connection: None,
                 roaming: self.placement.roaming,
@@ -279,6 +282,38 @@ impl Network {
             self.delayed_purge_at = 64.max(2 * self.delayed.len());
         }
         self.delayed.push(late);
+    }
+
+    /// Returns the ids of the faults that delay a link.
+    pub(crate) fn delaying_faults(&self, link: (Peer, Peer)) -> impl Iterator<Item = u32> {
+        let delays = move |fault: &&LinkFault| fault.adds_delay() && fault.applies_to(link, u32::MAX);
+        self.link_faults.iter().filter(delays).map(|fault| fault.id)
+    }
+
+    /// Tracks the queue entry of a message from a packet of TCP, if a fault delays its link.
+    pub(super) fn track_carried(
+        &mut self,
+        (Route { link, roaming }, rng): (Route, Rng),
+        connection: (u64, Option<Time>),
+        (tie, arrives): (u64, Time),
+        now: Time,
+    ) {
+        let Some(newest) = self.delaying_faults(link).last() else { return };
+        let message = DelayedMessage {
+            link,
+            bytes: 0,
+            kind: "",
+            rng,
+            wire: InProgress::new(now, now, newest),
+            is_carried: true,
+            previous_arrival: Time::ZERO,
+            connection: Some(connection),
+            roaming,
+            arrives,
+            duplicate_at: None,
+            entries: [Some((tie, arrives)), None],
+        };
+        self.track_delayed(message, now);
     }
 
     /// Records the event queue entry (tie-breaker and time) of the most recent delayed message.
@@ -338,7 +373,9 @@ impl Network {
                     }
                 }
             }
-            links.insert(message.link, (message.wire.done, message.arrives));
+            if !message.is_carried {
+                links.insert(message.link, (message.wire.done, message.arrives));
+            }
             connections.extend(connection.map(|(key, _)| (key, message.arrives)));
         }
         self.placement.roaming = None;

@@ -58,6 +58,13 @@ impl Network {
         self.tracked.get_or_insert_default()
     }
 
+    /// Numbers a message that waits behind a lost one, so that later messages keep their numbers.
+    pub(crate) fn number_message(&mut self, (from, to): (Peer, Peer), kind: &'static str) {
+        if let Some(tracker) = &mut self.tracked {
+            *tracker.counts.entry((from, to, kind)).or_insert(0) += 1;
+        }
+    }
+
     /// Numbers a message, logs its loss or duplication, and applies any overrides to its delivery.
     #[cold]
     #[inline(never)]

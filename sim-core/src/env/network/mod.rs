@@ -12,6 +12,7 @@ pub(crate) mod counts;
 mod impairment;
 pub(crate) mod link;
 mod message_overrides;
+mod packets;
 pub(crate) mod partition;
 pub(crate) mod topology;
 mod transit;
@@ -33,8 +34,10 @@ use impairment::DelayedMessage;
 pub(crate) use impairment::Rescheduled;
 use link::{LinkConfig, LinkState};
 pub(crate) use message_overrides::{MessageKey, MessageOverride, MessageTracker, OverrideAction};
+pub(crate) use packets::Route;
 use partition::PartitionRules;
 use topology::{Placement, Topology};
+pub(crate) use transit::ConnectionKey;
 
 /// Scope of the random streams that decide each message's latency and loss.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]

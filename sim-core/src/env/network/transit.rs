@@ -9,7 +9,7 @@ use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
 
 /// One direction of a connection: (sender, receiver, the model's number for it).
-pub(super) type ConnectionKey = (Peer, Peer, u64);
+pub(crate) type ConnectionKey = (Peer, Peer, u64);
 
 /// The arrival time of the last message on each connection.
 #[derive(Default)]
@@ -39,6 +39,7 @@ impl MessageDelivery {
 
 impl Arrivals {
     /// Adds a message that would arrive `at` on its own. Returns the arrival of the message before it, if any.
+    #[inline(always)]
     fn append(&mut self, connection: ConnectionKey, at: Time, now: Time) -> Option<Time> {
         if self.last.len() >= self.purge_at {
             self.last.retain(|_, last| *last >= now);
@@ -101,6 +102,30 @@ impl Network {
                 MessageDelivery::Late(arrives.since(now), None)
             }
             _ => MessageDelivery::Deliver(arrives.since(now)),
+        }
+    }
+
+    /// Adds a message to a connection, and returns its arrival. On its own, it would arrive `at`.
+    #[inline(never)]
+    pub(super) fn arrive_in_order(&mut self, connection: ConnectionKey, at: Time, now: Time) -> Time {
+        at.max(behind(self.arrivals.append(connection, at, now)))
+    }
+
+    /// Like `decide_locally`, for a message between two nodes of one machine.
+    #[inline(never)]
+    pub(crate) fn decide_on_loopback(
+        &mut self,
+        streams: &Streams,
+        (from, to): (Peer, Peer),
+        kind: &'static str,
+        connection: Option<u64>,
+        now: Time,
+    ) -> MessageDelivery {
+        match (self.decide_locally(streams, (from, to), kind, now), connection) {
+            (MessageDelivery::Deliver(after), Some(number)) => MessageDelivery::Deliver(
+                self.arrive_in_order((from, to, number), now + after, now).since(now),
+            ),
+            (delivery, _) => delivery,
         }
     }
 

@@ -2,6 +2,7 @@
 
 use super::actions::{PolicyAction, PolicyActions};
 use super::frames::Token;
+use super::shared::{Shared, SharedBulkhead};
 use crate::env::random::Rng;
 use crate::policy::breaker::{Breaker, State as BreakerState};
 use crate::policy::bucket::{LeakyBucket, TokenBucket};
@@ -30,6 +31,9 @@ pub(crate) enum LayerState {
     LeakyBucket(LeakyBucket),
     Coalesce(Coalesce),
     Fallback,
+    /// A layer whose state other stacks use too. A `Retry` shares only its budget, and has its own settings.
+    Shared(Shared<LayerState>, Option<RetryConfig>),
+    SharedBulkhead(Shared<SharedBulkhead>),
 }
 
 impl LayerState {
@@ -55,7 +59,7 @@ impl LayerState {
 
 /// Offers a call to a layer. Returns the decision (`Ok(true)` to proceed, `Ok(false)` to wait, `Err` to reject) and
 /// whether the call now occupies a slot in the layer.
-#[inline]
+#[inline(always)]
 pub(crate) fn admit(
     layer: &mut LayerState,
     frame: u32,
@@ -119,8 +123,10 @@ pub(crate) fn admit(
             held = true;
             Ok(flights.join(key, frame))
         }
-        LayerState::Fallback => Ok(true),
-        LayerState::Timeout(_) | LayerState::Deadline(_) => Ok(true),
+        LayerState::SharedBulkhead(bulkhead) => bulkhead.enter(actions.stack, token).inspect(|_| held = true),
+        LayerState::Fallback | LayerState::Timeout(_) | LayerState::Deadline(_) | LayerState::Shared(..) => {
+            Ok(true)
+        }
     };
     (passes, held)
 }

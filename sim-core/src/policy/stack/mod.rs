@@ -10,10 +10,11 @@
 
 pub(crate) mod actions;
 pub(crate) mod frames;
+mod inspect;
 mod layers;
 mod rules;
+pub(crate) mod shared;
 
-use super::breaker::State as BreakerState;
 use super::budget::LastRetry;
 use super::{Layer, Outcome};
 use crate::env::random::Rng;
@@ -110,7 +111,7 @@ impl Stack {
         let frame = self.frames.root(call.tag, call.key, call.deadline, now);
         let token = self.frames.token(frame);
         if let Some(rules) = &mut self.rules {
-            rules.calls += 1;
+            rules.begin_call();
             self.frames.get_mut(frame).is_read = is_read;
         }
         if call.deadline <= now {
@@ -167,7 +168,10 @@ impl Stack {
                 self.cancel_children(frame, CancelReason::Late, actions);
                 self.finished.push((token, Outcome::Timeout));
             }
-            LayerState::Retry(..) | LayerState::LeakyBucket(_) => self.descend(frame, now, rng, actions),
+            LayerState::Retry(..)
+            | LayerState::LeakyBucket(_)
+            | LayerState::Shared(..)
+            | LayerState::SharedBulkhead(_) => self.descend(frame, now, rng, actions),
             // The first tied request has started executing, so a second one would only be cancelled.
             LayerState::Hedge(_) if self.frames.get(frame).held => {}
             LayerState::Hedge(_)
@@ -210,51 +214,6 @@ impl Stack {
         self.frames.live()
     }
 
-    /// Returns the state of the outermost breaker, as a call arriving at `now` would find it. `None` if there is no
-    /// breaker.
-    #[must_use]
-    pub fn breaker(&self, now: Time) -> Option<BreakerState> {
-        self.layers.iter().find_map(|layer| match layer {
-            LayerState::Breaker(breaker) => Some(breaker.state_at(now)),
-            _ => None,
-        })
-    }
-
-    /// Returns the numbers of calls, failed calls and slow calls that last opened the outermost breaker.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn breaker_opened_by(&self) -> Option<(u32, u32, u32)> {
-        self.layers.iter().find_map(|layer| match layer {
-            LayerState::Breaker(breaker) => Some(breaker.opened_by()),
-            _ => None,
-        })?
-    }
-
-    /// Returns the number of attempts sent so far for the call that `attempt` belongs to. `None` if the token is stale.
-    #[must_use]
-    pub fn attempts(&self, attempt: Token) -> Option<u32> {
-        let root = self.frames.get(self.frames.find(attempt)?).root;
-        Some(if self.is_plain() { 1 } else { self.frames.get(root).sent })
-    }
-
-    /// Returns whether the first retry budget would allow a retry at `now`. `None` if there is no budget.
-    #[must_use]
-    pub fn may_retry(&self, now: Time) -> Option<bool> {
-        self.layers.iter().find_map(|layer| match layer {
-            LayerState::Retry(_, Some(budget)) => Some(budget.clone().take_retry(now)),
-            _ => None,
-        })
-    }
-
-    /// Returns the numbers of active and of waiting calls in the first bulkhead, if any.
-    #[must_use]
-    pub fn bulkhead(&self) -> Option<(u32, u32)> {
-        self.layers.iter().find_map(|layer| match layer {
-            LayerState::Bulkhead(bulkhead) => Some(bulkhead.load()),
-            _ => None,
-        })
-    }
-
     /// Creates a child of `frame` and passes it to the next layer.
     fn descend(&mut self, frame: u32, now: Time, rng: &mut Rng, actions: &mut PolicyActions) {
         let child = self.frames.child(frame, now);
@@ -270,7 +229,7 @@ impl Stack {
 
     /// Applies a frame's layer to the incoming call, and returns whether the call passes on to the next layer. Past the
     /// last layer, sends the attempt.
-    #[inline]
+    #[inline(always)]
     fn apply_layer(&mut self, frame: u32, now: Time, rng: &mut Rng, actions: &mut PolicyActions) -> bool {
         let token = self.frames.token(frame);
         let state = *self.frames.get(frame);
@@ -309,6 +268,7 @@ impl Stack {
                 self.frames.get_mut(frame).callee_deadline = callee_deadline;
                 (if callee_deadline <= now { Err(Outcome::Timeout) } else { Ok(true) }, false)
             }
+            LayerState::Shared(..) => return self.apply_shared(frame, now, rng, actions),
             gate => admit(gate, frame, token, state.key, now, rng, actions),
         };
         self.frames.get_mut(frame).held = held;
@@ -372,7 +332,7 @@ impl Stack {
         loop {
             let ended = self.frames.remove(frame);
             if ended.parent == NONE {
-                self.rules.iter_mut().for_each(|rules| rules.calls -= 1);
+                self.rules.iter_mut().for_each(|rules| rules.end_call());
                 actions.push(PolicyAction::Done { tag: ended.tag, outcome });
                 return;
             }
@@ -386,7 +346,7 @@ impl Stack {
 
     /// Applies a frame's layer to the outcome of an inner attempt. Returns the outcome to pass outward, or `None` if
     /// the layer keeps the call open.
-    #[inline]
+    #[inline(always)]
     fn on_outcome(
         &mut self,
         frame: u32,
@@ -440,10 +400,13 @@ impl Stack {
             }
             LayerState::Fallback if !outcome.is_ok() => return Some(Outcome::Degraded),
             LayerState::Fallback => {}
+            LayerState::Shared(..) => return self.on_shared_outcome(frame, outcome, now, rng, actions),
+            LayerState::SharedBulkhead(bulkhead) => bulkhead.leave(frame, actions),
         }
         Some(outcome)
     }
 
+    #[inline(always)]
     fn maybe_retry(
         &mut self,
         frame: u32,
@@ -470,7 +433,7 @@ impl Stack {
             budget.ended_after(outcome.is_ok(), last);
         }
         if let Some(rules) = &mut self.rules {
-            rules.retrying.remove(&frame);
+            rules.end_retry(frame);
             if !rules.retries(outcome, state.is_read) {
                 return Some(outcome);
             }
@@ -501,12 +464,12 @@ impl Stack {
         self.cancel_children(root, reason, actions);
         let state = *self.frames.get(root);
         if (state.layer as usize) < self.layers.len() {
-            self.release(root, &state);
+            self.release(root, &state, actions);
         } else {
             actions.push(PolicyAction::Cancel { attempt: self.frames.token(root), why: reason });
         }
         self.frames.remove(root);
-        self.rules.iter_mut().for_each(|rules| rules.calls -= 1);
+        self.rules.iter_mut().for_each(|rules| rules.end_call());
     }
 
     /// Cancels all descendants of `frame`.
@@ -518,19 +481,19 @@ impl Stack {
             if state.layer as usize == self.layers.len() {
                 actions.push(PolicyAction::Cancel { attempt: token, why: reason });
             } else {
-                self.release(token.index(), &state);
+                self.release(token.index(), &state, actions);
             }
         }
         self.cancelled = cancelled;
     }
 
     /// Releases the resources that a cancelled frame held in its layer.
-    fn release(&mut self, frame: u32, state: &Frame) {
+    fn release(&mut self, frame: u32, state: &Frame, actions: &mut PolicyActions) {
         let (held, key) = (state.held, state.key);
         match &mut self.layers[state.layer as usize] {
             LayerState::Retry(..) => {
                 if let Some(rules) = &mut self.rules {
-                    rules.retrying.remove(&frame);
+                    rules.end_retry(frame);
                 }
             }
             LayerState::Breaker(breaker) if held => breaker.forget(state.began),
@@ -539,6 +502,8 @@ impl Stack {
                 self.slot_freed = true;
             }
             LayerState::Bulkhead(bulkhead) => bulkhead.give_up(frame),
+            LayerState::SharedBulkhead(bulkhead) if held => bulkhead.leave(frame, actions),
+            LayerState::Shared(..) => self.release_shared(frame, state, actions),
             LayerState::Concurrency(limit) if held => limit.forget(),
             LayerState::Coalesce(flights) if held => {
                 let next_leader = flights.leave(key, frame);

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::Stack;
 use super::actions::{Call, PolicyActions};
 use super::frames::Token;
+use super::shared::Shared;
 use crate::env::random::Rng;
 use crate::policy::failures::{FailureKind, FailureRules};
 use crate::policy::{Layer, Outcome};
@@ -16,10 +17,18 @@ pub(super) struct RuleState {
     pub(super) rules: FailureRules,
     /// The outcome that [`Stack::ended_as`] is passing through the layers, with its kind.
     passing: Option<(Outcome, FailureKind)>,
-    /// Number of calls in progress.
-    pub(super) calls: u32,
+    load: Load,
+    /// The load of all stacks with the same budget, which replaces `load`.
+    pub(super) shared: Option<Shared<Load>>,
     /// Frames of `Retry` layers with a retry in progress. Tracked only for `concurrent_retries`.
-    pub(super) retrying: BTreeSet<u32>,
+    retrying: BTreeSet<u32>,
+}
+
+/// Numbers of calls and of retries in progress.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Load {
+    calls: u32,
+    retries: u32,
 }
 
 impl RuleState {
@@ -42,13 +51,36 @@ impl RuleState {
 
     /// Returns whether `concurrent_retries` allows another retry.
     pub(super) fn admits_retry(&self) -> bool {
-        self.rules.concurrent_retries.is_none_or(|limit| limit.admits(self.retrying.len() as u32, self.calls))
+        let load = self.shared.as_ref().map_or(self.load, |shared| *shared.lock());
+        self.rules.concurrent_retries.is_none_or(|limit| limit.admits(load.retries, load.calls))
     }
 
     /// Records that the `Retry` layer of `frame` has begun a retry.
     pub(super) fn begin_retry(&mut self, frame: u32) {
-        if self.rules.concurrent_retries.is_some() {
-            self.retrying.insert(frame);
+        if self.rules.concurrent_retries.is_some() && self.retrying.insert(frame) {
+            self.count(|load| load.retries += 1);
+        }
+    }
+
+    pub(super) fn end_retry(&mut self, frame: u32) {
+        if self.retrying.remove(&frame) {
+            self.count(|load| load.retries -= 1);
+        }
+    }
+
+    pub(super) fn begin_call(&mut self) {
+        self.count(|load| load.calls += 1);
+    }
+
+    pub(super) fn end_call(&mut self) {
+        self.count(|load| load.calls -= 1);
+    }
+
+    #[inline(never)]
+    fn count(&mut self, change: impl FnOnce(&mut Load)) {
+        match &self.shared {
+            Some(shared) => change(&mut shared.lock()),
+            None => change(&mut self.load),
         }
     }
 }
@@ -58,7 +90,13 @@ impl Stack {
     #[must_use]
     pub fn with_rules(layers: &[Layer], rules: &FailureRules) -> Stack {
         let state = || {
-            Box::new(RuleState { rules: rules.clone(), passing: None, calls: 0, retrying: BTreeSet::new() })
+            Box::new(RuleState {
+                rules: rules.clone(),
+                passing: None,
+                load: Load::default(),
+                shared: None,
+                retrying: BTreeSet::new(),
+            })
         };
         Stack { rules: (!layers.is_empty() && !rules.is_default()).then(state), ..Stack::of(layers) }
     }

@@ -84,6 +84,7 @@ fn one(nodes: u32, exchange: Exchange, freely: bool) {
         schedule: Schedule { heal_at: end, stop_at: end, end_at: end },
         tie_break: None,
         has_plain_names: false,
+        hosting: Default::default(),
     })
     .expect("a sound configuration");
     let mut round = 0;

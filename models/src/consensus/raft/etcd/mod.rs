@@ -31,10 +31,11 @@ use node::{Member, MemberConfig};
 use super::invariants::{Invariants, ServerStep};
 use super::{Raft, RaftConfig, RaftNode, WORDS};
 use crate::consensus::knobs::majorities;
-use crate::interface::capabilities::Probes;
+use crate::interface::capabilities::{Probes, StartUpWait};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
 use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, compile_here};
 use crate::kit::KvStore;
+use message::Timer;
 
 /// The marks that a member has beside Raft's.
 const MARKS: &[&str] = &["request timed out", "read failed", "proposal dropped"];
@@ -122,6 +123,10 @@ impl Model for Etcd {
 
     fn held<'n>(nodes: impl Iterator<Item = (Peer, &'n Member)>) -> Option<Contents> {
         Raft::held(nodes.map(|(peer, member)| (peer, &member.raft)))
+    }
+
+    fn start_up_wait(&self, timer: &Timer) -> Option<StartUpWait> {
+        matches!(timer, Timer::Tick).then_some(StartUpWait::Election)
     }
 
     compile_here!();

@@ -17,10 +17,11 @@ use sim_core::{Call, Involved, Node, NodeGroup, Observer, Peer, Terminology, Vio
 use super::{NodeConfig, Zab};
 use crate::consensus::knobs::majorities;
 use crate::consensus::zab::Reads;
-use crate::interface::capabilities::Probes;
+use crate::interface::capabilities::{Probes, StartUpWait};
 use crate::interface::progress::{Observed, ProgressProbe, Promise, Scope};
 use crate::interface::{Cluster, Contents, Knob, Model, NodeState, StateView, Vocabulary, compile_here};
 pub use config::ZooKeeper;
+use message::Timer;
 use peer::{PeerConfig, QuorumPeer};
 
 impl Model for ZooKeeper {
@@ -93,6 +94,10 @@ impl Model for ZooKeeper {
     }
 
     crate::compat::views::deprecated_views!();
+
+    fn start_up_wait(&self, timer: &Timer) -> Option<StartUpWait> {
+        matches!(timer, Timer::Poll | Timer::RoleChange | Timer::Connect).then_some(StartUpWait::Pause)
+    }
 
     compile_here!();
 

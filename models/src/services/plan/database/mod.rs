@@ -1,6 +1,7 @@
 //! The configuration of an embedded database's nodes, and the state that they share.
 
 pub(crate) mod extensions;
+pub(crate) mod start_up;
 
 use std::fmt;
 use std::ops::Range;
@@ -12,6 +13,7 @@ use crate::interface::surviving_writes::Acknowledged;
 use crate::interface::{Cluster, Model};
 use crate::services::settings::store::{Store, StoreSpec, for_each_store};
 use extensions::Extensions;
+use start_up::StartUp;
 
 /// Maximum number of times that a call is forwarded.
 pub(in crate::services) const HOPS_MAX: u8 = 3;
@@ -51,6 +53,7 @@ pub struct EmbeddedDb {
     acknowledged: Mutex<Vec<Acknowledged>>,
     /// Set when the graph is compiled, if any call needs them.
     pub(in crate::services) extensions: OnceLock<Extensions>,
+    pub(in crate::services) start_up: StartUp,
 }
 
 impl fmt::Debug for EmbeddedDb {
@@ -75,6 +78,7 @@ impl EmbeddedDb {
             is_preset: store.is_preset(),
             acknowledged: Mutex::default(),
             extensions: OnceLock::new(),
+            start_up: StartUp::default(),
         }
     }
 

@@ -1,12 +1,13 @@
 //! The platform's record of a service's instances: where each should run, its version, and whether it is ready.
 //!
 //! This state lives outside all nodes, like the Kubernetes API server, so no crash loses it. Service discovery reads
-//! it; the caller's `ttl` models discovery delay.
+//! it after the service's `endpoint_delay`.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use sim_core::{Peer, SimDuration, Time};
 
+use super::propagation::Propagation;
 use super::rollout::{Progress, Revision};
 use super::silence::NodeMonitor;
 use crate::services::messages::{Ctx, Message};
@@ -77,6 +78,25 @@ struct State {
     /// Whether the controller has been sent a notice since it last reconciled. The notice may have been lost.
     has_news: bool,
     paid: InstanceHours,
+    propagation: Propagation,
+    /// The `version` that `propagation` has.
+    published: u64,
+}
+
+impl State {
+    /// Returns the instances that are to receive calls.
+    fn serving(&self) -> Vec<u32> {
+        let serves = |machine: &Machine| {
+            machine.runs && machine.ready.is_some() && self.progress.serves(machine.revision)
+        };
+        (0..).zip(&self.machines).filter(|(_, machine)| serves(machine)).map(|(index, _)| index).collect()
+    }
+
+    fn publish(&mut self, now: Time) {
+        if std::mem::replace(&mut self.published, self.version) != self.version {
+            self.propagation.publish(self.serving(), now);
+        }
+    }
 }
 
 impl Clone for Endpoints {
@@ -102,7 +122,17 @@ impl Endpoints {
         let machine = |i: u32| if i < instances { runs } else { Machine::default() };
         let paid = InstanceHours::new(tariff.clone(), instances);
         let (machines, progress) = ((0..machines).map(machine).collect::<Vec<_>>(), Progress::default());
-        let state = State { instances, machines, version: 1, uses: 0, progress, has_news: false, paid };
+        let state = State {
+            instances,
+            machines,
+            version: 1,
+            uses: 0,
+            progress,
+            has_news: false,
+            paid,
+            propagation: Propagation::new((0..instances).collect()),
+            published: 1,
+        };
         let state = Arc::new(Mutex::new(state));
         Endpoints { controller: None, initial: instances, tariff, state, monitor: Mutex::default() }
     }
@@ -127,8 +157,9 @@ impl Endpoints {
         self.state().machines.iter().filter(|machine| machine.runs && machine.ready.is_some()).count() as u32
     }
 
-    /// Notifies the controller, if there is one, that the state of a pod has changed.
+    /// Notifies the callers and the controller, if there is one, that the state of a pod has changed.
     pub(crate) fn notify_controller(&self, ctx: &mut Ctx<'_>) {
+        self.publish(ctx.now());
         if let Some(controller) = self.controller {
             self.state().has_news = true;
             ctx.send(controller, Message::Status);
@@ -204,14 +235,19 @@ impl Endpoints {
     /// Returns the ready instances if they may have changed since version `known`, and updates `known`.
     pub fn discover(&self, known: &mut u64) -> Option<Vec<u32>> {
         let state = self.state();
-        if std::mem::replace(known, state.version) == state.version {
-            return None;
-        }
-        let serves = |machine: &Machine| {
-            machine.runs && machine.ready.is_some() && state.progress.serves(machine.revision)
-        };
-        let ready = state.machines.iter().enumerate().filter(|(_, machine)| serves(machine));
-        Some(ready.map(|(index, _)| index as u32).collect::<Vec<_>>())
+        (std::mem::replace(known, state.version) != state.version).then(|| state.serving())
+    }
+
+    /// Sends the changes of the ready instances on their way to the callers. Each change must end with this call.
+    pub(crate) fn publish(&self, now: Time) {
+        self.state().publish(now);
+    }
+
+    /// Like `discover`, for a caller that learns of each change after `delay`.
+    pub(crate) fn discover_after(&self, known: &mut u64, delay: SimDuration, now: Time) -> Option<Vec<u32>> {
+        let mut state = self.state();
+        state.publish(now);
+        state.propagation.look_up(known, delay, now)
     }
 }
 
@@ -258,7 +294,7 @@ impl Endpoints {
         }
     }
 
-    /// Schedules an instance to stop, and removes it from service discovery immediately.
+    /// Schedules an instance to stop, and removes it from the ready instances.
     pub fn stop(&self, instance: u32) {
         let mut state = self.state();
         (state.version, state.uses) = (state.version + 1, state.uses + 1);

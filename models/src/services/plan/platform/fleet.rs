@@ -4,7 +4,7 @@
 //! This state lives outside all nodes, like the Kubernetes API server, so no crash loses it. Service discovery reads
 //! it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use sim_core::{Peer, SimDuration, Time};
@@ -65,6 +65,8 @@ struct State {
     version: u64,
     uses: u64,
     paid: InstanceHours,
+    /// The silent instances, each with the time at which the platform notices that. `None` once it has.
+    silent: BTreeMap<u32, Option<Time>>,
 }
 
 impl State {
@@ -110,7 +112,13 @@ impl Fleet {
             last_used: 0,
         };
         let members: Vec<_> = (0..config.max).map(member).collect();
-        let mut state = State { members, version: 1, uses: 0, paid: InstanceHours::new(tariff.clone(), 0) };
+        let mut state = State {
+            members,
+            version: 1,
+            uses: 0,
+            paid: InstanceHours::new(tariff.clone(), 0),
+            silent: BTreeMap::new(),
+        };
         state.update_billing(config, Time::ZERO);
         let state = Arc::new(Mutex::new(state));
         Fleet { scaler: None, config: config.clone(), workers, initial: first, tariff, state }
@@ -168,12 +176,29 @@ impl Fleet {
 
     /// Returns the ready instances if they may have changed since version `known`, and updates `known`.
     pub fn discover(&self, known: &mut u64) -> Option<Vec<u32>> {
-        let state = self.state();
-        if std::mem::replace(known, state.version) == state.version {
+        self.discover_at(known, Time::ZERO)
+    }
+
+    /// Like `discover`, without the instances whose silence the platform has noticed by `now`.
+    pub(crate) fn discover_at(&self, known: &mut u64, now: Time) -> Option<Vec<u32>> {
+        let State { members, version, silent, .. } = &mut *self.state();
+        if !silent.is_empty() {
+            *version +=
+                silent.values_mut().filter_map(|noticed| noticed.take_if(|at| *at <= now)).count() as u64;
+        }
+        if std::mem::replace(known, *version) == *version {
             return None;
         }
-        let ready = state.members.iter().enumerate().filter(|(_, entry)| entry.condition == Condition::Ready);
-        Some(ready.map(|(index, _)| index as u32).collect::<Vec<_>>())
+        let ready = (0..).zip(&*members).filter(|(_, member)| member.condition == Condition::Ready);
+        Some(ready.map(|(index, _)| index).filter(|index| silent.get(index) != Some(&None)).collect())
+    }
+
+    /// Records which instances are silent. The platform notices the new ones at `noticed`.
+    pub(crate) fn record_silence(&self, instances: impl Iterator<Item = u32>, noticed: Time) {
+        let mut state = self.state();
+        let time_of = |instance| state.silent.get(&instance).copied().unwrap_or(Some(noticed));
+        state.silent = instances.map(|instance| (instance, time_of(instance))).collect();
+        state.version += 1;
     }
 
     /// Records a boot and returns whether the instance is ready immediately. Any boot after the first follows a crash

@@ -5,6 +5,7 @@
 
 pub(crate) mod endpoints;
 pub(crate) mod fleet;
+pub(crate) mod propagation;
 pub(crate) mod rollout;
 pub(crate) mod rollout_limits;
 pub(crate) mod silence;

@@ -5,8 +5,9 @@ use std::hint::cold_path;
 use sim_core::{Peer, Rng, Time};
 
 use super::balancer::Balancer;
-use crate::services::plan::Part;
 use crate::services::plan::platform::fleet::{CallId, Fleet};
+use crate::services::plan::platform::propagation::ENDPOINT_DELAY;
+use crate::services::plan::{Part, PartKind};
 
 /// A caller's service discovery state for one service that it calls.
 #[derive(Default)]
@@ -28,11 +29,12 @@ impl Discovery {
     #[inline(never)]
     fn look_up(&mut self, to: &Part, balancer: &mut Balancer, now: Time) {
         if let Some(fleet) = &to.fleet {
-            if let Some(ready) = fleet.discover(&mut self.version) {
+            if let Some(ready) = fleet.discover_at(&mut self.version, now) {
                 balancer.registered(&ready, now);
             }
-        } else if let Some(endpoints) = &to.endpoints {
-            if let Some(ready) = endpoints.discover(&mut self.version) {
+        } else if let (Some(endpoints), PartKind::Service(spec, _)) = (&to.endpoints, &to.kind) {
+            let delay = spec.endpoint_delay.unwrap_or(ENDPOINT_DELAY);
+            if let Some(ready) = endpoints.discover_after(&mut self.version, delay, now) {
                 balancer.registered(&ready, now);
             }
         } else {

@@ -18,13 +18,13 @@ impl Caller {
         ctx: &mut Ctx<'_>,
     ) {
         let out = &mut self.edges[usize::from(edge)];
-        let Some(check) = out.balancer.health() else { return };
+        let Some(check) = self.balancers[out.balancer].health() else { return };
         out.probes += 1;
         let round = out.probes;
         let to = &plan.parts[usize::from(part.edges[usize::from(edge)].to)];
         for instance in 0..to.count {
             // Instances that an autoscaler has not started have no address.
-            let there = to.fleet.is_none() || out.balancer.is_registered(instance);
+            let there = to.fleet.is_none() || self.balancers[out.balancer].is_registered(instance);
             out.unanswered[instance as usize] = there;
             if there {
                 ctx.send(Peer::node(to.first + instance), Message::Probe { edge, round });
@@ -33,6 +33,11 @@ impl Caller {
         timers
             .at(ctx.now() + SimDuration(check.timeout.0.min(check.every.0)), Wake::ProbeLate { edge, round });
         timers.at(ctx.now() + check.every, Wake::Probe { edge });
+    }
+
+    /// Returns whether `round` is the latest round of an edge's health checks.
+    pub(in crate::services) fn is_probing(&self, edge: u16, round: u32) -> bool {
+        self.edges.get(usize::from(edge)).is_some_and(|out| out.probes == round)
     }
 
     /// Records the result of a health check.
@@ -45,8 +50,9 @@ impl Caller {
         ctx: &mut Ctx<'_>,
     ) {
         let out = &mut self.edges[usize::from(edge)];
-        let waits = out.unanswered.get_mut(instance as usize).is_some_and(std::mem::take);
-        if out.probes == round && waits && out.balancer.probed(instance, ok, ctx.now()) {
+        let waits =
+            out.probes == round && out.unanswered.get_mut(instance as usize).is_some_and(std::mem::take);
+        if waits && self.balancers[out.balancer].probed(instance, ok, ctx.now()) {
             ctx.mark(if ok { "instance back" } else { "instance left out" });
         }
     }

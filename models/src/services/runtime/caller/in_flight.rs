@@ -4,7 +4,7 @@ use sim_core::Peer;
 
 use super::Caller;
 use crate::services::plan::{Part, Plan};
-use crate::services::policy::Layer;
+use crate::services::policy::{Layer, Token};
 
 /// An attempt whose instance is chosen, and which has not ended.
 pub(in crate::services) struct SentAttempt {
@@ -21,10 +21,18 @@ impl Caller {
         self.open_calls
     }
 
+    /// Returns whether an attempt is in progress. A forged message may name an edge that this node lacks.
+    pub(in crate::services) fn awaits(&self, edge: u16, attempt: Token) -> bool {
+        self.edges.get(usize::from(edge)).is_some_and(|out| out.stack.is_live(attempt))
+    }
+
     pub(in crate::services) fn assert_conserved(&self) {
-        for out in &self.edges {
-            let counted: u32 = out.balancer.in_flight().iter().sum();
-            assert_eq!(counted as usize, out.flights.iter().flatten().count(), "attempts of a balancer");
+        let mut attempts = vec![0; self.balancers.len()];
+        self.edges
+            .iter()
+            .for_each(|out| attempts[out.balancer] += out.flights.iter().flatten().count() as u32);
+        for (balancer, attempts) in self.balancers.iter().zip(attempts) {
+            assert_eq!(balancer.in_flight().iter().sum::<u32>(), attempts, "attempts of a balancer");
         }
         let flights = self.edges.iter().flat_map(|out| out.flights.iter().flatten());
         let pooled = flights.filter(|flight| flight.port.is_some()).count();

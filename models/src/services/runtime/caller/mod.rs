@@ -12,12 +12,13 @@ mod in_flight;
 mod local;
 mod outlier_ejection;
 pub(crate) mod pool;
+mod replies;
 mod telemetry;
 
 use std::hint::cold_path;
 
-use sim_core::__private::FxIndexMap;
-use sim_core::{Peer, Time, TraceSpan};
+use sim_core::__private::{FxIndexMap, SharedPolicies};
+use sim_core::{Peer, Time};
 
 use super::metrics::EdgeCounters;
 use super::timers::{Timers, Wake};
@@ -25,19 +26,18 @@ use crate::services::messages::address::{Port, process_of};
 use crate::services::messages::ending::Ending;
 use crate::services::messages::{Baggage, Ctx, Message, Tie};
 use crate::services::plan::{Part, PartKind, Plan};
-use crate::services::policy::{
-    Call, CancelReason, Layer, Outcome, PolicyAction, PolicyActions, Stack, TiedRequest, Token,
-};
+use crate::services::policy::{Call, Layer, Outcome, PolicyAction, PolicyActions, Stack, TiedRequest, Token};
 use balancer::Balancer;
 use connections::Connection;
 use discovery::Discovery;
-use outlier_ejection::HealthVerdict;
 use pool::Pools;
 pub(in crate::services) use telemetry::attempt_id;
 
 /// A node's client-side state for all of its outgoing edges.
 pub(in crate::services) struct Caller {
     edges: Vec<EdgeState>,
+    /// One for each edge.
+    balancers: Vec<Balancer>,
     acts: PolicyActions,
     spans: u64,
     local_spans: Vec<local::LocalSpan>,
@@ -53,7 +53,8 @@ pub(in crate::services) struct Caller {
 struct EdgeState {
     stack: Stack,
     chance: f64,
-    balancer: Balancer,
+    /// Index in `Caller::balancers`: that of this edge, or of the first one with which it shares a balancer.
+    balancer: usize,
     flights: Vec<Option<InFlightAttempt>>,
     connections: Vec<Connection>,
     /// Instance of each call's last attempt, recorded if retries must go to a different instance.
@@ -119,14 +120,25 @@ impl Caller {
     pub(in crate::services) fn new(plan: &Plan, part: &Part, me: Peer, life: u32) -> Caller {
         let instance = me.index() - part.first as usize;
         discovery::forget(part.edges.iter().map(|edge| &plan.parts[usize::from(edge.to)]), me);
-        let edges = part.edges.iter().map(|edge| {
+        let zone = part.zones.get(instance).copied().unwrap_or(0);
+        let balancers = part.edges.iter().map(|edge| {
+            Balancer::new(&edge.spec.balancer, zone, &plan.parts[usize::from(edge.to)].zones, instance as u64)
+        });
+        let mut shared = SharedPolicies::default();
+        let edges = part.edges.iter().enumerate().map(|(index, edge)| {
             let to = &plan.parts[usize::from(edge.to)];
-            let zone = part.zones.get(instance).copied().unwrap_or(0);
+            let mut stack = Stack::with_rules(&edge.spec.policies, &edge.spec.failures).in_life(life);
+            shared.join(&mut stack, &edge.spec.policies, &|position, kind| {
+                edge.spec.shared.name(position, kind)
+            });
+            let owner = part.edges[..index].iter().position(|other| {
+                edge.spec.names_balancer_of(&other.spec) && edge.spec.balancer == other.spec.balancer
+            });
             let repeats = |layer: &Layer| matches!(layer, Layer::Retry(_) | Layer::Hedge(_));
             EdgeState {
-                stack: Stack::with_rules(&edge.spec.policies, &edge.spec.failures).in_life(life),
+                stack,
                 chance: edge.spec.chance.get(),
-                balancer: Balancer::new(&edge.spec.balancer, zone, &to.zones, instance as u64),
+                balancer: owner.unwrap_or(index),
                 flights: Vec::new(),
                 connections: vec![Connection::default(); to.count as usize],
                 last_instance: FxIndexMap::default(),
@@ -147,6 +159,7 @@ impl Caller {
         });
         Caller {
             edges: edges.collect(),
+            balancers: balancers.collect(),
             acts: PolicyActions::default(),
             spans: 0,
             local_spans: Vec::new(),
@@ -163,7 +176,7 @@ impl Caller {
             let number = index as u16;
             // A random phase staggers the edges' timers.
             let phase = ctx.rng().unit();
-            if let Some(check) = edge.spec.balancer.health {
+            if let Some(check) = edge.spec.balancer.health.filter(|_| self.edges[index].balancer == index) {
                 timers.at(ctx.now() + check.every.times(phase), Wake::Probe { edge: number });
             }
             if let Some(ttl) = edge.spec.ttl {
@@ -217,7 +230,9 @@ impl Caller {
     pub(in crate::services) fn abandon(&mut self, edge: u16, call: Token, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
         self.acts.stack = edge;
-        self.edges[usize::from(edge)].stack.abandon(call, now, ctx.rng(), &mut self.acts);
+        let out = &mut self.edges[usize::from(edge)];
+        out.counters.abandoned += u64::from(out.stack.is_live(call));
+        out.stack.abandon(call, now, ctx.rng(), &mut self.acts);
     }
 
     /// Delivers a timer to an edge's policies.
@@ -272,6 +287,10 @@ impl Caller {
         self.launch((plan, part), sent, baggage, Way { instance, port: None, began: ctx.now() }, timers, ctx);
     }
 
+    fn balancer(&mut self, edge: u16) -> &mut Balancer {
+        &mut self.balancers[self.edges[usize::from(edge)].balancer]
+    }
+
     /// Returns the balancer's choice for an attempt.
     #[inline(always)]
     fn pick(
@@ -286,26 +305,26 @@ impl Caller {
         if out.is_unusual {
             cold_path();
             if plan_edge.spec.sidecar.is_some() {
-                return out.balancer.assign(Some(ctx.me().raw() - part.first), ctx.rng());
+                return self.balancers[out.balancer].assign(Some(ctx.me().raw() - part.first), ctx.rng());
             }
             if let Some(fleet) = discovery::on_demand_fleet(to) {
                 return discovery::assigned(
                     fleet,
                     (ctx.me(), edge, attempt.raw()),
-                    &mut out.balancer,
+                    &mut self.balancers[out.balancer],
                     ctx.rng(),
                 );
             }
             if let (PartKind::Users, Some(zones)) = (&part.kind, plan.client_zones.get()) {
                 let stated = zones[process_of(baggage.request) as usize % zones.len()];
-                out.balancer.zone = stated.unwrap_or(part.zones[ctx.me().index()]);
+                self.balancers[out.balancer].zone = stated.unwrap_or(part.zones[ctx.me().index()]);
             }
         }
         if plan_edge.spec.ttl.is_none() {
-            out.discovery.refresh(to, &mut out.balancer, ctx.now());
+            out.discovery.refresh(to, &mut self.balancers[out.balancer], ctx.now());
         }
         let avoid = if out.retry_elsewhere { out.last_instance.get(&tag).copied() } else { None };
-        let instance = out.balancer.pick(baggage.key, avoid, ctx.now(), ctx.rng())?;
+        let instance = self.balancers[out.balancer].pick(baggage.key, avoid, ctx.now(), ctx.rng())?;
         if out.retry_elsewhere {
             cold_path();
             out.last_instance.insert(tag, instance);
@@ -411,161 +430,6 @@ impl Caller {
         ctx.send(Peer::node(to.first + flight.instance), message);
     }
 
-    /// Passes an attempt's reply to the edge's policies, unless the attempt has already ended.
-    pub(in crate::services) fn on_reply(
-        &mut self,
-        plan: &Plan,
-        part: &Part,
-        edge: u16,
-        attempt: Token,
-        ending: Ending,
-        ctx: &mut Ctx<'_>,
-    ) {
-        self.was_reset = ending.is_reset();
-        if !self.end_attempt(plan, part, edge, attempt, End::Reply(ending), ctx) {
-            ctx.mark("late answer");
-            return;
-        }
-        let now = ctx.now();
-        self.acts.stack = edge;
-        let EdgeState { stack, has_rules, .. } = &mut self.edges[usize::from(edge)];
-        if *has_rules {
-            cold_path();
-            stack.ended_as(attempt, ending.outcome, ending.kind(), now, ctx.rng(), &mut self.acts);
-        } else {
-            stack.end_attempt(attempt, ending.outcome, now, ctx.rng(), &mut self.acts);
-        }
-    }
-
-    /// Fast path of `on_reply`. If the edge has no policy to consult, ends the call directly and returns the tag that
-    /// identifies the call.
-    #[inline]
-    pub(in crate::services) fn on_reply_fast(
-        &mut self,
-        plan: &Plan,
-        part: &Part,
-        edge: u16,
-        attempt: Token,
-        ending: Ending,
-        ctx: &mut Ctx<'_>,
-    ) -> Option<u64> {
-        // A Byzantine node can cause a reply on an edge that this node does not have.
-        if !self.edges.get(usize::from(edge))?.stack.is_plain() {
-            self.on_reply(plan, part, edge, attempt, ending, ctx);
-            return None;
-        }
-        self.was_reset = ending.is_reset();
-        if !self.end_attempt(plan, part, edge, attempt, End::Reply(ending), ctx) {
-            ctx.mark("late answer");
-            return None;
-        }
-        self.edges[usize::from(edge)].stack.close(attempt)
-    }
-
-    /// Handles a cancelled attempt. Sends `Cancel` to the callee for a tied request or if the edge propagates
-    /// cancellation.
-    pub(in crate::services) fn cancelled(
-        &mut self,
-        plan: &Plan,
-        part: &Part,
-        edge: u16,
-        attempt: Token,
-        reason: CancelReason,
-        ctx: &mut Ctx<'_>,
-    ) {
-        let plan_edge = &part.edges[usize::from(edge)];
-        let flight = self.edges[usize::from(edge)].flights.get(attempt.index() as usize);
-        let flight = flight.and_then(Option::as_ref).filter(|flight| flight.attempt == attempt);
-        let Some(&InFlightAttempt { instance, port, .. }) = flight else {
-            return plan_edge.pool.into_iter().for_each(|pool| self.pools.withdraw(pool, edge, attempt));
-        };
-        // A timeout counts as a failure of the instance; other cancellations do not.
-        let ending = (reason == CancelReason::Late).then_some(Ending::TIMEOUT);
-        self.end_attempt(plan, part, edge, attempt, End::GivenUp(ending), ctx);
-        if reason == CancelReason::Tied || plan_edge.spec.cancels {
-            let to = plan.parts[usize::from(plan_edge.to)].first + instance;
-            ctx.send(Peer::node(to), Message::Cancel { attempt: attempt.raw(), edge, port });
-        }
-    }
-
-    /// Emits a `Cancel` for each in-flight attempt when this process is killed, on edges that propagate cancellation.
-    pub(in crate::services) fn resets(&self, plan: &Plan, part: &Part, send: &mut dyn FnMut(Peer, Message)) {
-        for (edge, (out, plan_edge)) in self.edges.iter().zip(&part.edges).enumerate() {
-            let first = plan.parts[usize::from(plan_edge.to)].first;
-            for flight in out.flights.iter().flatten().filter(|_| plan_edge.spec.cancels) {
-                let cancel =
-                    Message::Cancel { attempt: flight.attempt.raw(), edge: edge as u16, port: flight.port };
-                send(Peer::node(first + flight.instance), cancel);
-            }
-        }
-        self.pools.close_all(plan, part, send);
-    }
-
-    /// Removes an in-flight attempt and updates the balancer, connection and trace. Returns false if the attempt was
-    /// not in flight.
-    fn end_attempt(
-        &mut self,
-        plan: &Plan,
-        part: &Part,
-        edge: u16,
-        attempt: Token,
-        end: End,
-        ctx: &mut Ctx<'_>,
-    ) -> bool {
-        let out = &mut self.edges[usize::from(edge)];
-        let Some(slot) = out.flights.get_mut(attempt.index() as usize) else { return false };
-        if slot.as_ref().is_none_or(|flight| flight.attempt != attempt) {
-            return false;
-        }
-        let Some(flight) = slot.take() else { return false };
-        let (ending, is_reply) = match end {
-            End::Reply(ending) => (Some(ending), true),
-            End::GivenUp(ending) => (ending, false),
-        };
-        let (now, outcome) = (ctx.now(), ending.map(|ending| ending.outcome));
-        let took = now.since(flight.began);
-        match ending {
-            Some(ending) if out.has_rules => {
-                cold_path();
-                let rules = &part.edges[usize::from(edge)].spec.failures;
-                let verdict = HealthVerdict {
-                    breaks: rules.breaks(ending.kind()),
-                    ejects: rules.ejects(ending.kind()),
-                };
-                out.balancer.ended_as(flight.instance, outcome, verdict, took, now);
-                ending.mark().into_iter().for_each(|mark| ctx.mark(mark));
-            }
-            _ => out.balancer.end_call(flight.instance, outcome, took, now),
-        }
-        if out.is_unusual || out.may_defer {
-            cold_path();
-            let is_failure = matches!(outcome, Some(Outcome::Timeout | Outcome::Refused));
-            let to = &plan.parts[usize::from(part.edges[usize::from(edge)].to)];
-            if let Some(fleet) = discovery::on_demand_fleet(to) {
-                fleet.done(flight.instance, (ctx.me(), edge, attempt.raw()), is_failure);
-            }
-            out.connections[flight.instance as usize].call_ended(now, is_failure);
-        }
-        if let Some(port) = flight.port {
-            let rules = &part.pools[usize::from(port.pool)].rules;
-            self.pools.release(port, outcome.filter(|_| is_reply), rules, now);
-        }
-        if flight.baggage.traced {
-            cold_path();
-            ctx.span(TraceSpan {
-                trace: flight.baggage.request,
-                span: flight.baggage.span,
-                parent: flight.parent,
-                node: ctx.me(),
-                name: part.edges[usize::from(edge)].names.plain.to_string(),
-                begin: flight.began,
-                end: now,
-                ok: outcome.is_some_and(Outcome::is_ok),
-            });
-        }
-        true
-    }
-
     /// Refreshes an edge's instances from service discovery and schedules the next lookup.
     pub(in crate::services) fn lookup(
         &mut self,
@@ -577,7 +441,11 @@ impl Caller {
     ) {
         let plan_edge = &part.edges[usize::from(edge)];
         let out = &mut self.edges[usize::from(edge)];
-        out.discovery.refresh(&plan.parts[usize::from(plan_edge.to)], &mut out.balancer, ctx.now());
+        out.discovery.refresh(
+            &plan.parts[usize::from(plan_edge.to)],
+            &mut self.balancers[out.balancer],
+            ctx.now(),
+        );
         if let Some(ttl) = plan_edge.spec.ttl {
             timers.at(ctx.now() + ttl, Wake::Lookup { edge });
         }

@@ -1,12 +1,13 @@
 //! The state and metrics of a node's outgoing edges.
 
-use sim_core::__private::StateSnapshot;
+use sim_core::__private::{Series, StateSnapshot};
 use sim_core::Peer;
 
 use super::Caller;
 use crate::facts::{Dependency, OpenAttempt};
 use crate::interface::StateView;
 use crate::services::messages::Ctx;
+use crate::services::plan::names::intern;
 use crate::services::plan::{Part, Plan};
 use crate::services::policy::{BreakerState, Token};
 
@@ -68,10 +69,13 @@ impl Caller {
             ctx.measure(edge.names.calls, carried.calls as i64);
             ctx.measure(edge.names.attempts, carried.attempts as i64);
             ctx.measure(edge.names.failures, carried.failures as i64);
+            if carried.abandoned > 0 {
+                ctx.measure(intern(&Series::Abandoned.of(edge.names.plain)), carried.abandoned as i64);
+            }
             if out.may_degrade {
                 ctx.measure(edge.names.lesser, carried.degraded as i64);
             }
-            if let Some(open) = out.balancer.open(ctx.now()) {
+            if let Some(open) = self.balancers[out.balancer].open(ctx.now()) {
                 ctx.measure(edge.names.hosts_open, open as i64);
             }
             if let Some(state) = out.stack.breaker(ctx.now()) {

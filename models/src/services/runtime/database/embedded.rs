@@ -5,14 +5,15 @@
 use sim_core::__private::{Effect, StateSnapshot};
 use sim_core::{Context, Node, Peer, Reply, Request, RequestId, SimDuration, SyncId, SyncResult, Time};
 
+use crate::interface::capabilities::StartUpWait;
 use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{Contents, Model, NodeState, StateView};
 use crate::kit::embedding::Embedding;
 use crate::services::messages::store::{DbMessage, DbTimer};
 use crate::services::messages::{Ctx, Message};
-use crate::services::plan::database::DbNodeConfig;
+use crate::services::plan::database::{DbNodeConfig, EmbeddedDb};
 use crate::services::runtime::timers::Timers;
-use crate::services::settings::store::for_each_store;
+use crate::services::settings::store::{Store, for_each_store};
 
 macro_rules! nodes {
     ($($(#[$doc:meta])* $name:ident($model:ty)),+ $(,)?) => {
@@ -115,6 +116,12 @@ macro_rules! nodes {
             }
         }
 
+        fn start_up_wait(store: &Store, timer: DbTimer) -> Option<StartUpWait> {
+            match (store, timer) {
+                $((Store::$name(model), DbTimer::$name(timer)) => model.start_up_wait(&timer),)+
+                _ => None,
+            }
+        }
     };
 }
 
@@ -124,6 +131,7 @@ for_each_store!(nodes);
 pub(crate) struct DbContext<'c, 'w> {
     pub(crate) ctx: &'c mut Ctx<'w>,
     pub(crate) timers: &'c mut Timers,
+    pub(crate) db: &'c EmbeddedDb,
     /// Graph index of the database's first node.
     pub(crate) first: u32,
     /// Client replies that the embedded node has produced.
@@ -131,22 +139,29 @@ pub(crate) struct DbContext<'c, 'w> {
 }
 
 impl DbContext<'_, '_> {
-    fn with_context<M, T, R>(
+    fn with_context<M, T: Copy, R>(
         &mut self,
         mail: fn(M) -> DbMessage,
         reminder: fn(T) -> DbTimer,
         act: impl FnOnce(&mut Context<'_, M, T>) -> R,
     ) -> R {
         let (first, mut inner) = (self.first, Embedding::default());
-        let result = inner.run_as(Peer::node(self.ctx.me().index() as u32 - first), self.ctx, act);
+        let index = self.ctx.me().raw() - first;
+        let result = inner.run_as(Peer::node(index), self.ctx, act);
         let sent = |message| Message::Mail(Box::new(mail(message)));
-        inner.intercept(self.ctx, (sent, reminder), |effect, _| match effect {
+        inner.intercept(self.ctx, (sent, reminder), |effect, ctx| match effect {
             Effect::Reply { id, reply } => {
                 self.replies.push((id, reply));
                 None
             }
             Effect::Send { to, message } => {
                 Some(Effect::Send { to: Peer::node(first + to.index() as u32), message })
+            }
+            Effect::Arm { timer, after } if self.db.start_up.is_in_progress(ctx.now()) => {
+                let wait = start_up_wait(&self.db.spec.model, reminder(timer));
+                let after =
+                    wait.map_or(after, |wait| self.db.start_up.shorten(wait, after, index, ctx.now()));
+                Some(Effect::Arm { timer, after })
             }
             other => Some(other),
         });

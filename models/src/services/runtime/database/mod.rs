@@ -13,9 +13,11 @@ use std::sync::Arc;
 use sim_core::{Key, Peer, Reply, Request, RequestId, SimDuration, Time, Value};
 
 use super::listener::{Listener, ListenerLimits};
+use super::timers::Wake;
 use crate::interface::surviving_writes::Acknowledged;
 use crate::services::messages::{DbCall, HEADER_BYTES, Message};
 use crate::services::plan::database::extensions::{Extensions, Next, Submission};
+use crate::services::plan::database::start_up::StartUp;
 use crate::services::plan::database::{EmbeddedDb, HOPS_MAX};
 use crate::services::plan::{Part, Plan};
 use crate::services::policy::Outcome;
@@ -44,6 +46,10 @@ pub(crate) struct Database {
     queries: Queries,
     /// The node to which this one has last passed a read on.
     last_forward: Option<Peer>,
+    /// Calls that wait for the store's first leader.
+    early_calls: Vec<DbCall>,
+    /// Whether this node has given a reply other than that it knows no leader.
+    has_joined: bool,
 }
 
 #[derive(Default)]
@@ -70,6 +76,7 @@ impl Database {
         host: &mut DbContext<'_, '_>,
     ) -> Option<Database> {
         let index = host.ctx.me().raw() - part.first;
+        db.start_up.begin(db.spec.nodes, host.ctx.rng());
         let node = DbNode::boot(db.settings(index)?, host);
         let limits = ListenerLimits { max_connections: db.spec.max_connections, ..ListenerLimits::default() };
         let listens = part.has_pooled_callers || limits.max_connections.is_some();
@@ -83,6 +90,8 @@ impl Database {
             listener,
             queries,
             last_forward: None,
+            early_calls: Vec::new(),
+            has_joined: false,
         })
     }
 
@@ -118,6 +127,7 @@ impl Database {
             Message::Unask { caller, edge, attempt } => self.cancel((caller, edge, attempt), false, host),
             Message::Told { process, serial, outcome } => self.complete(process, serial, outcome, host),
             Message::Mail(mail) => {
+                self.db.start_up.note_message(host.ctx.now());
                 self.node.on_message(Peer::node(from.raw().saturating_sub(host.first)), *mail, host);
             }
             _ => {}
@@ -181,10 +191,17 @@ impl Database {
                 extensions.on_reply(id, &reply);
             }
             let acceptor = Peer::node(id.process % NODES_MAX);
+            self.has_joined |= !matches!(reply, Reply::Redirect(None));
             let outcome = match reply {
                 Reply::Done(_) | Reply::Told(..) => Outcome::Ok,
                 Reply::Redirect(Some(to)) if acceptor == host.ctx.me() => {
-                    self.forward(id, Peer::node(host.first + to.index() as u32), host);
+                    self.forward(id, Some(Peer::node(host.first + to.index() as u32)), host);
+                    continue;
+                }
+                Reply::Redirect(_) | Reply::Rejected
+                    if acceptor == host.ctx.me() && self.is_starting(host) =>
+                {
+                    self.forward(id, None, host);
                     continue;
                 }
                 Reply::Redirect(_) | Reply::Rejected => Outcome::Rejected,
@@ -213,6 +230,7 @@ impl Database {
         if outcome != Outcome::Ok {
             return self.reply(&open, outcome, host);
         }
+        self.db.start_up.note_success(host.ctx.now());
         let write = is_write.then(|| Acknowledged {
             write: (process, serial),
             key: Some(Key(asked.key)),
@@ -223,15 +241,34 @@ impl Database {
         self.charge(open, write, host);
     }
 
-    fn forward(&mut self, id: RequestId, to: Peer, host: &mut DbContext<'_, '_>) {
+    fn is_starting(&self, host: &DbContext<'_, '_>) -> bool {
+        let is_joining =
+            !self.has_joined && host.ctx.life() == 1 && self.db.start_up.is_early(host.ctx.now());
+        is_joining || self.db.start_up.is_in_progress(host.ctx.now())
+    }
+
+    pub(in crate::services) fn submit_early_calls(&mut self, host: &mut DbContext<'_, '_>) {
+        for asked in std::mem::take(&mut self.early_calls) {
+            self.on_call(asked, host);
+        }
+    }
+
+    /// Passes a call on to another node. Without one, the call waits if the store is starting, and otherwise fails.
+    fn forward(&mut self, id: RequestId, to: Option<Peer>, host: &mut DbContext<'_, '_>) {
         let Some(open @ OpenCall { asked, .. }) = self.take_call(id.process, id.serial) else { return };
         if let Some(extensions) = self.extensions(&asked) {
             extensions.on_redirect((id.process, id.serial), &asked, host.ctx);
         }
-        if asked.hops < HOPS_MAX && !open.is_cancelled {
+        if let Some(to) = to.filter(|_| asked.hops < HOPS_MAX && !open.is_cancelled) {
             self.dismiss(&asked, host);
             self.last_forward = if asked.writes { self.last_forward } else { Some(to) };
             host.ctx.send(to, Message::Ask(DbCall { hops: asked.hops + 1, ..asked }));
+        } else if self.is_starting(host) && !open.is_cancelled {
+            self.dismiss(&asked, host);
+            if self.early_calls.is_empty() {
+                host.timers.at(StartUp::next_try(host.ctx.now()), Wake::EarlyCalls);
+            }
+            self.early_calls.push(DbCall { hops: asked.hops.min(1), ..asked });
         } else {
             self.reply(&open, Outcome::Rejected, host);
         }
@@ -254,7 +291,7 @@ impl Database {
     /// Resets the connections of the calls in progress, and the kept ones, because the process ends.
     pub(in crate::services) fn resets(&self, send: &mut dyn FnMut(Peer, Message)) {
         let in_model = self.calls_in_model().filter(|open| self.db.is_preset || open.asked.port.is_some());
-        for OpenCall { asked, .. } in in_model.chain(self.queries.calls()) {
+        for asked in in_model.chain(self.queries.calls()).map(|open| &open.asked).chain(&self.early_calls) {
             send(asked.caller, DbCall { reply_bytes: HEADER_BYTES, ..*asked }.reply(Outcome::Reset));
         }
         self.listener.iter().for_each(|listener| listener.send_away(send));

@@ -127,9 +127,11 @@ impl Database {
         may_forward: bool,
         host: &mut DbContext<'_, '_>,
     ) {
-        let is_own = |OpenCall { asked, .. }: &OpenCall| {
+        let is_cancelled = |asked: &DbCall| {
             asked.is_read() && (asked.caller, asked.edge, asked.attempt) == (caller, edge, attempt)
         };
+        self.early_calls.retain(|asked| !is_cancelled(asked));
+        let is_own = |open: &OpenCall| is_cancelled(&open.asked);
         let slot = self
             .queries
             .running

@@ -182,6 +182,7 @@ impl Controller {
             let counts = service.counts(&after, &progress, now);
             self.scale_instances(service, &mut progress, counts, now);
         }
+        endpoints.publish(now);
         service.send_commands(ctx);
         self.arm(service, &progress, timers, now);
     }

@@ -8,6 +8,6 @@ pub(crate) mod controller;
 pub(crate) mod desired_replicas;
 pub(crate) mod kubelet;
 pub(crate) mod manager;
-mod node_monitor;
+pub(crate) mod node_monitor;
 mod scaler;
 pub(crate) mod stabilization;

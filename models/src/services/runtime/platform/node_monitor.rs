@@ -9,6 +9,7 @@ use sim_core::{Peer, SimDuration, Time};
 
 use super::controller::{Deployment, RETRY_INTERVAL};
 use crate::services::messages::Ctx;
+use crate::services::plan::Part;
 use crate::services::plan::platform::silence::{NodeMonitor, Silence};
 use crate::services::settings::platform::resources::{HEARTBEAT_INTERVAL, Machines};
 
@@ -23,6 +24,13 @@ fn noticed(since: Time, grace_period: SimDuration) -> Time {
     Time((renewal + grace_period).0 / MONITOR_PERIOD.0 * MONITOR_PERIOD.0) + MONITOR_PERIOD
 }
 
+/// Takes the silent instances of an autoscaled service without pods out of service discovery, as late as pods.
+pub(in crate::services) fn record_silent_instances(part: &Part, silent: &[Peer], now: Time) {
+    let Some(fleet) = &part.fleet else { return };
+    let is_silent = |instance: &u32| silent.binary_search(&Peer::node(part.first + instance)).is_ok();
+    fleet.record_silence((0..part.count).filter(is_silent), noticed(now, Machines::default().grace_period));
+}
+
 impl Deployment<'_> {
     fn machine_settings(&self) -> Machines {
         self.spec.machines.unwrap_or_default()
@@ -30,6 +38,8 @@ impl Deployment<'_> {
 
     /// Records which nodes of the cluster are silent. Returns the time for `monitor_machines`.
     pub(in crate::services) fn record_silence(&self, silent: &[Peer], now: Time) -> Time {
+        // The fault may have killed a process.
+        self.endpoints.publish(now);
         let mut monitor = self.endpoints.monitor();
         let mut next = if monitor.is_replacing || self.endpoints.has_news() { now } else { Time::NEVER };
         for (instance, machine) in (0..).zip(self.endpoints.machines()) {

@@ -13,6 +13,8 @@ use crate::services::settings::proxies::keywords;
 pub(super) struct Router {
     config: Envoy,
     hosts: Vec<Health>,
+    /// Number of each host's gateway failures in a row.
+    gateway_failures: Vec<u32>,
     /// Number of requests whose back-off or attempt belongs to a retry.
     retrying: u32,
 }
@@ -26,7 +28,12 @@ struct Health {
 
 impl Router {
     pub(super) fn new(config: &Envoy, hosts: u32) -> Router {
-        Router { config: config.clone(), hosts: vec![Health::default(); hosts as usize], retrying: 0 }
+        Router {
+            config: config.clone(),
+            hosts: vec![Health::default(); hosts as usize],
+            gateway_failures: vec![0; hosts as usize],
+            retrying: 0,
+        }
     }
 
     fn choose_once(&self, key: u64, upstream: &mut Upstream, ctx: &mut Ctx<'_>) -> Option<u32> {
@@ -41,7 +48,7 @@ impl Router {
 
     fn choose(&self, request: &Progress, upstream: &mut Upstream, ctx: &mut Ctx<'_>) -> Option<u32> {
         let mut host = self.choose_once(request.key, upstream, ctx)?;
-        for _ in 0..self.config.host_selection_retry_max_attempts {
+        for _ in 0..request.sidecar.as_deref().unwrap_or(&self.config).host_selection_retry_max_attempts {
             if !request.tried.contains(&host) {
                 break;
             }
@@ -57,19 +64,16 @@ impl Router {
         Next::Reply(UNAVAILABLE)
     }
 
-    fn is_retriable(&self, end: End) -> bool {
-        let is_unconnected = matches!(end, End::Refused | End::ConnectTimeout);
-        let is_reset = is_unconnected || matches!(end, End::Reset | End::ReplyTimeout);
-        let status = end.status().unwrap_or(0);
-        keywords(&self.config.retry_on).any(|condition| match condition {
-            "5xx" => is_reset || status >= 500,
-            "gateway-error" => is_reset || (502..=504).contains(&status),
-            "reset" => is_reset,
-            "connect-failure" => is_unconnected,
-            "retriable-status-codes" => status > 0 && self.config.retriable_status_codes.contains(&status),
-            // No simulated service causes the other conditions.
-            _ => false,
-        })
+    /// `DetectorHostMonitorImpl::putHttpResponseCode`.
+    fn count_gateway_failure(&mut self, host: u32, end: End, upstream: &mut Upstream, now: Time) {
+        let Some(limit) = self.config.consecutive_gateway_failure else { return };
+        let is_failure = end.status().is_none_or(|status| (502..=504).contains(&status));
+        let streak = &mut self.gateway_failures[host as usize];
+        *streak = if is_failure && !upstream.balancer.is_ejected(host, now) { *streak + 1 } else { 0 };
+        if *streak >= limit {
+            *streak = 0;
+            upstream.balancer.eject(host, now);
+        }
     }
 
     fn retrying_max(&self, upstream: &Upstream) -> u32 {
@@ -115,19 +119,23 @@ impl Rules for Router {
                 if is_failure { Outcome::Failed } else { Outcome::Ok },
             );
             upstream.balancer.end_call(host, Some(outcome), SimDuration::ZERO, now);
+            self.count_gateway_failure(host, end, upstream, now);
             if !was_ejected && upstream.balancer.is_ejected(host, now) {
                 ctx.mark("instance left out");
             }
-            if self.config.previous_hosts && !request.tried.contains(&host) {
+            if request.sidecar.as_deref().unwrap_or(&self.config).previous_hosts
+                && !request.tried.contains(&host)
+            {
                 request.tried.push(host);
             }
         }
         self.retrying -= u32::from(request.retries > 0);
-        if self.is_retriable(end) && request.retries < self.config.num_retries {
+        let route = request.sidecar.as_deref().unwrap_or(&self.config);
+        if route.is_retriable(end) && request.retries < route.num_retries {
             if self.retrying < self.retrying_max(upstream) {
-                let base = self.config.base_interval;
+                let base = route.base_interval;
                 let bound = base.times((1_u64 << request.retries.min(62)) as f64);
-                let bound = bound.min(self.config.max_interval.unwrap_or(base.times(10.0)));
+                let bound = bound.min(route.max_interval.unwrap_or(base.times(10.0)));
                 (self.retrying, request.retries) = (self.retrying + 1, request.retries + 1);
                 return Next::Retry(SimDuration::ms(ctx.rng().below(bound.0 / SimDuration::ms(1).0)));
             }
@@ -172,8 +180,30 @@ impl Rules for Router {
 }
 
 impl Envoy {
+    fn is_retriable(&self, end: End) -> bool {
+        let is_unconnected = matches!(end, End::Refused | End::ConnectTimeout);
+        let is_reset = is_unconnected || matches!(end, End::Reset | End::ReplyTimeout);
+        let status = end.status().unwrap_or(0);
+        keywords(&self.retry_on).any(|condition| match condition {
+            "5xx" => is_reset || status >= 500,
+            "gateway-error" => is_reset || (502..=504).contains(&status),
+            "reset" => is_reset,
+            "connect-failure" => is_unconnected,
+            "retriable-status-codes" => status > 0 && self.retriable_status_codes.contains(&status),
+            // No simulated service causes the other conditions.
+            _ => false,
+        })
+    }
+
+    pub(super) fn request_limit(&self) -> SimDuration {
+        limit(self.timeout)
+    }
+
+    pub(super) fn reply_limit(&self) -> SimDuration {
+        limit(self.per_try_timeout)
+    }
+
     pub(super) fn start(&self, servers: u32, _: &mut Ctx<'_>) -> (Box<dyn Rules>, Limits) {
-        let limit = |time: SimDuration| if time == SimDuration::ZERO { SimDuration::FOREVER } else { time };
         let plan = |check: EnvoyHealthCheck| CheckPlan {
             interval: check.interval,
             is_spread: false,
@@ -183,8 +213,8 @@ impl Envoy {
         };
         let limits = Limits {
             connect: self.connect_timeout,
-            reply: limit(self.per_try_timeout),
-            request: limit(self.timeout),
+            reply: self.reply_limit(),
+            request: self.request_limit(),
             idle_max: u32::MAX,
             aborts_on_close: true,
             checks: self.health_checks.map(plan),
@@ -192,4 +222,8 @@ impl Envoy {
         };
         (Box::new(Router::new(self, servers)), limits)
     }
+}
+
+fn limit(timeout: SimDuration) -> SimDuration {
+    if timeout == SimDuration::ZERO { SimDuration::FOREVER } else { timeout }
 }

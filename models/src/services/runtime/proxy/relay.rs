@@ -1,6 +1,7 @@
 //! A proxy process: its state, and the messages and timeouts that it receives.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use sim_core::Peer;
 
@@ -16,6 +17,7 @@ use crate::services::runtime::caller::discovery::Discovery;
 use crate::services::runtime::metrics::{EdgeCounters, RequestMetrics};
 use crate::services::runtime::timers::Timers;
 use crate::services::settings::proxies::Proxy;
+use crate::services::settings::proxies::envoy::Envoy;
 
 /// The context that a proxy receives with each event.
 pub(in crate::services) struct Env<'a, 'b> {
@@ -38,6 +40,8 @@ impl<'a> Env<'a, '_> {
 pub(in crate::services) struct Relay {
     pub(super) rules: Box<dyn Rules>,
     pub(super) limits: Limits,
+    /// If this is a sidecar, its settings for each edge of its caller.
+    pub(super) sidecars: Vec<Option<Arc<Envoy>>>,
     pub(super) upstream: Upstream,
     discovery: Discovery,
     pub(super) connections: Connections,
@@ -78,9 +82,17 @@ impl Relay {
             queued: 0,
             orders: Vec::new(),
         };
+        let mut callers = plan.parts.iter().map(|caller| &caller.edges[..]);
+        let edges = callers.find(|edges| {
+            edges.iter().any(|edge| {
+                edge.spec.sidecar.is_some() && plan.parts[usize::from(edge.to)].first == part.first
+            })
+        });
+        let sidecars = edges.into_iter().flatten().map(|edge| edge.spec.sidecar.clone().map(Arc::from));
         let mut relay = Relay {
             rules,
             limits,
+            sidecars: sidecars.collect(),
             upstream,
             discovery: Discovery::default(),
             connections: Connections::default(),

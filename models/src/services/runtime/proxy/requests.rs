@@ -10,6 +10,7 @@ use crate::services::messages::address::{FIRST_PROXY_PORT, Port, ReturnAddress};
 use crate::services::messages::{Baggage, Message, Route, Tie};
 use crate::services::plan::Plan;
 use crate::services::policy::Outcome;
+use crate::services::settings::proxies::envoy::Envoy;
 
 /// The bit in the ID of a proxy's attempt that tells the next proxy that the request is not idempotent.
 const NOT_IDEMPOTENT: u64 = 1 << 32;
@@ -62,10 +63,13 @@ impl Relay {
         };
         let (now, number, call) = (env.ctx.now(), self.next_serial(), (from, edge, attempt));
         env.part.bill.iter().for_each(|bill| bill.request(now));
+        let sidecar = self.sidecars.get(usize::from(edge)).cloned().flatten();
+        let timeout = sidecar.as_deref().map_or(self.limits.request, Envoy::request_limit);
         let progress = Progress {
             began: now,
             key: baggage.key,
             is_idempotent: is_idempotent(env.plan, call),
+            sidecar,
             ..Progress::default()
         };
         let request = Request {
@@ -84,7 +88,7 @@ impl Relay {
             return self.reply(number, Outcome::Failed, env);
         }
         self.counters.calls += 1;
-        self.deadlines.set(Deadline::Request(number), now + self.limits.request);
+        self.deadlines.set(Deadline::Request(number), now + timeout);
         self.route(number, env);
     }
 
@@ -202,10 +206,11 @@ impl Relay {
             route: request.route,
             port: None,
         };
+        let timeout = request.progress.sidecar.as_deref().map_or(self.limits.reply, Envoy::reply_limit);
         env.send(attempt.server, call);
         self.set_state(attempt.port, State::Active(number));
         self.rules.connected(attempt.server);
-        self.deadlines.set(Deadline::Stage(number), env.ctx.now() + self.limits.reply);
+        self.deadlines.set(Deadline::Stage(number), env.ctx.now() + timeout);
     }
 
     fn reply(&mut self, number: u64, outcome: Outcome, env: &mut Env<'_, '_>) {

@@ -1,11 +1,14 @@
 //! The decisions in which proxies differ, and what a product can see when it makes them.
 
+use std::sync::Arc;
+
 use sim_core::{SimDuration, Time};
 
 use crate::services::messages::Ctx;
 use crate::services::policy::Outcome;
 use crate::services::runtime::caller::balancer::Balancer;
 use crate::services::settings::balancer::BalancerConfig;
+use crate::services::settings::proxies::envoy::Envoy;
 
 pub(super) const BAD_GATEWAY: Outcome = Outcome::Failed;
 pub(super) const UNAVAILABLE: Outcome = Outcome::Rejected;
@@ -72,6 +75,8 @@ pub(super) struct Progress {
     /// Servers that the rules avoid for a retry.
     pub(super) tried: Vec<u32>,
     pub(super) retries: u32,
+    /// The `sidecar` of the request's call, whose timeouts and retries replace those of the proxy.
+    pub(super) sidecar: Option<Arc<Envoy>>,
 }
 
 /// The next step of a request.

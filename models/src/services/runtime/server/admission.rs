@@ -27,9 +27,12 @@ impl Server {
     pub(in crate::services) fn on_call(&mut self, origin: &NewJob, env: &mut Env<'_, '_>) {
         let now = env.ctx.now();
         self.start_on_demand((origin.from, origin.edge, origin.attempt), env);
-        let unconnected =
-            if self.listener.is_some() { self.acquire_connection(origin, env).err() } else { None };
-        let turned_away = match self.stage {
+        let unconnected = if self.connections.listener().is_some() {
+            self.acquire_connection(origin, env).err()
+        } else {
+            None
+        };
+        let turned_away = match self.lifecycle.stage() {
             _ if unconnected.is_some() && (origin.port.is_none() || self.accepts()) => unconnected,
             Stage::Down | Stage::Initializing | Stage::Draining => Some(Outcome::Refused),
             Stage::Starting if env.fleet.is_none_or(|fleet| !fleet.is_on_demand()) => Some(Outcome::Refused),
@@ -40,7 +43,7 @@ impl Server {
             Stage::Starting | Stage::Up | Stage::Lingering => self.duplicate_outcome(origin, now),
         };
         let full = env.spec.room.is_some_and(|capacity| self.queue.len() >= capacity)
-            && self.busy >= env.spec.workers;
+            && self.workers.busy() >= env.spec.workers;
         let outcome = match turned_away {
             Some(outcome) => outcome,
             None if full || !self.passes_shedding(origin, now, env.spec) => {
@@ -72,16 +75,10 @@ impl Server {
             return true;
         }
         cold_path();
-        let expected = self.service_time_ns * f64::from(self.queue.len() + 1) / f64::from(spec.workers)
-            + self.service_time_ns;
         let arrival = Arrival {
             now,
             waiting: self.queue.len(),
-            expected: SimDuration::from_ns_f64(if self.busy < spec.workers {
-                self.service_time_ns
-            } else {
-                expected
-            }),
+            expected: self.workers.expected_time(spec.workers, self.queue.len()),
             priority: origin.baggage.priority,
             deadline: (origin.deadline < Time::NEVER).then_some(origin.deadline),
         };
@@ -114,7 +111,7 @@ impl Server {
         self.on_jobs_changed(env);
         self.queue.push_repeated(PACKED, env.ctx.now());
         self.serve(env);
-        self.usage.record_queue(self.queue.len());
+        self.workers.record_queue(self.queue.len());
     }
 
     fn admit(&mut self, origin: &NewJob, env: &mut Env<'_, '_>) {
@@ -137,7 +134,7 @@ impl Server {
             env.ctx.mark("called off");
             return self.finish(job, Outcome::TakenBack, env);
         }
-        let free = self.busy < env.spec.workers && self.can_start_jobs();
+        let free = self.workers.busy() < env.spec.workers && self.can_start_jobs();
         if free && self.queue.can_bypass() {
             self.start_job(job, now, env);
         } else {
@@ -146,7 +143,7 @@ impl Server {
         if !self.queue.is_empty() {
             self.serve(env);
         }
-        self.usage.record_queue(self.queue.len());
+        self.workers.record_queue(self.queue.len());
     }
 
     /// Announces that this job has started, so that the other copy of the tied request is cancelled.
@@ -195,7 +192,7 @@ impl Server {
         round: u32,
         env: &mut Env<'_, '_>,
     ) {
-        let ok = self.stage == Stage::Up && !env.ctx.fails();
+        let ok = self.lifecycle.stage() == Stage::Up && !env.ctx.fails();
         if env.spec.probe == Probe::Readiness && ok {
             let origin = NewJob { edge, ..NewJob::internal(from, arrived_at, JobSource::Caller(round)) };
             let job = self.jobs.insert(&origin);

@@ -9,8 +9,6 @@ use super::load_meter::Meter;
 use super::pod::report_role;
 use super::{Env, Server};
 use crate::services::plan::platform::fleet::{CallId, Condition, Fleet};
-use crate::services::policy::cache::Cache;
-use crate::services::runtime::metrics::WorkerMetrics;
 use crate::services::runtime::timers::Wake;
 use crate::services::settings::platform::autoscaling::ScaleRule;
 
@@ -49,7 +47,7 @@ impl Server {
         } else if fleet.runs(env.instance) {
             self.launch("instance starts", env);
         } else {
-            self.stage = Stage::Down;
+            self.lifecycle.enter(Stage::Down);
             report_role("empty", env);
         }
     }
@@ -58,7 +56,7 @@ impl Server {
     #[inline(never)]
     pub(super) fn launch(&mut self, mark: &'static str, env: &mut Env<'_, '_>) {
         let (Some(fleet), Some(config)) = (env.fleet, &env.spec.autoscale) else { return };
-        self.stage = Stage::Starting;
+        self.lifecycle.enter(Stage::Starting);
         fleet.set_condition(env.instance, Condition::Starting, env.ctx.now());
         env.ctx.mark(mark);
         report_role("starting", env);
@@ -80,10 +78,10 @@ impl Server {
         if self.scaled.as_ref().is_none_or(|scaled| scaled.round != round) {
             return;
         }
-        match self.stage {
+        match self.lifecycle.stage() {
             Stage::Starting => {
                 env.ctx.mark("instance ready");
-                self.caches = env.program.caches.iter().map(|(config, _)| Cache::new(*config)).collect();
+                self.caches.empty(env.program);
                 self.begin_warm_up(env);
                 self.become_ready(env);
                 self.serve(env);
@@ -99,11 +97,13 @@ impl Server {
 
     /// Returns whether the instance is off because it is not needed.
     pub(in crate::services) fn is_off(&self) -> bool {
-        self.stage == Stage::Down && self.pod.as_ref().map_or(self.scaled.is_some(), |pod| pod.is_absent())
+        self.lifecycle.stage() == Stage::Down
+            && self.pod.as_ref().map_or(self.scaled.is_some(), |pod| pod.is_absent())
     }
 
     fn become_ready(&mut self, env: &mut Env<'_, '_>) {
-        (self.stage, self.usage) = (Stage::Up, WorkerMetrics::new(env.ctx.now()));
+        self.lifecycle.enter(Stage::Up);
+        self.workers.restart_metrics(env.ctx.now());
         let (Some(fleet), Some(scaled), Some(config)) = (env.fleet, &mut self.scaled, &env.spec.autoscale)
         else {
             return;
@@ -136,11 +136,11 @@ impl Server {
         let (Some(fleet), Some(config)) = (env.fleet, &env.spec.autoscale) else {
             return self.reconcile_pod(env);
         };
-        match (fleet.runs(env.instance), self.stage) {
+        match (fleet.runs(env.instance), self.lifecycle.stage()) {
             (true, Stage::Down) => self.launch("instance starts", env),
             (false, Stage::Starting) => self.stop(env),
             (false, Stage::Up) => {
-                self.stage = Stage::Lingering;
+                self.lifecycle.enter(Stage::Lingering);
                 fleet.set_condition(env.instance, Condition::Leaving, env.ctx.now());
                 env.ctx.mark("instance leaves");
                 report_role("leaving", env);
@@ -155,10 +155,10 @@ impl Server {
     pub(super) fn start_on_demand(&mut self, call: CallId, env: &mut Env<'_, '_>) {
         let Some(fleet) = env.fleet.filter(|fleet| fleet.is_on_demand()) else { return };
         cold_path();
-        if self.stage == Stage::Down {
+        if self.lifecycle.stage() == Stage::Down {
             self.launch("cold start", env);
         }
-        let is_up = self.stage == Stage::Up;
+        let is_up = self.lifecycle.stage() == Stage::Up;
         fleet.on_call_arrived(env.instance, call, if is_up { Condition::Ready } else { Condition::Starting });
     }
 
@@ -170,8 +170,8 @@ impl Server {
             self.enforce_memory_limit(env);
         }
         match env.fleet {
-            Some(fleet) if !self.is_stopping => self.on_scaled_jobs_changed(fleet, env),
-            _ if self.stage == Stage::Draining => self.exit_if_drained(env),
+            Some(fleet) if !self.lifecycle.is_stopping() => self.on_scaled_jobs_changed(fleet, env),
+            _ if self.lifecycle.stage() == Stage::Draining => self.exit_if_drained(env),
             _ => {}
         }
     }
@@ -182,7 +182,7 @@ impl Server {
         if fleet.is_on_demand() {
             fleet.set_active_calls(env.instance, inside, env.ctx.now());
         }
-        if self.stage == Stage::Draining && !self.has_work() {
+        if self.lifecycle.stage() == Stage::Draining && !self.has_work() {
             return self.stop(env);
         }
         if let Some(scaled) = &mut self.scaled {
@@ -206,7 +206,7 @@ impl Server {
         let (Some(ScaleRule::OnDemand { idle }), Some(fleet)) = (rule, env.fleet) else { return };
         let (Some(scaled), now) = (&mut self.scaled, env.ctx.now()) else { return };
         scaled.has_idle_timer = false;
-        if self.stage != Stage::Up || self.jobs.live_count() > 0 {
+        if self.lifecycle.stage() != Stage::Up || self.jobs.live_count() > 0 {
             return;
         }
         if now >= scaled.idle_since + *idle {
@@ -222,7 +222,9 @@ impl Server {
     pub(in crate::services) fn report(&mut self, life: u32, env: &mut Env<'_, '_>) {
         let (Some(scaled), Some(config)) = (&self.scaled, &env.spec.autoscale) else { return };
         let scaler = env.fleet.and_then(|fleet| fleet.scaler);
-        if let Some(scaler) = scaler.filter(|_| life == scaled.incarnation && self.stage == Stage::Up) {
+        if let Some(scaler) =
+            scaler.filter(|_| life == scaled.incarnation && self.lifecycle.stage() == Stage::Up)
+        {
             self.send_load(scaler, life, env);
             env.timers.at(env.ctx.now() + config.reports, Wake::Report { life });
         }

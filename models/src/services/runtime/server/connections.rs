@@ -23,8 +23,11 @@ use crate::services::settings::ServiceSpec;
 type ConnectionKey = (Peer, u16);
 
 /// The open connections to an instance.
-#[derive(Default)]
-pub(super) struct Connections(BTreeMap<ConnectionKey, OpenConnection>);
+pub(in crate::services) struct Connections {
+    per_edge: BTreeMap<ConnectionKey, OpenConnection>,
+    /// `None` if connections are neither kept nor limited, nor closed when idle.
+    listener: Option<Box<Listener>>,
+}
 
 struct OpenConnection {
     /// Number of calls in progress on the connection.
@@ -35,13 +38,30 @@ struct OpenConnection {
     has_idle_timer: bool,
 }
 
-/// Returns the listener of an instance, if it has to count its connections.
-pub(super) fn listener(part: &Part, spec: &ServiceSpec) -> Option<Box<Listener>> {
-    let ServiceSpec { max_connections, max_connection_age: max_age, keep_alive, .. } = *spec;
-    let has_sessions = part.pools.iter().any(|pool| pool.rules.has_sessions);
-    (part.has_pooled_callers || max_connections.is_some() || keep_alive.is_some()).then(|| {
-        Box::new(Listener::new(ListenerLimits { max_connections, max_age, keep_alive }, has_sessions))
-    })
+impl Connections {
+    pub(super) fn new(part: &Part, spec: &ServiceSpec) -> Connections {
+        let ServiceSpec { max_connections, max_connection_age: max_age, keep_alive, .. } = *spec;
+        let has_sessions = part.pools.iter().any(|pool| pool.rules.has_sessions);
+        let listener =
+            (part.has_pooled_callers || max_connections.is_some() || keep_alive.is_some()).then(|| {
+                Box::new(Listener::new(ListenerLimits { max_connections, max_age, keep_alive }, has_sessions))
+            });
+        Connections { per_edge: BTreeMap::new(), listener }
+    }
+
+    #[inline]
+    pub(super) fn listener(&self) -> Option<&Listener> {
+        self.listener.as_deref()
+    }
+
+    pub(in crate::services) fn listener_mut(&mut self) -> Option<&mut Listener> {
+        self.listener.as_deref_mut()
+    }
+
+    /// Emits a `GoAway` for each kept connection, because the process stops.
+    pub(super) fn send_away(&self, send: &mut dyn FnMut(Peer, Message)) {
+        self.listener.iter().for_each(|listener| listener.send_away(send));
+    }
 }
 
 impl Server {
@@ -49,7 +69,7 @@ impl Server {
     pub(in crate::services) fn connect(&mut self, from: Peer, edge: u16, env: &mut Env<'_, '_>) {
         let ok = self.accepts();
         if ok && env.spec.keep_alive.is_some() {
-            self.connections.0.insert(
+            self.connections.per_edge.insert(
                 (from, edge),
                 OpenConnection { calls: 0, idle_since: env.ctx.now(), has_idle_timer: false },
             );
@@ -61,7 +81,7 @@ impl Server {
     /// Handles a caller's request to open one of its `connections`.
     pub(in crate::services) fn on_open(&mut self, socket @ (caller, port): Socket, env: &mut Env<'_, '_>) {
         let accepts = self.accepts();
-        let Some(listener) = self.listener.as_mut().filter(|_| accepts) else {
+        let Some(listener) = self.connections.listener.as_mut().filter(|_| accepts) else {
             return env.ctx.send(caller, Message::Opened { port, ok: false });
         };
         if listener.handles_repeat(socket, env.ctx) {
@@ -80,12 +100,12 @@ impl Server {
     #[cold]
     pub(super) fn acquire_connection(&mut self, call: &NewJob, env: &mut Env<'_, '_>) -> Result<(), Outcome> {
         let is_per_edge = call.port.is_none() && env.spec.keep_alive.is_some();
-        let open = self.connections.0.get_mut(&(call.from, call.edge)).filter(|_| is_per_edge);
+        let open = self.connections.per_edge.get_mut(&(call.from, call.edge)).filter(|_| is_per_edge);
         if is_per_edge && open.is_none() {
             env.ctx.mark("connection reset");
             return Err(Outcome::Reset);
         }
-        if let Some(listener) = &mut self.listener {
+        if let Some(listener) = &mut self.connections.listener {
             let admitted = listener.begin_call(call.from, call.port, env.ctx);
             self.red.rejected += u64::from(admitted == Err(Outcome::Refused));
             admitted?;
@@ -104,8 +124,11 @@ impl Server {
         env: &mut Env<'_, '_>,
     ) {
         let now = env.ctx.now();
-        self.listener.iter_mut().for_each(|listener| listener.end_call(from, port, now, env.timers));
-        if let Some(open) = self.connections.0.get_mut(&(from, edge)).filter(|_| port.is_none()) {
+        self.connections
+            .listener
+            .iter_mut()
+            .for_each(|listener| listener.end_call(from, port, now, env.timers));
+        if let Some(open) = self.connections.per_edge.get_mut(&(from, edge)).filter(|_| port.is_none()) {
             (open.calls, open.idle_since) = (open.calls.saturating_sub(1), now);
             self.arm_keep_alive((from, edge), env);
         }
@@ -113,7 +136,7 @@ impl Server {
 
     /// Sets the idle timer if the connection has no calls.
     fn arm_keep_alive(&mut self, name: ConnectionKey, env: &mut Env<'_, '_>) {
-        let (Some(keep), Some(open)) = (env.spec.keep_alive, self.connections.0.get_mut(&name)) else {
+        let (Some(keep), Some(open)) = (env.spec.keep_alive, self.connections.per_edge.get_mut(&name)) else {
             return;
         };
         if open.calls == 0 && !std::mem::replace(&mut open.has_idle_timer, true) {
@@ -123,12 +146,12 @@ impl Server {
 
     /// Closes the connection if it has been idle for the keep-alive time.
     pub(in crate::services) fn close_if_idle(&mut self, name: ConnectionKey, env: &mut Env<'_, '_>) {
-        let (Some(keep), Some(open)) = (env.spec.keep_alive, self.connections.0.get_mut(&name)) else {
+        let (Some(keep), Some(open)) = (env.spec.keep_alive, self.connections.per_edge.get_mut(&name)) else {
             return;
         };
         open.has_idle_timer = false;
         if open.calls == 0 && env.ctx.now() >= open.idle_since + keep {
-            self.connections.0.remove(&name);
+            self.connections.per_edge.remove(&name);
             env.ctx.mark("connection closed");
             return env.ctx.send(name.0, Message::Closed { edge: name.1 });
         }
@@ -137,7 +160,7 @@ impl Server {
 
     /// Drops all connections when the process exits.
     pub(super) fn disconnect(&mut self, env: &mut Env<'_, '_>) {
-        self.listener.iter_mut().for_each(|listener| listener.close_all(env.ctx));
-        self.connections.0.clear();
+        self.connections.listener.iter_mut().for_each(|listener| listener.close_all(env.ctx));
+        self.connections.per_edge.clear();
     }
 }

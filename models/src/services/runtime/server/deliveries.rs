@@ -47,7 +47,7 @@ impl Server {
             LocalJob { starter: Starter::Consumer(edge), ticket: attempt.raw(), entry, baggage, deadline };
         self.queue_local_job(job, env);
         self.serve(env);
-        self.usage.record_queue(self.queue.len());
+        self.workers.record_queue(self.queue.len());
         None
     }
 

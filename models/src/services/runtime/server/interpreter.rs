@@ -5,29 +5,15 @@ use std::hint::cold_path;
 use sim_core::__private::FactKind;
 use sim_core::{Distribution, SimDuration};
 
+use super::caches::LookupResult;
 use super::job::{BackgroundWork, JobSource};
 use super::{Env, Server};
 use crate::services::plan::Op;
-use crate::services::plan::audit::CacheEvent;
 use crate::services::policy::Outcome;
-use crate::services::policy::cache::Lookup;
-use crate::services::runtime::timers::Wake;
 use crate::services::settings::{ServiceSpec, Threads};
 
 /// Cap on the load-dependent slowdown factor, so that work at saturation still finishes.
 const MAX_SLOWDOWN: f64 = 50.0;
-
-/// Result of a job's cache lookup.
-enum LookupResult {
-    /// The value is cached.
-    Hit,
-    /// The job must compute the value.
-    Miss,
-    /// A recent failure to compute the value is cached.
-    Failed,
-    /// Another job is already computing the value, so this job waits for it.
-    Coalesced,
-}
 
 impl Server {
     /// Runs a job's instructions until the job finishes or must wait.
@@ -166,51 +152,14 @@ impl Server {
         self.start_timed_step(slot, next, cost, true, env)
     }
 
-    /// Starts a step that shares no core with others. Returns whether the job must wait for it.
-    #[inline(always)]
-    pub(super) fn start_timed_step(
-        &mut self,
-        slot: u32,
-        next: u16,
-        cost: SimDuration,
-        uses_cpu: bool,
-        env: &mut Env<'_, '_>,
-    ) -> bool {
-        let (work, now) = (env.ctx.begin(cost), env.ctx.now());
-        if work.done() <= now {
-            return false;
-        }
-        let job = self.jobs.get_mut(slot);
-        (job.next_step, job.epoch) = (next, job.epoch.wrapping_add(1));
-        let wake = Wake::Work { job: slot, epoch: job.epoch };
-        env.timers.at(work.done(), wake);
-        self.meter_cpu(slot, uses_cpu, now);
-        if work.is_slowed() {
-            cold_path();
-            self.slowed.retain(|(_, other)| other.done() > now);
-            self.slowed.push((wake, work));
-        }
-        true
-    }
-
     /// Executes an instruction that takes no time and never branches.
     #[inline(never)]
     fn run_instant_op(&mut self, slot: u32, op: &Op, env: &mut Env<'_, '_>) {
         let now = env.ctx.now();
         let (degraded, key) = (self.jobs.get(slot).degraded, self.jobs.get(slot).baggage.key);
         match op {
-            Op::Invalidate => self.caches.iter_mut().for_each(|cache| cache.expire(key, now)),
-            Op::FillAll if !degraded => {
-                for (number, cache) in (0..).zip(&mut self.caches) {
-                    cache.put(key, SimDuration::ZERO, now);
-                    env.program.audit.cache(
-                        CacheEvent::Overwrite,
-                        number,
-                        &self.jobs.get(slot).baggage,
-                        env.ctx,
-                    );
-                }
-            }
+            Op::Invalidate => self.caches.invalidate(key, now),
+            Op::FillAll if !degraded => self.caches.overwrite(&self.jobs.get(slot).baggage, env),
             Op::Effect => {
                 let request = self.jobs.get(slot).baggage.request;
                 env.ctx.mark(if env.ledger.record_effect(request) { "effect" } else { "effect repeated" });
@@ -218,52 +167,6 @@ impl Server {
             }
             _ => {}
         }
-    }
-
-    /// Reschedules the running steps after the CPU has become faster.
-    pub(crate) fn faster(&mut self, env: &mut Env<'_, '_>) {
-        if env.spec.cores.is_some() {
-            self.rescale_shares(SimDuration::ZERO, env);
-        }
-        let now = env.ctx.now();
-        let mut slowed = std::mem::take(&mut self.slowed);
-        slowed.retain_mut(|(wake, work)| {
-            let Wake::Work { job, epoch } = wake else { return false };
-            if !self.jobs.is_current(*job, *epoch) || work.done() <= now {
-                return false;
-            }
-            if env.ctx.speed_up_work(work) {
-                let current = self.jobs.get_mut(*job);
-                current.epoch = current.epoch.wrapping_add(1);
-                *epoch = current.epoch;
-                env.timers.at(work.done(), *wake);
-            }
-            true
-        });
-        self.slowed = slowed;
-    }
-
-    /// Reschedules the running steps after the CPU has become slower or the process was paused for `paused_for`.
-    pub(crate) fn slower(&mut self, paused_for: SimDuration, env: &mut Env<'_, '_>) {
-        if env.spec.cores.is_some() {
-            self.rescale_shares(paused_for, env);
-        }
-        let mut slowed = Vec::new();
-        for (done, wake) in env.timers.steps() {
-            let Wake::Work { job, epoch } = wake else { continue };
-            if !self.jobs.is_current(job, epoch) {
-                continue;
-            }
-            let known = self.slowed.iter().find(|(other, _)| *other == wake).map(|(_, work)| work.clone());
-            let mut work = known.unwrap_or_else(|| env.ctx.work_due_at(done));
-            env.ctx.delay_work(&mut work, paused_for);
-            let current = self.jobs.get_mut(job);
-            current.epoch = current.epoch.wrapping_add(1);
-            let wake = Wake::Work { job, epoch: current.epoch };
-            env.timers.at(work.done(), wake);
-            slowed.push((wake, work));
-        }
-        self.slowed = slowed;
     }
 
     /// Returns the duration `work`, scaled by the scalability and load-dependent slowdowns. Faults are applied
@@ -340,80 +243,6 @@ impl Server {
         } else if self.jobs.get(slot).has_stack {
             cold_path();
             self.return_worker(slot, env);
-        }
-    }
-
-    #[inline(never)]
-    fn lookup(&mut self, slot: u32, cache: u16, key: u64, env: &mut Env<'_, '_>) -> LookupResult {
-        let (now, number) = (env.ctx.now(), usize::from(cache));
-        let found = self.caches[number].get(key, now, env.ctx.rng());
-        env.ctx.mark(match found {
-            Lookup::Hit | Lookup::Old | Lookup::Failed => "cache hit",
-            Lookup::Early => "cache early",
-            Lookup::Miss => "cache miss",
-        });
-        env.program.audit.lookup(found, cache, &self.jobs.get(slot).baggage, env.ctx);
-        if found == Lookup::Old {
-            let job = self.jobs.get(slot);
-            self.queue_background_job(BackgroundWork::Refresh(cache), job.next_step + 1, job.baggage, env);
-        }
-        match found {
-            Lookup::Hit | Lookup::Old => return LookupResult::Hit,
-            Lookup::Failed => return LookupResult::Failed,
-            Lookup::Early | Lookup::Miss => {}
-        }
-        let job = self.jobs.get_mut(slot);
-        (job.missed, job.computing) = (now, Some(cache));
-        if found == Lookup::Miss && env.program.caches[number].1 {
-            let leads = self.flights[number].join(key, slot);
-            if !leads {
-                env.ctx.mark("coalesced");
-                self.jobs.get_mut(slot).waits = Some(cache);
-                return LookupResult::Coalesced;
-            }
-            self.begin_leading(slot, cache);
-        }
-        LookupResult::Miss
-    }
-
-    #[inline(never)]
-    fn fill(&mut self, slot: u32, cache: u16, key: u64, env: &mut Env<'_, '_>) {
-        let now = env.ctx.now();
-        let leads = self.end_leading(slot, cache);
-        let job = self.jobs.get_mut(slot);
-        let missed = job.missed;
-        job.computing = None;
-        // Do not cache a degraded response.
-        if !self.jobs.get(slot).degraded {
-            self.caches[usize::from(cache)].put(key, now.since(missed), now);
-            env.program.audit.cache(CacheEvent::Fill, cache, &self.jobs.get(slot).baggage, env.ctx);
-        }
-        let outcome = if self.jobs.get(slot).degraded { Outcome::Degraded } else { Outcome::Ok };
-        self.wake_coalesced(leads, key, outcome, env);
-    }
-
-    /// Resumes or fails the jobs that were waiting for a coalesced cache miss on `key`.
-    #[inline(never)]
-    pub(crate) fn wake_coalesced(
-        &mut self,
-        leads: Option<u16>,
-        key: u64,
-        outcome: Outcome,
-        env: &mut Env<'_, '_>,
-    ) {
-        let Some(cache) = leads else { return };
-        for slot in self.flights[usize::from(cache)].complete(key).into_iter().skip(1) {
-            let job = self.jobs.get_mut(slot);
-            job.waits = None;
-            job.degraded |= outcome == Outcome::Degraded;
-            if outcome == Outcome::Ok {
-                env.program.audit.cache(CacheEvent::Hit, cache, &job.baggage, env.ctx);
-            }
-            if outcome.is_ok() {
-                self.run(slot, env);
-            } else {
-                self.finish(slot, Outcome::Failed, env);
-            }
         }
     }
 }

@@ -52,7 +52,7 @@ impl Server {
     pub(super) fn take_load(&mut self, env: &Env<'_, '_>) -> Option<Load> {
         let (meter, now) = (&mut self.scaled.as_mut()?.meter, env.ctx.now());
         meter.advance(now);
-        let granted_ns = self.shares.take_cpu_time(now);
+        let granted_ns = self.workers.take_cpu_time(now);
         let cpu_ns = if env.spec.cpu_limit().is_some() { granted_ns } else { meter.cores_ns };
         let passed = (now.since(meter.since).0 as f64).max(1.0);
         let ppm = |used: f64, all: f64| (used / passed / all * 1e6 + 0.5) as u32;
@@ -90,7 +90,7 @@ impl Server {
     pub(super) fn meter_busy(&mut self, now: Time) {
         if let Some(scaled) = &mut self.scaled {
             scaled.meter.advance(now);
-            scaled.meter.busy = self.busy;
+            scaled.meter.busy = self.workers.busy();
         }
     }
 }

@@ -113,9 +113,9 @@ impl Server {
             Starter::Lease => {}
             Starter::Handshake(port) => {
                 let socket = (Peer::node(job.attempt as u32), port);
-                self.listener
-                    .iter_mut()
-                    .for_each(|listener| listener.answer(socket, outcome.is_ok(), env.ctx));
+                if let Some(listener) = self.connections.listener_mut() {
+                    listener.answer(socket, outcome.is_ok(), env.ctx);
+                }
             }
             Starter::Recycling => self.on_worker_booted(job.attempt, env),
         }

@@ -6,10 +6,9 @@
 
 mod admission;
 mod autoscale_agent;
-mod background_work;
 mod backlog;
+mod caches;
 mod connections;
-mod cores;
 pub(crate) mod deferred;
 mod deliveries;
 pub(crate) mod flow;
@@ -21,40 +20,37 @@ mod local_jobs;
 pub(crate) mod pause_buffer;
 mod pod;
 mod recorded_load;
-mod recycling;
 pub(crate) mod transactions;
+mod workers;
 
 use std::collections::VecDeque;
 use std::hint::cold_path;
 
-use sim_core::__private::{Coalesce, FxIndexMap, ScheduledWork, StateSnapshot};
+use sim_core::__private::{FxIndexMap, StateSnapshot};
 use sim_core::{Peer, Time, TraceSpan};
 
 use super::caller::Caller;
-use super::cpu_shares::CpuShares;
-use super::listener::Listener;
-use super::metrics::{RequestMetrics, WorkerMetrics};
-use super::timers::{Timers, Wake};
+use super::metrics::RequestMetrics;
+use super::timers::Timers;
 use crate::services::messages::{Ctx, Message, Tie};
 use crate::services::plan::platform::endpoints::Endpoints;
 use crate::services::plan::platform::fleet::Fleet;
 use crate::services::plan::resources::Session;
 use crate::services::plan::{Ledger, Part, Program};
 use crate::services::policy::Outcome;
-use crate::services::policy::cache::Cache;
 use crate::services::policy::dedup::Dedup;
 use crate::services::policy::queue::{Next, Queue};
 use crate::services::policy::shed::Shed;
 use crate::services::settings::{OnCancel, ServiceSpec};
 use autoscale_agent::AutoscaleAgent;
-use background_work::DirtyKeys;
+use caches::Caches;
 use connections::Connections;
 use flow::Flow;
 pub(in crate::services) use flow::deadlocks;
-use interpreter::scalability_factor;
 use job::{Job, JobSource, Jobs};
-use lifecycle::{Process, Stage};
+use lifecycle::{Lifecycle, Stage};
 use pod::Pod;
+use workers::Workers;
 
 /// The context that a server receives with each event.
 pub(in crate::services) struct Env<'a, 'b> {
@@ -84,12 +80,12 @@ const PACKED: u32 = u32::MAX;
 pub(in crate::services) struct Server {
     pub(in crate::services) jobs: Jobs,
     pub(in crate::services) queue: Queue,
-    pub(in crate::services) busy: u32,
+    pub(in crate::services) workers: Workers,
+    pub(in crate::services) lifecycle: Lifecycle,
+    pub(in crate::services) connections: Connections,
+    caches: Caches,
     shed: Shed,
     dedup: Option<Dedup>,
-    pub(in crate::services) caches: Vec<Cache>,
-    pub(in crate::services) flights: Vec<Coalesce>,
-    dirty_keys: DirtyKeys,
     /// The name of the series of each kind of deferred work, once it is needed.
     done_series: [Option<&'static str>; 3],
     flow: Flow,
@@ -99,83 +95,46 @@ pub(in crate::services) struct Server {
     /// Tied requests that were cancelled before they arrived.
     early_cancels: VecDeque<CallKey>,
     pub(in crate::services) red: RequestMetrics,
-    pub(in crate::services) usage: WorkerMetrics,
     pub(in crate::services) load_watch: recorded_load::LoadWatch,
-    /// Moving average of the time that a job occupies a worker, in nanoseconds. Kept only for load shedding.
-    service_time_ns: f64,
-    stage: Stage,
-    process: Process,
-    /// Whether a planned stop has begun, so the process exits when it has drained.
-    is_stopping: bool,
-    connections: Connections,
-    /// `None` if connections are neither kept nor limited, nor closed when idle.
-    pub(in crate::services) listener: Option<Box<Listener>>,
-    /// Empty without `recycle`, and before the process's first request.
-    worker_lives: Vec<recycling::WorkerLife>,
-    /// Whether the process is paused. Events that need the process are buffered until it resumes.
-    pub(in crate::services) paused: bool,
-    /// Factor by which work slows down as the service has more instances (the `scaling` setting).
-    pub(in crate::services) scale: f64,
-    /// Steps that started while a fault was slowing the CPU.
-    pub(in crate::services) slowed: Vec<(Wake, ScheduledWork)>,
-    /// Steps running on cores that the workers share.
-    pub(in crate::services) shares: CpuShares,
     /// Autoscaling state, if the service is autoscaled.
     scaled: Option<Box<AutoscaleAgent>>,
     /// Kubelet state, if a kubelet manages the instance.
     pod: Option<Box<Pod>>,
-    /// Whether the instance runs the new version of a rollout.
-    pub(in crate::services) runs_new_version: bool,
     /// Outcomes that the instance's consumers have yet to read.
     pub(in crate::services) ended_deliveries: VecDeque<deliveries::EndedDelivery>,
 }
 
 impl Server {
     pub(in crate::services) fn heap_bytes(&self) -> usize {
-        let remembered =
-            self.caches.iter().map(Cache::heap_bytes).chain(self.dedup.iter().map(Dedup::heap_bytes));
-        self.jobs.heap_bytes() + remembered.sum::<usize>()
+        self.jobs.heap_bytes() + self.caches.heap_bytes() + self.dedup.as_ref().map_or(0, Dedup::heap_bytes)
     }
 
     pub(in crate::services) fn new(part: &Part, spec: &ServiceSpec, program: &Program) -> Server {
         Server {
             jobs: Jobs::default(),
             queue: Queue::new(spec.queue),
-            busy: 0,
+            workers: Workers::default(),
+            lifecycle: Lifecycle::new(spec),
+            connections: Connections::new(part, spec),
+            caches: Caches::new(program),
             shed: Shed::new(&spec.shed),
             dedup: spec.dedup.map(Dedup::new),
-            caches: program.caches.iter().map(|(config, _)| Cache::new(*config)).collect(),
-            flights: program.caches.iter().map(|_| Coalesce::default()).collect(),
-            dirty_keys: DirtyKeys::default(),
             done_series: [None; 3],
             flow: Flow::default(),
             duties: Default::default(),
             index: FxIndexMap::default(),
             early_cancels: VecDeque::new(),
             red: RequestMetrics::default(),
-            usage: WorkerMetrics::default(),
             load_watch: Default::default(),
-            service_time_ns: 0.0,
-            stage: Stage::Up,
-            process: Process::default(),
-            is_stopping: false,
-            connections: Connections::default(),
-            listener: connections::listener(part, spec),
-            worker_lives: Vec::new(),
-            paused: false,
-            scale: scalability_factor(spec, spec.instances),
-            slowed: Vec::new(),
-            shares: CpuShares::default(),
             scaled: None,
             pod: None,
-            runs_new_version: false,
             ended_deliveries: VecDeque::new(),
         }
     }
 
     pub(in crate::services) fn glance(&self, snapshot: &mut StateSnapshot) {
-        let stage = match self.stage {
-            _ if self.paused => "stands still",
+        let stage = match self.lifecycle.stage() {
+            _ if self.lifecycle.is_paused() => "stands still",
             Stage::Starting | Stage::Initializing => "starting",
             Stage::Up => "up",
             Stage::Lingering => "leaving",
@@ -183,7 +142,7 @@ impl Server {
             Stage::Down => "down",
         };
         snapshot.put("stage", stage);
-        snapshot.put("busy workers", self.busy);
+        snapshot.put("busy workers", self.workers.busy());
         snapshot.put("queue", self.queue.len());
         for (resource, usage) in self.resources().into_iter().flat_map(Session::usage) {
             snapshot.put(resource.name, format!("{} held, {} waiting", usage.held, usage.waiting));
@@ -192,19 +151,19 @@ impl Server {
     }
 
     pub(in crate::services) fn is_down(&self) -> bool {
-        self.stage == Stage::Down
+        self.lifecycle.stage() == Stage::Down
     }
 
     /// Returns whether workers may start jobs in the current lifecycle stage.
     #[inline]
     fn can_start_jobs(&self) -> bool {
-        !matches!(self.stage, Stage::Starting | Stage::Down)
+        !matches!(self.lifecycle.stage(), Stage::Starting | Stage::Down)
     }
 
     /// Assigns queued jobs to free workers.
     pub(in crate::services) fn serve(&mut self, env: &mut Env<'_, '_>) {
         let now = env.ctx.now();
-        while self.busy < env.spec.workers && self.can_start_jobs() {
+        while self.workers.busy() < env.spec.workers && self.can_start_jobs() {
             match self.queue.pop(now) {
                 Next::Empty => break,
                 Next::Drop(job) => {
@@ -245,8 +204,7 @@ impl Server {
 
     #[inline]
     fn occupy(&mut self, change: i32, now: Time) {
-        self.busy = self.busy.checked_add_signed(change).expect("a worker is freed once");
-        self.usage.busy(self.busy, now);
+        self.workers.occupy(change, now);
         self.meter_busy(now);
     }
 
@@ -296,7 +254,7 @@ impl Server {
             }
             if !env.spec.shed.is_empty() {
                 cold_path();
-                self.service_time_ns += (now.since(job.began).0 as f64 - self.service_time_ns) * 0.05;
+                self.workers.record_service_time(now.since(job.began));
                 self.shed.on_complete(outcome.is_ok(), took);
             }
         }
@@ -324,9 +282,9 @@ impl Server {
     pub(in crate::services) fn assert_conserved(&self) {
         let packed = self.jobs.assert_conserved();
         let count = |is: fn(&Job) -> bool| self.jobs.unpacked().filter(|job| is(job)).count() as u32;
-        assert_eq!(self.busy, count(|job| job.has_worker), "busy workers");
+        assert_eq!(self.workers.busy(), count(|job| job.has_worker), "busy workers");
         assert!(self.queue.len() <= packed + count(|job| !job.has_worker), "queued jobs");
-        if let Some(listener) = &self.listener {
+        if let Some(listener) = self.connections.listener() {
             assert_eq!(listener.calls(), packed + count(|job| job.probe.is_none()), "calls on connections");
         }
     }
@@ -346,14 +304,14 @@ impl Server {
         let (waits, key) = (job.waits, job.baggage.key);
         if let Some(cache) = job.computing.filter(|_| matches!(outcome, Outcome::Failed | Outcome::Fatal)) {
             cold_path();
-            self.caches[usize::from(cache)].fail(key, now);
+            self.caches.fail(cache, key, now);
         }
-        if self.listener.is_some() && job.probe.is_none() {
+        if self.connections.listener().is_some() && job.probe.is_none() {
             self.release_connection(job.from, job.edge, job.port, env);
         }
         if let Some(cache) = waits {
             cold_path();
-            self.flights[usize::from(cache)].leave(key, slot);
+            self.caches.stop_waiting(cache, key, slot);
         }
     }
 
@@ -361,7 +319,7 @@ impl Server {
     #[inline(never)]
     fn finish_internal_job(&mut self, tester: JobSource, job: &Job, outcome: Outcome, env: &mut Env<'_, '_>) {
         let (from, edge, key) = (job.from, job.edge, job.baggage.key);
-        let ok = outcome.is_ok() && self.stage == Stage::Up;
+        let ok = outcome.is_ok() && self.lifecycle.stage() == Stage::Up;
         match tester {
             JobSource::Caller(round) => env.ctx.send(from, Message::Health { edge, round, ok }),
             JobSource::Kubelet(kind, round) => self.on_probe_result(kind, round, ok, env),

@@ -32,7 +32,8 @@ pub struct Grpc {
     /// Time without a reply after which a connection with calls is checked by a ping. Default: 2147483647.
     #[describe(milliseconds)]
     pub keepalive_time_ms: u32,
-    /// Wait for the reply to a ping, after which the connection and its calls fail. Default: 20000.
+    /// Wait for the reply to a ping, after which the connection and its calls fail. With `keepalive_time_ms`, it also
+    /// limits the wait for TCP's acknowledgements (gRFC A18). Default: 20000.
     #[describe(milliseconds)]
     pub keepalive_timeout_ms: u32,
     /// The server's limit on the calls in progress on one connection; further ones wait. Default: unlimited.

@@ -18,7 +18,8 @@ pub(crate) type ConnectionsByCallee = IndexMap<String, Connections>;
 const POOL_SIZE_MAX: u32 = 10_000;
 
 /// The connections that each instance keeps to one callee, for all its calls to it. Opening one takes a round trip, the
-/// callee's `connect_work`, and `open_time`. The messages on a connection keep their order.
+/// callee's `connect_work`, and `open_time`. The messages on a connection keep their order, and TCP repeats those that are
+/// lost.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
@@ -57,6 +58,10 @@ pub struct ConnectionPool {
     pub open_time: Distribution,
     /// Time after which an attempt to open a connection fails. Default: 20 s.
     pub connect_timeout: SimDuration,
+    /// Time without an acknowledgement after which the caller gives a connection up (`TCP_USER_TIMEOUT`). Default: about
+    /// 15 minutes, as in Linux.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tcp_user_timeout: Option<SimDuration>,
     /// Age at which a connection is closed, once it is idle. With 0, each connection carries one call. Default: never.
     pub lifetime: Option<SimDuration>,
     /// Largest share by which a connection's lifetime is shorter, drawn uniformly. Default: 0.
@@ -77,12 +82,15 @@ pub struct Http2 {
     pub open_time: Distribution,
     /// Time after which an attempt to open the connection fails. Default: 20 s.
     pub connect_timeout: SimDuration,
+    /// Time without an acknowledgement after which the caller gives a connection up (`TCP_USER_TIMEOUT`). Default: about
+    /// 15 minutes, as in Linux.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tcp_user_timeout: Option<SimDuration>,
     /// Age at which a new connection takes over the new calls. Default: never.
     pub lifetime: Option<SimDuration>,
     /// Largest share by which a connection's lifetime is shorter, drawn uniformly. Default: 0.
     pub lifetime_jitter: Ratio,
-    /// Time without a reply after which a connection with calls is checked by a ping. Default: never, so a connection
-    /// to a silent machine stays.
+    /// Time without a reply after which a connection with calls is checked by a ping. Default: never.
     pub ping_after: Option<SimDuration>,
     /// Wait for the reply to a ping, after which the connection and its calls fail. Default: 15 s.
     pub ping_timeout: SimDuration,
@@ -117,6 +125,7 @@ impl Default for ConnectionPool {
             idle_timeout: None,
             open_time,
             connect_timeout,
+            tcp_user_timeout: None,
             lifetime,
             lifetime_jitter,
             reconnect,
@@ -130,6 +139,7 @@ impl Default for Http2 {
             max_concurrent_streams: None,
             open_time: Distribution::ZERO,
             connect_timeout: SimDuration::secs(20),
+            tcp_user_timeout: None,
             lifetime: None,
             lifetime_jitter: Ratio::ZERO,
             ping_after: None,
@@ -176,6 +186,7 @@ impl Connections {
                 if pool.max_idle.is_some_and(|max| max < pool.min_idle) {
                     return Err(("max_idle", format!("at least min_idle ({})", pool.min_idle)));
                 }
+                at_least_1_ms("tcp_user_timeout", pool.tcp_user_timeout)?;
                 at_least_1_ms("idle_timeout", pool.idle_timeout)?;
                 at_least_1_ms("lifetime", pool.lifetime.filter(|time| *time > SimDuration::ZERO))?;
                 check_opening(&pool.open_time, pool.connect_timeout, pool.reconnect)
@@ -183,6 +194,7 @@ impl Connections {
             Connections::Http2(http) => {
                 at_least_one("max_concurrent_streams", http.max_concurrent_streams.unwrap_or(1))?;
                 at_least_1_ms("lifetime", http.lifetime)?;
+                at_least_1_ms("tcp_user_timeout", http.tcp_user_timeout)?;
                 at_least_1_ms("ping_after", http.ping_after)?;
                 at_least_1_ms("ping_timeout", Some(http.ping_timeout))?;
                 check_opening(&http.open_time, http.connect_timeout, http.reconnect)

@@ -51,6 +51,7 @@ impl ServiceSpec {
             ("readiness", self.readiness.is_some()),
             ("startup", self.startup.is_some()),
             ("lifecycle", self.lifecycle.is_some()),
+            ("endpoint_delay", self.endpoint_delay.is_some()),
             ("init", self.init.is_some()),
             ("requests", self.requests.is_some()),
             ("limits", self.limits.is_some()),

@@ -27,7 +27,6 @@ const SELECTIONS_MAX: u32 = 1_000;
 /// - HTTP/2 and gRPC upstreams, whose requests share connections. Either way: `max_connections` does not limit them,
 ///   but a partition hides behind the open connection.
 /// - Several worker threads, each with its own pool and round robin. Either way: the order of hosts is less regular.
-/// - Retransmission of requests and replies. Pessimistic: after a lost packet, the attempt waits for its timeout.
 /// - Priorities, localities, weights and hedging. Either way: the load is spread differently.
 /// - Envoy's own CPU time and overload manager. Optimistic: the proxy is never the bottleneck.
 ///
@@ -84,6 +83,10 @@ pub struct Envoy {
     pub retry_budget: Option<EnvoyRetryBudget>,
     /// `outlier_detection`: ejection of hosts whose requests fail. Default: none.
     pub outlier_detection: Option<OutlierDetection>,
+    /// `consecutive_gateway_failure` of `outlier_detection`, enforced: number of attempts in a row with 502, 503, 504 or
+    /// no reply that ejects a host. Default: none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub consecutive_gateway_failure: Option<u32>,
     /// `healthy_panic_threshold`: with a smaller share of healthy hosts, Envoy uses all hosts. Default: 50%.
     #[describe(percent)]
     pub healthy_panic_threshold: Ratio,
@@ -188,6 +191,7 @@ impl Default for Envoy {
             max_retries: 3,
             retry_budget: None,
             outlier_detection: None,
+            consecutive_gateway_failure: None,
             healthy_panic_threshold: Ratio::HALF,
             health_checks: None,
         }
@@ -195,6 +199,22 @@ impl Default for Envoy {
 }
 
 impl Envoy {
+    /// Returns these settings with the timeouts and the retry policy of another route to the cluster.
+    pub(super) fn with_route(&self, route: &Envoy) -> Envoy {
+        Envoy {
+            timeout: route.timeout,
+            retry_on: route.retry_on.clone(),
+            retriable_status_codes: route.retriable_status_codes.clone(),
+            num_retries: route.num_retries,
+            per_try_timeout: route.per_try_timeout,
+            base_interval: route.base_interval,
+            max_interval: route.max_interval,
+            previous_hosts: route.previous_hosts,
+            host_selection_retry_max_attempts: route.host_selection_retry_max_attempts,
+            ..self.clone()
+        }
+    }
+
     pub(in crate::services) fn balancer(&self) -> BalancerConfig {
         // The router applies the thresholds, and tells the balancer each change.
         let second = SimDuration::secs(1);
@@ -219,6 +239,10 @@ impl Product for Envoy {
     }
 
     fn validate(&self, servers: u32) -> Result<(), Invalid> {
+        at_least_one("consecutive_gateway_failure", self.consecutive_gateway_failure.unwrap_or(1))?;
+        if self.consecutive_gateway_failure.is_some() && self.outlier_detection.is_none() {
+            return Err(("consecutive_gateway_failure", "requires `outlier_detection`".into()));
+        }
         check_keywords("retry_on", &self.retry_on, RETRY_CONDITIONS)?;
         at_least_1_ms("connect_timeout", Some(self.connect_timeout))?;
         at_least_1_ms("base_interval", Some(self.base_interval))?;

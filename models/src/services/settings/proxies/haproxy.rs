@@ -20,7 +20,6 @@ const RETRY_CONDITIONS: &str = "none, conn-failure, empty-response, junk-respons
 /// - Callers that keep connections open, for which `http-reuse safe` reuses server connections. Optimistic: at the
 ///   start of a partition, real requests on such connections wait for `timeout server`.
 /// - The listen backlog of a frozen server. Either way: once it is full, real connections and TCP checks time out.
-/// - Retransmission of requests and replies. Pessimistic: after a lost packet, the attempt waits for its timeout.
 /// - Weights, `slowstart`, hashing, cookies and stick tables. Either way: the load is spread differently.
 /// - The frontend's `maxconn` and HAProxy's own CPU time. Optimistic: the proxy is never the bottleneck.
 ///

@@ -15,7 +15,6 @@ use super::{Invalid, Placement, Product, at_least_1_ms, at_least_one, check_back
 /// Not modeled:
 /// - Several worker processes without `zone`, which each count failures alone. Optimistic: each must find a bad server.
 /// - The listen backlog of a frozen server. Either way: once it is full, real connections time out before they open.
-/// - Retransmission of requests and replies. Pessimistic: after a lost packet, the attempt waits for its timeout.
 /// - `hash`, `ip_hash` and `random`. Either way: the load is spread differently.
 /// - Caching, rate limits, `worker_connections` and nginx's own CPU time. Optimistic: the proxy is never the bottleneck.
 ///

@@ -50,12 +50,9 @@ impl Service {
         proxies: &mut IndexMap<String, Proxy>,
     ) {
         let Some(settings) = call.sidecar.as_deref().filter(|_| self.lacks_proxy(call)) else { return };
-        let proxy = Proxy::Envoy(Envoy {
-            upstream: call.to.clone(),
-            instances,
-            zones: zones.into(),
-            ..settings.clone()
-        });
+        let envoy = Envoy { upstream: call.to.clone(), instances, zones: zones.into(), ..settings.clone() };
+        let has_same_cluster =
+            |known: &Proxy| matches!(known, Proxy::Envoy(known) if known.with_route(&envoy) == envoy);
         // A node's name is that of its group and a number, so the group's name must not end in a digit.
         let name = |number: u32| match number {
             1 => format!("{caller}-{}-sidecar", call.to),
@@ -64,10 +61,10 @@ impl Service {
         let is_usable = |name: &String| {
             !self.has_part(name)
                 && !self.proxies.contains_key(name)
-                && proxies.get(name).is_none_or(|known| *known == proxy)
+                && proxies.get(name).is_none_or(has_same_cluster)
         };
         call.to = (1..).map(name).find(is_usable).unwrap_or_default();
-        proxies.insert(call.to.clone(), proxy);
+        proxies.entry(call.to.clone()).or_insert(Proxy::Envoy(envoy));
     }
 
     /// Checks a call of a graph whose proxies are services. Returns the invalid field and the reason.
@@ -81,7 +78,7 @@ impl Service {
         };
         let refuse = |field: &str, reason: &str| Err((field.into(), reason.into()));
         let proxy = self.services.get(&call.to).and_then(|to| to.proxy.as_deref());
-        let Some(proxy @ Proxy::Envoy(envoy)) = proxy.filter(|_| call.to.ends_with("-sidecar")) else {
+        let Some(Proxy::Envoy(envoy)) = proxy.filter(|_| call.to.ends_with("-sidecar")) else {
             return refuse("sidecar", "only a call to a service or a database can have one");
         };
         if !(settings.upstream.is_empty() && settings.instances == 1 && settings.zones.is_empty()) {
@@ -96,7 +93,8 @@ impl Service {
                 "a sidecar keeps the connections; remove the caller's `connections` to this callee",
             );
         }
-        self.check_proxy(&call.to, proxy).map_err(|(field, reason)| (format!("sidecar.{field}"), reason))
+        self.check_proxy(&call.to, &Proxy::Envoy(envoy.with_route(settings)))
+            .map_err(|(field, reason)| (format!("sidecar.{field}"), reason))
     }
 }
 

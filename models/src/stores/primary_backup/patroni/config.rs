@@ -9,7 +9,8 @@ use sim_core::{Bytes, Describe, SimDuration};
 /// the demotion when they fail; plain and strict synchronous mode; failsafe mode; a planned stop (`Restart`), which
 /// releases the leader key; and replication connections, which a kill closes and a freeze or a partition leaves open.
 /// The last node, `dcs0`, stands for the etcd cluster; all others run Patroni and PostgreSQL. Clients are redirected to
-/// the primary, which stands for libpq's `target_session_attrs=read-write`.
+/// the primary, which stands for libpq's `target_session_attrs=read-write`. The DCS survives the loss of a zone, unless
+/// `zones` has an entry for every node.
 ///
 /// Not modeled:
 /// - A fault of only Patroni or only PostgreSQL, and so `primary_start_timeout`. Either way: a crashed PostgreSQL is
@@ -144,6 +145,15 @@ impl Patroni {
         let min = u64::from(self.loop_wait) + 2 * u64::from(self.retry_timeout);
         let reason =
             "the leader key can expire before a primary demotes itself; use loop_wait + 2 * retry_timeout";
-        (u64::from(self.ttl) < min).then(|| ("ttl", format!("{reason} = {min} or more")))
+        if u64::from(self.ttl) < min {
+            return Some(("ttl", format!("{reason} = {min} or more")));
+        }
+        // `_validate_and_adjust_timeouts` in Patroni's `config.py`.
+        let minimums = [("ttl", self.ttl, 20), ("retry_timeout", self.retry_timeout, 3)];
+        let (field, found, min) = minimums.into_iter().find(|(_, found, min)| found < min)?;
+        Some((
+            field,
+            format!("the run uses {found}, like Patroni 3.0.2, but current versions raise it to {min}"),
+        ))
     }
 }

@@ -22,12 +22,15 @@ mod synchronous;
 
 use std::sync::Arc;
 
+use sim_core::__private::Hosting;
 use sim_core::{Call, Context, EpochName, NodeGroup, Peer, RoleClass, SimDuration, Terminology, Time};
 
 use super::config::{Commit, Fencing, Replication};
 use super::database::{Database, NodeConfig};
 use super::view;
-use crate::interface::capabilities::{Capabilities, RoleWords, Sizing, own_names};
+use crate::interface::capabilities::{
+    Capabilities, Infrastructure, RoleWords, Sizing, StartUpWait, own_names,
+};
 use crate::interface::surviving_writes::SurvivingWrites;
 use crate::interface::{
     Cluster, Knob, Model, NodeCount, NodeState, Replicas, StateView, Vocabulary, compile_here,
@@ -178,10 +181,19 @@ impl Model for Patroni {
         }
     }
 
+    fn start_up_wait(&self, timer: &Timer) -> Option<StartUpWait> {
+        matches!(timer, Timer::Server).then_some(StartUpWait::Pause)
+    }
+
     compile_here!();
 
     fn capabilities(&self) -> Capabilities<'_> {
-        Capabilities { sizing: Some(self), roles: Some(self), ..Capabilities::default() }
+        Capabilities {
+            sizing: Some(self),
+            roles: Some(self),
+            infrastructure: Some(self),
+            ..Capabilities::default()
+        }
     }
 }
 
@@ -192,6 +204,17 @@ impl RoleWords for Patroni {
             vec![("leader", "primary"), ("master", "primary"), ("standby", "replica")],
         ]
         .concat()
+    }
+}
+
+impl Infrastructure for Patroni {
+    fn hosting(&self, cluster: &Cluster) -> Hosting {
+        let dcs = vec![Peer::node(cluster.nodes - 1)];
+        if cluster.places.len() >= cluster.nodes as usize {
+            Hosting { placed: dcs, ..Hosting::default() }
+        } else {
+            Hosting { replicated: dcs, ..Hosting::default() }
+        }
     }
 }
 

@@ -16,7 +16,7 @@ impl Caller {
             Spread::PerCall => {
                 let instance = self.pick((env.plan, env.part), &waiter.sent, &waiter.baggage, env.ctx)?;
                 // The attempt counts for the balancer once it has a connection.
-                self.edges[usize::from(edge)].balancer.end_call(instance, None, Default::default(), now);
+                self.balancer(edge).end_call(instance, None, Default::default(), now);
                 self.pools.lane((pool, instance as u16)).is_unlisted = false;
                 Some(instance as u16)
             }
@@ -68,7 +68,7 @@ impl Caller {
             silent.retain(|instance| !untried.contains(instance));
         }
         untried.retain(|instance| !silent.contains(instance));
-        let balancer = &mut self.edges[usize::from(edge)].balancer;
+        let balancer = self.balancer(edge);
         if env.rules(id.0).streams.is_some() {
             // The turns of callers with one connection each would move in step.
             balancer.shuffle_turn(env.ctx.rng());
@@ -96,9 +96,9 @@ impl Caller {
         let (plan_edge, out) = (&env.part.edges[usize::from(edge)], &mut self.edges[usize::from(edge)]);
         let to = &env.plan.parts[usize::from(plan_edge.to)];
         if plan_edge.spec.ttl.is_none() {
-            out.discovery.refresh(to, &mut out.balancer, env.ctx.now());
+            out.discovery.refresh(to, &mut self.balancers[out.balancer], env.ctx.now());
         }
-        (0..to.count).filter(|instance| out.balancer.is_registered(*instance)).collect()
+        (0..to.count).filter(|instance| self.balancers[out.balancer].is_registered(*instance)).collect()
     }
 
     fn look_up_lanes(&mut self, pool: u8, edge: u16, env: &Env<'_, '_>) {

@@ -105,6 +105,14 @@ impl Caller {
         self.pools.list[usize::from(port.pool)].is_outdated = true;
     }
 
+    /// Handles the end of TCP's retransmissions.
+    pub(in crate::services) fn on_connection_lost(&mut self, port: Port, env: &mut Env<'_, '_>) {
+        if let Some((_, index)) = self.pools.find(port) {
+            env.ctx.mark("connection lost");
+            self.abort_connection((port.pool, port.lane), index, env);
+        }
+    }
+
     pub(in crate::services) fn on_pong(&mut self, port: Port, now: Time) {
         self.pools.find(port).into_iter().for_each(|(lane, index)| lane.connections[index].hear(now));
     }

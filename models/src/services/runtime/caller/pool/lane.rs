@@ -41,6 +41,8 @@ pub(super) struct Connection {
     pub(super) backoff: SimDuration,
     /// End of the attempt to connect, and later of the lifetime.
     pub(super) expires: Time,
+    /// End of the attempt to connect if the callee has not answered by then.
+    pub(super) answer_due: Time,
     /// Time of the last reply or, before that, of the last request to connect. Then the time of the ping that has none yet.
     pub(super) heard: Time,
     pub(super) pinged: Option<Time>,
@@ -188,7 +190,7 @@ impl Lane {
     /// Returns the next time after `now` at which `next_step` may have a step.
     pub(super) fn next_time(&self, rules: &PoolRules, now: Time) -> Time {
         let of_connections = self.connections.iter().flat_map(|connection| match connection.state {
-            State::Connecting => [connection.expires, connection.repeat_due()],
+            State::Connecting => [connection.answer_due, connection.repeat_due()],
             State::Preparing(until) => [connection.expires, until],
             State::Open => [connection.expires.max(self.next_expiry), connection.since + rules.idle_timeout],
             State::Retired => [Time::NEVER; 2],
@@ -212,9 +214,8 @@ impl Lane {
         for (index, connection) in self.connections.iter_mut().enumerate() {
             match connection.state {
                 State::Preparing(until) if now >= until => return Some(Step::Ready(index)),
-                State::Connecting | State::Preparing(_) if now >= connection.expires => {
-                    return Some(Step::Fail(index));
-                }
+                State::Preparing(_) if now >= connection.expires => return Some(Step::Fail(index)),
+                State::Connecting if now >= connection.answer_due => return Some(Step::Fail(index)),
                 State::Connecting if now >= connection.repeat_due() => return Some(Step::Repeat(index)),
                 State::Open if now >= connection.expires.max(self.next_expiry) => {
                     // A connection without a lifetime serves once. Spaced expiries take only idle connections.

@@ -78,7 +78,10 @@ impl Caller {
                     connection.pinged = Some(now);
                     env.send(connection, Message::Ping { port: connection.port });
                 }
-                Step::Abort(index) => self.abort_connection(id, index, env),
+                Step::Abort(index) => {
+                    env.ctx.mark("ping timeout");
+                    self.abort_connection(id, index, env);
+                }
                 Step::Send(waiter, index) => {
                     let connection = &mut self.pools.lane(id).connections[index];
                     connection.calls += 1;
@@ -108,7 +111,7 @@ impl Caller {
     }
 
     fn launch_on(&mut self, waiter: &Waiter, instance: u32, port: Port, env: &mut Env<'_, '_>) {
-        self.edges[usize::from(waiter.sent.edge)].balancer.assign(Some(instance), env.ctx.rng());
+        self.balancer(waiter.sent.edge).assign(Some(instance), env.ctx.rng());
         let way = Way { instance, port: Some(port), began: waiter.since };
         self.launch((env.plan, env.part), waiter.sent, waiter.baggage, way, env.timers, env.ctx);
     }
@@ -122,7 +125,7 @@ impl Caller {
         env: &mut Env<'_, '_>,
     ) {
         if env.rules(pool).spread == Spread::PerCall {
-            let (balancer, now) = (&mut self.edges[usize::from(waiter.sent.edge)].balancer, env.ctx.now());
+            let (balancer, now) = (self.balancer(waiter.sent.edge), env.ctx.now());
             balancer.assign(Some(lane.into()), env.ctx.rng());
             balancer.end_call(lane.into(), Some(outcome), now.since(waiter.since), now);
         }
@@ -151,6 +154,10 @@ impl Caller {
         } else {
             SimDuration::ZERO
         });
+        // `tcp_write_timeout` in Linux also ends a handshake. It cannot apply to an answer that waits for a login.
+        let answers_at_once =
+            matches!(&env.callee(id.0).kind, PartKind::Service(spec, _) if spec.connect_work.is_none());
+        let user_timeout = rules.tcp_user_timeout.filter(|_| answers_at_once).unwrap_or(timeout);
         let connection = Connection {
             port: lane.next_port(id.0, id.1, env.ctx.life()),
             instance,
@@ -158,6 +165,7 @@ impl Caller {
             since: now,
             backoff,
             expires: now + timeout,
+            answer_due: now + timeout.min(user_timeout),
             heard: now,
             pinged: None,
             calls: 0,
@@ -179,9 +187,8 @@ impl Caller {
         self.reassign_waiters(id.0, env);
     }
 
-    /// Gives up a connection whose ping has no reply, and fails its calls.
-    fn abort_connection(&mut self, id: LaneId, index: usize, env: &mut Env<'_, '_>) {
-        env.ctx.mark("ping timeout");
+    /// Gives up a connection to a silent peer, and fails its calls.
+    pub(super) fn abort_connection(&mut self, id: LaneId, index: usize, env: &mut Env<'_, '_>) {
         let connection = &mut self.pools.lane(id).connections[index];
         (connection.state, connection.pinged) = (State::Retired, None);
         let port = Some(connection.port);

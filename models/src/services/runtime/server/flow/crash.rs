@@ -13,15 +13,16 @@ impl Server {
             return self.kill_container(env);
         }
         self.end_process(env);
-        if self.is_stopping {
+        if self.lifecycle.is_stopping() {
             return env.timers.at(env.ctx.now(), Wake::Exit);
         }
-        env.timers.at(env.ctx.now() + restart_after, Wake::Revive { process: self.process.number });
+        env.timers
+            .at(env.ctx.now() + restart_after, Wake::Revive { process: self.lifecycle.process_number() });
     }
 
     /// Starts the process after a crash, unless a deployment has started or ended another one meanwhile.
     pub(in crate::services) fn revive(&mut self, process: u32, env: &mut Env<'_, '_>) {
-        if self.is_down() && self.process.number == process {
+        if self.is_down() && self.lifecycle.process_number() == process {
             env.ctx.mark("instance starts");
             self.open_process(env);
         }

@@ -64,7 +64,7 @@ pub(in crate::services) fn find<'a>(instances: impl Iterator<Item = (Peer, Insta
 
 impl Instance<'_> {
     fn is_saturated(&self) -> bool {
-        self.spec.threads == Threads::Held && self.server.busy >= self.spec.workers
+        self.spec.threads == Threads::Held && self.server.workers.busy() >= self.spec.workers
     }
 
     fn has_waiters(&self) -> bool {

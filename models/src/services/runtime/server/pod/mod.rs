@@ -112,7 +112,7 @@ impl Server {
             KubeletEvent::Probe(kind) => self.on_probe_timer(kind, env),
             KubeletEvent::Reach(kind, round) => self.on_probe_request(kind, round, env),
             KubeletEvent::Late(kind, round) => self.on_probe_result(kind, round, false, env),
-            KubeletEvent::Term if self.stage == Stage::Up => {
+            KubeletEvent::Term if self.lifecycle.stage() == Stage::Up => {
                 self.begin_draining(env);
                 env.ctx.mark("instance leaves");
                 self.exit_if_drained(env);
@@ -126,12 +126,12 @@ impl Server {
 
     fn start_process(&mut self, env: &mut Env<'_, '_>) {
         env.ctx.mark("instance starts");
-        self.stage = Stage::Starting;
+        self.lifecycle.enter(Stage::Starting);
         self.publish_readiness(false, env);
         report_role("starting", env);
         if let Some(endpoints) = env.endpoints {
             endpoints.set_taken(env.instance, true, env.ctx.now());
-            self.runs_new_version = endpoints.machine(env.instance).revision.is_changed;
+            self.lifecycle.load_version(endpoints.machine(env.instance).revision.is_changed);
             self.pod.iter_mut().for_each(|pod| pod.served = 0);
             self.begin_reporting(endpoints.record_process(env.instance), env);
         }
@@ -160,7 +160,7 @@ impl Server {
         self.open_process(env);
         let route = env.spec.init.as_deref().map(|route| Route(Some(intern(route))));
         if let Some(entry) = route.and_then(|route| env.program.entry(route)) {
-            self.stage = Stage::Initializing;
+            self.lifecycle.enter(Stage::Initializing);
             let baggage = own_request(env.ctx.me(), None, self.pod.as_ref().map_or(0, |pod| pod.incarnation));
             let job = LocalJob { starter: Starter::Init, ticket: 0, entry, baggage, deadline: Time::NEVER };
             self.queue_local_job(job, env);
@@ -170,8 +170,8 @@ impl Server {
 
     /// Starts accepting connections if the steps of `init` have succeeded. Otherwise the process exits.
     pub(super) fn on_init_end(&mut self, outcome: Outcome, env: &mut Env<'_, '_>) {
-        match self.stage {
-            Stage::Initializing if outcome.is_ok() => self.stage = Stage::Up,
+        match self.lifecycle.stage() {
+            Stage::Initializing if outcome.is_ok() => self.lifecycle.enter(Stage::Up),
             Stage::Initializing => {
                 env.ctx.mark("init failed");
                 self.schedule_task(SimDuration::ZERO, KubeletEvent::Kill, env);
@@ -197,6 +197,7 @@ impl Server {
         // An instance that is being removed never becomes ready again, even if its probe succeeds.
         let ready = ready && !pod.is_leaving;
         endpoints.set_ready(env.instance, ready.then(|| env.ctx.now()));
+        endpoints.publish(env.ctx.now());
         if std::mem::replace(&mut pod.is_ready, ready) != ready {
             env.ctx.mark(if ready { "instance ready" } else { "instance unready" });
             report_role(if ready { "serving" } else { "unready" }, env);
@@ -220,10 +221,10 @@ impl Server {
     /// Schedules the exit of a draining process if it has no jobs left.
     #[cold]
     pub(super) fn exit_if_drained(&mut self, env: &mut Env<'_, '_>) {
-        if self.stage != Stage::Draining || self.has_work() {
+        if self.lifecycle.stage() != Stage::Draining || self.has_work() {
             return;
         }
-        if self.is_stopping {
+        if self.lifecycle.is_stopping() {
             env.timers.at(env.ctx.now(), Wake::Exit);
         } else if self.pod.is_some() {
             self.schedule_task(SimDuration::ZERO, KubeletEvent::Kill, env);
@@ -233,7 +234,7 @@ impl Server {
     /// Kills the process and its jobs. Schedules a restart with backoff, unless the instance is being removed.
     pub(super) fn kill_container(&mut self, env: &mut Env<'_, '_>) {
         let (Some(pod), now) = (&mut self.pod, env.ctx.now()) else { return };
-        let (mut back_off, paused) = (pod.back_off, self.paused);
+        let (mut back_off, paused) = (pod.back_off, self.lifecycle.is_paused());
         let delay = back_off.delay(now);
         **pod = Pod {
             instance: pod.instance,
@@ -244,7 +245,7 @@ impl Server {
             outlived_pause: pod.outlived_pause || paused,
             ..Pod::default()
         };
-        self.paused = false;
+        self.lifecycle.end_pause();
         env.endpoints.iter().for_each(|endpoints| endpoints.set_ready(env.instance, None));
         self.end_process(env);
         env.ctx.mark("instance stops");
@@ -277,7 +278,7 @@ impl Server {
     pub(super) fn reconcile_pod(&mut self, env: &mut Env<'_, '_>) {
         let (Some(pod), Some(endpoints)) = (&mut self.pod, env.endpoints) else { return };
         let machine = endpoints.machine(env.instance);
-        match (machine.runs, self.stage) {
+        match (machine.runs, self.lifecycle.stage()) {
             (true, _) if !machine.is_taken => self.admit_pod(endpoints, env),
             // The process is waiting for a restart that is not wanted any more.
             (false, Stage::Down) => self.remove_pod(env),
@@ -306,7 +307,7 @@ impl Server {
 
     /// Removes the instance from the machine and resets its pod state.
     fn remove_pod(&mut self, env: &mut Env<'_, '_>) {
-        self.stage = Stage::Down;
+        self.lifecycle.enter(Stage::Down);
         report_role("empty", env);
         let Some(pod) = &mut self.pod else { return };
         **pod = Pod {
@@ -335,8 +336,11 @@ impl Server {
             let is_in_time = rollback.within.is_none_or(|within| took <= within);
             endpoints.count(env.instance, outcome.is_ok() && is_in_time);
         }
-        let leak =
-            rollout.version.as_ref().filter(|_| self.runs_new_version).and_then(|version| version.leak);
+        let leak = rollout
+            .version
+            .as_ref()
+            .filter(|_| self.lifecycle.runs_new_version())
+            .and_then(|version| version.leak);
         if leak == Some(pod.served) {
             env.ctx.mark("out of memory");
             self.schedule_task(SimDuration::ZERO, KubeletEvent::Kill, env);

@@ -86,7 +86,7 @@ impl Server {
             Check::Route(route) => env.program.entry(Route(Some(intern(route)))),
         };
         let is_full = env.spec.room.is_some_and(|capacity| self.queue.len() >= capacity)
-            && self.busy >= env.spec.workers;
+            && self.workers.busy() >= env.spec.workers;
         let Some(entry) = entry.filter(|_| self.accepts() && !is_full) else {
             return self.on_probe_result(kind, round, false, env);
         };

@@ -27,7 +27,7 @@ impl Server {
     pub(in crate::services::runtime::server) fn enforce_memory_limit(&mut self, env: &mut Env<'_, '_>) {
         let limit = env.spec.limits.and_then(|limits| limits.memory);
         let (Some(pod), Some(memory), Some(limit)) = (&mut self.pod, env.spec.memory, limit) else { return };
-        if self.stage != Stage::Down
+        if self.lifecycle.stage() != Stage::Down
             && memory.used(self.jobs.live_count(), pod.served) > limit
             && !std::mem::replace(&mut pod.is_out_of_memory, true)
         {

@@ -5,9 +5,9 @@
 
 use sim_core::Time;
 
-use super::local_jobs::{LocalJob, Starter};
-use super::{Env, Server};
 use crate::services::messages::Baggage;
+use crate::services::runtime::server::local_jobs::{LocalJob, Starter};
+use crate::services::runtime::server::{Env, Server};
 
 /// The requests that a worker has served, and its limit. It restarts while they are equal.
 #[derive(Clone, Copy)]
@@ -19,13 +19,13 @@ pub(super) struct WorkerLife {
 impl Server {
     /// Counts a request that a worker has finished, and restarts that worker if it was its last.
     #[cold]
-    pub(super) fn count_for_recycling(&mut self, env: &mut Env<'_, '_>) {
+    pub(in crate::services) fn count_for_recycling(&mut self, env: &mut Env<'_, '_>) {
         let Some(entry) = env.program.recycle.filter(|_| self.accepts()) else { return };
-        self.worker_lives.resize_with(env.spec.workers as usize, || new_life(env));
-        let running = || (0..).zip(&self.worker_lives).filter(|(_, life)| life.served < life.limit);
+        self.workers.lives.resize_with(env.spec.workers as usize, || new_life(env));
+        let running = || (0..).zip(&self.workers.lives).filter(|(_, life)| life.served < life.limit);
         let chosen = env.ctx.rng().below(running().count().max(1) as u64);
         let Some((worker, _)) = running().nth(chosen as usize) else { return };
-        let life = &mut self.worker_lives[worker as usize];
+        let life = &mut self.workers.lives[worker as usize];
         life.served += 1;
         if life.served < life.limit {
             return;
@@ -35,7 +35,7 @@ impl Server {
         env.ctx.mark("worker restarted");
         let (starter, baggage) = (Starter::Recycling, Baggage::default());
         let boot = LocalJob { starter, ticket: worker, entry, baggage, deadline: Time::NEVER };
-        if self.busy < env.spec.workers {
+        if self.workers.busy() < env.spec.workers {
             let slot = self.insert_local_job(boot, env);
             self.start_job(slot, env.ctx.now(), env);
         } else {
@@ -43,8 +43,8 @@ impl Server {
         }
     }
 
-    pub(super) fn on_worker_booted(&mut self, worker: u64, env: &mut Env<'_, '_>) {
-        if let Some(life) = self.worker_lives.get_mut(worker as usize) {
+    pub(in crate::services) fn on_worker_booted(&mut self, worker: u64, env: &mut Env<'_, '_>) {
+        if let Some(life) = self.workers.lives.get_mut(worker as usize) {
             *life = new_life(env);
         }
     }

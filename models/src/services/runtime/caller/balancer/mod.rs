@@ -3,6 +3,8 @@
 //! Each caller has its own balancer, which knows only that caller's calls. Power of two choices is from Mitzenmacher
 //! (IEEE TPDS 2001); consistent hashing with bounded loads is from Mirrokni, Thorup and Zadimoghaddam (SODA 2018).
 
+mod health;
+
 use sim_core::{Rng, SimDuration, Time};
 
 use super::hash_ring::Ring;
@@ -319,78 +321,6 @@ impl Balancer {
         self.total = self.total.saturating_sub(1);
         if seen.breaker.is_some() || self.ejection.is_some() {
             self.judge_health(instance, outcome, verdict, took, now);
-        }
-    }
-
-    #[inline(never)]
-    fn judge_health(
-        &mut self,
-        instance: u32,
-        outcome: Option<Outcome>,
-        verdict: HealthVerdict,
-        took: SimDuration,
-        now: Time,
-    ) {
-        let seen = &mut self.hosts[instance as usize];
-        let Some(outcome) = outcome.filter(|outcome| !outcome.is_neutral()) else {
-            if let Some(breaker) = &mut seen.breaker {
-                breaker.forget(Time(now.0.saturating_sub(took.0)));
-            }
-            return;
-        };
-        if let Some(breaker) = &mut seen.breaker {
-            breaker.ended(!verdict.breaks.unwrap_or(outcome.is_retryable()), took, now);
-        }
-        let Some(rules) = self.ejection else { return };
-        let ok = !verdict.ejects.unwrap_or(outcome.is_retryable());
-        seen.calls += 1;
-        seen.successes += u32::from(ok);
-        // Failures of an ejected instance do not count against it after it returns.
-        seen.failures = if ok || seen.ejection.is_ejected(now) { 0 } else { seen.failures + 1 };
-        if seen.failures >= rules.failures {
-            seen.failures = 0;
-            if rules.may_eject(self.ejected(now), self.hosts.len()) {
-                self.hosts[instance as usize].eject(&rules, now);
-            }
-        }
-        if let Some(rate) = rules.rate
-            && now >= self.compare_at
-        {
-            self.eject_by_success_rate(&rules, &rate, now);
-        }
-    }
-
-    /// Returns whether outlier detection has ejected the instance.
-    #[must_use]
-    pub fn is_ejected(&self, instance: u32, now: Time) -> bool {
-        self.hosts[instance as usize].ejection.is_ejected(now)
-    }
-
-    fn ejected(&self, now: Time) -> usize {
-        self.hosts.iter().filter(|seen| seen.ejection.is_ejected(now)).count()
-    }
-
-    /// Ejects the instances whose success rate is far below the mean (Envoy's success rate ejection).
-    fn eject_by_success_rate(&mut self, rules: &EjectionRules, rate: &RateOutliers, now: Time) {
-        let first = self.compare_at == Time::ZERO;
-        self.compare_at = now + rate.every;
-        let has_enough_calls =
-            |seen: &HostState| seen.calls >= rate.least && !first && !seen.ejection.is_ejected(now);
-        let share = |seen: &HostState| f64::from(seen.successes) / f64::from(seen.calls.max(1));
-        let shares: Vec<f64> = self.hosts.iter().filter(|seen| has_enough_calls(seen)).map(share).collect();
-        let count = shares.len().max(1) as f64;
-        let mean = shares.iter().sum::<f64>() / count;
-        let variance = shares.iter().map(|share| (share - mean) * (share - mean)).sum::<f64>() / count;
-        let min_rate = mean - rate.deviations * libm::sqrt(variance);
-        let (mut ejected, all) = (self.ejected(now), self.hosts.len());
-        for seen in &mut self.hosts {
-            let is_outlier =
-                shares.len() >= rate.hosts as usize && has_enough_calls(seen) && share(seen) < min_rate;
-            if is_outlier && rules.may_eject(ejected, all) {
-                seen.eject(rules, now);
-                ejected += 1;
-            }
-            (seen.calls, seen.successes) = (0, 0);
         }
     }
 
