@@ -118,3 +118,30 @@ fn a_mesh_validates_against_the_traces_of_its_applications() {
     let found = bench.json(&["validate", "model.yaml", "--against", "traces.jsonl", "--seeds", "1"]);
     assert!(found["agrees"] == true && found["routes"].as_array().unwrap().len() == 2, "{found}");
 }
+
+#[test]
+fn the_mesh_retries_rejections_of_grpc_although_the_traces_show_none() {
+    let mut bench = Workbench::new("grpc-retries");
+    for at in arrivals(500, 50.0) {
+        bench.request(at, (at + 1.5, at + 11.5), |bench, _| bench.tag("rpc.system", "grpc"));
+    }
+    let (rules, reject) = (route("timeout: 2s"), ["api.steps=[Reject(30%)]"]);
+    assert!(availability(&bench, &rules, &reject) > 0.94);
+    assert!(availability(&traced("http-retries", usize::MAX), &rules, &reject) < 0.76);
+}
+
+#[test]
+fn the_sleep_of_a_pre_stop_hook_outlasts_the_delay_of_the_endpoints() {
+    let bench = traced("pre-stop", usize::MAX);
+    for (hook, sleeps, is_known) in [
+        ("exec: {command: [/bin/sleep, 0.1m]}", true, true),
+        ("exec: {command: [sh, -c, 'sleep 5 && nginx -s quit']}", true, false),
+        ("httpGet: {path: /quit, port: 80}", false, false),
+    ] {
+        let container = format!("{{name: api, lifecycle: {{preStop: {{{hook}}}}}}}");
+        let found =
+            bench.write("k8s.yaml", app("api", 3, "", &container)).import(&["traces.jsonl", "k8s.yaml"]);
+        assert_eq!(has_note(&found, "takes an unknown time"), !is_known, "{hook}");
+        assert_eq!(bench.metric("availability", &["api.drains=[(2s, [0])]"]) == 1.0, sleeps, "{hook}");
+    }
+}

@@ -249,8 +249,12 @@ impl<'a, 'c> Rules<'a, 'c> {
         else {
             return Ok(());
         };
-        let mut is_grpc = false;
-        callee.for_each_step(&mut |line| is_grpc |= matches!(line.step, Step::Reject { is_grpc: true, .. }));
+        let mut seen_as_grpc = None;
+        callee.for_each_step(&mut |line| {
+            if let Step::Reject { is_grpc, .. } = line.step {
+                seen_as_grpc = seen_as_grpc.max(Some(is_grpc));
+            }
+        });
         let has_defaults = self.cluster.has_mesh()
             && callee.demand.is_none_or(|demand| demand.is_traced)
             && !self.speaks(&["tcp", "tls", "https", "udp", "redis", "mysql", "mongo"]);
@@ -259,7 +263,8 @@ impl<'a, 'c> Rules<'a, 'c> {
         let mut change = |edge: &mut Edge, rules: &Rules<'a, '_>, sender: Sender| {
             if result.is_ok() {
                 let route = rules.route(&edge.operation, sender);
-                let callee = Callee { rejects_as_grpc: is_grpc, is_http2: is_http2 || edge.is_grpc };
+                let rejects_as_grpc = seen_as_grpc.unwrap_or(edge.is_grpc || self.speaks(&["grpc"]));
+                let callee = Callee { rejects_as_grpc, is_http2: is_http2 || edge.is_grpc };
                 result = sidecar::apply(edge, route, &rules.traffic_policy(version.subset), callee);
             }
         };

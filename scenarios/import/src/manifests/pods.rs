@@ -46,8 +46,7 @@ pub(super) fn apply<'a>(
         workload,
         &[("spec.template.spec.terminationGracePeriodSeconds", "termination_grace_period")],
     )?;
-    lifecycle.extend(seconds(container, &[("lifecycle.preStop.sleep.seconds", "pre_stop")])?);
-    lifecycle.extend(sleep(container.get("lifecycle.preStop.exec.command")).map(|time| ("pre_stop", time)));
+    lifecycle.extend(pre_stop(service, container.get("lifecycle.preStop"), &source)?);
     // Even an empty one makes the instances pods.
     set(&mut service.settings, "lifecycle", Yaml::map(lifecycle), format!("{source}; missing: `start`"));
     let pods = Pods { cluster, workload, consume: consumes };
@@ -143,17 +142,39 @@ fn rollout(service: &mut Service, workload: Node<'_>) -> Result<(), ImportError>
     Ok(())
 }
 
-/// Returns the time of a command that only sleeps, such as `sh -c "sleep 10"`.
-fn sleep(command: Node<'_>) -> Option<Yaml> {
-    let words: Vec<&str> = command.items().flat_map(|word| word.text().split_whitespace()).collect();
-    let ([program, time] | [_, "-c", program, time]) = words[..] else { return None };
-    let seconds = time
-        .trim_end_matches('s')
+/// Returns the time of a `preStop` hook, and remarks on the parts whose time is unknown.
+fn pre_stop(service: &mut Service, hook: Node<'_>, source: &str) -> Result<Fields, ImportError> {
+    if !hook.exists() || hook.get("sleep").exists() {
+        return seconds(hook, &[("sleep.seconds", "pre_stop")]);
+    }
+    hook.apply();
+    let words: Vec<&str> = hook.get("exec.command").items().map(Node::text).collect();
+    let script = match words[..] {
+        [_, flags, script] if flags.starts_with('-') && flags.ends_with('c') => script.replace("&&", ";"),
+        _ => words.join(" "),
+    };
+    let commands = script.split([';', '\n']).filter(|command| !command.trim().is_empty());
+    let times: Vec<Option<f64>> = commands.map(sleep).collect();
+    let total: f64 = times.iter().flatten().sum();
+    if times.is_empty() || times.contains(&None) {
+        service.remarks.push(format!(
+            "the `preStop` of {source} takes an unknown time, and only its `sleep` counts; set `lifecycle.pre_stop`"
+        ));
+    }
+    Ok(Vec::from_iter((total > 0.0).then(|| ("pre_stop", Yaml::duration(1e9 * total)))))
+}
+
+/// Returns the seconds of a command such as `/bin/sleep 1m`.
+fn sleep(command: &str) -> Option<f64> {
+    let [program, time] = command.split_whitespace().collect::<Vec<_>>()[..] else { return None };
+    let (number, unit) =
+        time.strip_suffix('m').map_or((time.trim_end_matches('s'), 1.0), |number| (number, 60.0));
+    let is_sleep = program.rsplit('/').next() == Some("sleep");
+    number
         .parse::<f64>()
         .ok()
-        .filter(|time| (0.0..1e6).contains(time) && program.ends_with("sleep"))?;
-    command.apply();
-    Some(Yaml::duration(1e9 * seconds))
+        .map(|number| number * unit)
+        .filter(|time| is_sleep && (0.0..1e6).contains(time))
 }
 
 /// Converts fields in whole seconds, given as (Kubernetes' path, Squall's name).
