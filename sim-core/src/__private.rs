@@ -97,6 +97,7 @@ pub mod policy {
 pub mod vec_growth {
     pub use crate::collections::vec_growth::reserve;
 }
+pub use crate::faults::target::unknown_name_error;
 pub use crate::faults::{FaultArea, FaultKind};
 pub use crate::nodes::{Connections, Hosting, Tcp, Transit, UserLocation, UserNodes};
 pub use crate::records::{Abort, DeadlockReport, FaultParameters, Limit, MarkSpan, Unready};

@@ -26,7 +26,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_core::__private::{AnyMessage, AnyNode, ClientConfig, Contract, Fact, content_hash};
-use sim_core::{NodeGroup, Peer, RoleClass, SimDuration, Terminology, Time, TraceSpan};
+use sim_core::{NetworkConfig, NodeGroup, Peer, RoleClass, SimDuration, Terminology, Time, TraceSpan};
 
 use crate::interface::capabilities::{
     AuditProbe, Capabilities, ClientRules, DeadlockProbe, LiveNodes, Probes, QueueProbe, RoleWords, Tracing,
@@ -58,6 +58,10 @@ impl Model for Service {
 
     fn validate(&self, cluster: &Cluster) -> Result<(), (String, String)> {
         self.check(cluster)
+    }
+
+    fn validate_network(&self, network: &NetworkConfig) -> Result<(), (String, String)> {
+        self.check_zones(network)
     }
 
     fn doubtful(&self) -> Option<(&'static str, String)> {

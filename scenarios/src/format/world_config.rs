@@ -76,7 +76,11 @@ fn validate_model(scenario: &Scenario, model: &dyn AnyModel) -> Result<(), Inval
     model.validate(&machines).map_err(of_model)?;
     validate_memory(scenario, model.memory(&machines))
         .map_err(|error| InvalidSetting { error, names: Vec::new() })?;
-    model.validate_network(&scenario.network.config()).map_err(of_model)?;
+    let network = scenario.network.config();
+    model.validate_network(&network).map_err(|refusal| {
+        let names = network.topology.iter().flat_map(|topology| topology.zone_names()).collect();
+        InvalidSetting { names, ..of_model(refusal) }
+    })?;
     let world = scenario.world_config(model.runnable().erased_groups(&machines), 0);
     world.validate().map_err(|error| {
         let path = file_path(&error.path);

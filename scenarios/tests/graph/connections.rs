@@ -249,8 +249,8 @@ fn a_lost_handshake_is_repeated() {
     let text = graph("{HikariCP: {}}", "steps: [Work: 10ms]", 2, 1_000);
     let set = ["network.link.loss=5%", r#"model.Service.users.calls[0].policies=[Timeout("500ms")]"#];
     let lossy = outcome(&text, &set);
-    // A call fails only after two losses on one way, or three in all.
-    assert_near(lossy.metrics["availability"], 1.0 - 2.0 * 0.05 * 0.05, 0.004);
+    // A call fails only after three losses, which have four ways to fall on the request and the reply.
+    assert_near(lossy.metrics["availability"], 1.0 - 4.0 * 0.05 * 0.05 * 0.05, 0.002);
     assert_eq!(marks(&lossy, "connect timeout"), 0.0);
 }
 

@@ -2,7 +2,7 @@
 
 use scenarios::__private::Caveat;
 
-use super::yaml::{assert_near, marks, outcome};
+use super::yaml::{assert_near, error, marks, outcome};
 
 const PODS: &str = "
 model:
@@ -135,4 +135,39 @@ run: {duration: 5s, drain: 2s}";
     let run = outcome(text, &[]);
     assert!(marks(&run, "effect") > 5.0);
     assert_near(run.metrics["cost"], marks(&run, "effect"), 1e-6);
+}
+
+#[test]
+fn an_unknown_zone_is_reported_at_its_setting() {
+    let zones = r#"network=(topology: (regions: {"r": ["east", "west"]}, within_zone: (latency: 1ms)))"#;
+    for (set, path) in [
+        ("model.Service.control_plane_zone=r/eats", "control_plane_zone"),
+        (r#"api.zones=["r/eats"]"#, "zones[0]"),
+    ] {
+        let message = error(PODS, &[zones, set]);
+        assert!(
+            message.contains(path) && message.contains("r/east") && !message.contains("cluster"),
+            "{message}"
+        );
+    }
+}
+
+#[test]
+fn spare_machines_do_not_raise_the_limit_on_ejections() {
+    let set = [
+        "api.autoscale=(min: 2, max: 20, rule: Target([Cpu(60%)]))",
+        r#"faults=[(when: At(1s), target: Nodes(["api0"]), fault: Errors(100%), duration: 20s)]"#,
+    ];
+    let availability = |share: &str| {
+        let rule = format!("users->api.balancer.outlier_detection=(max_ejection_percent: {share})");
+        outcome(PODS, &[set[0], set[1], &rule]).metrics["availability"]
+    };
+    assert!(availability("10%") < 0.6 && availability("50%") > 0.95);
+}
+
+#[test]
+fn the_idle_end_of_a_run_lowers_no_mean() {
+    let set = ["model.Service.window=1s", "api.workers=1", "api.steps=[Work(40ms)]", "run.drain=30s"];
+    let stats = checks::__private::graph_stats(&outcome(PODS, &set).record).unwrap();
+    assert_near(stats.services[1].utilisation.unwrap().0, 40.0, 1.0);
 }

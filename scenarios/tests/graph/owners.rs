@@ -141,3 +141,12 @@ fn only_gateway_failures_count_for_their_limit() {
     assert!(failed("Errors(100%)") > 400.0);
     assert_eq!(failed("Crash(KeepAll)"), 3.0);
 }
+
+#[test]
+fn a_new_process_has_new_limits() {
+    let restart = "web.deploy=(from: 5s, gap: 1s, linger: 0s, grace: 200ms, down: 100ms)";
+    for edge in ["web->api", "web/a->api"] {
+        let limit = format!("{edge}=[TokenBucket((rate: 0.001/s, burst: 30))]");
+        assert_eq!(served(&["load={\"web/a\": 50/s}", &limit, restart]), 60.0, "{edge}");
+    }
+}

@@ -1,4 +1,7 @@
-//! Tests of retransmission. The times are Linux's: a round trip and 200 ms, doubled after each timeout.
+//! Tests of retransmission. The times are Linux's: a probe and then a timeout after a round trip and 200 ms each, and
+//! doubled waits from then on.
+
+use scenarios::__private::Caveat;
 
 use super::yaml::{assert_near, marks, outcome};
 
@@ -26,7 +29,7 @@ fn fault(from: &str, fault: &str, duration: &str) -> String {
 #[test]
 fn a_blackout_delays_a_call_until_the_next_timeout() {
     for connections in [kept("Pool()"), kept("Http2()"), kept("HikariCP()"), kept("Grpc()"), TCP.into()] {
-        for (blackout, timeouts) in [("100ms", 1.0), ("500ms", 3.0), ("1s", 7.0), ("2s", 15.0)] {
+        for (blackout, timeouts) in [("100ms", 1.0), ("300ms", 2.0), ("500ms", 4.0), ("2s", 16.0)] {
             // The first blackout takes the request, and the second the reply.
             for from in ["4.999s", "5.0005s"] {
                 let run = outcome(GRAPH, &[ONE_CALL, &connections, &fault(from, "Loss(100%)", blackout)]);
@@ -50,14 +53,14 @@ fn a_run_without_loss_has_no_further_events() {
 
 #[test]
 fn later_calls_wait_only_on_a_shared_connection() {
-    let blackout = fault("4.999s", "Loss(100%)", "700ms");
+    let blackout = fault("4.999s", "Loss(100%)", "900ms");
     let last_call_ms = |connections: &str| {
         let run = outcome(GRAPH, &["load.api=Replay([0s, 5s, 6s])", connections, &blackout]);
         let last = &run.record.history.entries[2];
         last.completed.since(last.invoked).as_ms_f64()
     };
-    // The third timeout is at 6.414 s, and its acknowledgement lets the next packet go.
-    assert_near(last_call_ms(&kept("Http2()")), 418.0, 0.001);
+    // The third timeout is at 6.616 s, and its acknowledgement lets the next packet go.
+    assert_near(last_call_ms(&kept("Http2()")), 620.0, 0.001);
     assert_near(last_call_ms(TCP), 2.0, 0.001);
 }
 
@@ -65,6 +68,41 @@ fn later_calls_wait_only_on_a_shared_connection() {
 fn a_later_call_shows_a_loss_before_the_timeout() {
     let set = ["load.api=Replay([0s, 5s, 5.05s])", &kept("Http2()"), &fault("4.999s", "Loss(100%)", "10ms")];
     assert_near(outcome(GRAPH, &set).metrics["latency_ms_max"], 54.0, 0.001);
+}
+
+#[test]
+fn a_probe_follows_two_lost_packets_after_two_round_trips() {
+    let set = ["load.api=Replay([0s, 5s, 5.05s])", &kept("Http2()"), &fault("4.999s", "Loss(100%)", "53ms")];
+    // The probe leaves at 56 ms. Its acknowledgement and the first call take a round trip each.
+    assert_near(outcome(GRAPH, &set).metrics["latency_ms_max"], 60.0, 0.001);
+}
+
+#[test]
+fn a_machine_without_power_is_silent_until_it_boots() {
+    let end = |connections: &str, crash: &str| {
+        let run = outcome(GRAPH, &[ONE_CALL, connections, &fault("4s", crash, "6s")]);
+        assert_eq!(run.metrics["operations_failed"], 1.0, "{connections}");
+        run.record.history.entries[1].completed.as_secs_f64()
+    };
+    for connections in [kept("Grpc()"), kept("Pool()"), TCP.into()] {
+        assert_near(end(&connections, "Crash(LoseUnsynced)"), 5.0 + 32.0 * 0.202, 0.01);
+    }
+    assert_near(end(&kept("Pool(tcp_user_timeout: 3s)"), "Crash(LoseUnsynced)"), 8.0, 0.01);
+    assert_near(end(TCP, "Crash(KeepAll)"), 5.0, 0.01);
+}
+
+#[test]
+fn the_user_timeout_spares_an_attempt_to_connect_to_a_paused_process() {
+    let set = ["load.api=Replay([1s])", &kept("Http2(tcp_user_timeout: 1s)"), &fault("500ms", "Pause", "3s")];
+    assert_eq!(outcome(GRAPH, &set).metrics["availability"], 1.0);
+}
+
+#[test]
+fn only_a_loss_in_a_bulk_transfer_has_a_caveat() {
+    let has_caveat =
+        |set: &[&str]| outcome(GRAPH, &[&[TCP], set].concat()).caveats.contains(&Caveat::NoCongestionControl);
+    let (large, loss) = ("users->api.reply_bytes=1000000", "network.link.loss=2%");
+    assert!(has_caveat(&[large, loss]) && !has_caveat(&[large]) && !has_caveat(&[loss]));
 }
 
 #[test]
@@ -95,8 +133,8 @@ fn a_silent_peer_is_given_up_after_the_user_timeout() {
         ("Grpc(keepalive_time_ms: 60000, keepalive_timeout_ms: 5000)", "Isolate", 5.0),
         ("Grpc(keepalive_time_ms: 60000, keepalive_timeout_ms: 5000)", "Outbound", 5.0),
         ("Pool(tcp_user_timeout: 3s)", "Isolate", 3.0),
-        // Sixteen timeouts, of which the last six take 120 s each.
-        ("Grpc(keepalive_timeout_ms: 5000)", "Isolate", 1023.0 * 0.202 + 720.0),
+        // A probe and sixteen timeouts, of which the last six take 120 s each.
+        ("Grpc(keepalive_timeout_ms: 5000)", "Isolate", 1024.0 * 0.202 + 720.0),
     ] {
         let silence = fault("4s", &format!("Partition(shape: {shape})"), "990s");
         let run = outcome(GRAPH, &[ONE_CALL, &kept(connections), &silence, "run.duration=1000s"]);

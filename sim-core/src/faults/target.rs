@@ -207,7 +207,8 @@ impl Target {
 }
 
 /// Formats an error for an unknown name, listing the known names.
-pub(crate) fn unknown_name_error(what: &str, name: &str, known: &[String]) -> String {
+#[must_use]
+pub fn unknown_name_error(what: &str, name: &str, known: &[String]) -> String {
     let mut known: Vec<&str> = known.iter().map(String::as_str).filter(|known| !known.is_empty()).collect();
     known.dedup();
     let list = if known.len() > 12 {

@@ -27,6 +27,11 @@ pub struct Tcp {
     pub opens: bool,
 }
 
+impl Tcp {
+    /// The mark of a loss with more data in flight than an initial congestion window holds.
+    pub const BULK_LOSS: &'static str = "loss in a bulk transfer";
+}
+
 impl Connections {
     /// Datagrams.
     pub const NONE: Connections =

@@ -122,6 +122,11 @@ impl LimitConfig {
 }
 
 impl Limit {
+    /// Becomes `new`, with the calls that are in flight.
+    pub(crate) fn restart_as(&mut self, new: Limit) {
+        *self = Limit { in_flight: self.in_flight, ..new };
+    }
+
     /// Creates a limit at its initial value.
     #[must_use]
     pub fn new(config: LimitConfig) -> Limit {

@@ -134,7 +134,7 @@ fn steady(outcome: &Outcome) -> String {
             )
         }
         Some(SteadyState::Drifting) => {
-            "\nsteady       no: latencies still change at the end of the run\n".into()
+            "\nsteady       no: latencies still change in the second half of the run\n".into()
         }
         None => String::new(),
     }

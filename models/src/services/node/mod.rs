@@ -156,6 +156,9 @@ impl Node for ServiceNode {
             let now = ctx.now();
             match &part.kind {
                 PartKind::Service(spec, _) if node.is_paused() && buffers_message(&message, spec.probe) => {
+                    if let Message::Open { port } = message {
+                        ctx.send(from, Message::Pong { port });
+                    }
                     node.pause_buffer.push(BufferedEvent::Message(now, from, message));
                 }
                 _ => node.receive(now, from, message, plan, part, ctx),
@@ -326,6 +329,8 @@ impl Node for ServiceNode {
     fn reply_while_paused(message: &Message) -> Option<Message> {
         match message {
             Message::Mail(mail) => Some(Message::Mail(Box::new(mail.reply_while_paused()?))),
+            // The kernel completes the handshake.
+            &Message::Open { port } => Some(Message::Pong { port }),
             _ => proxy::handshake_reply(message),
         }
     }

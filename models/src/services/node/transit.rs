@@ -59,9 +59,10 @@ pub(super) fn tcp(plan: &Plan, link @ (from, to): (Peer, Peer), message: &Messag
         edge >= FIRST_PROXY_PORT || edge_of(caller, edge).is_some_and(|own| plan.uses_tcp(own))
     };
     let retransmits = match *message {
-        Message::Call { edge, .. } | Message::Cancel { edge, .. } | Message::Probe { edge, .. } => {
-            uses_tcp(from, edge)
-        }
+        Message::Call { edge, .. }
+        | Message::Cancel { edge, .. }
+        | Message::Probe { edge, .. }
+        | Message::Connect { edge } => uses_tcp(from, edge),
         Message::Return { edge, .. } | Message::Closed { edge } | Message::Health { edge, .. } => {
             uses_tcp(to, edge)
         }
@@ -89,7 +90,7 @@ pub(super) fn tcp(plan: &Plan, link @ (from, to): (Peer, Peer), message: &Messag
     Some(Tcp {
         connection: connection.number(),
         user_timeout,
-        opens: matches!(message, Message::Open { .. }),
+        opens: matches!(message, Message::Open { .. } | Message::Connect { .. }),
     })
 }
 

@@ -82,8 +82,10 @@ fn starved_clients(record: &Record) -> Option<String> {
         waits.iter().filter(|wait| wait.0 * 4 < longest.0),
     );
     let (cut, served) = (many.count(), few.count());
-    let has_success = record.history.entries.iter().any(|entry| entry.is_ok());
-    (cut + served == waits.len() && served > 0 && has_success).then(|| {
+    let entries = record.history.entries.iter();
+    let of_served = entries.filter(|entry| waits[entry.process as usize % waits.len()].0 * 4 < longest.0);
+    let mostly_succeed = of_served.clone().filter(|entry| entry.is_ok()).count() * 2 > of_served.count();
+    (cut + served == waits.len() && mostly_succeed).then(|| {
         let total = count(waits.len() as u64, "client");
         format!(
             "{cut} of {total} had no success for up to {}, while the others were served.",

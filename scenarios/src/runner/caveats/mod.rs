@@ -8,7 +8,7 @@ use checks::__private::{Backlog, InFlight, Unfinished, is_open};
 use models::__private::PAST_RECORDED_LOAD;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use sim_core::__private::{Escape, Fault, PlannedFault, Record};
+use sim_core::__private::{Escape, Fault, PlannedFault, Record, Tcp};
 use sim_core::{Entry, Load, Peer, Target, Time};
 
 use crate::format::schema::Scenario;
@@ -58,6 +58,8 @@ pub enum Caveat {
     FailsWithZone {
         nodes: Vec<String>,
     },
+    /// TCP has repaired a loss with so much data in flight that a congestion window would have slowed it.
+    NoCongestionControl,
     /// No async task came to the places of some delays that the scenario lists.
     DelayNeverApplied {
         unused: u64,
@@ -127,6 +129,7 @@ pub(crate) fn of_run(scenario: &Scenario, record: &Record, unfinished: Vec<Unfin
         caveats.extend((unused > 0).then_some(Caveat::DelayNeverApplied { unused, total }));
     }
     caveats.extend(of_lost_zones(scenario, record));
+    caveats.extend(record.marks.contains_key(Tcp::BULK_LOSS).then_some(Caveat::NoCongestionControl));
     let services = record.marks.keys().filter_map(|mark| mark.strip_prefix(PAST_RECORDED_LOAD));
     let mut services: Vec<String> = services.map(String::from).collect();
     services.sort_unstable();

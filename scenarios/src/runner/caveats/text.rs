@@ -14,6 +14,9 @@ const NAMES_MAX: usize = 12;
 const NO_READ_AFTER_WRITE: &str = "no operation could see an update of its key, so `linearizable` has tested little; mix \
                                    reads and writes on fewer keys";
 
+const NO_CONGESTION_CONTROL: &str = "packets were lost with over 14 kB in flight on a connection; real TCP then slows down, \
+                                     so these transfers are too fast";
+
 impl fmt::Display for Caveat {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let paths = |faults: &[usize]| list(faults.iter().map(|index| format!("faults[{index}]")));
@@ -60,6 +63,7 @@ impl fmt::Display for Caveat {
             }
             Caveat::SurvivesZone { nodes } => f.write_str(&survivors(nodes)),
             Caveat::FailsWithZone { nodes } => f.write_str(&casualties(nodes)),
+            Caveat::NoCongestionControl => f.write_str(NO_CONGESTION_CONTROL),
             Caveat::PastRecordedLoad { services } => f.write_str(&past_load(services)),
             Caveat::Assumed { numbers } => write!(
                 f,

@@ -90,18 +90,20 @@ impl<N: EngineNode> World<N> {
         observer: &mut AnyObserver<'_>,
     ) -> Flow {
         let reason = self.core.network.blocks_arrival(from, to).then_some(DropReason::Blocked);
-        if let Some(tcp) = reason.and_then(|_| self.retransmitter((from, to), &self.messages[stored])) {
-            self.hold_blocked((from, to), tcp, tie, stored);
+        let is_silent = reason.is_some() || self.meets_silence((from, to), &self.messages[stored]);
+        let tcp = self.retransmitter((from, to), &self.messages[stored]).filter(|_| is_silent);
+        let count = tcp.map_or(1, |tcp| self.hold_blocked((from, to), tcp, tie, stored));
+        match reason {
+            Some(_) => self.core.network.counts.blocked += count,
+            None => self.core.network.counts.to_dead += count,
+        }
+        if tcp.is_some() {
             return ControlFlow::Continue(());
         }
         let message = &self.messages.take(stored);
-        match reason {
-            Some(_) => self.core.network.counts.blocked += 1,
-            None => self.core.network.counts.to_dead += 1,
-        }
         self.core.record_drop(tie, from, to, N::kind(message), reason, observer)?;
         match N::refuse(message) {
-            Some(refusal) if reason.is_none() => self.send_linked(to, from, refusal, observer),
+            Some(refusal) if !is_silent => self.send_linked(to, from, refusal, observer),
             _ => ControlFlow::Continue(()),
         }
     }

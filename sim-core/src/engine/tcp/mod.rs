@@ -21,6 +21,12 @@ impl<N: EngineNode> World<N> {
         N::tcp_of(self.configs.first()?, link, message).filter(|tcp| !tcp.opens)
     }
 
+    /// Returns whether a message travels by TCP to a machine without power, which cannot even refuse it.
+    pub(super) fn meets_silence(&self, link: (Peer, Peer), message: &N::Message) -> bool {
+        self.core.recoveries.is_powerless(link.1)
+            && self.configs.first().is_some_and(|config| N::tcp_of(config, link, message).is_some())
+    }
+
     /// Keeps a message that the network lost when it was sent.
     #[cold]
     pub(super) fn hold_lost(&mut self, link: (Peer, Peer), tcp: Tcp, message: N::Message) {
@@ -35,16 +41,17 @@ impl<N: EngineNode> World<N> {
         self.core.add_unsent(id, held);
     }
 
-    /// Keeps a message that a partition has blocked on arrival, and those in flight behind it.
+    /// Keeps a message that a partition or a power loss has stopped on arrival, and those in flight behind it. Returns
+    /// their number.
     #[cold]
-    pub(super) fn hold_blocked(&mut self, link: (Peer, Peer), tcp: Tcp, tie: u64, slot: u32) {
-        self.core.network.counts.blocked += 1;
+    pub(super) fn hold_blocked(&mut self, link: (Peer, Peer), tcp: Tcp, tie: u64, slot: u32) -> u64 {
+        let mut count = 1;
         let id = self.recovery_of(link, tcp, slot);
         for entry in self.core.recall(link, tcp) {
             let later = entry.slot & !MESSAGE;
             if self.retransmitter(link, &self.messages[later]) == Some(tcp) {
                 self.core.queue.remove(entry.at, entry.tie).expect("the message is in flight");
-                self.core.network.counts.blocked += 1;
+                count += 1;
                 self.core.add_lost(id, self.held(entry.tie, later));
             }
         }
@@ -52,6 +59,7 @@ impl<N: EngineNode> World<N> {
         if self.slots[link.0.index()].state.is_none() {
             self.core.recoveries.orphan(id);
         }
+        count
     }
 
     fn store_held(&mut self, link: (Peer, Peer), tcp: Tcp, message: N::Message) -> (u32, Held) {

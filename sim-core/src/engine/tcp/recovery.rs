@@ -22,7 +22,7 @@ pub(in crate::engine) struct Recoveries {
     by_id: BTreeMap<u32, Recovery>,
     /// The recoveries that new messages join.
     ids: BTreeMap<ConnectionKey, u32>,
-    /// The nodes whose last process ended in a power loss.
+    /// The nodes that have not booted since a power loss.
     powerless: BTreeSet<Peer>,
     count: u32,
     /// Sequence number of the last event. It counts down, apart from the engine's own.
@@ -49,7 +49,6 @@ struct Recovery {
 impl Recoveries {
     /// Ends the connections of a node's process.
     pub(in crate::engine) fn on_exit(&mut self, node: Peer) {
-        self.powerless.remove(&node);
         self.ids.retain(|(from, to, _), _| node != *from && node != *to);
         for recovery in self.by_id.values_mut() {
             let (from, to) = recovery.route.link;
@@ -66,11 +65,19 @@ impl Recoveries {
         }
     }
 
+    pub(in crate::engine) fn on_boot(&mut self, node: Peer) {
+        self.powerless.remove(&node);
+    }
+
+    pub(super) fn is_powerless(&self, node: Peer) -> bool {
+        self.powerless.contains(&node)
+    }
+
     /// Notes that the sender's process had ended before the recovery began.
     pub(super) fn orphan(&mut self, id: u32) {
         self.detach(id);
         let sender = self.get(id).route.link.0;
-        let is_powerless = self.powerless.contains(&sender);
+        let is_powerless = self.is_powerless(sender);
         let recovery = self.get(id);
         recovery.is_orphan = true;
         recovery.is_over |= is_powerless;
@@ -142,7 +149,7 @@ impl Core {
             sample: store_sample(),
             armed: Time::NEVER,
             is_orphan: false,
-            is_half_open: false,
+            is_half_open: self.recoveries.is_powerless(link.1),
             is_over: false,
         };
         let id = self.recoveries.count;
@@ -153,14 +160,14 @@ impl Core {
     }
 
     pub(super) fn add_lost(&mut self, id: u32, held: Held) {
-        self.recoveries.get(id).sender.add_lost(held);
+        self.recoveries.get(id).sender.add_lost(held, self.now);
         self.arm_recovery(id);
     }
 
     pub(super) fn add_unsent(&mut self, id: u32, held: Held) {
         let recovery = self.recoveries.get(id);
         self.network.number_message(recovery.route.link, held.kind);
-        recovery.sender.write(held, self.network.mtu(&self.streams, recovery.route));
+        recovery.sender.write(held, self.network.mtu(&self.streams, recovery.route), self.now);
         self.send_packets(id);
     }
 
@@ -214,13 +221,20 @@ impl Core {
     }
 
     fn send_packet(&mut self, id: u32, index: usize) {
-        let Recovery { route, ref mut sender, .. } = *self.recoveries.get(id);
+        let route = self.recoveries.get(id).route;
+        let has_receiver = !self.recoveries.is_powerless(route.link.1);
+        let sender = &mut self.recoveries.get(id).sender;
         let packet = &sender.packets[index];
         let is_repeat = packet.state == State::Lost;
         let mut cross = |route, packet| self.network.decide_packet(&self.streams, route, packet, self.now);
-        let arrives = cross(route, (packet.bytes, packet.kind)).map(|latency| self.now + latency);
+        let arrives = cross(route, (packet.bytes, packet.kind))
+            .filter(|_| has_receiver)
+            .map(|latency| self.now + latency);
         let acknowledged = arrives.and_then(|at| Some(at + cross(route.reversed(), ACKNOWLEDGEMENT)?));
         sender.on_sent(index, arrives.unwrap_or(Time::NEVER), acknowledged.unwrap_or(Time::NEVER));
+        if arrives.is_some() && std::mem::take(&mut sender.is_bulk) {
+            self.mark(route.link.0, Tcp::BULK_LOSS);
+        }
         if is_repeat {
             self.mark(route.link.0, "retransmitted");
         }

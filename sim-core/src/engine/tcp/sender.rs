@@ -2,7 +2,7 @@
 //!
 //! The timer is that of `transport`. The acknowledgement of a later packet also shows a loss, as with RACK in Linux.
 //! From then on, each acknowledged packet lets one more go, and progress at the front another (`tcp_cwnd_reduction`).
-//! A timeout restarts from one packet.
+//! Before any loss is known, one probe repeats the last packet (`tcp_schedule_loss_probe`). A timeout restarts from one packet.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -11,6 +11,10 @@ use crate::types::units::Bytes;
 
 /// The payload of a TCP segment on Ethernet. Messages that wait share a packet up to this size.
 const SEGMENT_BYTES: u64 = 1_448;
+/// Linux's initial congestion window.
+const WINDOW_BYTES: u64 = 10 * SEGMENT_BYTES;
+/// Linux's `TCP_TIMEOUT_MIN_US`.
+const PROBE_MARGIN: SimDuration = SimDuration::ms(2);
 
 /// A stored message that has no arrival on the event queue.
 #[derive(Clone, Copy)]
@@ -63,6 +67,11 @@ pub(super) struct Sender {
     since: Time,
     timeouts: u32,
     retransmit_at: Time,
+    /// The last write or restart of the timer.
+    active_at: Time,
+    has_probed: bool,
+    /// Whether a congestion window would have slowed the connection beyond this recovery.
+    pub(super) is_bulk: bool,
 }
 
 impl Packet {
@@ -84,17 +93,23 @@ impl Sender {
             since: now,
             timeouts: 0,
             retransmit_at: now,
+            active_at: now,
+            has_probed: false,
+            is_bulk: false,
         };
         sender.restart_timer(now);
         sender
     }
 
     /// Adds a message that the network has lost. It was sent before all that the sender holds.
-    pub(super) fn add_lost(&mut self, held: Held) {
+    pub(super) fn add_lost(&mut self, held: Held, now: Time) {
+        self.active_at = now;
+        self.is_bulk |= u64::from(held.bytes) > WINDOW_BYTES;
         self.packets.insert(self.released, Packet::new(held, State::Sent(self.transmissions)));
     }
 
-    pub(super) fn write(&mut self, held: Held, mtu: Option<Bytes>) {
+    pub(super) fn write(&mut self, held: Held, mtu: Option<Bytes>, now: Time) {
+        self.active_at = now;
         let limit = mtu.map_or(SEGMENT_BYTES, |mtu| mtu.0.min(SEGMENT_BYTES));
         match self.packets.back_mut() {
             Some(last)
@@ -166,7 +181,19 @@ impl Sender {
 
     /// Returns the time of the next call of [`Sender::advance`].
     pub(super) fn next_time(&self) -> Time {
-        self.next_acknowledgement().min(self.retransmit_at).min(self.since + self.user_timeout)
+        let timer = self.probe_at().min(self.retransmit_at);
+        self.next_acknowledgement().min(timer).min(self.since + self.user_timeout)
+    }
+
+    /// Returns the time of the tail loss probe. A single packet may only await a delayed acknowledgement.
+    fn probe_at(&self) -> Time {
+        if self.has_probed || self.credit.is_some() {
+            Time::NEVER
+        } else if self.packets.len() > 1 {
+            self.retransmit_at.min(self.active_at + self.round_trip.times(2.0) + PROBE_MARGIN)
+        } else {
+            self.retransmit_at
+        }
     }
 
     pub(super) fn next_acknowledgement(&self) -> Time {
@@ -180,7 +207,14 @@ impl Sender {
         {
             self.acknowledge(first, now);
         }
-        if now >= self.retransmit_at {
+        if now >= self.probe_at() {
+            if let Some(last) = self.packets.iter_mut().rfind(|packet| matches!(packet.state, State::Sent(_)))
+            {
+                last.state = State::Lost;
+            }
+            self.has_probed = true;
+            self.restart_timer(now);
+        } else if now >= self.retransmit_at {
             for packet in self.packets.iter_mut().filter(|packet| matches!(packet.state, State::Sent(_))) {
                 packet.state = State::Lost;
             }
@@ -217,17 +251,21 @@ impl Sender {
             self.released = self.released.checked_sub(done).expect("packets without a gap are released");
             self.since = now;
             self.timeouts = 0;
+            self.has_probed = false;
             self.restart_timer(now);
             earned += usize::from(!shows_loss);
         }
         if self.credit.is_none() && shows_loss {
             self.credit = Some(0);
+            self.is_bulk |=
+                self.packets.iter().map(|packet| u64::from(packet.bytes)).sum::<u64>() > WINDOW_BYTES;
             self.restart_timer(now);
         }
         self.credit = self.credit.map(|credit| credit + earned);
     }
 
     fn restart_timer(&mut self, now: Time) {
+        self.active_at = now;
         self.retransmit_at =
             now + SimDuration::from(transport::retransmission_timeout(self.round_trip.0, self.timeouts));
     }

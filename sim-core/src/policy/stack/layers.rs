@@ -55,6 +55,15 @@ impl LayerState {
             Layer::Fallback => LayerState::Fallback,
         }
     }
+
+    pub(super) fn forget_outcomes(&mut self, layer: &Layer) {
+        match (self, LayerState::new(layer)) {
+            (LayerState::Bulkhead(_) | LayerState::SharedBulkhead(_) | LayerState::Coalesce(_), _) => {}
+            (LayerState::Shared(shared, _), _) => shared.lock().forget_outcomes(layer),
+            (LayerState::Concurrency(limit), LayerState::Concurrency(new)) => limit.restart_as(new),
+            (state, new) => *state = new,
+        }
+    }
 }
 
 /// Offers a call to a layer. Returns the decision (`Ok(true)` to proceed, `Ok(false)` to wait, `Err` to reject) and

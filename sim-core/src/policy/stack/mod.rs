@@ -72,6 +72,14 @@ impl Stack {
         }
     }
 
+    /// Returns the stack's `layers` to their first state. Calls in progress keep their slots.
+    #[doc(hidden)]
+    pub fn forget_outcomes(&mut self, layers: &[Layer]) {
+        for (state, layer) in self.layers.iter_mut().zip(layers) {
+            state.forget_outcomes(layer);
+        }
+    }
+
     /// Returns true if there are no layers, so each call is a single attempt.
     #[inline]
     #[must_use]

@@ -53,9 +53,9 @@ pub struct ServiceStats {
     pub p50_us: Option<(i64, i64)>,
     /// 99th percentile latency in microseconds: `(median window, worst window)`.
     pub p99_us: Option<(i64, i64)>,
-    /// Worker utilisation in percent: `(mean, max)` over all windows.
+    /// Worker utilisation in percent: the mean over the time of `rate`, and the maximum.
     pub utilisation: Option<(f64, i64)>,
-    /// Peak queue length per window: `(mean, max)` over all windows.
+    /// Peak queue length per window: the mean over the time of `rate`, and the maximum.
     pub queue: Option<(f64, i64)>,
 }
 
@@ -72,7 +72,7 @@ pub struct EdgeStats {
     pub failures: i64,
     /// Number of calls that got a degraded reply from a fallback, on this edge or downstream.
     pub lesser: i64,
-    /// The share of windows that ended with an open breaker; `None` without breakers.
+    /// The share of the windows under load that ended with an open breaker; `None` without breakers.
     pub open: Option<f64>,
 }
 
@@ -143,9 +143,10 @@ pub fn graph_stats(record: &Record) -> Option<GraphStats> {
         return None;
     }
     let sum = |name: String| measures_named(record, &name).iter().map(|measure| measure.value).sum::<i64>();
+    let load = LoadSpan::of(record);
     let edge = |(name, from, to): (&str, &str, &str)| {
         let breaker = measures_named(record, &Series::Breaker.of(name));
-        let open = breaker.iter().filter(|measure| measure.value == 2).count();
+        let until = load.end_for(measures_named(record, &Series::Calls.of(name)));
         EdgeStats {
             from: from.to_string(),
             to: to.to_string(),
@@ -153,7 +154,7 @@ pub fn graph_stats(record: &Record) -> Option<GraphStats> {
             attempts: sum(Series::Attempts.of(name)),
             failures: sum(Series::Failures.of(name)),
             lesser: sum(Series::Degraded.of(name)),
-            open: (!breaker.is_empty()).then(|| open as f64 / breaker.len() as f64),
+            open: load.mean(breaker, until, |state| i64::from(state == 2)),
         }
     };
     let traces = critical_path::traces(record);
@@ -166,14 +167,14 @@ pub fn graph_stats(record: &Record) -> Option<GraphStats> {
         shares.into_iter().map(|(name, time)| (name, time / whole.max(1.0))).collect();
     path.sort_by(|a, b| b.1.total_cmp(&a.1));
     Some(GraphStats {
-        services: services(record),
+        services: services(record, load),
         edges: edges(record).map(edge).collect(),
         path,
         traces: traces.len(),
     })
 }
 
-fn services(record: &Record) -> Vec<ServiceStats> {
+fn services(record: &Record, load: LoadSpan) -> Vec<ServiceStats> {
     let mut by_service: IndexMap<&str, BTreeMap<&str, Vec<Measure>>> = IndexMap::new();
     let names: IndexSet<&str> =
         (0..record.nodes.len()).map(|i| service_of(record, Peer::node(i as u32))).collect();
@@ -183,20 +184,20 @@ fn services(record: &Record) -> Vec<ServiceStats> {
             by_service.entry(service).or_default().entry(name).or_default().push(*measure);
         }
     }
-    // Compute rates only up to the last invocation, because the run merely drains after that.
-    let last_invoked = record.history.entries.iter().map(|entry| entry.invoked).max();
-    let last_invoked = last_invoked.unwrap_or(record.ended).min(record.ended);
     let one = |name: &str| {
         let by_name = by_service.get(name)?;
         let list = |what: &str| by_name.get(what).map_or(&[][..], Vec::as_slice);
         let sum = |what: &str| list(what).iter().map(|measure| measure.value).sum::<i64>();
-        let requests = sum("requests");
+        let (requests, until) = (sum("requests"), load.end_for(list("requests")));
+        let mean_and_max = |windows: &[Measure]| {
+            load.mean(windows, until, |value| value).zip(windows.iter().map(|measure| measure.value).max())
+        };
         Some(ServiceStats {
             name: name.to_string(),
             // Instances that the autoscaler never started record nothing, and are not counted.
             instances: list("requests").iter().map(|sample| sample.node).collect::<BTreeSet<Peer>>().len(),
             requests,
-            rate: requests as f64 / last_invoked.max(served_until(list("requests"))).as_secs_f64().max(1e-9),
+            rate: requests as f64 / until.as_secs_f64().max(1e-9),
             errors: sum("errors"),
             turned_away: sum("turned away"),
             p50_us: median_and_max(list("latency p50 us")),
@@ -206,6 +207,36 @@ fn services(record: &Record) -> Vec<ServiceStats> {
         })
     };
     names.into_iter().filter_map(one).collect()
+}
+
+/// The part of a run over which rates and means are taken. The run merely drains after it.
+#[derive(Clone, Copy)]
+struct LoadSpan {
+    last_invoked: Time,
+    window_ns: u64,
+}
+
+impl LoadSpan {
+    fn of(record: &Record) -> LoadSpan {
+        let last_invoked = record.history.entries.iter().map(|entry| entry.invoked).max();
+        LoadSpan {
+            last_invoked: last_invoked.unwrap_or(record.ended).min(record.ended),
+            window_ns: window(record).unwrap_or(0),
+        }
+    }
+
+    /// Returns the end for a service or an edge with these numbers of requests.
+    fn end_for(self, requests: &[Measure]) -> Time {
+        self.last_invoked.max(served_until(requests))
+    }
+
+    /// Returns the mean over the windows that begin by `until`.
+    fn mean(self, windows: &[Measure], until: Time, value: fn(i64) -> i64) -> Option<f64> {
+        let loaded = windows.iter().filter(|measure| measure.at.since(until).0 <= self.window_ns);
+        let (sum, count) =
+            loaded.fold((0, 0_u32), |(sum, count), measure| (sum + value(measure.value), count + 1));
+        (count > 0).then(|| sum as f64 / f64::from(count))
+    }
 }
 
 /// Returns the start of the window by whose end a service had completed 99% of its requests. For a queue consumer, this
@@ -229,12 +260,6 @@ fn median_and_max(list: &[Measure]) -> Option<(i64, i64)> {
     let mut values: Vec<i64> = list.iter().map(|measure| measure.value).collect();
     values.sort_unstable();
     Some((*values.get(values.len() / 2)?, *values.last()?))
-}
-
-fn mean_and_max(list: &[Measure]) -> Option<(f64, i64)> {
-    let max = list.iter().map(|measure| measure.value).max()?;
-    let sum: i64 = list.iter().map(|measure| measure.value).sum();
-    Some((sum as f64 / list.len() as f64, max))
 }
 
 #[cfg(test)]

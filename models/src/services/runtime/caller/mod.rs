@@ -52,6 +52,8 @@ pub(in crate::services) struct Caller {
 /// Runtime state of one outgoing edge.
 struct EdgeState {
     stack: Stack,
+    /// The settings of `stack`.
+    policies: Vec<Layer>,
     chance: f64,
     /// Index in `Caller::balancers`: that of this edge, or of the first one with which it shares a balancer.
     balancer: usize,
@@ -137,6 +139,7 @@ impl Caller {
             let repeats = |layer: &Layer| matches!(layer, Layer::Retry(_) | Layer::Hedge(_));
             EdgeState {
                 stack,
+                policies: edge.spec.policies.clone(),
                 chance: edge.spec.chance.get(),
                 balancer: owner.unwrap_or(index),
                 flights: Vec::new(),
@@ -168,6 +171,14 @@ impl Caller {
             me,
             was_reset: false,
         }
+    }
+
+    /// Forgets what the policies and balancers have learned, because their process has ended.
+    pub(in crate::services) fn forget_outcomes(&mut self) {
+        for edge in &mut self.edges {
+            edge.stack.forget_outcomes(&edge.policies);
+        }
+        self.balancers.iter_mut().for_each(Balancer::forget_outcomes);
     }
 
     /// Schedules the first health checks and discovery lookups.

@@ -251,6 +251,7 @@ impl Server {
         }
         self.disconnect(env);
         self.drop_dirty_keys(env);
+        env.caller.forget_outcomes();
     }
 
     /// Stops accepting calls and starts flushing dirty keys. Calls in progress continue.

@@ -51,7 +51,8 @@ pub struct Envoy {
     /// `timeout` of the route: time for all attempts, after which a request gets a 504. 0: no limit. Default: 15 s.
     pub timeout: SimDuration,
     /// `retry_on`: failures that are retried, such as `"connect-failure,reset"`, `"gateway-error"` or `"5xx"`. All but
-    /// the first include refused connections, resets and `per_try_timeout`. Default: none.
+    /// the first include refused connections, resets and `per_try_timeout`. For gRPC's `unavailable`, use the status 503.
+    /// Default: none.
     pub retry_on: String,
     /// `retriable_status_codes`: the statuses for the condition `retriable-status-codes`. Default: none.
     pub retriable_status_codes: Vec<u16>,

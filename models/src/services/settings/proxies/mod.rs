@@ -68,6 +68,10 @@ impl Proxy {
     pub(in crate::services) fn instances(&self) -> u32 {
         self.product().placement().instances
     }
+
+    pub(super) fn zones(&self) -> &[String] {
+        self.product().placement().zones
+    }
 }
 
 impl Service {

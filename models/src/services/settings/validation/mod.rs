@@ -6,6 +6,7 @@ mod connections;
 mod platform;
 pub(crate) mod steps;
 mod zero_time;
+mod zones;
 
 use sim_core::SimDuration;
 

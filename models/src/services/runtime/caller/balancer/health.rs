@@ -46,7 +46,7 @@ impl Balancer {
     /// Ejects an instance, unless it is ejected or too many others are.
     pub(in crate::services) fn eject(&mut self, instance: u32, now: Time) {
         if let Some(rules) = self.ejection.filter(|_| !self.is_ejected(instance, now))
-            && rules.may_eject(self.ejected(now), self.hosts.len())
+            && rules.may_eject(self.ejected(now), self.members().count())
         {
             self.hosts[instance as usize].eject(&rules, now);
         }
@@ -58,8 +58,20 @@ impl Balancer {
         self.hosts[instance as usize].ejection.is_ejected(now)
     }
 
+    /// Forgets what calls have shown about the instances, as a new process does.
+    pub(in crate::services) fn forget_outcomes(&mut self) {
+        for seen in &mut self.hosts {
+            seen.forget_outcomes(&self.config);
+        }
+    }
+
+    /// Returns the instances without the spare machines.
+    fn members(&self) -> impl Iterator<Item = &HostState> {
+        self.hosts.iter().filter(|seen| seen.registered)
+    }
+
     fn ejected(&self, now: Time) -> usize {
-        self.hosts.iter().filter(|seen| seen.ejection.is_ejected(now)).count()
+        self.members().filter(|seen| seen.ejection.is_ejected(now)).count()
     }
 
     /// Ejects the instances whose success rate is far below the mean (Envoy's success rate ejection).
@@ -74,7 +86,7 @@ impl Balancer {
         let mean = shares.iter().sum::<f64>() / count;
         let variance = shares.iter().map(|share| (share - mean) * (share - mean)).sum::<f64>() / count;
         let min_rate = mean - rate.deviations * libm::sqrt(variance);
-        let (mut ejected, all) = (self.ejected(now), self.hosts.len());
+        let (mut ejected, all) = (self.ejected(now), self.members().count());
         for seen in &mut self.hosts {
             let is_outlier =
                 shares.len() >= rate.hosts as usize && has_enough_calls(seen) && share(seen) < min_rate;

@@ -36,6 +36,12 @@ impl HostState {
         self.since = self.ejection.eject(rules, now);
     }
 
+    fn forget_outcomes(&mut self, config: &BalancerConfig) {
+        (self.failures, self.calls, self.successes) = (0, 0, 0);
+        self.ejection = EjectionState::default();
+        self.breaker = config.breaker.map(Breaker::new);
+    }
+
     /// Returns whether the instance is registered, passes health checks and is not ejected.
     fn is_available(&self, now: Time) -> bool {
         self.registered && self.healthy && !self.ejection.is_ejected(now)
@@ -127,6 +133,7 @@ impl Balancer {
         for (index, seen) in self.hosts.iter_mut().enumerate() {
             let listed = instances.contains(&(index as u32));
             if listed && !seen.registered {
+                seen.forget_outcomes(&self.config);
                 seen.since = now;
             }
             seen.registered = listed;

@@ -114,7 +114,12 @@ impl Caller {
     }
 
     pub(in crate::services) fn on_pong(&mut self, port: Port, now: Time) {
-        self.pools.find(port).into_iter().for_each(|(lane, index)| lane.connections[index].hear(now));
+        let Some((lane, index)) = self.pools.find(port) else { return };
+        let connection = &mut lane.connections[index];
+        match connection.state {
+            State::Connecting => connection.answer_due = connection.expires,
+            _ => connection.hear(now),
+        }
     }
 
     pub(in crate::services) fn on_pool_timer(&mut self, lane: LaneId, now: Time) {
