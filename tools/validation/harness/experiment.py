@@ -28,6 +28,7 @@ class Experiment:
     seeds: int = 40
     set: list[str] = field(default_factory=list)
     policy: str = ""
+    series: int = 1
     changed: str = ""
     remark: str = ""
 
