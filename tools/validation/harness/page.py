@@ -25,7 +25,7 @@ machine, so these numbers say nothing about real networks, disks or large data."
 
 RANKING_METHOD = """\
 Each pair of rows compares two policies. A difference within its own 95% confidence interval is a tie. A real tie
-neither confirms nor refutes Squall's ranking."""
+neither confirms nor refutes Squall's ranking. A later series tests the model as corrected after the earlier ones."""
 
 
 def headline(results: list[Result]) -> str:
@@ -70,13 +70,18 @@ def ranking_row(ranking: Ranking) -> str:
     if ranking.first != ranking.predicted:
         predicted += f" (at first: {ranking.first})"
         agrees += f" (at first: {verdict(ranking.first)})"
-    return f"| {ranking.title} | {ranking.real} | {predicted} | {agrees} |"
+    return f"| {ranking.series} | {ranking.title} | {ranking.real} | {predicted} | {agrees} |"
+
+
+def score(ranked: list[Ranking]) -> str:
+    return f"{sum(ranking.first == ranking.real != TIE for ranking in ranked)} of {len(ranked)}"
 
 
 def ranking_table(ranked: list[Ranking]) -> list[str]:
-    right = sum(ranking.first == ranking.real != TIE for ranking in ranked)
-    summary = f"**The first predictions named the better policy in {right} of {len(ranked)} comparisons.**"
-    head = ["| comparison | better, real | better, predicted | agrees |", "|---|---|---|---|"]
+    groups = itertools.groupby(ranked, lambda ranking: ranking.series)
+    scores = ", ".join(f"{score(list(own))} in series {series}" for series, own in groups)
+    summary = f"**The first predictions named the better policy in {score(ranked)} comparisons:** {scores}."
+    head = ["| series | comparison | better, real | better, predicted | agrees |", "|--:|---|---|---|---|"]
     return [summary, RANKING_METHOD, "", *head, *map(ranking_row, ranked), ""]
 
 

@@ -13,6 +13,7 @@ TIE = "tie"
 class Ranking:
     """The better policy, or `TIE`, by the recordings, the first predictions and the current predictions."""
 
+    series: int
     title: str
     real: str
     first: str
@@ -26,7 +27,7 @@ class Ranking:
             return (one if ones.mean < others.mean else other).experiment.policy
 
         real, first = better(one.real, other.real), better(one.first, other.first)
-        return Ranking(one.experiment.title, real, first, better(one.predicted, other.predicted))
+        return Ranking(one.experiment.series, one.experiment.title, real, first, better(one.predicted, other.predicted))
 
 
 def rankings(results: list[Result]) -> list[Ranking]:
