@@ -234,3 +234,33 @@ fn a_blocked_reply_is_repeated_only_if_its_machine_has_power() {
         assert_eq!(run.metrics["operations_ok"], successes, "{crash}");
     }
 }
+
+#[test]
+fn a_reset_ends_all_calls_of_its_connection() {
+    let outage = fault("5s", "Crash(LoseUnsynced)", "3s");
+    let set = [&kept("Grpc()"), "api.steps=[Work(500ms)]", "load.api=Replay([4.8s, 10s])", &outage];
+    assert_near(outcome(GRAPH, &set).record.history.entries[0].completed.as_secs_f64(), 10.0, 0.01);
+}
+
+#[test]
+fn a_new_connection_of_a_rebooted_proxy_inherits_no_loss() {
+    let text = GRAPH.replace("to: api", "to: front").replace("load: {api", "load: {front");
+    let set = [
+        r#"model.Service.proxies={"front": Envoy(upstream: "api")}"#,
+        "api.steps=[Work(500ms)]",
+        "load.front=Replay([4.8s, 10s])",
+        &fault("5s", "Crash(LoseUnsynced)", "4s").replace("api0", "front0"),
+    ];
+    assert!(outcome(&text, &set).record.history.entries[1].is_ok());
+}
+
+#[test]
+fn a_call_that_a_store_passes_to_a_silent_leader_ends() {
+    let text = GRAPH
+        .replace("services: {api: {workers: 1000, steps: []}}", "stores: {api: {nodes: 3, model: Raft}}");
+    let outage =
+        r#"faults=[(when: At(5s), target: Role("leader"), fault: Crash(LoseUnsynced), duration: 3s)]"#;
+    let run = outcome(&text, &[TCP, "load.api=Replay([5.01s, 5.02s, 5.03s, 5.04s])", outage]);
+    assert_eq!(run.metrics["operations_failed"], 4.0);
+    assert!(run.record.history.entries.iter().all(|entry| entry.completed.as_secs_f64() < 9.0));
+}

@@ -5,7 +5,7 @@ use sim_core::Peer;
 use super::{Role, ServiceNode};
 use crate::services::messages::address::{FIRST_PROXY_PORT, Port};
 use crate::services::messages::ending::Ending;
-use crate::services::messages::{Ctx, Message};
+use crate::services::messages::{Ctx, DbCall, HEADER_BYTES, Message};
 use crate::services::plan::{Part, Plan};
 use crate::services::policy::{Outcome, Token};
 use crate::services::runtime::caller::OutgoingAttempt;
@@ -73,6 +73,11 @@ impl ServiceNode {
             | Message::Cancel { port: Some(port), .. }
             | Message::Ping { port } => Some(Wake::ConnectionLost { port }),
             Message::Call { edge, attempt, .. } => Some(Wake::AttemptLost { callee: to, edge, attempt }),
+            Message::Ask(asked) => {
+                let Role::Store(database) = &mut self.role else { return None };
+                database.lost_forwards.push(asked);
+                Some(Wake::ForwardsLost)
+            }
             Message::Return { port: Some(port), .. } | Message::GoAway { port } | Message::Pong { port } => {
                 self.role.listener()?.on_close((to, port));
                 None
@@ -88,6 +93,14 @@ impl ServiceNode {
         match (wake, &mut self.role) {
             (Wake::ConnectionLost { port }, _) => {
                 self.caller.on_connection_lost(port, &mut Env { plan, part, timers, ctx });
+            }
+            (Wake::ForwardsLost, Role::Store(database)) => {
+                for asked in database.lost_forwards.drain(..) {
+                    ctx.send(
+                        asked.caller,
+                        DbCall { reply_bytes: HEADER_BYTES, ..asked }.reply(Outcome::Reset),
+                    );
+                }
             }
             (Wake::AttemptLost { callee, edge, attempt }, Role::Proxy(relay)) => {
                 ctx.mark("connection lost");
@@ -129,6 +142,12 @@ impl ServiceNode {
         ctx: &mut Ctx<'_>,
     ) -> bool {
         self.caller.resend(edge, attempt, port, &mut Env { plan, part, timers: &mut self.timers, ctx })
+    }
+
+    /// Returns true if a reset has ended all calls of a shared connection.
+    #[cold]
+    pub(super) fn reset_streams(&mut self, port: Port, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) -> bool {
+        self.caller.reset_streams(port, &mut Env { plan, part, timers: &mut self.timers, ctx })
     }
 
     /// Queues an attempt for a connection of its edge's pool.

@@ -29,6 +29,8 @@ impl ServiceNode {
             Message::Call { .. } => self.on_call(arrived, from, &message, part, ctx),
             Message::Return { attempt, edge, outcome: Outcome::Refused, port: Some(port), .. }
                 if self.resend((edge, Token::from_raw(attempt)), port, plan, part, ctx) => {}
+            Message::Return { outcome: Outcome::Reset, port: Some(port), .. }
+                if self.reset_streams(port, plan, part, ctx) => {}
             Message::Return { attempt, edge, outcome, .. } => {
                 let (attempt, ending) = (Token::from_raw(attempt), Ending::of_reply(outcome));
                 if let Some(tag) = self.caller.on_reply_fast(plan, part, edge, attempt, ending, ctx) {

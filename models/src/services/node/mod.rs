@@ -156,7 +156,10 @@ impl Node for ServiceNode {
             let now = ctx.now();
             match &part.kind {
                 PartKind::Service(spec, _) if node.is_paused() && buffers_message(&message, spec.probe) => {
-                    if let Message::Open { port } = message {
+                    if let Message::Open { port } = message
+                        && transit::tcp(plan, (from, ctx.me()), &message)
+                            .is_some_and(|tcp| tcp.user_timeout.is_some())
+                    {
                         ctx.send(from, Message::Pong { port });
                     }
                     node.pause_buffer.push(BufferedEvent::Message(now, from, message));

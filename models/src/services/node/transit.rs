@@ -80,7 +80,10 @@ pub(super) fn tcp(plan: &Plan, link @ (from, to): (Peer, Peer), message: &Messag
     if !retransmits {
         return None;
     }
-    let connection = connection(plan, link, message).unwrap_or(Connection::OfMessage(content_hash(message)));
+    let connection = match *message {
+        Message::Connect { edge } if edge >= FIRST_PROXY_PORT => Connection::Proxied(edge, from),
+        _ => connection(plan, link, message).unwrap_or(Connection::OfMessage(content_hash(message))),
+    };
     let user_timeout = match connection {
         Connection::Pooled(port, caller) if caller == from => {
             plan.part_of(from).pools.get(usize::from(port.pool))?.rules.tcp_user_timeout

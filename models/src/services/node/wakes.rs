@@ -35,7 +35,7 @@ impl ServiceNode {
                 self.with_database(part, ctx, |database, host| database.on_cores_timer(round, host));
             }
             Wake::Pool { pool, lane } => self.caller.on_pool_timer((pool, lane), ctx.now()),
-            Wake::ConnectionLost { .. } | Wake::AttemptLost { .. } => {
+            Wake::ConnectionLost { .. } | Wake::AttemptLost { .. } | Wake::ForwardsLost => {
                 self.fail_lost_calls(wake, plan, part, ctx)
             }
             Wake::Accepted { caller, port } => {

@@ -49,6 +49,8 @@ pub(crate) enum Wake {
     ConnectionLost { port: Port },
     /// TCP has given up the connection that an attempt has to itself.
     AttemptLost { callee: Peer, edge: u16, attempt: u64 },
+    /// TCP has given up calls that this node of a store had passed on.
+    ForwardsLost,
     /// An accepted connection may be too old, or idle for too long.
     Accepted { caller: Peer, port: Port },
     /// The next stage of a deployment begins.

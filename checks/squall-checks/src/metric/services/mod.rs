@@ -230,12 +230,13 @@ impl LoadSpan {
         self.last_invoked.max(served_until(requests))
     }
 
-    /// Returns the mean over the windows that begin by `until`.
+    /// Returns the mean over the first window and those whose middle comes by `until`.
     fn mean(self, windows: &[Measure], until: Time, value: fn(i64) -> i64) -> Option<f64> {
-        let loaded = windows.iter().filter(|measure| measure.at.since(until).0 <= self.window_ns);
+        let last = until.0.saturating_add(self.window_ns / 2).max(windows.first()?.at.0);
+        let loaded = windows.iter().filter(|measure| measure.at.0 <= last);
         let (sum, count) =
             loaded.fold((0, 0_u32), |(sum, count), measure| (sum + value(measure.value), count + 1));
-        (count > 0).then(|| sum as f64 / f64::from(count))
+        Some(sum as f64 / f64::from(count))
     }
 }
 

@@ -48,6 +48,8 @@ pub(crate) struct Database {
     last_forward: Option<Peer>,
     /// Calls that wait for the store's first leader.
     early_calls: Vec<DbCall>,
+    /// The calls that this node has failed to pass on, until their callers are told.
+    pub(in crate::services) lost_forwards: Vec<DbCall>,
     /// Whether this node has given a reply other than that it knows no leader.
     has_joined: bool,
 }
@@ -91,6 +93,7 @@ impl Database {
             queries,
             last_forward: None,
             early_calls: Vec::new(),
+            lost_forwards: Vec::new(),
             has_joined: false,
         })
     }

@@ -39,6 +39,7 @@ impl HostState {
     fn forget_outcomes(&mut self, config: &BalancerConfig) {
         (self.failures, self.calls, self.successes) = (0, 0, 0);
         self.ejection = EjectionState::default();
+        self.since = Time::ZERO;
         self.breaker = config.breaker.map(Breaker::new);
     }
 

@@ -113,6 +113,14 @@ impl Caller {
         }
     }
 
+    /// Ends all calls of a connection that the callee has reset. Returns false unless calls share it.
+    pub(in crate::services) fn reset_streams(&mut self, port: Port, env: &mut Env<'_, '_>) -> bool {
+        let found = self.pools.find(port).filter(|(lane, index)| lane.connections[*index].calls > 1);
+        let Some((_, index)) = found else { return false };
+        self.abort_connection((port.pool, port.lane), index, env);
+        true
+    }
+
     pub(in crate::services) fn on_pong(&mut self, port: Port, now: Time) {
         let Some((lane, index)) = self.pools.find(port) else { return };
         let connection = &mut lane.connections[index];
