@@ -73,13 +73,7 @@ pub(crate) fn under_loss(scenario: &Scenario) -> Option<Warning> {
     let model = scenario.model.get().capabilities().infrastructure?;
     let loses =
         |link: &LinkConfig| link.loss != Ratio::ZERO || link.corrupt != Ratio::ZERO || link.burst.is_some();
-    let has_lossy_link =
-        scenario.network.topology.as_ref().map_or(loses(&scenario.network.link), |topology| {
-            [&topology.within_zone, &topology.between_regions]
-                .into_iter()
-                .chain(&topology.within_region)
-                .any(loses)
-        });
+    let has_lossy_link = links(&scenario.network).into_iter().any(loses);
     let faults = scenario.faults.iter().filter(|line| match line.fault {
         Fault::Loss(share) | Fault::Corrupt(share) => share != Ratio::ZERO,
         Fault::BurstLoss(_) => true,
@@ -88,6 +82,12 @@ pub(crate) fn under_loss(scenario: &Scenario) -> Option<Warning> {
     let is_lossy = |group: &str| has_lossy_link || faults.clone().any(|line| may_hit(&line.target, group));
     let (field, reason) = model.warning_under_loss(&is_lossy)?;
     Some(Warning::Doubtful { setting: format!("model.{}.{field}", scenario.model.name()), reason })
+}
+
+/// Returns the settings of the links that the network uses.
+pub(crate) fn links(network: &NetworkSpec) -> Vec<&LinkConfig> {
+    let Some(topology) = &network.topology else { return vec![&network.link] };
+    [&topology.within_zone, &topology.between_regions].into_iter().chain(&topology.within_region).collect()
 }
 
 fn may_hit(target: &Target, group: &str) -> bool {

@@ -264,3 +264,13 @@ fn a_call_that_a_store_passes_to_a_silent_leader_ends() {
     assert_eq!(run.metrics["operations_failed"], 4.0);
     assert!(run.record.history.entries.iter().all(|entry| entry.completed.as_secs_f64() < 9.0));
 }
+
+#[test]
+fn only_heavy_random_loss_on_tcp_has_a_caveat() {
+    let has_caveat = |set: &[&str]| outcome(GRAPH, set).caveats.contains(&Caveat::HeavyLoss);
+    assert!(
+        has_caveat(&[TCP, "network.link.loss=15%"]) && has_caveat(&[TCP, &fault("1s", "Loss(30%)", "5s")])
+    );
+    assert!(!has_caveat(&[TCP, "network.link.loss=10%", &fault("1s", "Loss(100%)", "1s")]));
+    assert!(!has_caveat(&["network.link.loss=15%"]));
+}

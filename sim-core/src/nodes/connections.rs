@@ -28,6 +28,8 @@ pub struct Tcp {
 }
 
 impl Tcp {
+    /// The mark of a packet that is sent again.
+    pub const RETRANSMITTED: &'static str = "retransmitted";
     /// The mark of a loss with more data in flight than an initial congestion window holds.
     pub const BULK_LOSS: &'static str = "loss in a bulk transfer";
 }

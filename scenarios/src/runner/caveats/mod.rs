@@ -12,7 +12,7 @@ use sim_core::__private::{Escape, Fault, PlannedFault, Record, Tcp};
 use sim_core::{Entry, Load, Peer, Target, Time};
 
 use crate::format::schema::Scenario;
-use crate::format::warnings::Warning;
+use crate::format::warnings::{Warning, links};
 use crate::runner::verdicts::load_interval;
 
 /// A reason for doubt. Faults are indexes into the scenario's `faults`.
@@ -60,6 +60,8 @@ pub enum Caveat {
     },
     /// TCP has repaired a loss with so much data in flight that a congestion window would have slowed it.
     NoCongestionControl,
+    /// TCP has met more random loss than that at which it agrees with the recordings of real gRPC.
+    HeavyLoss,
     /// No async task came to the places of some delays that the scenario lists.
     DelayNeverApplied {
         unused: u64,
@@ -130,6 +132,7 @@ pub(crate) fn of_run(scenario: &Scenario, record: &Record, unfinished: Vec<Unfin
     }
     caveats.extend(of_lost_zones(scenario, record));
     caveats.extend(record.marks.contains_key(Tcp::BULK_LOSS).then_some(Caveat::NoCongestionControl));
+    caveats.extend(of_heavy_loss(scenario, record));
     let services = record.marks.keys().filter_map(|mark| mark.strip_prefix(PAST_RECORDED_LOAD));
     let mut services: Vec<String> = services.map(String::from).collect();
     services.sort_unstable();
@@ -167,6 +170,16 @@ fn blocked_clients(scenario: &Scenario, record: &Record, unfinished: &[Unfinishe
         let is_blocked = waits.clone().map(|wait| wait as f64).sum::<f64>() > all_time / 20.0;
         is_blocked.then_some(Caveat::ClientsBlocked { longest_ns: waits.max()? })
     })
+}
+
+fn of_heavy_loss(scenario: &Scenario, record: &Record) -> Option<Caveat> {
+    record.marks.get(Tcp::RETRANSMITTED)?;
+    let injected = record.faults.iter().filter_map(|fault| match scenario.faults.get(fault.line)?.fault {
+        Fault::Loss(share) => Some(share),
+        _ => None,
+    });
+    let mut shares = injected.chain(links(&scenario.network).into_iter().map(|link| link.loss));
+    shares.any(|share| 0.1 < share.get() && share.get() < 1.0).then_some(Caveat::HeavyLoss)
 }
 
 /// Says how replicated services fare if the scenario loses a zone.
@@ -234,6 +247,7 @@ impl Caveat {
                 | Caveat::FewOperations { .. }
                 | Caveat::NoSuccess { .. }
                 | Caveat::NothingToRecoverFrom
+                | Caveat::HeavyLoss
                 | Caveat::FaultNeverInjected { .. }
                 | Caveat::FaultWithoutEffect { .. }
         )

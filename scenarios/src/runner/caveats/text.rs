@@ -14,6 +14,8 @@ const NAMES_MAX: usize = 12;
 const NO_READ_AFTER_WRITE: &str = "no operation could see an update of its key, so `linearizable` has tested little; mix \
                                    reads and writes on fewer keys";
 
+const HEAVY_LOSS: &str = "above 10% packet loss, this TCP recovers more slowly than that of Linux; real gRPC had up to \
+                          55% fewer errors";
 const NO_CONGESTION_CONTROL: &str = "packets were lost with over 14 kB in flight on a connection; real TCP then slows down, \
                                      so these transfers are too fast";
 
@@ -64,6 +66,7 @@ impl fmt::Display for Caveat {
             Caveat::SurvivesZone { nodes } => f.write_str(&survivors(nodes)),
             Caveat::FailsWithZone { nodes } => f.write_str(&casualties(nodes)),
             Caveat::NoCongestionControl => f.write_str(NO_CONGESTION_CONTROL),
+            Caveat::HeavyLoss => f.write_str(HEAVY_LOSS),
             Caveat::PastRecordedLoad { services } => f.write_str(&past_load(services)),
             Caveat::Assumed { numbers } => write!(
                 f,

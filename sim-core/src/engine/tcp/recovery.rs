@@ -236,7 +236,7 @@ impl Core {
             self.mark(route.link.0, Tcp::BULK_LOSS);
         }
         if is_repeat {
-            self.mark(route.link.0, "retransmitted");
+            self.mark(route.link.0, Tcp::RETRANSMITTED);
         }
     }
 
