@@ -99,7 +99,7 @@ pub mod vec_growth {
 }
 pub use crate::faults::target::unknown_name_error;
 pub use crate::faults::{FaultArea, FaultKind};
-pub use crate::nodes::{Connections, Hosting, Tcp, Transit, UserLocation, UserNodes};
+pub use crate::nodes::{Connections, Hosting, Sidecars, Tcp, Transit, UserLocation, UserNodes};
 pub use crate::records::{Abort, DeadlockReport, FaultParameters, Limit, MarkSpan, Unready};
 
 /// For the `compat` modules of the other crates.

@@ -145,7 +145,7 @@ impl Core {
             groups,
             network,
             recoveries: Recoveries::default(),
-            hosting: config.hosting,
+            sidecars: config.hosting.sidecars,
             clients,
             plan: Plan::new(config.faults, names, config.schedule.heal_at),
             streams,

@@ -16,7 +16,7 @@ use crate::env::disk::DiskConfig;
 use crate::env::fingerprint::Fingerprint;
 use crate::env::network::Network;
 use crate::env::random::Streams;
-use crate::nodes::{Hosting, Reply, Request, RequestId};
+use crate::nodes::{Reply, Request, RequestId, Sidecars};
 use crate::policy::failures::FailureKind;
 use crate::records::{Measure, Record};
 use crate::types::peer::Peer;
@@ -43,7 +43,7 @@ pub(super) struct Core {
     pub(super) streams: Streams,
     pub(super) network: Network,
     pub(super) recoveries: Recoveries,
-    pub(super) hosting: Hosting,
+    pub(super) sidecars: Sidecars,
     pub(super) clients: Clients,
     pub(super) plan: Plan,
     pub(super) tie_break: Option<u64>,

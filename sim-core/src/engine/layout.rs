@@ -64,6 +64,8 @@ impl Layout<'_> {
         if self.node_count() > MAX_NAMED_NODES {
             return names;
         }
+        names.nodes.reserve_exact(self.node_count() as usize);
+        names.groups.reserve_exact(self.node_count() as usize);
         let mut numbers: indexmap::IndexMap<&str, u32> = indexmap::IndexMap::new();
         for group in &self.groups {
             let number = numbers.entry(group.name).or_insert(0);

@@ -218,7 +218,7 @@ impl Core {
         message: (u32, &'static str),
         transit: Transit,
     ) -> MessageDelivery {
-        if self.hosting.is_loopback(link) {
+        if self.sidecars.is_loopback(link) {
             return self.network.decide_on_loopback(
                 &self.streams,
                 link,

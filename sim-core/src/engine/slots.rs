@@ -37,6 +37,8 @@ pub(super) struct ColdSlot {
     pub(super) group: u16,
     /// Number of active faults that keep the node down.
     pub(super) down: u16,
+    /// Whether the node has not booted since a power loss.
+    pub(super) is_powerless: bool,
 }
 
 /// The sequence number of the last event that a node scheduled.

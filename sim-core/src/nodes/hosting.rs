@@ -12,39 +12,43 @@ pub struct Hosting {
     pub replicated: Vec<Peer>,
     /// Nodes that would be replicated, but for a list of zones that is long enough to place them.
     pub placed: Vec<Peer>,
-    /// Each sidecar, with the node whose machine it shares. Messages between the two cross no network.
-    pub sidecars: BTreeMap<Peer, Peer>,
+    /// The nodes that run on another node's machine.
+    pub sidecars: Sidecars,
 }
+
+/// Each sidecar, with the node whose machine it shares. Messages between the two cross no network.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Sidecars(pub BTreeMap<Peer, Peer>);
 
 impl Hosting {
     /// Takes these nodes out of the `zones` that faults target. A replicated node stays in a region or a zone that is
     /// the only one.
     pub(crate) fn leave_zones(&self, zones: &mut [String], topology: Option<&Topology>) {
         let only_region = topology.filter(|all| all.regions.len() == 1).and_then(|all| all.regions.first());
-        for node in self.replicated.iter().chain(self.sidecars.keys()) {
+        for node in self.replicated.iter().chain(self.sidecars.0.keys()) {
             let Some(zone) = zones.get_mut(node.index()) else { continue };
-            match only_region.filter(|_| !self.is_sidecar(*node)) {
+            match only_region.filter(|_| !self.sidecars.contains(*node)) {
                 Some((region, its_zones)) if its_zones.len() > 1 => zone.clone_from(region),
                 Some(_) => {}
                 None => zone.clear(),
             }
         }
     }
+}
 
-    pub(crate) fn is_sidecar(&self, node: Peer) -> bool {
-        self.sidecars.contains_key(&node)
+impl Sidecars {
+    pub(crate) fn contains(&self, node: Peer) -> bool {
+        self.0.contains_key(&node)
     }
 
     #[inline]
     pub(crate) fn is_loopback(&self, (from, to): (Peer, Peer)) -> bool {
-        !self.sidecars.is_empty()
-            && (self.sidecars.get(&from) == Some(&to) || self.sidecars.get(&to) == Some(&from))
+        !self.0.is_empty() && (self.0.get(&from) == Some(&to) || self.0.get(&to) == Some(&from))
     }
 
     /// Returns the sidecars of `nodes` that are not among them.
-    pub(crate) fn sidecars_of(&self, nodes: &[Peer]) -> Vec<Peer> {
-        let beside =
-            self.sidecars.iter().filter(|(sidecar, host)| nodes.contains(host) && !nodes.contains(sidecar));
+    pub(crate) fn of(&self, nodes: &[Peer]) -> Vec<Peer> {
+        let beside = self.0.iter().filter(|(sidecar, host)| nodes.contains(host) && !nodes.contains(sidecar));
         beside.map(|(sidecar, _)| *sidecar).collect()
     }
 }

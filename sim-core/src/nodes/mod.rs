@@ -27,7 +27,7 @@ use crate::types::vocabulary::Vocabulary;
 pub use connections::{Connections, Tcp};
 pub use context::{Context, ScheduledWork};
 pub use effect::{Effect, Status};
-pub use hosting::Hosting;
+pub use hosting::{Hosting, Sidecars};
 use payload::PayloadItem;
 pub use request::{Reply, Request, RequestId, Token};
 pub use users::{Transit, UserLocation, UserNodes};

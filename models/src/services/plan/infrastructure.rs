@@ -36,6 +36,7 @@ impl Infrastructure for Service {
                 let first = plan.parts[usize::from(edge.to)].first;
                 hosting
                     .sidecars
+                    .0
                     .extend((0..part.count).map(|index| (Peer::node(first + index), node(index))));
             }
         }

@@ -22,7 +22,7 @@ impl Core {
         let change = match fault {
             Fault::Partition { shape, clients, share, only } => {
                 let mut nodes: Vec<Peer> = self.exposed_nodes().map(Peer::node).collect();
-                nodes.retain(|node| !self.hosting.is_sidecar(*node) || targets.contains(node));
+                nodes.retain(|node| !self.sidecars.contains(*node) || targets.contains(node));
                 if !clients && matches!(self.plan.lines[line].spec.target, Target::Zone(_)) {
                     // Users who only have this zone's latencies belong to no side.
                     let is_near = |user: &Peer| {
@@ -73,7 +73,7 @@ impl Core {
     /// Adds the sidecars of a set's nodes, except those to which the fault gives a side by name.
     fn with_sidecars(&self, set: PeerSet, named: &[Peer]) -> PeerSet {
         let PeerSet::These(mut peers) = set else { return set };
-        let sidecars = self.hosting.sidecars_of(&peers);
+        let sidecars = self.sidecars.of(&peers);
         peers.extend(sidecars.into_iter().filter(|node| !named.contains(node)));
         PeerSet::of(peers)
     }

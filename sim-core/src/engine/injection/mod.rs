@@ -180,7 +180,7 @@ impl Injector<'_> {
         if matches!(spec.fault, Fault::Crash(_) | Fault::Restart) {
             exposed.end -= core.node_traits.lasting_nodes;
         }
-        let is_sidecar = |node: Peer| core.hosting.is_sidecar(node);
+        let is_sidecar = |node: Peer| core.sidecars.contains(node);
         let mut targets =
             spec.target.resolve(&core.plan.names, (exposed.clone(), &is_sidecar), role, progress, cause, rng);
         targets.retain(|peer| peer.is_client() || peer.raw() < exposed.end);
@@ -205,7 +205,7 @@ impl Injector<'_> {
         {
             // A sidecar outlives its application, but not their machine.
             machines.extend(&targets);
-            let sidecars = core.hosting.sidecars_of(&machines);
+            let sidecars = core.sidecars.of(&machines);
             targets.extend(sidecars.into_iter().filter(|node| self.is_running(*node)));
         }
         targets

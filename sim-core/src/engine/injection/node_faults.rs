@@ -108,6 +108,7 @@ impl dyn AnyWorld + '_ {
         }
         self.injector().crash(node, how, ProcessEvent::Crashed)?;
         if how != Crash::KeepAll {
+            self.core().cold_slots[node.index()].is_powerless = true;
             self.core().recoveries.on_power_loss(node);
         }
         ControlFlow::Continue(())

@@ -35,7 +35,7 @@ impl Core {
             if let Some(disk) = &mut rest.disk {
                 self.plan.unnoticed.notice(disk.damaged_by.drain(..));
             }
-            self.recoveries.on_boot(node);
+            rest.is_powerless = false;
             self.record_process_event(node, ProcessEvent::Up, observer)?;
         }
         self.hash_event(u64::from(node.raw()), Kind::Boot, node, u64::from(boot));

@@ -23,7 +23,7 @@ impl<N: EngineNode> World<N> {
 
     /// Returns whether a message travels by TCP to a machine without power, which cannot even refuse it.
     pub(super) fn meets_silence(&self, link: (Peer, Peer), message: &N::Message) -> bool {
-        self.core.recoveries.is_powerless(link.1)
+        self.core.is_powerless(link.1)
             && self.configs.first().is_some_and(|config| N::tcp_of(config, link, message).is_some())
     }
 
@@ -57,7 +57,7 @@ impl<N: EngineNode> World<N> {
         }
         self.core.add_lost(id, self.held(tie, slot));
         if self.slots[link.0.index()].state.is_none() {
-            self.core.recoveries.orphan(id);
+            self.core.recoveries.orphan(id, self.core.is_powerless(link.0));
         }
         count
     }

@@ -1,6 +1,6 @@
 //! The connections that are recovering from a loss, and their packets on the network.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use super::sender::{Held, Sender, State};
@@ -22,8 +22,6 @@ pub(in crate::engine) struct Recoveries {
     by_id: BTreeMap<u32, Recovery>,
     /// The recoveries that new messages join.
     ids: BTreeMap<ConnectionKey, u32>,
-    /// The nodes that have not booted since a power loss.
-    powerless: BTreeSet<Peer>,
     count: u32,
     /// Sequence number of the last event. It counts down, apart from the engine's own.
     seq: u32,
@@ -59,25 +57,14 @@ impl Recoveries {
 
     /// Stops the kernel of a node whose process has ended.
     pub(in crate::engine) fn on_power_loss(&mut self, node: Peer) {
-        self.powerless.insert(node);
         for recovery in self.by_id.values_mut() {
             recovery.is_over |= recovery.route.link.0 == node;
         }
     }
 
-    pub(in crate::engine) fn on_boot(&mut self, node: Peer) {
-        self.powerless.remove(&node);
-    }
-
-    pub(super) fn is_powerless(&self, node: Peer) -> bool {
-        self.powerless.contains(&node)
-    }
-
     /// Notes that the sender's process had ended before the recovery began.
-    pub(super) fn orphan(&mut self, id: u32) {
+    pub(super) fn orphan(&mut self, id: u32, is_powerless: bool) {
         self.detach(id);
-        let sender = self.get(id).route.link.0;
-        let is_powerless = self.is_powerless(sender);
         let recovery = self.get(id);
         recovery.is_orphan = true;
         recovery.is_over |= is_powerless;
@@ -107,6 +94,10 @@ fn key((from, to): (Peer, Peer), tcp: Tcp) -> ConnectionKey {
 }
 
 impl Core {
+    pub(super) fn is_powerless(&self, node: Peer) -> bool {
+        self.cold_slots[node.index()].is_powerless
+    }
+
     /// Returns false if [`Core::must_wait`] is false for every message.
     #[inline]
     pub(in crate::engine) fn may_wait(&self) -> bool {
@@ -149,7 +140,7 @@ impl Core {
             sample: store_sample(),
             armed: Time::NEVER,
             is_orphan: false,
-            is_half_open: self.recoveries.is_powerless(link.1),
+            is_half_open: self.is_powerless(link.1),
             is_over: false,
         };
         let id = self.recoveries.count;
@@ -222,7 +213,7 @@ impl Core {
 
     fn send_packet(&mut self, id: u32, index: usize) {
         let route = self.recoveries.get(id).route;
-        let has_receiver = !self.recoveries.is_powerless(route.link.1);
+        let has_receiver = !self.is_powerless(route.link.1);
         let sender = &mut self.recoveries.get(id).sender;
         let packet = &sender.packets[index];
         let is_repeat = packet.state == State::Lost;
