@@ -172,7 +172,7 @@ fn zones_autoscalers_and_stores_have_their_capacities() {
     let found = bench.json(&["capacity", "model.yaml", "--seeds=1", "--require=latency_ms_p99<=1s"]);
     for (name, rate, of) in [
         ("healthy", 150.0, "web"),
-        ("an instance of web down, with health checks", 125.0, "web"),
+        ("an instance of web down", 125.0, "web"),
         ("zone b down, with health checks", 100.0, "web"),
         ("failover of db, with health checks", 150.0, "web"),
         ("db half as fast", 100.0, "db"),

@@ -42,8 +42,9 @@ fn availability(bench: &Workbench, rules: &str, overrides: &[&str]) -> f64 {
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_mesh_retries_a_refused_connection_by_default_and_never_panics() {
     let bench = traced("defaults", usize::MAX);
-    assert!(availability(&bench, &route("timeout: 2s"), &[CRASH]) > 0.99);
-    assert!(availability(&bench, &route("retries: {attempts: 0}"), &[CRASH]) < 0.95);
+    let unnoticed = [CRASH, "api.endpoint_delay=10s"];
+    assert!(availability(&bench, &route("timeout: 2s"), &unnoticed) > 0.99);
+    assert!(availability(&bench, &route("retries: {attempts: 0}"), &unnoticed) < 0.95);
     let ejection =
         policy("outlierDetection: {consecutive5xxErrors: 3, baseEjectionTime: 60s, maxEjectionPercent: 100}");
     assert!(availability(&bench, &ejection, &[ERRORS]) > 0.98);

@@ -14,6 +14,7 @@ const NAMES_MAX: usize = 12;
 const NO_READ_AFTER_WRITE: &str = "no operation could see an update of its key, so `linearizable` has tested little; mix \
                                    reads and writes on fewer keys";
 
+const NOTHING_TO_RECOVER_FROM: &str = "`recovers` has tested nothing; add a fault to `faults`";
 const HEAVY_LOSS: &str = "above 10% packet loss, this TCP recovers more slowly than that of Linux; real gRPC had up to \
                           55% fewer errors";
 const NO_CONGESTION_CONTROL: &str = "packets were lost with over 14 kB in flight on a connection; real TCP then slows down, \
@@ -38,9 +39,7 @@ impl fmt::Display for Caveat {
                 f,
                 "no operation succeeded, so `{check}` has tested little; use milder faults, or raise `run.recovery`"
             ),
-            Caveat::NothingToRecoverFrom => {
-                f.write_str("`recovers` has tested nothing; add a fault to `faults`")
-            }
+            Caveat::NothingToRecoverFrom => f.write_str(NOTHING_TO_RECOVER_FROM),
             Caveat::ClientsBlocked { longest_ns } => f.write_str(&blocked(*longest_ns)),
             Caveat::NoReadAfterWrite => f.write_str(NO_READ_AFTER_WRITE),
             Caveat::NotReady { node, limit_ns } => write!(
