@@ -243,6 +243,14 @@ fn a_reset_ends_all_calls_of_its_connection() {
 }
 
 #[test]
+fn a_rebooted_peer_resets_the_connection_of_a_ping() {
+    let channel = kept("Grpc(keepalive_time_ms: 10000)");
+    let outage = fault("5s", "Crash(LoseUnsynced)", "3s");
+    let run = outcome(GRAPH, &[&channel, "api.steps=[Work(500ms)]", "load.api=Replay([4.8s])", &outage]);
+    assert_eq!((run.metrics["operations_failed"], marks(&run, "ping timeout")), (1.0, 0.0));
+}
+
+#[test]
 fn a_new_connection_of_a_rebooted_proxy_inherits_no_loss() {
     let text = GRAPH.replace("to: api", "to: front").replace("load: {api", "load: {front");
     let set = [
@@ -272,5 +280,6 @@ fn only_heavy_random_loss_on_tcp_has_a_caveat() {
         has_caveat(&[TCP, "network.link.loss=15%"]) && has_caveat(&[TCP, &fault("1s", "Loss(30%)", "5s")])
     );
     assert!(!has_caveat(&[TCP, "network.link.loss=10%", &fault("1s", "Loss(100%)", "1s")]));
+    assert!(has_caveat(&[TCP, "network.link.corrupt=8%", &fault("1s", "Loss(8%)", "5s")]));
     assert!(!has_caveat(&["network.link.loss=15%"]));
 }

@@ -69,6 +69,7 @@ def ranking_row(ranking: Ranking) -> str:
     predicted, agrees = ranking.predicted, verdict(ranking.predicted)
     if ranking.first != ranking.predicted:
         predicted += f" (at first: {ranking.first})"
+    if verdict(ranking.first) != agrees:
         agrees += f" (at first: {verdict(ranking.first)})"
     return f"| {ranking.series} | {ranking.title} | {ranking.real} | {predicted} | {agrees} |"
 

@@ -41,7 +41,9 @@ impl ServiceNode {
             Message::Pong { port } => self.caller.on_pong(port, env.ctx.now()),
             Message::Ping { port } => {
                 let is_open = self.role.listener().is_some_and(|own| own.is_open((from, port)));
-                ctx.send(from, if is_open { Message::Pong { port } } else { Message::GoAway { port } });
+                // TCP refuses an unknown connection and a new one with the same reset.
+                let reset = Message::Opened { port, ok: false };
+                ctx.send(from, if is_open { Message::Pong { port } } else { reset });
             }
             Message::Close { port } => {
                 self.role.listener().into_iter().for_each(|own| own.on_close((from, port)))

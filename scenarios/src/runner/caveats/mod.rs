@@ -174,12 +174,17 @@ fn blocked_clients(scenario: &Scenario, record: &Record, unfinished: &[Unfinishe
 
 fn of_heavy_loss(scenario: &Scenario, record: &Record) -> Option<Caveat> {
     record.marks.get(Tcp::RETRANSMITTED)?;
-    let injected = record.faults.iter().filter_map(|fault| match scenario.faults.get(fault.line)?.fault {
-        Fault::Loss(share) => Some(share),
+    let either = |one: f64, other: f64| one + other - one * other;
+    let of_links =
+        links(&scenario.network).into_iter().map(|link| either(link.loss.get(), link.corrupt.get()));
+    let effective = record.faults.iter().filter(|fault| fault.no_effect.is_none());
+    let of_faults = effective.filter_map(|fault| match scenario.faults.get(fault.line)?.fault {
+        Fault::Loss(share) | Fault::Corrupt(share) => Some(share.get()),
         _ => None,
     });
-    let mut shares = injected.chain(links(&scenario.network).into_iter().map(|link| link.loss));
-    shares.any(|share| 0.1 < share.get() && share.get() < 1.0).then_some(Caveat::HeavyLoss)
+    let worst_random = |worst: f64, share: f64| if share < 1.0 { worst.max(share) } else { worst };
+    let share = either(of_links.fold(0.0, worst_random), of_faults.fold(0.0, worst_random));
+    (share > 0.1).then_some(Caveat::HeavyLoss)
 }
 
 /// Says how replicated services fare if the scenario loses a zone.

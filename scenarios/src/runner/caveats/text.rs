@@ -15,8 +15,8 @@ const NO_READ_AFTER_WRITE: &str = "no operation could see an update of its key, 
                                    reads and writes on fewer keys";
 
 const NOTHING_TO_RECOVER_FROM: &str = "`recovers` has tested nothing; add a fault to `faults`";
-const HEAVY_LOSS: &str = "above 10% packet loss, this TCP recovers more slowly than that of Linux; real gRPC had up to \
-                          55% fewer errors";
+const HEAVY_LOSS: &str =
+    "above 10% packet loss on TCP, Squall overestimates errors; real gRPC had up to 55% fewer";
 const NO_CONGESTION_CONTROL: &str = "packets were lost with over 14 kB in flight on a connection; real TCP then slows down, \
                                      so these transfers are too fast";
 

@@ -48,7 +48,7 @@ pub(crate) struct Database {
     last_forward: Option<Peer>,
     /// Calls that wait for the store's first leader.
     early_calls: Vec<DbCall>,
-    /// The calls that this node has failed to pass on, until their callers are told.
+    /// Calls that this node failed to forward and must still reset.
     pub(in crate::services) lost_forwards: Vec<DbCall>,
     /// Whether this node has given a reply other than that it knows no leader.
     has_joined: bool,

@@ -72,7 +72,7 @@ impl Caller {
         true
     }
 
-    /// Handles the callee's answer to `Open`.
+    /// Handles the callee's answer to `Open`, or its refusal of a ping.
     pub(in crate::services) fn on_opened(&mut self, from: Peer, port: Port, ok: bool, env: &mut Env<'_, '_>) {
         let Some((lane, index)) = self.pools.find(port) else {
             return ok
@@ -89,6 +89,9 @@ impl Caller {
                     (State::Preparing(until), from.raw() - env.callee(port.pool).first);
             }
             State::Connecting => self.fail_connection((port.pool, port.lane), index, env),
+            _ if !ok && connection.pinged.is_some() => {
+                self.abort_connection((port.pool, port.lane), index, env)
+            }
             _ => {}
         }
     }
