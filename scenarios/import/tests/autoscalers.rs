@@ -111,3 +111,11 @@ fn each_trigger_of_keda_is_applied_or_named() {
         assert!(rule(&imported).is_null() && has_note(&imported, note), "{:?}", imported.notes);
     }
 }
+
+#[test]
+fn paused_replicas_override_the_minimum() {
+    let paused = "annotations: {autoscaling.keda.sh/paused-replicas: '3'}";
+    let imported = with_keda(&consumer(), paused, "minReplicaCount: 7, triggers: [{type: kafka}]");
+    assert_eq!(service(&imported, "api")["instances"], 3);
+    assert!(rule(&imported).is_null() && has_note(&imported, "paused at 3"), "{:?}", imported.notes);
+}

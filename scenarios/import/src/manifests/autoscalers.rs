@@ -89,6 +89,16 @@ impl<'a> Autoscaler<'a> {
     pub(super) fn apply(self, service: &mut Service, pods: &Pods<'a, '_>) -> Result<bool, ImportError> {
         let source = self.0.source();
         self.0.get("spec.scaleTargetRef").apply();
+        if let Some(count) =
+            self.annotation("autoscaling.keda.sh/paused-replicas").map_or(Ok(None), Node::count)?
+        {
+            service.summary.instances = count.max(1);
+            service
+                .remarks
+                .push(format!("ignored the triggers of {source}, because it is paused at {count}"));
+            service.instances_source = source;
+            return Ok(false);
+        }
         let stated_min = self.min().count()?.unwrap_or(u32::from(!self.is_keda()));
         let least = stated_min.max(1);
         let max = self.max().count()?.or(self.is_keda().then_some(100)).filter(|max| *max >= least);
@@ -131,13 +141,13 @@ impl<'a> Autoscaler<'a> {
         Ok(lag.is_some())
     }
 
+    fn annotation(self, key: &str) -> Option<Node<'a>> {
+        self.0.get("metadata.annotations").fields().find(|annotation| annotation.key() == key)
+    }
+
     /// Returns the reason why KEDA does not scale by the triggers as they stand.
     fn obstacle(self) -> Option<&'static str> {
-        let pauses = |annotation: Node<'_>| match annotation.key() {
-            "autoscaling.keda.sh/paused" => annotation.applied() != "false",
-            key => key == "autoscaling.keda.sh/paused-replicas",
-        };
-        if self.0.get("metadata.annotations").fields().any(pauses) {
+        if self.annotation("autoscaling.keda.sh/paused").is_some_and(|paused| paused.applied() != "false") {
             return Some("it is paused");
         }
         self.0
