@@ -110,6 +110,14 @@ fn a_load_above_the_capacity_is_not_stable() {
 }
 
 #[test]
+fn a_trigger_without_an_effect_makes_no_system_vulnerable() {
+    let slow = "metastable healthy-service.yaml --seeds 1 --set faults[0].fault=Slow(factor:2) --load load.api=4/s,5/s \
+                --duration faults[0].duration=1us..2us --recovered availability_after>=0.95";
+    assert_says(slow, 0, "had no effect");
+    assert_says(slow, 0, "load 4/s: stable");
+}
+
+#[test]
 fn a_trigger_may_state_its_duration_in_the_short_form() {
     let fault = "faults=[(when:At(1s),target:One,fault:Pause,duration:100ms)]";
     assert_says(

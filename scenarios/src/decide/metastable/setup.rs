@@ -161,9 +161,10 @@ impl Setup {
         let mut stuck = 0;
         for run in runs {
             let world = &run.summary;
-            // Without faults, `availability_after` (availability after the last fault) is undefined, so use the
-            // availability of the whole run.
-            let whole = metric == "availability_after" && scenario.scenario.faults.is_empty();
+            // A run in which no fault took effect has no phases, so use the availability of the whole run.
+            let phases = ["availability_before", "availability_during", "availability_after"];
+            let whole =
+                metric == "availability_after" && phases.iter().all(|phase| world.value(phase).is_none());
             let metric = if whole { "availability" } else { metric };
             match world.value(metric) {
                 Some(value) => {
