@@ -91,9 +91,11 @@ enum Length {
 #[derive(Clone, Debug)]
 pub(crate) struct BadDay {
     pub(crate) name: String,
-    /// The failure, the group or zone, and the level identify a day among candidates.
+    /// The failure, the group or zone, the node and the level identify a day among candidates.
     pub(crate) failure: Failure,
     pub(crate) part: String,
+    /// The node's index in its group, if each node has a day of its own.
+    node: Option<usize>,
     /// A number that tells the days of one failure apart. It rises with their severity.
     pub(crate) level: f64,
     pub(crate) severity: Severity,
@@ -158,6 +160,7 @@ impl BadDay {
             name,
             failure,
             part: part.into(),
+            node: None,
             level: 0.0,
             severity: Severity::Common,
             duty: Duty::Gated,
@@ -172,7 +175,7 @@ impl BadDay {
 
     /// Returns whether `other` is this failure at any severity.
     pub(crate) fn is_like(&self, other: &BadDay) -> bool {
-        self.failure == other.failure && self.part == other.part
+        self.failure == other.failure && self.part == other.part && self.node == other.node
     }
 
     /// Returns the day for a candidate that lacks the failing part.

@@ -152,7 +152,7 @@ fn splits(part: &Part) -> Vec<BadDay> {
         let name = format!("{} cut off from its peers", node.name);
         let event = Event::lasting(&part.target(Reach::All), &fault);
         let day = BadDay::of(Failure::Split, part.group(), name, event);
-        BadDay { level: index as f64, severity: Severe, duty: Searched, ..day }
+        BadDay { node: Some(index), severity: Severe, duty: Searched, ..day }
     };
     part.nodes.iter().enumerate().map(split).collect()
 }

@@ -74,7 +74,7 @@ pub(super) fn plans(plan: &Plan) -> Result<(Vec<(BadDay, Plan)>, Coverage), Scen
         if seen.iter().any(|known| is_same(known, day)) {
             continue;
         }
-        let is_first_level = day.failure == Failure::Split || !seen.iter().any(|known| known.is_like(day));
+        let is_first_level = !seen.iter().any(|known| known.is_like(day));
         seen.push(day);
         // Without zones, nothing says where a candidate's nodes are.
         let lacks = |own: &Failures| own.days.iter().all(|own| own.failure != day.failure);
