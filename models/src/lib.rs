@@ -34,6 +34,7 @@ mod consensus;
 #[cfg(feature = "coordination")]
 #[doc(hidden)]
 mod coordination;
+pub mod details;
 #[cfg(feature = "epidemic")]
 #[doc(hidden)]
 mod epidemic;
@@ -46,8 +47,8 @@ mod messaging;
 #[cfg(feature = "services")]
 #[doc(hidden)]
 mod services;
+pub mod settings;
 #[cfg(feature = "stores")]
-#[doc(hidden)]
 mod stores;
 
 // Writing a model.

@@ -21,10 +21,10 @@ mod catalog;
 #[doc(hidden)]
 mod compat;
 #[cfg(not(target_arch = "wasm32"))]
-#[doc(hidden)]
 mod conversion;
 #[doc(hidden)]
 mod decide;
+pub mod details;
 #[doc(hidden)]
 mod explain;
 #[doc(hidden)]
@@ -36,11 +36,10 @@ mod resolve;
 mod runner;
 #[doc(hidden)]
 mod search;
+pub mod settings;
 #[doc(hidden)]
 mod shards;
-#[doc(hidden)]
 mod syntax;
-#[doc(hidden)]
 mod teaching;
 
 pub use checks;

@@ -66,12 +66,12 @@ extern crate self as sim_core;
 
 #[doc(hidden)]
 pub mod __private;
-#[doc(hidden)]
 mod clients;
 #[doc(hidden)]
 mod collections;
 #[doc(hidden)]
 mod compat;
+pub mod details;
 #[doc(hidden)]
 mod engine;
 #[doc(hidden)]
@@ -87,6 +87,7 @@ mod policy;
 pub mod prelude;
 #[doc(hidden)]
 mod records;
+pub mod settings;
 // A released example names `types::describe::Shape`.
 #[doc(hidden)]
 pub mod types;

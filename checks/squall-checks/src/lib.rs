@@ -9,6 +9,7 @@ pub mod __private;
 mod compat;
 #[doc(hidden)]
 mod consistency;
+pub mod details;
 #[doc(hidden)]
 mod findings;
 #[doc(hidden)]
@@ -16,13 +17,11 @@ mod histories;
 mod intern;
 #[doc(hidden)]
 mod metric;
-#[doc(hidden)]
 mod properties;
 #[doc(hidden)]
 mod query;
 #[doc(hidden)]
 mod stats;
-#[doc(hidden)]
 mod tables;
 pub mod verdict;
 

@@ -63,6 +63,7 @@ impl Folder {
 
     /// Opens a folder on the given `Disk`, without locking it.
     #[must_use]
+    #[doc(hidden)]
     pub fn on(disk: Box<dyn Disk>, path: &Path) -> Folder {
         Folder { path: path.to_path_buf(), disk, lock: None }
     }

@@ -58,6 +58,7 @@ impl<'a> Log<'a> {
 
     /// Returns the runs that the log contained when it was opened.
     #[must_use]
+    #[doc(hidden)]
     pub fn found(&self) -> &Lines {
         &self.found
     }

@@ -65,6 +65,7 @@ pub trait Progress: Sync {
     /// Reports that `runs` more runs are planned.
     fn planned(&self, runs: u64);
     /// Reports that a run has started. `pulse` tracks its progress.
+    #[doc(hidden)]
     fn run_began(&self, loaded: &ValidScenario, pulse: &Arc<ProgressHandle>) {
         self.began(&compat::released::ValidScenario::from(loaded), pulse);
     }

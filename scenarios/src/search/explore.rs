@@ -403,6 +403,7 @@ pub fn explore_with_caveats(loaded: &ValidScenario, seeds: &Seeds, campaign: &mu
 impl SeedSummary {
     /// Summarizes a run's outcome.
     #[must_use]
+    #[doc(hidden)]
     pub fn new(outcome: Outcome) -> SeedSummary {
         let verdict = outcome.verdict().to_string();
         let Outcome { record, checks, mut metrics, as_expected, .. } = outcome;

@@ -99,12 +99,14 @@ impl ProgressHandle {
     }
 
     /// Stops the run at its next limit check, and reports low host memory as the reason.
+    #[doc(hidden)]
     pub fn stop_for_low_memory(&self) {
         self.low_memory.store(true, Ordering::Relaxed);
     }
 
     /// Returns whether [`ProgressHandle::stop_for_low_memory`] was called.
     #[must_use]
+    #[doc(hidden)]
     pub fn is_low_on_memory(&self) -> bool {
         self.low_memory.load(Ordering::Relaxed)
     }

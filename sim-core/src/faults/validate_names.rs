@@ -36,6 +36,7 @@ impl Vocabulary {
     ///
     /// # Errors
     /// Returns the first name that the model does not define.
+    #[doc(hidden)]
     pub fn check_plan(&self, lines: &[FaultSpec]) -> Result<(), UndefinedName> {
         lines.iter().enumerate().try_for_each(|(i, line)| self.check_line(&format!("faults[{i}]"), line))
     }

@@ -109,6 +109,7 @@ impl Member {
 
     /// Returns true if `name` is the member's standard name or one of its aliases.
     #[must_use]
+    #[doc(hidden)]
     pub fn is_named(&self, name: &str) -> bool {
         self.name == name || self.aliases().any(|alias| alias == name)
     }
@@ -125,6 +126,7 @@ impl Shape {
     pub const NOTHING: Shape = Shape::Tuple(&[]);
 
     /// The shape of a type without a description. Its `Deserialize` alone decides what is valid.
+    #[doc(hidden)]
     pub const UNDESCRIBED: Shape = Shape::Plain("value", "any value of its type");
 
     /// Returns the element shape, after unwrapping all options and lists.

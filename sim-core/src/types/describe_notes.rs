@@ -22,6 +22,7 @@ pub enum Spelling {
     Words,
 }
 
+#[doc(hidden)]
 impl Member {
     /// Returns the product's spelling that `#[describe(…)]` declares for the field's value.
     #[must_use]
@@ -57,6 +58,7 @@ impl Description {
     }
 
     /// Returns the items of the list "Not modeled:" in a preset's comment.
+    #[doc(hidden)]
     pub fn gaps(&self) -> impl Iterator<Item = &'static str> + use<> {
         let (_, list) = self.text.split_once("Not modeled:\n").unwrap_or_default();
         list.lines().map_while(|line| line.strip_prefix("- "))

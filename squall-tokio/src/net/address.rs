@@ -15,7 +15,9 @@ pub trait ToSocketAddrs: Address<Self::Form> + for<'a> Implies<&'a Self, Same: A
     type Form;
 }
 
+/// A value that displays as `host:port`, or one of tokio's tuples. The compiler infers `Form`.
 pub trait Address<Form> {
+    #[doc(hidden)]
     fn resolve(&self) -> io::Result<Vec<SocketAddr>>;
 }
 

@@ -16,7 +16,7 @@ mod udp;
 
 #[cfg(feature = "hyper")]
 pub use adapters::Connector;
-pub use address::{ToSocketAddrs, lookup_host};
+pub use address::{Address, ToSocketAddrs, lookup_host};
 pub use listener::{TcpListener, TcpSocket};
 pub use stream::TcpStream;
 pub use udp::UdpSocket;

@@ -47,7 +47,7 @@ macro_rules! settings {
         #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
         #[serde(deny_unknown_fields)]
         #[non_exhaustive]
-        pub enum Broker { $($(#[$doc])* $name($model)),+ }
+        pub enum Broker { $($(#[$doc])* $name(#[doc(hidden)] $model)),+ }
 
         /// The roles, marks and message kinds of each broker model.
         const WORDS: &[Option<Vocabulary>] = &[$(<$model as Model>::WORDS),+];

@@ -212,6 +212,7 @@ pub struct Edge {
     pub route: Option<String>,
     /// Resilience policies of the caller, outermost first; at most 30. Default: none.
     #[serde(default)]
+    #[doc(hidden)]
     pub policies: Vec<Layer>,
     /// Rules for the kinds of failure. Default: retries, breakers and ejection treat all kinds alike.
     #[serde(default, skip_serializing_if = "FailureRules::is_default")]
@@ -222,6 +223,7 @@ pub struct Edge {
     /// Your own algorithm of the balancer, which sets a `score` for each available instance. The lowest wins. `squall
     /// explain inputs` lists what it can read. Default: `balancer.algorithm`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
     pub balance_by: Option<Box<CustomPolicy>>,
     /// Names under which this call shares its limiter, bulkhead, breaker, budget or balancer with the caller's other
     /// calls. Default: none, so it has its own.

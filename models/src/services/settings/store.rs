@@ -92,7 +92,7 @@ macro_rules! settings {
         #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
         #[serde(deny_unknown_fields)]
         #[non_exhaustive]
-        pub enum Store { $($(#[$doc])* $name($model)),+ }
+        pub enum Store { $($(#[$doc])* $name(#[doc(hidden)] $model)),+ }
 
         /// The terminologies of all databases.
         pub(crate) fn terminologies() -> Vec<Terminology> {

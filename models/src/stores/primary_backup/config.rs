@@ -189,6 +189,7 @@ impl Commit {
     /// Returns how many databases' log positions a failover candidate needs, including its own. In any group of that
     /// size, at least one database has every confirmed write.
     #[must_use]
+    #[doc(hidden)]
     pub fn election_quorum(self, databases: u32) -> u32 {
         match self.replicas() {
             0 => 1,

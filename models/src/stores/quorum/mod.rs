@@ -20,7 +20,7 @@
 //! Not modelled: compare-and-set and transactions, which this kind of quorum cannot provide; membership gossip.
 
 mod anti_entropy;
-mod config;
+pub(crate) mod config;
 mod convergence;
 mod coordinator;
 mod dedup;

@@ -22,6 +22,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sim_core::__private::compat::Frozen;
 
+/// The part of a run that a campaign keeps.
 pub trait Summarize: Serialize + DeserializeOwned + Send {
     fn of(outcome: Outcome) -> Self;
     fn panicked(message: String) -> Self;

@@ -163,6 +163,7 @@ frozen_struct! {
     }
 }
 
+/// A report of the shrinker: the step that it begins, or a smaller scenario that still fails.
 #[derive(Clone, Copy, Debug)]
 pub enum ShrinkProgress<'a> {
     Step(usize),
@@ -230,6 +231,7 @@ impl FromStr for Format {
 }
 
 frozen_enum! {
+    /// The way in which the run of a capsule fails.
     #[derive(Clone, Debug)]
     Failure = crate::search::regressions::Failure {
         Check(value: Box<Outcome> as frozen),

@@ -48,6 +48,7 @@ impl<C: Check> AnyCheck for C {
 
 impl CustomCheck {
     /// Wraps a check. To use it in scenario files, also add it to the [`registry`](super::registry).
+    #[doc(hidden)]
     pub fn new<C: Check>(check: C) -> CustomCheck {
         CustomCheck { name: C::NAME, check: Arc::new(check) }
     }

@@ -104,7 +104,7 @@ pub(crate) struct InvalidSetting {
 }
 
 impl ModelSpec {
-    /// Wraps a model. To use it in scenario files, also add it to the [`registry`](super::registry).
+    /// Wraps a model. To use it in scenario files, also [`register`](crate::register) it.
     pub fn new<M: Model>(model: M) -> ModelSpec {
         ModelSpec { name: M::NAME, model: Arc::new(model), frozen: OnceLock::new(), origin: None }
     }

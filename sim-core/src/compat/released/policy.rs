@@ -190,6 +190,7 @@ impl Outcome {
     }
 }
 
+#[doc(hidden)]
 impl Stack {
     #[must_use]
     pub fn new(layers: &[Layer]) -> Stack {

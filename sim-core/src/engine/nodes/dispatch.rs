@@ -26,6 +26,7 @@ pub trait EngineNode: Sized {
     type Timer: Clone + Eq + Debug + Hash;
 
     /// Returns the protocol's constants, given the configuration of any of its nodes.
+    #[doc(hidden)]
     fn manner(config: &Self::Config) -> NodeTraits;
     /// Boots a node.
     fn start(config: &Self::Config, ctx: &mut Context<'_, Self::Message, Self::Timer>) -> Self;

@@ -90,8 +90,10 @@ impl LogEntry {
 impl StateSnapshot {
     /// The text for a field that normally names a node, such as a vote, but currently names none. Failure explanations
     /// treat such a field as absent.
+    #[doc(hidden)]
     pub const NOBODY: &str = "nobody";
     /// The text for an object that has no value. Failure explanations treat such an object as absent.
+    #[doc(hidden)]
     pub const NO_VALUE: &str = "–";
 
     /// Creates an empty snapshot. `keys` selects the objects that a key-value store should report.
@@ -113,6 +115,7 @@ impl StateSnapshot {
 
     /// Whether the snapshot keeps facts for the player's diagrams. A model can skip computing them if it does not.
     #[must_use]
+    #[doc(hidden)]
     pub fn wants_facts(&self) -> bool {
         self.wants_facts
     }
@@ -126,6 +129,7 @@ impl StateSnapshot {
 
     /// Whether the run has so few events and operations that a diagram can follow single requests.
     #[must_use]
+    #[doc(hidden)]
     pub fn is_short_run(&self) -> bool {
         self.is_short_run
     }
@@ -197,10 +201,12 @@ impl StateSnapshot {
     }
 
     /// Adds one numbered item of a field, such as the `high watermark` of partition 2.
+    #[doc(hidden)]
     pub fn indexed(&mut self, name: &'static str, index: u64, value: impl Display) {
         self.add(name, index.to_string(), value, false).index = Some(index);
     }
 
+    #[doc(hidden)]
     pub fn log_entry(&mut self, name: &'static str, entry: LogEntry, content: impl Display) {
         let field = self.add(name, entry.name.unwrap_or_else(|| entry.index.to_string()), content, false);
         (field.index, field.term, field.is_committed) = (Some(entry.index), entry.term, entry.is_committed);
@@ -222,6 +228,7 @@ impl StateSnapshot {
 
     /// The fields in their order.
     #[must_use]
+    #[doc(hidden)]
     pub fn as_slice(&self) -> &[Field] {
         &self.fields
     }

@@ -21,6 +21,7 @@ use crate::types::peer::Peer;
 use crate::types::time::Time;
 use causality::CauseTracker;
 
+/// One event or effect in the trace of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct TraceLine {
     /// Line number in the whole trace, from 1.

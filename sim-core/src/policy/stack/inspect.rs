@@ -6,6 +6,7 @@ use super::layers::LayerState;
 use crate::policy::breaker::State as BreakerState;
 use crate::types::time::Time;
 
+#[doc(hidden)]
 impl Stack {
     /// Returns the state of the outermost breaker, as a call arriving at `now` would find it. `None` if there is no
     /// breaker.

@@ -44,6 +44,7 @@ pub struct Stack {
     rules: Option<Box<RuleState>>,
 }
 
+#[doc(hidden)]
 impl Stack {
     /// Makes a new stack's tokens differ from those of its node's previous 255 lives, whose replies may still arrive.
     #[doc(hidden)]

@@ -49,7 +49,8 @@ pub fn clippy(sh: &Shell) -> Result<()> {
 }
 
 pub fn documentation(sh: &Shell) -> Result<()> {
-    Ok(cmd!(sh, "cargo doc --workspace --no-deps --locked").env("RUSTDOCFLAGS", "-D warnings").run()?)
+    cmd!(sh, "cargo doc --workspace --no-deps --locked").env("RUSTDOCFLAGS", "-D warnings").run()?;
+    super::signatures::check(sh)
 }
 
 pub fn python(sh: &Shell) -> Result<()> {

@@ -11,6 +11,7 @@ mod parts;
 mod passes;
 mod readme;
 pub mod release_check;
+mod signatures;
 pub mod steps;
 mod tools;
 

@@ -124,6 +124,7 @@ fn yes() -> bool {
 impl Tree {
     /// Returns the Plumtree node configuration for another model that spreads its updates over this tree.
     #[must_use]
+    #[doc(hidden)]
     pub fn shared(&self) -> Arc<NodeConfig> {
         Arc::new(NodeConfig { settings: Plumtree::without_broadcasts(*self) })
     }

@@ -102,6 +102,7 @@ pub enum StopRule {
     },
 }
 
+#[doc(hidden)]
 impl StopRule {
     /// Applies the stop rule to one counted event, and returns whether the node stops spreading the rumor. `count` is
     /// the running total for `Counter`.
