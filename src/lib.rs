@@ -86,6 +86,7 @@ mod commands;
 #[doc(hidden)]
 mod compat;
 mod findings;
+mod input;
 #[cfg(feature = "cli")]
 mod out_dir;
 pub mod policy;
@@ -99,7 +100,8 @@ pub mod testing;
 
 pub use checks;
 pub use models;
-pub use scenarios::{Scenario, register};
+pub use scenarios::details::Extension;
+pub use scenarios::{Scenario, register, settings};
 pub use sim_core;
 
 #[cfg(feature = "cli")]

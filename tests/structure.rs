@@ -164,11 +164,14 @@ fn searching_and_deciding_need_nothing_of_each_other() {
 #[test]
 fn source_modules_are_private() {
     let public = [
-        "sim-core/src/lib.rs: prelude types",
+        "sim-core/src/lib.rs: details prelude settings types",
         "sim-core/src/types/mod.rs: describe",
+        "models/src/lib.rs: details settings",
+        "models/src/settings.rs: paxos pbft raft zab lock transactions crdt gossip swim detectors log queue service \
+         replication quorum",
         "models/src/interface/mod.rs: facts",
-        "checks/squall-checks/src/lib.rs: verdict",
-        "scenarios/src/lib.rs: commands",
+        "checks/squall-checks/src/lib.rs: details verdict",
+        "scenarios/src/lib.rs: details settings commands",
     ];
     let mut found = BTreeSet::new();
     for (path, code) in product_code(&LIBRARIES.map(|(_, source)| source)) {
@@ -179,12 +182,13 @@ fn source_modules_are_private() {
     assert_eq!(found, BTreeSet::from(public.map(String::from)));
 }
 
-/// The files that declare a released trait or function, and convert its arguments.
-const ENTRY_POINTS: [&str; 9] = [
+/// The files that declare a released trait, function or field, and convert its values.
+const ENTRY_POINTS: [&str; 10] = [
     "sim-core/src/engine/observer.rs",
     "sim-core/src/engine/nodes/dispatch.rs",
     "sim-core/src/engine/nodes/any_node.rs",
     "models/src/interface/mod.rs",
+    "models/src/services/settings/topics.rs",
     "checks/squall-checks/src/verdict.rs",
     "scenarios/src/campaigns/mod.rs",
     "scenarios/src/runner/dyn_model.rs",
@@ -198,6 +202,8 @@ fn released_names(source: &str) -> Vec<String> {
     let (lib, compat) = (read("lib.rs"), read("compat/mod.rs"));
     let mut names = names_after(&lib, "crate::compat::released::");
     names.extend(compat.lines().filter_map(|line| line.strip_prefix("pub mod ")?.split([' ', ';']).next()));
+    // These two re-export frozen copies among their types.
+    names.extend(["settings", "details"]);
     names.into_iter().map(String::from).collect()
 }
 
@@ -207,7 +213,8 @@ fn only_the_released_entry_points_use_compat() {
     let released = LIBRARIES.map(|(name, source)| (name, source, released_names(source)));
     let mut users = BTreeMap::new();
     for (path, code) in product_code(&[&LIBRARIES.map(|(_, source)| source)[..], &OTHER_SOURCES].concat()) {
-        if ["lib.rs", "prelude.rs", "__private.rs"].iter().any(|list| path.ends_with(list)) {
+        let lists = ["lib.rs", "prelude.rs", "__private.rs", "src/settings.rs", "src/details.rs"];
+        if lists.iter().any(|list| path.ends_with(list)) {
             continue;
         }
         // This macro only implements the released methods of a model.

@@ -157,7 +157,12 @@ pub fn report_incomplete(candidates: &[Candidate], worlds: &RunTable) -> Option<
         );
     }
     report_panics(worlds.panics().map(|(key, reason)| (loaded(key), key.seed, reason)))
-        .or(worlds.has_policy_error().then_some(ExitCode::FAILURE))
+        .or(worlds.policy_error().map(|_| ExitCode::FAILURE))
+}
+
+/// Returns whether a panic or a policy's error has ended a run.
+pub fn has_error(runs: &RunTable) -> bool {
+    runs.panics().next().is_some() || runs.policy_error().is_some()
 }
 
 /// Maximum number of panics listed. The rest are only counted.

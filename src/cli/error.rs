@@ -1,12 +1,13 @@
 //! The error that ends a command, and its exit code.
 
-use std::fmt::{self, Display};
+use std::fmt::Display;
 use std::path::Path;
 use std::process::ExitCode;
 
 use scenarios::{ScenarioError, program};
 
 use crate::cli::error_document::ErrorDetails;
+use crate::input::file_error::FileError;
 
 /// An error that stops a command before it has a result.
 #[derive(Debug)]
@@ -14,32 +15,6 @@ pub enum CliError {
     /// The command cannot run; exits with code 2.
     CannotRun(anyhow::Error),
 }
-
-/// An error that concerns one file or folder.
-#[derive(Debug)]
-pub struct FileError {
-    pub file: String,
-    /// One-based line number.
-    pub line: Option<usize>,
-    pub reason: String,
-}
-
-impl FileError {
-    pub fn new(path: &Path, reason: impl Display) -> FileError {
-        FileError { file: path.display().to_string(), line: None, reason: reason.to_string() }
-    }
-}
-
-impl Display for FileError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.line {
-            Some(line) => write!(f, "{}:{line}: {}", self.file, self.reason),
-            None => write!(f, "{}: {}", self.file, self.reason),
-        }
-    }
-}
-
-impl std::error::Error for FileError {}
 
 impl CliError {
     /// Prints the error and returns the exit code.
@@ -54,6 +29,12 @@ impl CliError {
 
 impl From<ScenarioError> for CliError {
     fn from(error: ScenarioError) -> CliError {
+        CliError::CannotRun(error.into())
+    }
+}
+
+impl From<FileError> for CliError {
+    fn from(error: FileError) -> CliError {
         CliError::CannotRun(error.into())
     }
 }

@@ -13,7 +13,7 @@ use clap::error::{ContextKind, ContextValue};
 use scenarios::ScenarioError;
 use serde_json::{Value, json};
 
-use crate::cli::error::FileError;
+use crate::input::file_error::FileError;
 use crate::terminal;
 
 static IS_REQUESTED: AtomicBool = AtomicBool::new(false);

@@ -14,7 +14,6 @@ pub(crate) mod error_document;
 mod help;
 pub(crate) mod memory_guard;
 pub(crate) mod notes;
-mod override_files;
 pub(crate) mod signals;
 pub(crate) mod usage_errors;
 
@@ -46,6 +45,7 @@ use crate::commands::shell::schema::SchemaArgs;
 use crate::commands::show::ShowArgs;
 use crate::commands::shrink::ShrinkArgs;
 use crate::commands::sweep::SweepArgs;
+use crate::input::override_files;
 
 /// A deterministic simulator for distributed systems.
 #[derive(Debug, Parser)]

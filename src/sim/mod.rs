@@ -24,6 +24,7 @@ use std::sync::atomic::AtomicBool;
 use scenarios::__private::{ValidScenario, attempt, determinism, explore_with_caveats, input, load};
 use scenarios::{Campaign, Seeds};
 
+use crate::input::override_files;
 pub use nodes::Nodes;
 pub use results::{Exploration, Run};
 #[cfg(feature = "cli")]
@@ -58,7 +59,7 @@ impl Sim {
         Sim::open(input::name_for(text))
     }
 
-    /// Changes one setting, as `--set PATH=VALUE` does: `network.link.loss=1%`, or just `loss=1%`.
+    /// Changes one setting, as `--set PATH=VALUE` does: `network.link.loss=1%`, just `loss=1%`, or `@FILE`.
     pub fn set(mut self, setting: impl Into<String>) -> Sim {
         self.overrides.push(setting.into());
         self
@@ -94,11 +95,18 @@ impl Sim {
     /// # Panics
     /// If the results are not as the scenario expects, with the first such seed and its evidence. Also for an [`Error`].
     pub fn test(&self) {
-        crate::testing::check_named(&self.scenario, &self.overrides, self.seeds.unwrap_or(DEFAULT_SEEDS));
+        let overrides = self.overrides().unwrap_or_else(|error| panic!("{error}"));
+        crate::testing::check_named(&self.scenario, &overrides, self.seeds.unwrap_or(DEFAULT_SEEDS));
+    }
+
+    fn overrides(&self) -> Result<Vec<String>, Error> {
+        let mut overrides = self.overrides.clone();
+        override_files::expand(&mut overrides).map_err(Error::of)?;
+        Ok(overrides)
     }
 
     fn load(&self, seed: u64) -> Result<ValidScenario, Error> {
-        let loaded = load(&self.scenario, &self.overrides).map_err(Error::of)?;
+        let loaded = load(&self.scenario, &self.overrides()?).map_err(Error::of)?;
         determinism::sample(&loaded, seed).map_err(Error::of)?;
         Ok(loaded)
     }

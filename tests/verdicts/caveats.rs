@@ -13,7 +13,7 @@ use crate::common::{code, folder};
 /// that qualify a check.
 /// `squall-tokio/tests/escapes.rs` has `escape`, and `races.rs` there has `delay_never_applied`.
 /// `scenarios/tests/graph/infrastructure.rs` has `survives_zone`.
-const CAVEATS: [(&str, &str, &str); 7] = [
+const CAVEATS: [(&str, &str, &str); 8] = [
     ("unfinished_work", "operations unfinished", "--set model.Service.services.api.steps=[Work(500ms)]"),
     (
         "fault_never_injected",
@@ -27,6 +27,11 @@ const CAVEATS: [(&str, &str, &str); 7] = [
     ),
     ("past_recorded_load", "past the recorded load", "--set model.Service.services.api.capacity=Unknown()"),
     ("limit", "a limit cut the run short", "--max-events 300"),
+    (
+        "policy_error",
+        "has an error in admit_by",
+        r#"--set model.Service.services.api.admit_by=(decide:["admit=1/queue"])"#,
+    ),
     ("no_check", "has no checks", "--set checks=[]"),
     (
         "duration_ignored",
@@ -59,10 +64,12 @@ const COMMANDS: [(&str, Forms); 10] = [
 ];
 
 /// The pairs for which the command refuses to give a result, with words of its message.
-const REFUSED: [(&str, &str, &str); 4] = [
+const REFUSED: [(&str, &str, &str); 6] = [
     ("no_check", "hunt", "has no check"),
     ("limit", "metastable", "limit of 300 events"),
     ("limit", "validate", "limit of 300 events"),
+    ("policy_error", "metastable", "has an error in admit_by"),
+    ("policy_error", "validate", "has an error in admit_by"),
     ("duration_ignored", "validate", "requires a graph of services"),
 ];
 

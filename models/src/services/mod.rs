@@ -69,7 +69,8 @@ impl Model for Service {
             let (field, reason) = store.model.doubtful()?;
             Some((format!("stores[\"{name}\"].model"), format!("{field}: {reason}")))
         });
-        let (path, reason) = of_store.or_else(|| self.unequal_namesakes())?;
+        let (path, reason) =
+            of_store.or_else(|| self.unequal_namesakes()).or_else(|| self.bypassed_admission())?;
         Some((intern(&path), reason))
     }
 

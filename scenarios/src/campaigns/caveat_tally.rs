@@ -44,7 +44,7 @@ impl CaveatTally {
 
     #[must_use]
     pub fn has_policy_error(&self) -> bool {
-        self.entries.iter().any(|entry| matches!(entry.caveat, Caveat::PolicyError { .. }))
+        self.entries.iter().any(|entry| entry.caveat.is_policy_error())
     }
 
     /// Returns whether the candidates differ in a setting that has no effect.

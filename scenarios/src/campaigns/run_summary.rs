@@ -80,6 +80,10 @@ impl From<RunSummary> for LoggedSummary {
 const UNFINISHED_MAX: f64 = 0.01;
 
 impl LoggedSummary {
+    pub(crate) fn has_policy_error(&self) -> bool {
+        self.caveats.iter().any(Caveat::is_policy_error)
+    }
+
     /// Returns a metric's value. That of a failure rate is 1 or 0.
     pub(crate) fn value(&self, metric: &str) -> Option<f64> {
         match FailureRate::of_metric(metric) {
@@ -318,12 +322,12 @@ impl RunTable {
         self.iter().filter_map(|(key, summary, _)| Some((key, summary.panic.as_deref()?)))
     }
 
-    /// Returns whether a custom policy has ended a run.
+    /// Returns the message of the first run that a custom policy has ended.
     #[doc(hidden)]
     #[must_use]
-    pub fn has_policy_error(&self) -> bool {
-        let runs = self.limited().filter_map(|(key, _)| self.logged(key));
-        runs.flat_map(|run| &run.caveats).any(|caveat| matches!(caveat, Caveat::PolicyError { .. }))
+    pub fn policy_error(&self) -> Option<&str> {
+        let has_error = |key: RunKey| self.logged(key).is_some_and(LoggedSummary::has_policy_error);
+        self.limited().find(|(key, _)| has_error(*key)).map(|(_, reason)| reason)
     }
 
     /// Returns the runs that hit a limit, each with its message.

@@ -67,6 +67,12 @@ pub(crate) fn expand(mut scenario: ValidScenario, overrides: &[String]) -> Resul
     Ok(expanded)
 }
 
+/// Returns whether an error is at the first word of an override, as that of a short name is.
+pub(crate) fn may_cause(error: &ScenarioError, overrides: &[String]) -> bool {
+    let ScenarioError::Invalid(error) = error else { return false };
+    error.column == 1 && overrides.iter().any(|line| line.lines().next() == Some(&error.text))
+}
+
 /// Returns the only path that fits `name`, or `None` if `error` already has the best advice.
 fn path_of(
     scenario: &ValidScenario,

@@ -144,6 +144,9 @@ impl<'a> FailureOracle<'a> {
                         names.join(", ")
                     )
                 }
+                _ if let Some(error) = outcome.caveats.iter().find(|own| own.is_policy_error()) => {
+                    format!("seed {seed} has no verdict: {error}")
+                }
                 _ => format!(
                     "no check fails with seed {seed}; `squall explore` finds seeds that fail, and `squall hunt` faults that make \
                      it fail{}",

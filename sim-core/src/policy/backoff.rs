@@ -55,6 +55,7 @@ impl Backoff {
     /// Returns the backoff after attempt number `attempt` (from 1), given the previous backoff. Always consumes one
     /// random draw.
     #[must_use]
+    #[inline]
     pub fn wait(&self, attempt: u32, previous: SimDuration, rng: &mut Rng) -> SimDuration {
         let u = rng.unit();
         match *self {
@@ -63,7 +64,7 @@ impl Backoff {
             Backoff::Exponential { base, cap, jitter, factor } => {
                 let steps = attempt.saturating_sub(1);
                 let grown = match factor {
-                    Some(factor) => base.times(libm::pow(factor, steps.into())),
+                    Some(factor) => grow(base, factor, steps),
                     None => SimDuration(base.0.saturating_mul(1 << steps.min(62))),
                 };
                 let whole = grown.min(cap);
@@ -73,15 +74,23 @@ impl Backoff {
                     Jitter::Equal => SimDuration(whole.0 / 2).saturating_add(whole.times(u / 2.0)),
                     Jitter::Decorrelated => {
                         let last = previous.max(base);
-                        let top = factor.map_or(SimDuration(last.0.saturating_mul(3)), |factor| {
-                            last.times(factor).max(last)
-                        });
+                        let top = match factor {
+                            Some(factor) => grow(last, factor, 1).max(last),
+                            None => SimDuration(last.0.saturating_mul(3)),
+                        };
                         SimDuration(base.0.saturating_add(SimDuration(top.0 - base.0).times(u).0)).min(cap)
                     }
                 }
             }
         }
     }
+}
+
+/// Out of line, so that a backoff without a factor does not pay for it.
+#[cold]
+#[inline(never)]
+fn grow(wait: SimDuration, factor: f64, steps: u32) -> SimDuration {
+    wait.times(libm::pow(factor, steps.into()))
 }
 
 #[cfg(test)]

@@ -20,6 +20,7 @@ pub(crate) mod layer;
 mod outcome;
 pub(crate) mod resilience4j;
 pub(crate) mod retry;
+mod shared_state;
 pub(crate) mod stack;
 pub(crate) mod throttle;
 pub(crate) mod window;

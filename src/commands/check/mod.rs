@@ -24,9 +24,10 @@ use reports::__private::ViolationContext;
 use serde_json::{Value, json};
 use sim_core::SimDuration;
 
-use crate::cli::error::{CliError, FileError, cli_error};
+use crate::cli::error::{CliError, cli_error};
 use crate::cli::error_document::ErrorDetails;
 use crate::cli::{campaign, usage_errors};
+use crate::input::file_error::FileError;
 use crate::out_dir::overwrite_guard::HISTORY_EDN;
 use crate::out_dir::{charts, deferred_errors};
 use crate::terminal::{print, print_json};

@@ -198,7 +198,7 @@ pub fn answer(args: &CompareArgs, stop: &AtomicBool) -> Result<Answer, CliError>
     Ok(Answer {
         document: document(&Findings::of(&review)),
         caveats,
-        is_expected: exit_code(&review) == ExitCode::SUCCESS,
+        is_expected: is_expected(&review) && !review.days.iter().any(|day| campaign::has_error(&day.runs)),
     })
 }
 
@@ -239,15 +239,18 @@ pub fn exit_code(review: &Review) -> ExitCode {
     if review.is_stopped() {
         return signals::stopped_code();
     }
+    ExitCode::from(u8::from(!is_expected(review)))
+}
+
+fn is_expected(review: &Review) -> bool {
     let result = &review.usual().found;
-    let is_well = match result.passages.as_slice() {
+    match result.passages.as_slice() {
         [] => result.is_as_expected() && !result.breaks_bounds(),
         _ => {
             review.skipped().is_empty()
                 && review.days.iter().flat_map(|day| &day.found.passages).all(|gate| gate.passes)
         }
-    };
-    ExitCode::from(u8::from(!is_well))
+    }
 }
 
 /// Returns the total number of runs (`None` with `--precision`, which adds runs as needed) and the candidates' scenario

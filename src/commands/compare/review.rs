@@ -216,7 +216,7 @@ fn rows(day: &Judged) -> Vec<Vec<String>> {
 pub(super) fn caveats(day: &Judged) -> CaveatTally {
     let metrics: Vec<String> = day.found.metrics.keys().cloned().collect();
     let all = varied::of_study(&day.plan.candidates, &metrics, &day.runs);
-    if day.reservations.are_tried() { all.without_assumptions() } else { all }
+    day.reservations.qualify(all)
 }
 
 /// Describes a regression, and what rose with it.

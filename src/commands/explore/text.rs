@@ -161,7 +161,7 @@ fn at_limits(result: &Exploration) -> String {
     let ended: Vec<_> = ended.collect();
     let line = |(seed, reason): &(u64, &String)| format!("  seed {seed}: UNKNOWN, {reason}\n");
     let more = ended.len().saturating_sub(FAILURES_SHOWN);
-    let more = if more > 0 { format!("  … and {more} more stopped at a limit\n") } else { String::new() };
+    let more = if more > 0 { format!("  … and {more} more ended early\n") } else { String::new() };
     ended.iter().take(FAILURES_SHOWN).map(line).collect::<String>() + &more
 }
 

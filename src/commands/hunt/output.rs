@@ -222,6 +222,7 @@ impl Report<'_> {
         for (cause, Unjudged { runs, first, detail, .. }) in &self.found.unjudged {
             let reason = match cause {
                 Cause::Invalid => "the changes made the scenario invalid",
+                Cause::Limit if self.found.caveats.has_policy_error() => "ended early",
                 Cause::Limit => "stopped at a limit",
                 _ => "no check could decide",
             };

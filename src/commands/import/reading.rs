@@ -7,7 +7,8 @@ use import::{ImportError, Input};
 use sim_core::__private::rough_bytes;
 use sim_core::Ratio;
 
-use crate::cli::error::{CliError, FileError, cli_error};
+use crate::cli::error::{CliError, cli_error};
+use crate::input::file_error::FileError;
 use crate::terminal::progress_format::{REFRESH_INTERVAL, Update, clear, has_line, is_json, now};
 
 const BAR_WIDTH: usize = 30;

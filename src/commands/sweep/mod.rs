@@ -180,7 +180,7 @@ pub fn answer(args: &SweepArgs, stop: &AtomicBool) -> Result<Answer, CliError> {
     Ok(Answer {
         document: report.document(),
         caveats: report.caveats.sentences(),
-        is_expected: exit_code(&plan, &result, &runs) == ExitCode::SUCCESS,
+        is_expected: is_expected(&plan, &result) && !campaign::has_error(&runs),
     })
 }
 
@@ -207,8 +207,11 @@ pub fn exit_code(plan: &Plan, result: &Sweep, worlds: &RunTable) -> ExitCode {
     if result.stopped {
         return signals::stopped_code();
     }
-    let unsound = result.best.is_some_and(|best| result.points[best].unexpected > 0);
-    ExitCode::from(u8::from(result.is_infeasible(plan) || unsound))
+    ExitCode::from(u8::from(!is_expected(plan, result)))
+}
+
+fn is_expected(plan: &Plan, result: &Sweep) -> bool {
+    !result.is_infeasible(plan) && result.best.is_none_or(|best| result.points[best].unexpected == 0)
 }
 
 /// Minimum seeds for `--confirm`. With fewer, even winning on every seed is not statistically significant.

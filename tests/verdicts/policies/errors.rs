@@ -30,6 +30,7 @@ fn an_error_on_loading_has_a_caret_and_the_nearest_name() {
         ("decide: [wait = 1]", "[wait = 1]", "`retry = …`"),
         ("params: {now: 1}, decide: [retry = 1]", "now", "already has a meaning"),
         ("params: {base: soon}, decide: [retry = 1]", "soon", "a duration such as"),
+        ("params: {base: 1, bsae: 2}, decide: [retry = base]", "bsae", r#"did you mean "base"?"#),
         ("sample: 2, decide: [retry = 1]", "2", "only `balance_by`"),
         ("rust: Mine", "Mine", "the crate that registers it"),
     ] {
@@ -72,6 +73,10 @@ fn a_bad_value_ends_the_run_with_its_expression_and_inputs() {
             "in admit_by: `admit = 1 / queue > 2`",
         ),
         (r#"services.api.admit_by=(decide: ["admit = 1"], observe: ["hint = 1 / ok"])"#, "`hint = 1 / ok`"),
+        (
+            r#"users->api=[RetryBy(decide: ["retry = 1", "wait = 1", "wait = wait - 3"])]"#,
+            "`decide` ends with wait = -2",
+        ),
         (scaler, "with current = 2, queue = 0"),
         (spins, "add a wait"),
         (r#"users->api=[Timeout(1s), RetryBy(decide: ["retry = 1"]), Deadline(margin: 2s)]"#, "add a wait"),
@@ -96,4 +101,75 @@ fn no_study_succeeds_despite_an_error() {
     assert!(!swept.as_expected() && swept.caveats().concat().contains("with n = 0"), "{swept:?}");
     assert!(!sim.compare(["--vary=params.n=1,0"]).unwrap().as_expected());
     assert!(sim.capacity(["--healthy"]).unwrap_err().to_string().contains("with n = 0"));
+}
+
+#[test]
+fn an_error_in_some_seeds_fails_a_gate_and_is_one_caveat() {
+    let api = format!("{API}, admit_by: {{decide: [admit = 1 / (random() > 0.01)]}}");
+    let found = graph("", &api, "9/s")
+        .seeds(12)
+        .compare(["--vary=api.queue_capacity=50,60", "--gate=availability>=-1%"])
+        .unwrap();
+    assert!(found.mean(found.candidates()[0], "availability").is_some(), "some runs are whole");
+    assert!(found.conclusions().concat().contains("FAILS"), "{:?}", found.conclusions());
+    assert_eq!(found.caveats().iter().filter(|caveat| caveat.contains("admit_by")).count(), 1);
+}
+
+#[test]
+fn a_run_that_ends_early_within_a_range_is_reported() {
+    let compare = |admit: &str| {
+        let api = format!(
+            "workers: 9, ranges: {{workers: [2, 9]}}, steps: [Work: 1ms], admit_by: {{decide: [admit = {admit}]}}"
+        );
+        graph("policies: [Retry: {attempts: 99, backoff: {Fixed: 1ms}}]", &api, "9/s")
+            .set("run.limits.events=5000")
+            .seeds(2)
+            .compare(["--change=services.api.steps=[Work(2ms)]"])
+    };
+    assert!(compare("1 / (workers > 3)").unwrap_err().to_string().contains("with workers = 2"));
+    let has_caveat =
+        |admit| compare(admit).unwrap().caveats().concat().contains("within the range ended early");
+    assert!(has_caveat("workers > 3") && !has_caveat("1"));
+}
+
+#[test]
+fn a_scaler_reads_no_memory_that_the_service_lacks() {
+    let api = "workers: 1, steps: [Work: 1ms], autoscale: {max: 3, rule: {ScaleBy: {decide: [replicas = 3 * memory]}}}";
+    let sim = graph("", api, "9/s");
+    assert!(sim.run(1).unwrap_err().to_string().contains("requests: (memory"));
+    let sim = sim.set("model.Service.services.api.requests=(memory: 256MiB)");
+    assert!(sim.run(1).unwrap_err().to_string().contains("requires the memory use"));
+    sim.set("model.Service.services.api.memory=(base: 200MiB, per_request: 1MiB)").run(1).unwrap();
+}
+
+#[test]
+fn the_state_of_peers_counts_towards_the_memory_limit() {
+    let stops = |names: usize| {
+        let state = Vec::from_iter((0..names).map(|index| format!("v{index}: 0"))).join(", ");
+        let policy = format!("{{sample: 1, peer_state: {{{state}}}, decide: [score = 1]}}");
+        let sim = Sim::from_text(&format!(
+            "model:
+  Service:
+    services:
+      web: {{instances: 60, workers: 9, steps: [Call: {{to: api, balance_by: {policy}}}]}}
+      api: {{instances: 200, workers: 1, steps: [Work: 1ms]}}
+load: {{web: 1000/s}}
+run: {{duration: 10s, limits: {{memory: 2MB}}}}"
+        ));
+        reasons(&sim.run(1).unwrap()).contains("memory limit")
+    };
+    assert!(stops(32) && !stops(0));
+}
+
+#[test]
+fn a_short_name_hides_no_error_of_the_file() {
+    let sim = graph("policies: [RetryBy: {params: {most: 3}, decide: [retry = attemp < most]}]", API, "9/s");
+    assert_eq!(underlined(&sim.set("most=4").run(1).unwrap_err().to_string()), "attemp");
+}
+
+#[test]
+fn a_variant_may_leave_a_parameter_unread() {
+    let policy =
+        "{params: {min_wait: 1, max_wait: 2, base1: 1, base2: 2}, decide: [retry = max_wait < base1]}";
+    assert!(graph(&format!("policies: [RetryBy: {policy}]"), API, "9/s").run(1).is_ok());
 }

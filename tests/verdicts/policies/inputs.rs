@@ -105,3 +105,61 @@ fn explain_lists_the_inputs() {
         assert!(out(&squall(&["explain", name])).contains(input), "{name}");
     }
 }
+
+#[test]
+fn a_background_job_is_no_request_in_flight() {
+    let api = "workers: 9, steps: [Work: 1ms], jobs: {sweep: {every: 1s, steps: [Work: 900ms]}}, \
+               admit_by: {decide: [admit = in_flight == 0]}";
+    assert_metric(&graph("", api, "{rate: 10/s, arrivals: Even}"), "availability", 1.0..=1.0);
+}
+
+/// The worker never catches up.
+const CONSUMER: &str = "model:
+  Service:
+    topics: {jobs: {subscriptions: [deliver: {to: worker}]}}
+    services:
+      api: {workers: 9, steps: [Publish: {to: jobs}]}
+      worker: {workers: 1, steps: [Work: 1s]}
+load: {api: 10/s}
+run: {duration: 10s}";
+
+#[test]
+fn a_scaler_waits_for_its_first_lag() {
+    let scaler = r#"services.worker.autoscale=(max: 2, interval: 4s, report_interval: 1s, delay: 1s,
+        rule: ScaleBy(decide: ["replicas = lag / 0"]))"#;
+    let said = super::reasons(&Sim::from_text(CONSUMER).set(scaler).run(1).unwrap());
+    assert!(said.contains("lag = ") && !said.contains("lag = 0"), "{said}");
+}
+
+#[test]
+fn messages_that_bypass_admission_are_a_caveat() {
+    let has_caveat = |sim: &Sim| sim.run(1).unwrap().caveats().concat().contains("without admission");
+    let sim = Sim::from_text(CONSUMER).set(r#"services.worker.admit_by=(decide: ["admit = 1"])"#);
+    assert!(!has_caveat(&sim));
+    assert!(has_caveat(&sim.set("topics.jobs.broker=Kafka()")));
+}
+
+#[test]
+fn the_calls_of_an_edge_share_the_balancer_of_an_override() {
+    // Only a balancer that sees both calls sends them to different instances.
+    let sim = Sim::from_text(
+        "model:
+  Service:
+    services:
+      web: {workers: 9, steps: [], routes: {a: [Call: {to: api}], b: [Call: {to: api}]}}
+      api: {workers: 1, instances: 2, steps: [Work: 1s]}
+load: {web/a: {Replay: [1s]}, web/b: {Replay: [1.1s]}}
+run: {duration: 10s}",
+    );
+    let sim = sim.set(r#"web->api.balance_by=(decide: ["score = 2 * in_flight + instance"])"#);
+    assert_metric(&sim, "latency_ms_p99", 1_000.0..=1_050.0);
+}
+
+#[test]
+fn a_file_of_overrides_can_hold_a_policy() {
+    let dir = folder("policy-overrides");
+    std::fs::create_dir_all(&dir).unwrap();
+    std::fs::write(dir.join("closed"), "services.api.admit_by=(\n  decide: [\"admit = now > 5\"])").unwrap();
+    let sim = graph("", "workers: 1, steps: [Work: 1ms]", "{rate: 10/s, arrivals: Even}");
+    assert_metric(&sim.set(format!("@{}", dir.join("closed").display())), "availability", 0.48..=0.52);
+}

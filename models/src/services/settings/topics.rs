@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use sim_core::__private::Backoff;
+use sim_core::__private::compat::Frozen as _;
 use sim_core::{Describe, SimDuration};
 
 use super::broker::Broker;
@@ -71,7 +72,7 @@ pub struct Subscription {
     pub again_after: SimDuration,
     /// Time before a failed message is delivered again. Default: `redelivery_delay`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub backoff: Option<Backoff>,
+    pub backoff: Option<sim_core::settings::Backoff>,
     /// Whether a failed message keeps its slot of `concurrency` during the backoff, as when a consumer retries in a
     /// loop. Otherwise later messages overtake it. Default: true for a log, false for a task queue, and without a
     /// `broker` true if `concurrency` is 1.
@@ -132,7 +133,10 @@ impl Subscription {
     pub(crate) fn redelivery(&self) -> Redelivery {
         let is_unset = self.attempts.is_none() && self.again_after == SimDuration::ZERO;
         let delay = if is_unset { DEFAULT_BACKOFF } else { self.again_after };
-        Redelivery { attempts: self.attempts, backoff: self.backoff.unwrap_or(Backoff::Fixed(delay)) }
+        Redelivery {
+            attempts: self.attempts,
+            backoff: self.backoff.map_or(Backoff::Fixed(delay), |released| released.thaw()),
+        }
     }
 
     /// Returns whether a failed message keeps its slot during the backoff, in a topic without a broker.
@@ -180,6 +184,20 @@ impl Subscription {
 }
 
 impl Service {
+    /// Returns the path of an `admit_by` whose service also fetches messages, and a warning.
+    pub(in crate::services) fn bypassed_admission(&self) -> Option<(String, String)> {
+        let mut fetched = self.topics.iter().filter(|(_, topic)| topic.broker.is_some());
+        fetched.find_map(|(name, topic)| {
+            let mut consumers = topic.subscriptions.iter().map(|subscription| &subscription.deliver.to);
+            let service =
+                consumers.find(|to| self.services.get(*to).is_some_and(|spec| spec.admit_by.is_some()))?;
+            let reason = format!(
+                "it decides only on calls; {service} fetches the messages of \"{name}\" without admission"
+            );
+            Some((format!("services[\"{service}\"].admit_by"), reason))
+        })
+    }
+
     /// Checks the topics and their subscriptions.
     pub(super) fn check_topics(&self) -> Result<(), Refusal> {
         for (name, topic) in &self.topics {

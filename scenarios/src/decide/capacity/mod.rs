@@ -29,6 +29,7 @@ pub use demand::Demand;
 pub use result::{Capacity, DayCapacity, LoadPoint, Stall};
 
 use crate::campaigns::Progress;
+use crate::catalog::field_paths;
 use crate::decide::bad_days::{self, BadDay};
 use crate::decide::options::goal::Requirement;
 use crate::format::error::ScenarioError;
@@ -131,9 +132,10 @@ impl CapacityPlan<'_> {
     fn prepare(&self, found: &mut Capacity) -> Result<(Study<'_>, Vec<BadDay>, f64), End> {
         let planning = self.loaded.scenario.model.get().capabilities().planning;
         let components = planning.map(|model| model.components()).unwrap_or_default();
-        let mut lines = bursts::spent(self.loaded);
+        let fields = field_paths::of_scenario(self.loaded, "", false).unwrap_or_default();
+        let mut lines = bursts::spent(&fields);
         found.has_bursts = !lines.is_empty();
-        found.may_hide_bursts = bursts::may_hide(self.loaded);
+        found.may_hide_bursts = bursts::may_hide(&fields);
         lines.extend(["faults=[]", "checks=[]", "shows=[]", "expect=Holds"].map(String::from));
         let healthy = self.loaded.with(&lines)?;
         let largest = healthy.with(&scaled_out(&components))?;

@@ -132,6 +132,10 @@ impl Gate {
             let whole = runs.logged(RunKey { seed, candidate }).filter(|world| world.summary.limit.is_none());
             whole.and_then(|world| world.value(&self.metric))
         };
+        let has_policy_error = |seed: u64| {
+            let pair = [candidate, found.baseline].map(|candidate| runs.logged(RunKey { seed, candidate }));
+            pair.into_iter().flatten().any(|run| run.has_policy_error())
+        };
         let (mut values, mut base, mut lacks, mut gains) = (Vec::new(), Vec::new(), 0, 0);
         for &seed in &found.seeds {
             match (value(seed, candidate), value(seed, found.baseline)) {
@@ -140,6 +144,7 @@ impl Gate {
                     base.push(b);
                 }
                 (None, Some(_)) => lacks += 1,
+                _ if has_policy_error(seed) => lacks += 1,
                 (Some(_), None) => gains += 1,
                 (None, None) => {}
             }

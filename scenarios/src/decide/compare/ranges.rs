@@ -79,6 +79,11 @@ impl Prober<'_, '_> {
     fn run(&mut self, values: &[(&Unknown, f64)], seeds: u64) -> Result<(Plan, RunTable), ScenarioError> {
         let plan = with_values(self.plan.with_first_seeds(seeds), values)?;
         let (_, runs) = plan.run(self.campaign);
+        if let Some(reason) = runs.policy_error() {
+            let values =
+                Vec::from_iter(values.iter().map(|(number, value)| format!("{}={value}", number.name)));
+            return Err(ScenarioError::Comparison(format!("with {}, a run {reason}", values.join(" and "))));
+        }
         Ok((plan, runs))
     }
 

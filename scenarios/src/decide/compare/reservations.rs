@@ -11,6 +11,9 @@ use super::answers::Question;
 use super::comparison::Comparison;
 use super::gate_result::GateResult;
 use super::summary::names;
+use crate::campaigns::caveat_tally::CaveatTally;
+use crate::format::warnings::Warning;
+use crate::runner::caveats::Caveat;
 
 /// A value at which a candidate stops being good.
 #[derive(Clone, Debug)]
@@ -82,6 +85,23 @@ impl Reservations {
     #[must_use]
     pub fn are_tried(&self) -> bool {
         !self.numbers.is_empty()
+    }
+
+    /// Adapts the caveats of the comparison. Its numbers are no longer assumed, unless a run within their ranges ended early.
+    #[must_use]
+    pub fn qualify(&self, mut caveats: CaveatTally) -> CaveatTally {
+        let ended_early = self.samples.iter().find_map(|sample| {
+            let (key, reason) = sample.runs.panics().chain(sample.runs.limited()).next()?;
+            let reason = format!(
+                "a run within the range ended early, so other values may change the answer: {reason}"
+            );
+            Some((key.seed, Warning::Doubtful { setting: sample.numbers.join(", "), reason }))
+        });
+        if let Some((seed, warning)) = ended_early {
+            caveats.add_to_all(seed, Caveat::Setting(warning));
+            return caveats;
+        }
+        if self.are_tried() { caveats.without_assumptions() } else { caveats }
     }
 
     fn main_flips(&self) -> impl Iterator<Item = (&Question, &Flip)> {

@@ -18,10 +18,11 @@ impl Written<'_> {
     pub(super) fn overrides(&self, name: &str) -> Vec<String> {
         let has_budget =
             self.call.field("failures").is_some_and(|rules| self.has_field(rules, "concurrent_retries"));
-        let has_balancer = self.call.field("balancer").is_some_and(|balancer| {
-            let health = ["breaker", "outliers", "outlier_detection", "health"];
-            self.has(balancer) || health.iter().any(|field| self.has_field(balancer, field))
-        });
+        let has_balancer = self.has_field(self.call, "balance_by")
+            || self.call.field("balancer").is_some_and(|balancer| {
+                let health = ["breaker", "outliers", "outlier_detection", "health"];
+                self.has(balancer) || health.iter().any(|field| self.has_field(balancer, field))
+            });
         let mut lines = Vec::new();
         for (kind, is_written) in [("budget", has_budget), ("balancer", has_balancer)] {
             if is_written && self.needs_name(kind) {

@@ -314,9 +314,14 @@ impl Caveat {
             (ClientsBlocked { .. }, ClientsBlocked { .. })
             | (Caveat::DelayNeverApplied { .. }, Caveat::DelayNeverApplied { .. })
             | (NotReady { .. }, NotReady { .. })
+            | (Caveat::PolicyError { .. }, Caveat::PolicyError { .. })
             | (Limit { .. }, Limit { .. }) => true,
             _ => self == other,
         }
+    }
+
+    pub(crate) fn is_policy_error(&self) -> bool {
+        matches!(self, Caveat::PolicyError { .. })
     }
 
     /// Adds the faults or services of a caveat of the same kind. Returns false if there are none to add.

@@ -144,8 +144,11 @@ impl<T: Frozen> Frozen for Box<T> {
 
 /// Returns a duration of centuries that identifies a text, for a carrier.
 pub(super) fn opaque_duration(text: &str) -> SimDuration {
-    SimDuration(content_hash(text) | 1 << 63)
+    SimDuration(content_hash(text) | OPAQUE_MIN.0)
 }
+
+/// A shorter duration carries nothing.
+pub(super) const OPAQUE_MIN: SimDuration = SimDuration(1 << 63);
 
 /// Implements the traits of settings through their living types.
 #[doc(hidden)]

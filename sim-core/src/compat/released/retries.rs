@@ -1,6 +1,6 @@
 //! The released `Backoff`, which has no `factor`, and the settings that contain it.
 
-use super::frozen::{Frozen, frozen_struct, like_living, opaque_duration};
+use super::frozen::{Frozen, OPAQUE_MIN, frozen_struct, like_living, opaque_duration};
 use crate::env::random::Rng;
 use crate::policy::Guard;
 use crate::policy::backoff::{Backoff as Living, Jitter};
@@ -32,6 +32,7 @@ impl Frozen for Backoff {
     fn thaw(&self) -> Living {
         match *self {
             Backoff::None => Living::None,
+            Backoff::Fixed(wait) if wait < OPAQUE_MIN => Living::Fixed(wait),
             Backoff::Fixed(wait) => self.carried().unwrap_or(Living::Fixed(wait)),
             Backoff::Exponential { base, cap, jitter } => {
                 Living::Exponential { base, cap, jitter, factor: None }

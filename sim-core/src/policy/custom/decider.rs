@@ -1,7 +1,6 @@
 //! Runs the custom policy of one client or node: gives it random numbers, checks its results, and keeps its first error.
 
 use std::fmt;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use super::decision::Decision;
 use super::inputs::{Arrival, Candidate, Completion, FailedAttempt, Response, ServiceLoad};
@@ -10,11 +9,12 @@ use super::settings::CustomPolicy;
 use crate::env::random::Rng;
 use crate::policy::Outcome;
 use crate::policy::retry::NO_BACKOFF_MAX;
+use crate::policy::shared_state::Shared;
 use crate::types::time::{SimDuration, Time};
 
-/// A running policy. Its clones share it. A run has one thread, so the lock only keeps a node `Send`.
+/// A running policy. Its clones share it.
 #[derive(Clone)]
-pub struct Decider(Arc<Mutex<Running>>);
+pub struct Decider(Shared<Running>);
 
 struct Running {
     decision: Decision,
@@ -26,16 +26,12 @@ struct Running {
 impl Decider {
     #[must_use]
     pub fn new(settings: &CustomPolicy, decision: Decision) -> Decider {
-        Decider(Arc::new(Mutex::new(Running {
-            decision,
-            policy: settings.start(decision),
-            rng: Rng::from_key(0),
-        })))
+        Decider(Shared::new(Running { decision, policy: settings.start(decision), rng: Rng::from_key(0) }))
     }
 
     /// Returns the policy to its first state, as in a new process.
     pub fn restart(&self, settings: &CustomPolicy) {
-        let mut running = self.lock();
+        let mut running = self.0.lock();
         if running.policy.is_ok() {
             running.policy = settings.start(running.decision);
         }
@@ -43,14 +39,14 @@ impl Decider {
 
     /// Derives the policy's next random numbers from one of its owner, however many the policy draws.
     pub fn seeded(&self, draw: u64) -> &Decider {
-        self.lock().rng = Rng::from_key(draw);
+        self.0.lock().rng = Rng::from_key(draw);
         self
     }
 
     /// Returns the error with which the owner has to end the run.
     #[must_use]
     pub fn error(&self) -> Option<String> {
-        let running = self.lock();
+        let running = self.0.lock();
         running.policy.as_ref().err().map(|error| format!("{}: {error}", running.decision.setting()))
     }
 
@@ -103,7 +99,7 @@ impl Decider {
     }
 
     pub fn forget(&self, instance: u32) {
-        if let Ok(policy) = &mut self.lock().policy {
+        if let Ok(policy) = &mut self.0.lock().policy {
             policy.forget(instance);
         }
     }
@@ -113,8 +109,13 @@ impl Decider {
         self.ask(|policy, _| Ok(policy.state())).unwrap_or_default()
     }
 
+    #[must_use]
+    pub fn heap_bytes(&self) -> usize {
+        self.ask(|policy, _| Ok(policy.heap_bytes())).unwrap_or(0)
+    }
+
     fn ask<T>(&self, question: impl FnOnce(&mut dyn Policy, &mut Rng) -> Result<T>) -> Option<T> {
-        let Running { policy, rng, .. } = &mut *self.lock();
+        let Running { policy, rng, .. } = &mut *self.0.lock();
         match question(policy.as_mut().ok()?.as_mut(), rng) {
             Ok(answer) => Some(answer),
             Err(error) => {
@@ -122,10 +123,6 @@ impl Decider {
                 None
             }
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Running> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -104,9 +104,9 @@ inputs! {
         caller: u32,
         /// Priority class of the request. 0 is the most important.
         priority: u32,
-        /// Number of other requests in the instance, running or queued.
+        /// Number of other requests and messages in the instance, running or queued.
         in_flight: u32,
-        /// Number of requests that wait for a worker.
+        /// Length of the queue for a worker, with any probes and background jobs in it.
         queue: u32,
         /// Number of workers of the instance.
         workers: u32,
@@ -152,7 +152,7 @@ inputs! {
         cpu: f64,
         /// Mean share of busy workers.
         busy: f64,
-        /// Mean memory use, where 1 is the request.
+        /// Mean memory use, where 1 is the request. It requires the service's `memory`, and a request or a limit.
         memory: f64,
         /// Sum of the requests completed per second.
         rate: f64,
@@ -160,7 +160,7 @@ inputs! {
         latency: Duration,
         /// Share of failures among those requests and the ones that were turned away.
         errors: f64,
-        /// Sum of the requests that waited for a worker at the time of the reports.
+        /// Sum of the lengths of the queues for a worker, at the time of the reports.
         queue: u64,
         /// Sum of the requests and messages in the instances at that time, running or queued.
         in_flight: u64,
@@ -198,9 +198,9 @@ inputs! {
         caller: u32,
         /// Priority class of the request. 0 is the most important.
         priority: u32,
-        /// Number of other requests in the instance, running or queued.
+        /// Number of other requests and messages in the instance, running or queued.
         in_flight: u32,
-        /// Number of requests that wait for a worker.
+        /// Length of the queue for a worker, with any probes and background jobs in it.
         queue: u32,
         /// Number of workers of the instance.
         workers: u32,

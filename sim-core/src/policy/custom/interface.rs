@@ -52,6 +52,12 @@ pub trait Policy: Send + 'static {
     fn state(&self) -> Vec<(String, f64)> {
         Vec::new()
     }
+
+    /// Estimates the state that grows during a run, for the memory limit.
+    #[doc(hidden)]
+    fn heap_bytes(&self) -> usize {
+        0
+    }
 }
 
 /// A server's decision on a request.

@@ -87,6 +87,12 @@ impl CustomPolicy {
         self.program(decision).is_ok_and(|program| program.reads(input))
     }
 
+    /// Like [`CustomPolicy::reads`], but true for any policy in Rust.
+    #[must_use]
+    pub fn may_read(&self, decision: Decision, input: &str) -> bool {
+        self.rust.is_some() || self.reads(decision, input)
+    }
+
     fn program(&self, decision: Decision) -> Result<Arc<Program>, String> {
         self.compiled.0.get_or_init(|| Program::compile(self, decision).map(Arc::new)).clone()
     }

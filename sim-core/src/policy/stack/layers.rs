@@ -3,7 +3,7 @@
 use super::actions::{PolicyAction, PolicyActions};
 use super::frames::Token;
 use super::retry_by::RetryBy;
-use super::shared::{Shared, SharedBulkhead};
+use super::shared::SharedBulkhead;
 use crate::env::random::Rng;
 use crate::policy::breaker::{Breaker, State as BreakerState};
 use crate::policy::bucket::{LeakyBucket, TokenBucket};
@@ -13,6 +13,7 @@ use crate::policy::coalesce::Coalesce;
 use crate::policy::concurrency::Limit;
 use crate::policy::hedge::Hedge;
 use crate::policy::retry::RetryConfig;
+use crate::policy::shared_state::Shared;
 use crate::policy::throttle::Throttle;
 use crate::policy::{Layer, Outcome};
 use crate::types::time::{SimDuration, Time};

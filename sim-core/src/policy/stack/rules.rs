@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use super::Stack;
 use super::actions::{Call, PolicyActions};
 use super::frames::Token;
-use super::shared::Shared;
 use crate::env::random::Rng;
 use crate::policy::failures::{FailureKind, FailureRules};
+use crate::policy::shared_state::Shared;
 use crate::policy::{Layer, Outcome};
 use crate::types::time::Time;
 
@@ -85,6 +85,7 @@ impl RuleState {
     }
 }
 
+#[doc(hidden)]
 impl Stack {
     /// Creates a stack whose layers follow `rules`.
     #[must_use]

@@ -1,7 +1,6 @@
 //! Limiters, bulkheads, breakers and budgets that several stacks of one caller share by name.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use super::Stack;
 use super::actions::{PolicyAction, PolicyActions};
@@ -12,6 +11,7 @@ use crate::env::random::Rng;
 use crate::policy::backoff::Backoff;
 use crate::policy::bulkhead::BulkheadConfig;
 use crate::policy::retry::RetryConfig;
+use crate::policy::shared_state::Shared;
 use crate::policy::{Layer, Outcome};
 use crate::types::time::Time;
 
@@ -31,10 +31,6 @@ pub struct SharedPolicies<'a> {
     layers: Vec<((&'a str, Layer, usize), LayerState)>,
     loads: BTreeMap<&'a str, Shared<Load>>,
 }
-
-/// A run has one thread. The lock only keeps a node `Send`.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Shared<T>(Arc<Mutex<T>>);
 
 /// A bulkhead whose waiting calls belong to several stacks.
 #[derive(Clone, Debug)]
@@ -129,17 +125,6 @@ impl<'a> SharedPolicies<'a> {
         };
         self.layers.push((key, state.clone()));
         state
-    }
-}
-
-impl<T> Shared<T> {
-    fn new(value: T) -> Shared<T> {
-        Shared(Arc::new(Mutex::new(value)))
-    }
-
-    #[inline(never)]
-    pub(super) fn lock(&self) -> MutexGuard<'_, T> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -117,7 +117,9 @@ pub(in crate::services) struct OutgoingAttempt {
 impl Caller {
     /// Counts each attempt twice, for the frames of its policies.
     pub(in crate::services) fn heap_bytes(&self) -> usize {
-        self.edges.iter().map(|edge| 2 * size_of_val(edge.flights.as_slice())).sum()
+        let flights = self.edges.iter().map(|edge| 2 * size_of_val(edge.flights.as_slice()));
+        let policies = self.balancers.iter().filter_map(|balancer| Some(balancer.decider()?.heap_bytes()));
+        flights.chain(policies).sum()
     }
 
     pub(in crate::services) fn new(plan: &Plan, part: &Part, me: Peer, life: u32) -> Caller {

@@ -10,18 +10,25 @@ pub(super) struct ScaleBy {
     pub(super) decider: Decider,
     /// Before the first report, a busy service would look idle.
     has_begun: bool,
+    needs_lag: bool,
 }
 
 impl ScaleBy {
     pub(super) fn new(policy: &CustomPolicy) -> ScaleBy {
-        ScaleBy { decider: Decider::new(policy, Decision::Scale), has_begun: false }
+        ScaleBy {
+            decider: Decider::new(policy, Decision::Scale),
+            has_begun: false,
+            needs_lag: policy.may_read(Decision::Scale, "lag"),
+        }
     }
 
     pub(super) fn recommend(&mut self, current: u32, metrics: &Metrics, ctx: &mut Ctx<'_>) -> Option<u32> {
         let mut load = summary(metrics);
         load.now = ctx.now().since(Time::ZERO).into();
         load.current = current;
-        self.has_begun |= load.reporting > 0 || current == 0 && metrics.lag.is_some();
+        let has_lag = metrics.lag.is_some();
+        self.has_begun |=
+            if current == 0 { has_lag } else { load.reporting > 0 && (has_lag || !self.needs_lag) };
         let replicas = self.has_begun.then(|| self.decider.seeded(ctx.rng().bits()).replicas(&load));
         ctx.check_policy(&self.decider);
         replicas?

@@ -205,7 +205,7 @@ impl Server {
         let ok = self.lifecycle.stage() == Stage::Up && !env.ctx.fails();
         if env.spec.probe == Probe::Readiness && ok {
             let origin = NewJob { edge, ..NewJob::internal(from, arrived_at, JobSource::Caller(round)) };
-            let job = self.jobs.insert(&origin);
+            let job = self.jobs.insert_internal(&origin);
             self.queue.push(job, 0, env.ctx.now());
             self.serve(env);
         } else {

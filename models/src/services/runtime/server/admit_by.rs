@@ -17,7 +17,7 @@ impl Server {
         arrival.now = env.ctx.now().since(Time::ZERO).into();
         arrival.caller = call.from.index() as u32;
         arrival.priority = call.baggage.priority.into();
-        arrival.in_flight = self.jobs.live_count();
+        arrival.in_flight = self.jobs.request_count();
         arrival.queue = self.queue.len();
         arrival.workers = env.spec.workers;
         arrival.key = call.baggage.key;
@@ -40,7 +40,7 @@ impl Server {
         completion.now = now.since(Time::ZERO).into();
         completion.caller = job.from.index() as u32;
         completion.priority = job.baggage.priority.into();
-        completion.in_flight = self.jobs.live_count();
+        completion.in_flight = self.jobs.request_count();
         completion.queue = self.queue.len();
         completion.workers = env.spec.workers;
         completion.key = job.baggage.key;

@@ -213,6 +213,8 @@ pub(crate) struct Jobs {
     live_count: u32,
     /// Number of live jobs that are branches of other jobs.
     pub(super) branch_count: u32,
+    /// Number of live jobs that are neither calls nor messages, with the branches.
+    internal_count: u32,
 }
 
 impl Jobs {
@@ -225,6 +227,12 @@ impl Jobs {
     pub(crate) fn insert(&mut self, origin: &NewJob) -> u32 {
         let (number, slot) = (self.take_number(), self.free.pop_back());
         self.place(origin, number, slot)
+    }
+
+    /// Adds a job that is not a call, and returns its slot.
+    pub(crate) fn insert_internal(&mut self, origin: &NewJob) -> u32 {
+        self.internal_count += u32::from(origin.probe.is_some_and(|source| !source.is_request()));
+        self.insert(origin)
     }
 
     /// Adds an untied call to the backlog. It has no slot until `unpack` reaches it.
@@ -270,6 +278,9 @@ impl Jobs {
         job.calls.clear();
         self.free.push_back(slot);
         self.free_numbers.push(job.number);
+        if let Some(source) = job.probe {
+            self.internal_count -= u32::from(!source.is_request());
+        }
         self.live_count -= 1;
         job
     }
@@ -319,11 +330,18 @@ impl Jobs {
         let unpacked = self.unpacked().count();
         assert_eq!(unpacked + self.free.len(), self.list.len(), "slots of jobs");
         assert_eq!(unpacked as u32 + self.backlog.len(), self.live_count, "jobs of an instance");
+        let internal = self.unpacked().filter(|job| job.probe.is_some_and(|source| !source.is_request()));
+        assert_eq!(internal.count() as u32, self.internal_count, "internal jobs");
         self.backlog.len()
     }
 
     pub(crate) fn packed_count(&self) -> u32 {
         self.backlog.len()
+    }
+
+    /// Returns the number of live calls and messages.
+    pub(super) fn request_count(&self) -> u32 {
+        self.live_count - self.internal_count
     }
 
     /// Returns the number of live jobs, without their branches.

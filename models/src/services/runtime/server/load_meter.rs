@@ -78,7 +78,7 @@ impl Server {
             workers_ppm: ppm(meter.workers_ns, f64::from(env.spec.workers)),
             requests: (meter.requests as f64 * 1e3 / (passed / 1e9) + 0.5) as u64,
             queue: self.queue.len(),
-            in_flight: self.jobs.live_count(),
+            in_flight: self.jobs.request_count(),
             latency: SimDuration(std::mem::take(&mut meter.took).0 / meter.requests.max(1)),
             replies: meter.requests + meter.turned_away,
             failures: std::mem::take(&mut meter.failures) + std::mem::take(&mut meter.turned_away),

@@ -74,7 +74,7 @@ impl Server {
     pub(super) fn insert_local_job(&mut self, local: LocalJob, env: &mut Env<'_, '_>) -> u32 {
         let LocalJob { starter, ticket, entry, baggage, deadline } = local;
         let internal = NewJob::internal(env.ctx.me(), env.ctx.now(), JobSource::Local(starter));
-        self.jobs.insert(&NewJob { attempt: ticket, entry, baggage, deadline, ..internal })
+        self.jobs.insert_internal(&NewJob { attempt: ticket, entry, baggage, deadline, ..internal })
     }
 
     /// Stops a local job that has not ended, with the outcome `TakenBack`. Its worker is free for the next `serve`.

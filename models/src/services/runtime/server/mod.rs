@@ -109,7 +109,10 @@ pub(in crate::services) struct Server {
 
 impl Server {
     pub(in crate::services) fn heap_bytes(&self) -> usize {
-        self.jobs.heap_bytes() + self.caches.heap_bytes() + self.dedup.as_ref().map_or(0, Dedup::heap_bytes)
+        self.jobs.heap_bytes()
+            + self.caches.heap_bytes()
+            + self.dedup.as_ref().map_or(0, Dedup::heap_bytes)
+            + self.admit_by.as_ref().map_or(0, Decider::heap_bytes)
     }
 
     pub(in crate::services) fn new(part: &Part, spec: &ServiceSpec, program: &Program) -> Server {

@@ -79,7 +79,7 @@ pub enum ScaleRule {
     },
     /// Your own policy, which sets `replicas`. That is rounded up, and `min`, `max` and the windows and limits of `up` and
     /// `down` still apply. `squall explain inputs` lists what it can read.
-    ScaleBy(Box<CustomPolicy>),
+    ScaleBy(#[doc(hidden)] Box<CustomPolicy>),
 }
 
 /// A load level for one instance. Decisions compare it with the mean over all instances.
@@ -226,6 +226,12 @@ impl ScaleRule {
     pub(in crate::services) fn uses_lag(&self) -> bool {
         self.has_level(|level| matches!(level, Level::Lag(_)))
             || self.policy().is_some_and(|policy| policy.reads(Decision::Scale, "lag"))
+    }
+
+    /// Returns whether the rule reads the memory as a share of its request.
+    pub(in crate::services) fn uses_memory_share(&self) -> bool {
+        self.has_level(|level| matches!(level, Level::Memory(_)))
+            || self.policy().is_some_and(|policy| policy.reads(Decision::Scale, "memory"))
     }
 
     pub(in crate::services) fn has_level(&self, is: fn(&Level) -> bool) -> bool {

@@ -128,9 +128,11 @@ fn check_cpu(spec: &ServiceSpec) -> Result<(), Refusal> {
 fn check_memory(spec: &ServiceSpec) -> Result<(), Refusal> {
     let needs_use = "requires the memory use, such as `memory: (base: \"200MiB\", per_request: \"1MiB\")`";
     let (limit, request) = (spec.limits.and_then(|limits| limits.memory), spec.memory_request());
-    let has_level = |is: fn(&Level) -> bool| spec.autoscale.iter().any(|scale| scale.rule.has_level(is));
-    let scales = has_level(|level| matches!(level, Level::Memory(_) | Level::MemoryUse(_)));
-    if has_level(|level| matches!(level, Level::Memory(_))) && request.is_none_or(|request| request.0 == 0) {
+    let rule = spec.autoscale.as_ref().map(|scale| &scale.rule);
+    let uses_share = rule.is_some_and(|rule| rule.uses_memory_share());
+    let scales =
+        uses_share || rule.is_some_and(|rule| rule.has_level(|level| matches!(level, Level::MemoryUse(_))));
+    if uses_share && request.is_none_or(|request| request.0 == 0) {
         return refuse(
             "autoscale.rule",
             "Memory is a share of the request; add `requests: (memory: \"256Mi\")`",

@@ -72,15 +72,13 @@ pub fn refute(
         let reason = screened.runs.panics().chain(screened.runs.limited()).next().map(|(_, reason)| reason);
         match reason {
             _ if screened.day.duty == Duty::Always => search.confirm(screened)?,
-            None if !violators(&screened.plan, &screened.runs).is_subset(&search.violators()) => {
-                search.confirm(screened)?
-            }
+            None if search.has_new_violator(&screened) => search.confirm(screened)?,
             None => search.open.push(screened),
             Some(reason) => {
                 coverage.caveats.push(format!("{name}: not judged, because a run ended early: {reason}"));
                 // A storm can cause that, so one such day leaves the comparison undecided.
                 if screened.runs.panics().next().is_some()
-                    || screened.runs.has_policy_error()
+                    || screened.runs.policy_error().is_some()
                     || screened.day.severity < Severity::Extreme
                         && !search.days.iter().any(Judged::is_incomplete)
                 {
@@ -165,8 +163,10 @@ impl Search<'_, '_> {
         if day.duty == Duty::Searched { &[] } else { self.gates }
     }
 
-    fn violators(&self) -> BTreeSet<usize> {
-        self.days.iter().flat_map(|day| violators(&day.plan, &day.runs)).collect()
+    fn has_new_violator(&self, screened: &Screened) -> bool {
+        let is_known =
+            |own: &usize| self.days.iter().any(|day| violators(&day.plan, &day.runs).contains(own));
+        !violators(&screened.plan, &screened.runs).iter().all(is_known)
     }
 
     fn screen(&mut self, day: BadDay, plan: Plan, seeds: Range<u64>) -> Result<Screened, ScenarioError> {

@@ -111,6 +111,11 @@ impl Policy for Expressions {
         self.memory.peers.remove(&instance);
     }
 
+    fn heap_bytes(&self) -> usize {
+        self.memory.peers.len()
+            * (size_of::<(u32, Vec<f64>)>() + self.program.peer_state.len() * size_of::<f64>())
+    }
+
     fn state(&self) -> Vec<(String, f64)> {
         let Program { state, peer_state, decide: Block { names, .. }, .. } = &*self.program;
         let mut all: Vec<_> =

@@ -97,12 +97,13 @@ impl Program {
             return Err(format!("decide: add an assignment `{} = …`", of_decide.outputs[0]));
         }
         let observe = Block::compile(&settings.observe, &of_observe, &names, state.start)?;
+        reject_misspelt(&names[..state.start], [&decide, &observe])?;
         initial.resize(decide.names.len().max(observe.names.len()), 0.0);
         Ok(Program { initial, peer_state: state.end..names.len(), state, decide, observe })
     }
 
     pub(crate) fn reads(&self, input: &str) -> bool {
-        self.decide.lines.iter().flat_map(|line| &line.reads).any(|slot| self.decide.names[*slot] == input)
+        self.decide.reads(input)
     }
 }
 
@@ -154,6 +155,10 @@ impl Block {
         Ok(Block { outputs: [slot(0), slot(1)], names, lines })
     }
 
+    fn reads(&self, name: &str) -> bool {
+        self.lines.iter().flat_map(|line| &line.reads).any(|slot| self.names[*slot] == name)
+    }
+
     pub(super) fn run(&self, slots: &mut [f64], rng: &mut Rng) -> interface::Result<Outputs> {
         for line in &self.lines {
             slots[line.target] = match line.term.value(slots, rng) {
@@ -167,8 +172,14 @@ impl Block {
 
     /// Returns the error for a negative output.
     pub(super) fn negative(&self, output: &str, slots: &[f64]) -> String {
-        let line = self.lines.iter().rfind(|line| self.names[line.target] == output);
-        self.error(line.expect("an output that is not set is 0"), "is negative", slots)
+        let index = self.lines.iter().rposition(|line| self.names[line.target] == output);
+        let rest = &self.lines[index.expect("an output that is not set is 0")..];
+        let has_changed = rest.iter().any(|later| rest[0].reads.contains(&later.target));
+        self.error(
+            &rest[0],
+            if has_changed { "is negative, and `decide` ends" } else { "is negative" },
+            slots,
+        )
     }
 
     #[cold]
@@ -196,6 +207,21 @@ impl Assignment {
         }
         Ok(Assignment { text: format!("{name} = {expression}"), target, term, reads })
     }
+}
+
+/// Rejects a parameter that nothing reads, if its name is one typo from another. Any other may serve a variant of the policy.
+fn reject_misspelt(params: &[String], blocks: [&Block; 2]) -> Result<(), String> {
+    let is_read = |name: &&String| blocks.iter().any(|block| block.reads(name));
+    // Short and numbered names are close to each other by design.
+    let is_word = |name: &&String| name.len() > 3 && !name.contains(|letter: char| letter.is_ascii_digit());
+    for name in params.iter().filter(|name| is_word(name) && !is_read(name)) {
+        if let Some(meant) =
+            params.iter().filter(is_read).find(|own| strsim::damerau_levenshtein(name, own) == 1)
+        {
+            return Err(format!("params: nothing reads \"{name}\"; did you mean \"{meant}\"?"));
+        }
+    }
+    Ok(())
 }
 
 /// Returns whether an expression can read `text` as a variable.

@@ -40,10 +40,7 @@ pub(super) const FUNCTIONS: [(&str, Function); 12] = [
     ("exp", Function::Unary(libm::exp)),
     ("log", Function::Unary(libm::log)),
     ("pow", Function::Binary(libm::pow)),
-    (
-        "hash",
-        Function::Binary(|a, b| Rng::from_key(Rng::from_key(a.to_bits()).bits() ^ b.to_bits()).open_unit()),
-    ),
+    ("hash", Function::Binary(hash)),
     ("random", Function::Random),
 ];
 
@@ -95,4 +92,15 @@ pub(super) fn divide(a: f64, b: f64) -> f64 {
 pub(super) fn remainder(a: f64, b: f64) -> f64 {
     let rest = libm::fmod(a, b);
     if rest != 0.0 && (rest < 0.0) != (b < 0.0) { rest + b } else { rest }
+}
+
+/// Agrees with [`remainder`], where the rounded quotient would reach the next whole number.
+pub(super) fn floor_divide(a: f64, b: f64) -> f64 {
+    libm::round(divide(a - remainder(a, b), b))
+}
+
+fn hash(a: f64, b: f64) -> f64 {
+    // The sum turns -0 into 0.
+    let [a, b] = [a, b].map(|number| (number + 0.0).to_bits());
+    Rng::from_key(Rng::from_key(a).bits() ^ b).open_unit()
 }

@@ -6,7 +6,7 @@ use minijinja::machinery::ast::{BinOp, BinOpKind, Call, CallArg, CompareOpKind, 
 use minijinja::machinery::parse_expr;
 use minijinja::value::ValueKind;
 
-use super::term::{FUNCTIONS, Function, Operator, Term, divide, remainder};
+use super::term::{FUNCTIONS, Function, Operator, Term, divide, floor_divide, remainder};
 use crate::types::nearest::unknown;
 
 /// These two bound the steps of an expression, and the stack of its parser.
@@ -171,7 +171,7 @@ fn operator(kind: &BinOpKind) -> Option<Operator> {
         BinOpKind::Sub => |a, b| a - b,
         BinOpKind::Mul => |a, b| a * b,
         BinOpKind::Div => divide,
-        BinOpKind::FloorDiv => |a, b| libm::floor(divide(a, b)),
+        BinOpKind::FloorDiv => floor_divide,
         BinOpKind::Rem => remainder,
         BinOpKind::Pow => libm::pow,
         _ => return None,

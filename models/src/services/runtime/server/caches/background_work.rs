@@ -38,7 +38,7 @@ impl Server {
         let untraced = Baggage { traced: false, ..baggage };
         let origin =
             NewJob { baggage: untraced, entry, ..NewJob::internal(me, now, JobSource::Background(errand)) };
-        let job = self.jobs.insert(&origin);
+        let job = self.jobs.insert_internal(&origin);
         self.queue.push(job, baggage.priority, now);
     }
 

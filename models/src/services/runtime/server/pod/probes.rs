@@ -97,7 +97,7 @@ impl Server {
             entry,
             ..NewJob::internal(me, now, JobSource::Kubelet(kind, round))
         };
-        let job = self.jobs.insert(&origin);
+        let job = self.jobs.insert_internal(&origin);
         self.queue.push(job, 0, now);
         self.serve(env);
     }

@@ -3,22 +3,22 @@
 
 use std::path::Path;
 
-use super::error::{CliError, FileError, file_error};
+use super::file_error::FileError;
 
-pub(super) fn expand(overrides: &mut Vec<String>) -> Result<(), CliError> {
+pub fn expand(overrides: &mut Vec<String>) -> Result<(), FileError> {
     for item in std::mem::take(overrides) {
         let Some(name) = item.strip_prefix('@') else {
             overrides.push(item);
             continue;
         };
-        let text =
-            scenarios::__private::input::read(name).map_err(|reason| file_error(Path::new(name), reason))?;
+        let text = scenarios::__private::input::read(name)
+            .map_err(|reason| FileError::new(Path::new(name), reason))?;
         let at = |(line, reason): (usize, &str)| FileError {
             file: name.into(),
             line: Some(line),
             reason: reason.into(),
         };
-        overrides.extend(parse(&text).map_err(|problem| CliError::CannotRun(at(problem).into()))?);
+        overrides.extend(parse(&text).map_err(at)?);
     }
     Ok(())
 }

@@ -1,0 +1,4 @@
+//! The files that both the command line and the library read.
+
+pub mod file_error;
+pub mod override_files;
