@@ -10,12 +10,14 @@ mod bare;
 mod binary;
 mod child;
 mod count;
+mod first_build;
 mod jobs;
 mod options;
 mod outside;
 #[cfg(feature = "peers")]
 mod peers;
 mod plan;
+mod policies;
 mod random;
 mod report;
 mod side_by_side;
@@ -54,6 +56,10 @@ fn run(options: Options) -> Result<(), String> {
             let squall = Binary::given_or_built(squall.as_deref())?;
             if write { count::write(home(), &squall) } else { count::compare(home(), &squall) }
         }
+        Some(Command::Policies { squall }) => {
+            policies::compare(home(), &Binary::given_or_built(squall.as_deref())?)
+        }
+        Some(Command::FirstBuild) => first_build::compare(home()),
         Some(Command::Worker { engine, workload, size, seconds, first_seed }) => {
             work(&engine, &workload, size, seconds, first_seed)
         }

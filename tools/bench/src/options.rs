@@ -31,6 +31,14 @@ pub enum Command {
         #[arg(long, value_name = "PATH")]
         squall: Option<PathBuf>,
     },
+    /// Measures policies that are written as expressions, beside their built-in twins
+    Policies {
+        /// The binary that runs the scenarios [default: builds target/release/squall]
+        #[arg(long, value_name = "PATH")]
+        squall: Option<PathBuf>,
+    },
+    /// Measures the first build of a closure test, beside turmoil's
+    FirstBuild,
     /// Takes one measurement and prints it as a line of JSON
     #[command(hide = true)]
     Worker {
