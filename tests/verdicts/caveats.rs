@@ -64,12 +64,13 @@ const COMMANDS: [(&str, Forms); 10] = [
 ];
 
 /// The pairs for which the command refuses to give a result, with words of its message.
-const REFUSED: [(&str, &str, &str); 6] = [
+const REFUSED: [(&str, &str, &str); 7] = [
     ("no_check", "hunt", "has no check"),
     ("limit", "metastable", "limit of 300 events"),
     ("limit", "validate", "limit of 300 events"),
     ("policy_error", "metastable", "has an error in admit_by"),
     ("policy_error", "validate", "has an error in admit_by"),
+    ("policy_error", "diagnose", "has an error in admit_by"),
     ("duration_ignored", "validate", "requires a graph of services"),
 ];
 
