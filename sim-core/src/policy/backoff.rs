@@ -61,32 +61,36 @@ impl Backoff {
         match *self {
             Backoff::None => SimDuration::ZERO,
             Backoff::Fixed(span) => span,
-            Backoff::Exponential { base, cap, jitter, factor } => {
-                let steps = attempt.saturating_sub(1);
-                let grown = match factor {
-                    Some(factor) => grow(base, factor, steps),
-                    None => SimDuration(base.0.saturating_mul(1 << steps.min(62))),
+            Backoff::Exponential { .. } => self.exponential(attempt, previous, u),
+        }
+    }
+
+    /// Out of line, so that the other kinds do not pay for it. `u` is uniform between 0 and 1.
+    #[inline(never)]
+    fn exponential(&self, attempt: u32, previous: SimDuration, u: f64) -> SimDuration {
+        let Backoff::Exponential { base, cap, jitter, factor } = *self else { unreachable!("see `wait`") };
+        let steps = attempt.saturating_sub(1);
+        let grown = match factor {
+            Some(factor) => grow(base, factor, steps),
+            None => SimDuration(base.0.saturating_mul(1 << steps.min(62))),
+        };
+        let whole = grown.min(cap);
+        match jitter {
+            Jitter::None => whole,
+            Jitter::Full => whole.times(u),
+            Jitter::Equal => SimDuration(whole.0 / 2).saturating_add(whole.times(u / 2.0)),
+            Jitter::Decorrelated => {
+                let last = previous.max(base);
+                let top = match factor {
+                    Some(factor) => grow(last, factor, 1).max(last),
+                    None => SimDuration(last.0.saturating_mul(3)),
                 };
-                let whole = grown.min(cap);
-                match jitter {
-                    Jitter::None => whole,
-                    Jitter::Full => whole.times(u),
-                    Jitter::Equal => SimDuration(whole.0 / 2).saturating_add(whole.times(u / 2.0)),
-                    Jitter::Decorrelated => {
-                        let last = previous.max(base);
-                        let top = match factor {
-                            Some(factor) => grow(last, factor, 1).max(last),
-                            None => SimDuration(last.0.saturating_mul(3)),
-                        };
-                        SimDuration(base.0.saturating_add(SimDuration(top.0 - base.0).times(u).0)).min(cap)
-                    }
-                }
+                SimDuration(base.0.saturating_add(SimDuration(top.0 - base.0).times(u).0)).min(cap)
             }
         }
     }
 }
 
-/// Out of line, so that a backoff without a factor does not pay for it.
 #[cold]
 #[inline(never)]
 fn grow(wait: SimDuration, factor: f64, steps: u32) -> SimDuration {
