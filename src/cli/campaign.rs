@@ -145,7 +145,7 @@ fn canonical_command() -> String {
 }
 
 /// Reports runs that hit a resource limit (their results are incomplete) and runs that panicked. Returns exit code 3 if
-/// any panicked.
+/// any panicked, and 1 for any other error.
 pub fn report_incomplete(candidates: &[Candidate], worlds: &RunTable) -> Option<ExitCode> {
     let loaded = |key: RunKey| &candidates[key.candidate].loaded;
     if let Some((key, reason)) = worlds.limited().next() {
@@ -157,7 +157,7 @@ pub fn report_incomplete(candidates: &[Candidate], worlds: &RunTable) -> Option<
         );
     }
     report_panics(worlds.panics().map(|(key, reason)| (loaded(key), key.seed, reason)))
-        .or(worlds.policy_error().map(|_| ExitCode::FAILURE))
+        .or(has_error(worlds).then_some(ExitCode::FAILURE))
 }
 
 /// Returns whether a panic or a policy's error has ended a run.

@@ -46,14 +46,16 @@ pub(crate) fn expand(mut scenario: ValidScenario, overrides: &[String]) -> Resul
         let with = |line: &String| scenario.with(&[&pending[..], std::slice::from_ref(line)].concat());
         let mut changed = with(line);
         if let Err(ScenarioError::Invalid(error)) = &changed
-            && line.lines().next() == Some(&error.text)
+            && is_in(error, line)
             && error.column <= name.chars().count()
-            // The name may be of a setting that an earlier override fails to create.
- && let Some(path) = path_of(&scenario, name.trim(), error).map_err(|own| scenario.with(&pending).err().unwrap_or(own))?
         {
-            full = format!("{path}{}", &line[name.len()..]);
-            changed = with(&full);
-            expanded.names.push((name.trim().to_string(), path));
+            // The name may be of a setting that an earlier override fails to create.
+            let first_error = |own| scenario.with(&pending).err().unwrap_or(own);
+            if let Some(path) = path_of(&scenario, name.trim(), error).map_err(first_error)? {
+                full = format!("{path}{}", &line[name.len()..]);
+                changed = with(&full);
+                expanded.names.push((name.trim().to_string(), path));
+            }
         }
         match changed {
             Ok(changed) => {
@@ -70,7 +72,11 @@ pub(crate) fn expand(mut scenario: ValidScenario, overrides: &[String]) -> Resul
 /// Returns whether an error is at the first word of an override, as that of a short name is.
 pub(crate) fn may_cause(error: &ScenarioError, overrides: &[String]) -> bool {
     let ScenarioError::Invalid(error) = error else { return false };
-    error.column == 1 && overrides.iter().any(|line| line.lines().next() == Some(&error.text))
+    error.column == 1 && overrides.iter().any(|line| is_in(error, line))
+}
+
+fn is_in(error: &Diagnostic, line: &str) -> bool {
+    line.lines().next() == Some(&error.text)
 }
 
 /// Returns the only path that fits `name`, or `None` if `error` already has the best advice.
