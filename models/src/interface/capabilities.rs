@@ -1,6 +1,7 @@
 //! Optional capabilities of a model. Generic code asks [`Model::capabilities`](super::Model) for one, and never for the
 //! model's name. A new fact about models becomes a method of a capability, or a new capability.
 
+use sim_core::__private::custom_policy::{CustomPolicy, Decision};
 use sim_core::__private::{ClientConfig, Contract, Fact, Fault, Hosting, Unready};
 use sim_core::{Node, NodeGroup, Peer, SimDuration, Time, TraceSpan};
 
@@ -20,6 +21,7 @@ pub struct Capabilities<'a> {
     pub clients: Option<&'a dyn ClientRules>,
     pub faults: Option<&'a dyn FaultWarnings>,
     pub infrastructure: Option<&'a dyn Infrastructure>,
+    pub parts: Option<&'a dyn Parts>,
     pub tracing: Option<&'a dyn Tracing>,
     pub exchanges: Option<&'a dyn Exchanges>,
     pub roles: Option<&'a dyn RoleWords>,
@@ -98,6 +100,14 @@ pub trait Infrastructure {
     fn warning_under_loss(&self, _is_lossy: &dyn Fn(&str) -> bool) -> Option<(&'static str, String)> {
         None
     }
+}
+
+/// A model of many parts, each with its own settings.
+pub trait Parts {
+    /// Returns each doubtful setting with the reason. [`Model::doubtful`] returns only the first.
+    fn warnings(&self) -> Vec<(String, String)>;
+
+    fn custom_policies(&self) -> Vec<(Decision, &CustomPolicy)>;
 }
 
 /// A model whose roles differ between its groups of nodes, or have other names in a product's documentation.

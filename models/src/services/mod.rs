@@ -29,8 +29,8 @@ use sim_core::__private::{AnyMessage, AnyNode, ClientConfig, Contract, Fact, con
 use sim_core::{NetworkConfig, NodeGroup, Peer, RoleClass, SimDuration, Terminology, Time, TraceSpan};
 
 use crate::interface::capabilities::{
-    AuditProbe, Capabilities, ClientRules, DeadlockProbe, LiveNodes, Probes, QueueProbe, RoleWords, Tracing,
-    own_names,
+    AuditProbe, Capabilities, ClientRules, DeadlockProbe, LiveNodes, Parts as _, Probes, QueueProbe,
+    RoleWords, Tracing, own_names,
 };
 use crate::interface::deadlock::Deadlocks;
 use crate::interface::exchanges::{Exchanges, Turn, Wait};
@@ -65,12 +65,7 @@ impl Model for Service {
     }
 
     fn doubtful(&self) -> Option<(&'static str, String)> {
-        let of_store = self.stores.iter().find_map(|(name, store)| {
-            let (field, reason) = store.model.doubtful()?;
-            Some((format!("stores[\"{name}\"].model"), format!("{field}: {reason}")))
-        });
-        let (path, reason) =
-            of_store.or_else(|| self.unequal_namesakes()).or_else(|| self.bypassed_admission())?;
+        let (path, reason) = self.warnings().into_iter().next()?;
         Some((intern(&path), reason))
     }
 
@@ -224,6 +219,7 @@ impl Model for Service {
         Capabilities {
             clients: Some(self),
             infrastructure: Some(self),
+            parts: Some(self),
             tracing: Some(self),
             exchanges: Some(self),
             roles: Some(self),

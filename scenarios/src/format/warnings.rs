@@ -1,5 +1,6 @@
 //! Finds valid settings that are probably mistakes, because they have no effect or defeat the model's purpose.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -45,7 +46,11 @@ pub(crate) fn of(scenario: &Scenario) -> Vec<Warning> {
         found.push(Warning::LinkBesideTopology);
     }
     let model = scenario.model.get();
-    if let Some((field, reason)) = model.doubtful() {
+    let of_model = match model.capabilities().parts {
+        Some(parts) => parts.warnings(),
+        None => Vec::from_iter(model.doubtful().map(|(field, reason)| (field.to_string(), reason))),
+    };
+    for (field, reason) in of_model {
         let path = format!("model.{}.{field}", scenario.model.name());
         found.push(Warning::Doubtful { setting: standard_path(&path, None, Scenario::SHAPE), reason });
     }
@@ -106,6 +111,16 @@ fn may_hit(target: &Target, group: &str) -> bool {
 pub(super) fn ignored_durations(scenario: &Scenario) -> impl Iterator<Item = String> {
     let ignored = scenario.faults.iter().enumerate().filter(|(_, line)| scenario.ignores_duration(line));
     ignored.map(|(index, _)| format!("faults[{index}].duration has no effect, because {BOOTS_AT_ONCE}"))
+}
+
+/// Returns a note for each parameter that its policy ignores. It is no caveat, since a variant of the policy may read it.
+pub(super) fn unread_params(scenario: &Scenario) -> BTreeSet<String> {
+    let layers = scenario.clients.iter().flat_map(|client| &client.policies);
+    let parts = scenario.model.get().capabilities().parts;
+    let of_model = parts.into_iter().flat_map(|parts| parts.custom_policies());
+    let policies = layers.filter_map(|layer| layer.custom_policy()).chain(of_model);
+    let names = policies.flat_map(|(decision, policy)| policy.unread_params(decision));
+    names.map(|name| format!("params.{name} has no effect, because no line of its policy reads it")).collect()
 }
 
 impl fmt::Display for Warning {

@@ -9,6 +9,7 @@ mod capacity;
 pub(crate) mod connections;
 mod constructors;
 pub(crate) mod flow;
+mod parts;
 #[cfg(not(target_arch = "wasm32"))]
 mod planning;
 pub(crate) mod platform;

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::__private::SharedKind;
 use sim_core::Describe;
 
-use super::{Edge, Service, Step};
+use super::{Edge, Service};
 use crate::services::policy::Layer;
 
 /// Names of a call's policies. Those with one name and equal settings exist once in each calling instance.
@@ -87,23 +87,9 @@ impl Edge {
 }
 
 impl Service {
-    /// Returns a caller and a reason if its policies with one name differ. The version of a rollout may change them.
-    pub(in crate::services) fn unequal_namesakes(&self) -> Option<(String, String)> {
-        let mut callers: Vec<(String, Vec<&Edge>)> =
-            vec![("users.calls".into(), self.users.calls.iter().collect())];
-        for (name, spec) in &self.services {
-            let mut calls = Vec::new();
-            let jobs = spec.jobs.values().map(|job| &job.steps);
-            for steps in spec.routes.values().chain(jobs).chain([&spec.steps]) {
-                collect_calls(steps, &mut calls);
-            }
-            callers.push((format!("services[\"{name}\"]"), calls));
-        }
-        for (name, spec) in &self.topics {
-            let calls = spec.subscriptions.iter().map(|subscription| &subscription.deliver);
-            callers.push((format!("topics[\"{name}\"]"), calls.collect()));
-        }
-        callers.into_iter().find_map(|(path, mut calls)| {
+    /// Returns each caller whose policies with one name differ, and a warning. The version of a rollout may change them.
+    pub(super) fn unequal_namesakes(&self) -> impl Iterator<Item = (String, String)> {
+        self.callers().into_iter().filter_map(|(path, mut calls)| {
             calls.retain(|call| !call.shared.is_empty());
             let (kind, name) = calls.iter().find_map(|one| calls.iter().find_map(|other| one.conflict_with(other)))?;
             let reason = format!(
@@ -111,12 +97,5 @@ impl Service {
             );
             Some((path, reason))
         })
-    }
-}
-
-fn collect_calls<'a>(steps: &'a [Step], calls: &mut Vec<&'a Edge>) {
-    for step in steps {
-        calls.extend(step.edges());
-        step.nested().into_iter().for_each(|(_, inner)| collect_calls(inner, calls));
     }
 }

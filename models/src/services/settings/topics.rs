@@ -184,13 +184,12 @@ impl Subscription {
 }
 
 impl Service {
-    /// Returns the path of an `admit_by` whose service also fetches messages, and a warning.
-    pub(in crate::services) fn bypassed_admission(&self) -> Option<(String, String)> {
-        let mut fetched = self.topics.iter().filter(|(_, topic)| topic.broker.is_some());
-        fetched.find_map(|(name, topic)| {
-            let mut consumers = topic.subscriptions.iter().map(|subscription| &subscription.deliver.to);
-            let service =
-                consumers.find(|to| self.services.get(*to).is_some_and(|spec| spec.admit_by.is_some()))?;
+    /// Returns the path of each `admit_by` whose service also fetches messages, and a warning.
+    pub(super) fn bypassed_admissions(&self) -> impl Iterator<Item = (String, String)> {
+        self.services.iter().filter(|(_, spec)| spec.admit_by.is_some()).filter_map(|(service, _)| {
+            let (name, _) = self.topics.iter().find(|(_, topic)| {
+                topic.broker.is_some() && topic.subscriptions.iter().any(|own| own.deliver.to == *service)
+            })?;
             let reason = format!(
                 "it decides only on calls; {service} fetches the messages of \"{name}\" without admission"
             );

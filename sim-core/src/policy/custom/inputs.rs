@@ -36,6 +36,7 @@ input_types! {
     u32, "number", f64::from;
     u64, "number", |count| count as f64;
     f64, "number", f64::from;
+    Option<f64>, "number", Option::unwrap_or_default;
     Duration, "seconds", |time: Duration| time.as_secs_f64();
 }
 
@@ -153,7 +154,7 @@ inputs! {
         /// Mean share of busy workers.
         busy: f64,
         /// Mean memory use, where 1 is the request. It requires the service's `memory`, and a request or a limit.
-        memory: f64,
+        memory: Option<f64>,
         /// Sum of the requests completed per second.
         rate: f64,
         /// Mean time of those requests in their instances.

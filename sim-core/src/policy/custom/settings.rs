@@ -81,7 +81,7 @@ impl CustomPolicy {
         }
     }
 
-    /// Returns whether an assignment of `decide` reads an input.
+    /// Returns whether an assignment reads an input.
     #[must_use]
     pub fn reads(&self, decision: Decision, input: &str) -> bool {
         self.program(decision).is_ok_and(|program| program.reads(input))
@@ -91,6 +91,11 @@ impl CustomPolicy {
     #[must_use]
     pub fn may_read(&self, decision: Decision, input: &str) -> bool {
         self.rust.is_some() || self.reads(decision, input)
+    }
+
+    /// Returns the names of the parameters that have no effect.
+    pub fn unread_params(&self, decision: Decision) -> impl Iterator<Item = &str> {
+        self.params.keys().map(String::as_str).filter(move |name| !self.may_read(decision, name))
     }
 
     fn program(&self, decision: Decision) -> Result<Arc<Program>, String> {

@@ -23,7 +23,8 @@ impl Policy for Picky {
     fn choose(&mut self, _: &[Candidate], _: &mut Rng) -> Result<usize> {
         Ok(self.index)
     }
-    fn replicas(&mut self, _: &ServiceLoad, _: &mut Rng) -> Result<u32> {
+    fn replicas(&mut self, load: &ServiceLoad, _: &mut Rng) -> Result<u32> {
+        assert_eq!(load.memory, None, "the service has no `memory`");
         Ok(self.index as u32 + 1)
     }
 }

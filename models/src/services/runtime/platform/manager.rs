@@ -26,7 +26,7 @@ pub(in crate::services) struct ManagedService<'a> {
     /// Index of `part` in `Plan::parts`.
     index: u16,
     pub(super) part: &'a Part,
-    spec: &'a ServiceSpec,
+    pub(super) spec: &'a ServiceSpec,
 }
 
 impl<'a> ManagedService<'a> {

@@ -5,25 +5,28 @@ use sim_core::{SimDuration, Time};
 
 use super::desired_replicas::{InstanceMetric, Metrics};
 use crate::services::messages::{Ctx, Load};
+use crate::services::settings::ServiceSpec;
 
 pub(super) struct ScaleBy {
     pub(super) decider: Decider,
     /// Before the first report, a busy service would look idle.
     has_begun: bool,
     needs_lag: bool,
+    has_memory: bool,
 }
 
 impl ScaleBy {
-    pub(super) fn new(policy: &CustomPolicy) -> ScaleBy {
+    pub(super) fn new(policy: &CustomPolicy, spec: &ServiceSpec) -> ScaleBy {
         ScaleBy {
             decider: Decider::new(policy, Decision::Scale),
             has_begun: false,
             needs_lag: policy.may_read(Decision::Scale, "lag"),
+            has_memory: spec.memory.is_some() && spec.memory_request().is_some_and(|request| request.0 > 0),
         }
     }
 
     pub(super) fn recommend(&mut self, current: u32, metrics: &Metrics, ctx: &mut Ctx<'_>) -> Option<u32> {
-        let mut load = summary(metrics);
+        let mut load = summary(metrics, self.has_memory);
         load.now = ctx.now().since(Time::ZERO).into();
         load.current = current;
         let has_lag = metrics.lag.is_some();
@@ -35,7 +38,7 @@ impl ScaleBy {
     }
 }
 
-fn summary(metrics: &Metrics) -> ServiceLoad {
+fn summary(metrics: &Metrics, has_memory: bool) -> ServiceLoad {
     let reports = || {
         metrics.other.iter().filter_map(|metric| match metric {
             InstanceMetric::Load(load) => Some(load),
@@ -50,7 +53,7 @@ fn summary(metrics: &Metrics) -> ServiceLoad {
     load.reporting = reports().count() as u32;
     load.cpu = mean(|load| load.cpu_ppm);
     load.busy = mean(|load| load.workers_ppm);
-    load.memory = mean(|load| load.memory_ppm);
+    load.memory = has_memory.then(|| mean(|load| load.memory_ppm));
     load.rate = requests / 1e3;
     load.latency = SimDuration::from_ns_f64(time_ns / requests.max(1.0)).into();
     load.errors = sum(&|load| load.failures as f64) / sum(&|load| load.replies as f64).max(1.0);

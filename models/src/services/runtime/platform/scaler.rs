@@ -54,7 +54,7 @@ impl Scaler {
         let instances = (0..service.part.count).map(empty).collect();
         Scaler {
             instances,
-            policy: config.rule.policy().map(ScaleBy::new),
+            policy: config.rule.policy().map(|policy| ScaleBy::new(policy, service.spec)),
             lags: Delayed(VecDeque::new()),
             history: History::begun(now, service.replicas()),
         }

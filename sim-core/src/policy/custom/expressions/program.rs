@@ -102,8 +102,8 @@ impl Program {
         Ok(Program { initial, peer_state: state.end..names.len(), state, decide, observe })
     }
 
-    pub(crate) fn reads(&self, input: &str) -> bool {
-        self.decide.reads(input)
+    pub(crate) fn reads(&self, name: &str) -> bool {
+        self.decide.reads(name) || self.observe.reads(name)
     }
 }
 

@@ -1,0 +1,59 @@
+//! Collects the calls, the custom policies and the warnings of all parts of a graph.
+
+use sim_core::__private::custom_policy::{CustomPolicy, Decision};
+
+use super::{Edge, Service, Step};
+use crate::interface::capabilities::Parts;
+use crate::services::policy::Layer;
+
+impl Parts for Service {
+    fn warnings(&self) -> Vec<(String, String)> {
+        let of_stores = self.stores.iter().filter_map(|(name, store)| {
+            let (field, reason) = store.model.doubtful()?;
+            Some((format!("stores[\"{name}\"].model"), format!("{field}: {reason}")))
+        });
+        of_stores.chain(self.unequal_namesakes()).chain(self.bypassed_admissions()).collect()
+    }
+
+    fn custom_policies(&self) -> Vec<(Decision, &CustomPolicy)> {
+        let mut found = Vec::new();
+        for call in self.callers().into_iter().flat_map(|(_, calls)| calls) {
+            found.extend(call.policies.iter().filter_map(Layer::custom_policy));
+            found.extend(call.balance_by.as_deref().map(|policy| (Decision::Balance, policy)));
+        }
+        for spec in self.services.values() {
+            found.extend(spec.admit_by.as_deref().map(|policy| (Decision::Admit, policy)));
+            let scaler = spec.autoscale.as_ref().and_then(|autoscale| autoscale.rule.policy());
+            found.extend(scaler.map(|policy| (Decision::Scale, policy)));
+        }
+        found
+    }
+}
+
+impl Service {
+    /// Returns the path of each caller, with its calls.
+    pub(super) fn callers(&self) -> Vec<(String, Vec<&Edge>)> {
+        let mut callers: Vec<(String, Vec<&Edge>)> =
+            vec![("users.calls".into(), self.users.calls.iter().collect())];
+        for (name, spec) in &self.services {
+            let mut calls = Vec::new();
+            let jobs = spec.jobs.values().map(|job| &job.steps);
+            for steps in spec.routes.values().chain(jobs).chain([&spec.steps]) {
+                collect_calls(steps, &mut calls);
+            }
+            callers.push((format!("services[\"{name}\"]"), calls));
+        }
+        for (name, spec) in &self.topics {
+            let calls = spec.subscriptions.iter().map(|subscription| &subscription.deliver);
+            callers.push((format!("topics[\"{name}\"]"), calls.collect()));
+        }
+        callers
+    }
+}
+
+fn collect_calls<'a>(steps: &'a [Step], calls: &mut Vec<&'a Edge>) {
+    for step in steps {
+        calls.extend(step.edges());
+        step.nested().into_iter().for_each(|(_, inner)| collect_calls(inner, calls));
+    }
+}
