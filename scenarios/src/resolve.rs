@@ -94,10 +94,12 @@ pub fn load(name_or_path: &str, overrides: &[String]) -> Result<ValidScenario, S
         Err(error) if !overrides.is_empty() => error,
         result => return result,
     };
+    let is_repaired =
+        || (1..overrides.len()).any(|count| load_with_paths(name_or_path, &overrides[..count]).is_ok());
     let written = match load_with_paths(name_or_path, &[]) {
         Ok(written) => written,
         // Only a valid scenario gives a short name its meaning.
-        Err(own) if short_names::may_cause(&error, overrides) => return Err(own),
+        Err(own) if short_names::may_cause(&error, overrides) && !is_repaired() => return Err(own),
         Err(_) => return Err(error),
     };
     let expanded = short_names::expand(written, overrides)?;

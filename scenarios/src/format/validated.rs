@@ -113,7 +113,6 @@ impl ValidScenario {
         let understood = arrivals.iter().map(|arrivals| arrivals.note(end));
         let warnings = warnings::of(&scenario);
         let doubts = warnings.iter().map(Warning::to_string).chain(warnings::ignored_durations(&scenario));
-        let doubts = doubts.chain(warnings::unread_params(&scenario));
         Ok(ValidScenario {
             name: name.to_string(),
             text,

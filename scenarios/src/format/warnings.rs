@@ -68,6 +68,7 @@ pub(crate) fn of(scenario: &Scenario) -> Vec<Warning> {
             found.push(Warning::Doubtful { setting: format!("faults[{index}].fault"), reason });
         }
     }
+    found.extend(unread_params(scenario));
     found.extend(unsupported(scenario).into_iter().map(|message| Warning::UnsupportedOperations { message }));
     found
 }
@@ -113,14 +114,18 @@ pub(super) fn ignored_durations(scenario: &Scenario) -> impl Iterator<Item = Str
     ignored.map(|(index, _)| format!("faults[{index}].duration has no effect, because {BOOTS_AT_ONCE}"))
 }
 
-/// Returns a note for each parameter that its policy ignores. It is no caveat, since a variant of the policy may read it.
-pub(super) fn unread_params(scenario: &Scenario) -> BTreeSet<String> {
+/// Finds the parameters that their policies ignore. An override with a typo adds one.
+fn unread_params(scenario: &Scenario) -> impl Iterator<Item = Warning> {
     let layers = scenario.clients.iter().flat_map(|client| &client.policies);
     let parts = scenario.model.get().capabilities().parts;
     let of_model = parts.into_iter().flat_map(|parts| parts.custom_policies());
     let policies = layers.filter_map(|layer| layer.custom_policy()).chain(of_model);
-    let names = policies.flat_map(|(decision, policy)| policy.unread_params(decision));
-    names.map(|name| format!("params.{name} has no effect, because no line of its policy reads it")).collect()
+    let names = BTreeSet::from_iter(policies.flat_map(|(decision, policy)| policy.unread_params(decision)));
+    names.into_iter().map(|(name, meant)| {
+        let advice = meant.map_or(String::new(), |meant| format!("; did you mean \"{meant}\"?"));
+        let reason = format!("no line of its policy reads it{advice}");
+        Warning::Doubtful { setting: format!("params.{name}"), reason }
+    })
 }
 
 impl fmt::Display for Warning {

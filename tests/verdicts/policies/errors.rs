@@ -30,7 +30,6 @@ fn an_error_on_loading_has_a_caret_and_the_nearest_name() {
         ("decide: [wait = 1]", "[wait = 1]", "`retry = …`"),
         ("params: {now: 1}, decide: [retry = 1]", "now", "already has a meaning"),
         ("params: {base: soon}, decide: [retry = 1]", "soon", "a duration such as"),
-        ("params: {base: 1, bsae: 2}, decide: [retry = base]", "bsae", r#"did you mean "base"?"#),
         ("sample: 2, decide: [retry = 1]", "2", "only `balance_by`"),
         ("rust: Mine", "Mine", "the crate that registers it"),
     ] {
@@ -168,8 +167,23 @@ fn a_short_name_hides_no_error_of_the_file() {
 }
 
 #[test]
-fn a_variant_may_leave_a_parameter_unread() {
-    let policy =
-        "{params: {min_wait: 1, max_wait: 2, base1: 1, base2: 2}, decide: [retry = max_wait < base1]}";
-    assert!(graph(&format!("policies: [RetryBy: {policy}]"), API, "9/s").run(1).is_ok());
+fn an_error_that_an_override_has_repaired_hides_no_other() {
+    let sim = graph("", "workers: 0, steps: []", "9/s").set("model.Service.services.api.workers=2");
+    assert_eq!(underlined(&sim.set("rnu.duration=2s").run(1).unwrap_err().to_string()), "rnu");
+}
+
+#[test]
+fn a_parameter_that_nothing_reads_is_a_caveat() {
+    let of_clients = r#"clients=[(count: 1, load: Open(rate: "5/s"), workload: (operations: [(Read, 1)], keys: 1),
+        policies: [RetryBy(params: {"k1": 2, "k2": 3}, decide: ["retry = attempt < k1"]), Timeout(1s)])]"#;
+    let policy = |output| format!("{{params: {{k1: 1, k2: 2}}, decide: [{output} = k1]}}");
+    for sim in [
+        Sim::open("raft/minority-partition").set(of_clients),
+        graph(&format!("balance_by: {}", policy("score")), API, "9/s"),
+        graph("", &format!("{API}, admit_by: {}", policy("admit")), "9/s"),
+    ] {
+        let said = sim.run(1).unwrap().caveats().concat();
+        assert!(said.contains(r#"params.k2: no line of its policy reads it; did you mean "k1"?"#), "{said}");
+        assert!(!said.contains("params.k1"), "{said}");
+    }
 }

@@ -152,18 +152,6 @@ fn one_warning_of_a_graph_hides_no_other() {
 }
 
 #[test]
-fn a_parameter_that_nothing_reads_is_reported() {
-    let policy = r#"clients=[(count: 1, load: Open(rate: "5/s"), workload: (operations: [(Read, 1)], keys: 1),
-        policies: [RetryBy(params: {"k1": 2, "k2": 3}, decide: ["retry = k1"]), Timeout(1s)])]"#;
-    let limit =
-        r#"model.Service.services.db.admit_by=(params: {"k1": 1, "k2": 0}, decide: ["admit = k1 > 1"])"#;
-    for (scenario, set) in [("raft/minority-partition", policy), ("service/retry-storm", limit)] {
-        let said = String::from_utf8(squall(&["run", scenario, "--set", set]).stderr).unwrap();
-        assert!(said.contains("params.k2 has no effect") && !said.contains("params.k1"), "{said}");
-    }
-}
-
-#[test]
 fn the_calls_of_an_edge_share_the_balancer_of_an_override() {
     // Only a balancer that sees both calls sends them to different instances.
     let sim = Sim::from_text(

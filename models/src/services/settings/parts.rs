@@ -36,19 +36,26 @@ impl Service {
         let mut callers: Vec<(String, Vec<&Edge>)> =
             vec![("users.calls".into(), self.users.calls.iter().collect())];
         for (name, spec) in &self.services {
-            let mut calls = Vec::new();
             let jobs = spec.jobs.values().map(|job| &job.steps);
-            for steps in spec.routes.values().chain(jobs).chain([&spec.steps]) {
-                collect_calls(steps, &mut calls);
-            }
+            let mut calls = calls_in(spec.routes.values().chain(jobs).chain([&spec.steps]));
+            calls.extend(spec.jobs.values().flat_map(|job| job.outbox.iter().chain(&job.lease)));
             callers.push((format!("services[\"{name}\"]"), calls));
+            if let Some(version) = spec.rollout.as_ref().and_then(|rollout| rollout.version.as_ref()) {
+                let calls = calls_in(version.routes.values().chain(&version.steps));
+                callers.push((format!("services[\"{name}\"].rollout.version"), calls));
+            }
         }
         for (name, spec) in &self.topics {
-            let calls = spec.subscriptions.iter().map(|subscription| &subscription.deliver);
-            callers.push((format!("topics[\"{name}\"]"), calls.collect()));
+            callers.push((format!("topics[\"{name}\"]"), spec.edges().collect()));
         }
         callers
     }
+}
+
+fn calls_in<'a>(lists: impl Iterator<Item = &'a Vec<Step>>) -> Vec<&'a Edge> {
+    let mut calls = Vec::new();
+    lists.for_each(|steps| collect_calls(steps, &mut calls));
+    calls
 }
 
 fn collect_calls<'a>(steps: &'a [Step], calls: &mut Vec<&'a Edge>) {

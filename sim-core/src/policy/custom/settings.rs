@@ -12,7 +12,7 @@ use super::interface::Policy;
 use super::number::Number;
 use super::registry::{self, Params};
 use crate::types::describe::Describe;
-use crate::types::nearest::unknown;
+use crate::types::nearest::{nearest, unknown};
 
 /// Your own policy, as assignments or in Rust. `squall explain inputs` lists the names that assignments can read and set.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
@@ -93,9 +93,12 @@ impl CustomPolicy {
         self.rust.is_some() || self.reads(decision, input)
     }
 
-    /// Returns the names of the parameters that have no effect.
-    pub fn unread_params(&self, decision: Decision) -> impl Iterator<Item = &str> {
-        self.params.keys().map(String::as_str).filter(move |name| !self.may_read(decision, name))
+    /// Returns each parameter that has no effect, with the one that it may stand for.
+    #[must_use]
+    pub fn unread_params(&self, decision: Decision) -> Vec<(&str, Option<&str>)> {
+        let (read, unread): (Vec<&str>, Vec<&str>) =
+            self.params.keys().map(String::as_str).partition(|name| self.may_read(decision, name));
+        unread.into_iter().map(|name| (name, nearest(name, read.iter().copied()))).collect()
     }
 
     fn program(&self, decision: Decision) -> Result<Arc<Program>, String> {

@@ -97,7 +97,6 @@ impl Program {
             return Err(format!("decide: add an assignment `{} = …`", of_decide.outputs[0]));
         }
         let observe = Block::compile(&settings.observe, &of_observe, &names, state.start)?;
-        reject_misspelt(&names[..state.start], [&decide, &observe])?;
         initial.resize(decide.names.len().max(observe.names.len()), 0.0);
         Ok(Program { initial, peer_state: state.end..names.len(), state, decide, observe })
     }
@@ -207,21 +206,6 @@ impl Assignment {
         }
         Ok(Assignment { text: format!("{name} = {expression}"), target, term, reads })
     }
-}
-
-/// Rejects a parameter that nothing reads, if its name is one typo from another. Any other may serve a variant of the policy.
-fn reject_misspelt(params: &[String], blocks: [&Block; 2]) -> Result<(), String> {
-    let is_read = |name: &&String| blocks.iter().any(|block| block.reads(name));
-    // Short and numbered names are close to each other by design.
-    let is_word = |name: &&String| name.len() > 3 && !name.contains(|letter: char| letter.is_ascii_digit());
-    for name in params.iter().filter(|name| is_word(name) && !is_read(name)) {
-        if let Some(meant) =
-            params.iter().filter(is_read).find(|own| strsim::damerau_levenshtein(name, own) == 1)
-        {
-            return Err(format!("params: nothing reads \"{name}\"; did you mean \"{meant}\"?"));
-        }
-    }
-    Ok(())
 }
 
 /// Returns whether an expression can read `text` as a variable.
