@@ -58,6 +58,8 @@ impl<B: Bytes, U> Disk<B, U> {
         losses.sort_by_key(|loss| loss.written_at);
         self.touched.clear();
         self.direct.clear();
+        assert!(self.pending.is_empty(), "no sync outlasts the power");
+        assert!(self.deadline().is_none(), "nothing is left to write");
         let undo =
             |entry: Entry<U>| if let Metadata::Name(name) = entry.change { Some(name.undo) } else { None };
         Ok((losses, journal.into_iter().rev().filter_map(undo).collect()))

@@ -92,6 +92,7 @@ impl<B: Bytes, U> Disk<B, U> {
             }
         }
         self.clock.time = now.max(self.clock.time);
+        assert!(self.clock.time < self.next_tick, "no tick is overdue");
         Ok(())
     }
 
@@ -135,7 +136,7 @@ impl<B: Bytes, U> Disk<B, U> {
             let stamp = self.stamp();
             open(&mut self.files, target, stamp)?.save_resize(stamp, length)?;
             self.space.resize(target.id, target.length, length);
-            self.journal.push(Entry { stamp, change: Metadata::Length(target.id, length) });
+            self.add_to_journal(stamp, Metadata::Length(target.id, length));
         }
         Ok(())
     }
@@ -174,8 +175,16 @@ impl<B: Bytes, U> Disk<B, U> {
             NameKind::Link | NameKind::Delete => {}
         }
         let stamp = self.stamp();
-        self.journal.push(Entry { stamp, change: Metadata::Name(change) });
+        self.add_to_journal(stamp, Metadata::Name(change));
         result
+    }
+
+    fn add_to_journal(&mut self, stamp: Stamp, change: Metadata<U>) {
+        if let Some(last) = self.journal.last() {
+            assert!(last.stamp.number < stamp.number, "the journal is in the order of its numbers");
+            assert!(last.stamp.time <= stamp.time, "the disk's time does not go back");
+        }
+        self.journal.push(Entry { stamp, change });
     }
 
     fn stamp(&mut self) -> Stamp {
@@ -229,6 +238,7 @@ impl<B: Bytes, U> Disk<B, U> {
     fn commit(&mut self, entries: Vec<Entry<U>>, before: u64) {
         let (mut emptied, mut removed) = (Vec::new(), Vec::new());
         for Entry { stamp, change } in entries {
+            assert!(stamp.number < before, "a commit covers no later change");
             match change {
                 Metadata::Length(id, length) => {
                     let Some(file) = self.files.get_mut(&id) else { continue };

@@ -27,7 +27,8 @@ impl<B: Bytes, U> Disk<B, U> {
         }
         Ok(has_work.then(|| {
             let ticket = Ticket(sync.number);
-            self.pending.insert(sync.number, sync);
+            let earlier = self.pending.insert(sync.number, sync);
+            assert!(earlier.is_none(), "no ticket repeats");
             ticket
         }))
     }
@@ -89,6 +90,10 @@ impl<B: Bytes, U> Disk<B, U> {
         if sync.flushes() {
             self.flush(sync.number, false);
         }
+        debug_assert!(
+            !self.journal.iter().any(|entry| entry.is_covered_by(sync)),
+            "a sync commits what it covers"
+        );
     }
 
     /// Marks the sync's pages clean. Every other writer of their files gets the error from a sync of its own.

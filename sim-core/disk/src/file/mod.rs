@@ -105,6 +105,7 @@ impl<B: Bytes> File<B> {
                 old = Old::of(bytes);
             }
             let page = range.start / PAGE_BYTES;
+            assert_eq!((range.end - 1) / PAGE_BYTES, page, "a change is within one page");
             let has_data =
                 self.seen.as_ref().map_or(matches!(old, Old::Bytes(_)), |seen| seen.contains_key(&page));
             let allocates = space.write(self.id, length, page) && !has_data;
@@ -186,6 +187,7 @@ impl<B: Bytes> File<B> {
     /// Writes the dirty ones of `pages` as they were at number `before`. Earlier resizes must be durable.
     pub(crate) fn write_back(&mut self, pages: Range<u64>, before: u64) {
         let write = |_: &u64, changes: &mut Vec<Change>| {
+            assert!(!changes.is_empty(), "a page without changes has no list");
             if has_dirty(changes, before) {
                 let written = changes.extract_if(.., |change| change.stamp.number < before);
                 self.length = written.fold(self.length, |length, change| length.max(change.range.end));
@@ -237,6 +239,7 @@ impl<B: Bytes> File<B> {
 
     /// Makes damage within one page outlast the changes that it overlaps.
     pub(crate) fn keep_damage(&mut self, offset: u64, bytes: &[u8]) {
+        assert!(offset % PAGE_BYTES + bytes.len() as u64 <= PAGE_BYTES, "damage is within one page");
         for change in self.pages.get_mut(&(offset / PAGE_BYTES)).into_iter().flatten() {
             if matches!(change.old, Old::Zeros) {
                 change.old = Old::Bytes(vec![0; (change.range.end - change.range.start) as usize]);
