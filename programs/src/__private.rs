@@ -4,10 +4,17 @@ pub use supervisor::is_program;
 
 pub use crate::checks::{Lapse, lapses, node_of, refused_calls, slow_start};
 pub use crate::consent::{Consent, admit_cluster, admit_file, identity, only_read};
-pub use crate::diagnosis::REPORT;
+pub use crate::diagnosis::{CRASH, REPORT};
 pub use crate::signs::{Sign, report_of};
 pub use crate::starter::{GOSSIP_GLOMERS, STARTERS, Starter};
+pub use crate::state::{Breach, ReportedState, Reports};
 
 pub mod consent {
     pub use crate::consent::is_only_reading;
+}
+
+pub mod inspection {
+    pub use supervisor::{Connection, Stopped};
+
+    pub use crate::inspection::{Plan, ProcessStep, Subject, step, take_steps, with_plan};
 }

@@ -54,6 +54,10 @@ pub struct Program {
     /// that are gathered together can race. Default: 500us.
     #[serde(default = "input_delay")]
     pub input_delay: SimDuration,
+    /// Whether threads may also switch when one writes to standard error. That finds the races whose only call is a print,
+    /// but any new print then changes the run. A hunt tries both. Default: false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub switch_at_prints: bool,
     /// Limits that end a run with the verdict `unknown`.
     #[serde(default)]
     pub limits: ProgramLimits,
@@ -105,6 +109,7 @@ impl Program {
             max_writes_per_key: 16,
             cpus: 1,
             input_delay: input_delay(),
+            switch_at_prints: false,
             limits: ProgramLimits::default(),
         }
     }

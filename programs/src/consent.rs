@@ -12,6 +12,7 @@ use sim_core::__private::content_hash;
 use supervisor::Command;
 
 use crate::config::Program;
+use crate::sources;
 
 /// Which programs may start.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -240,6 +241,7 @@ fn resolve(bin: &str, args: &[String], variables: Variables) -> Result<Admitted,
         hashes.extend(contents.map(|contents| content_hash(&contents)));
         command.args.push(absolute.unwrap_or_else(|| arg.clone()));
     }
+    command.sources = sources::folder_of(&command, contents.starts_with(b"#!"));
     command.check().map_err(|error| error.to_string())?;
     Ok(Admitted { command, hash: content_hash(&hashes) })
 }

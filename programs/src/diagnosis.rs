@@ -6,12 +6,15 @@ use sim_core::{Peer, SimDuration, Time, Violation};
 use supervisor::{End, Limits};
 
 use crate::config::ProgramLimits;
+use crate::state::Breach;
 
 /// Maximum number of characters of a program's line in a diagnosis.
 const QUOTE_MAX: usize = 200;
 
 /// The names of the diagnoses that prove a bug. With the others, the run has no verdict.
-pub(crate) const BUGS: [&str; 5] = ["crash", "bad message", "bad reply", "no setup", REPORT];
+pub(crate) const BUGS: [&str; 5] = [CRASH, "bad message", "bad reply", "no setup", REPORT];
+/// The name of the diagnosis of a process that has ended.
+pub const CRASH: &str = "crash";
 /// The name of the diagnosis that a race detector or a sanitizer makes.
 pub const REPORT: &str = "report";
 
@@ -20,6 +23,8 @@ pub const REPORT: &str = "report";
 pub(crate) enum Diagnosis {
     CannotStart(String),
     Ended(End),
+    /// The last line of standard error is a state line that ends the run.
+    State(Breach),
     /// A line of standard output, and what is wrong with it.
     BadLine {
         line: String,
@@ -91,6 +96,7 @@ impl Diagnosis {
         match self {
             Diagnosis::CannotStart(reason) => ("cannot start", format!("cannot start: {reason}"), Vec::new()),
             Diagnosis::Ended(end) => ended(end, limits),
+            Diagnosis::State(breach) => (breach.property, breach.what.clone(), Vec::new()),
             Diagnosis::BadLine { line, reason } => {
                 let advice = "Standard output is for messages, one JSON object on each line with \"src\", \"dest\" and \
                               \"body\". Write logs to standard error.";
@@ -130,15 +136,14 @@ impl Diagnosis {
 }
 
 fn ended(end: &End, limits: &ProgramLimits) -> (&'static str, String, Vec<String>) {
-    let [crash, ..] = BUGS;
     match end {
         End::Exited(0) => {
-            (crash, "exited with status 0".into(), vec!["A node keeps reading its standard input.".into()])
+            (CRASH, "exited with status 0".into(), vec!["A node keeps reading its standard input.".into()])
         }
         // Windows documents the codes of its exceptions in hexadecimal.
-        End::Exited(status @ ..=-2) => (crash, format!("crashed with exit status {status:#X}"), Vec::new()),
-        End::Exited(status) => (crash, format!("crashed with exit status {status}"), Vec::new()),
-        End::Killed { signal } => (crash, format!("crashed with {signal}"), Vec::new()),
+        End::Exited(status @ ..=-2) => (CRASH, format!("crashed with exit status {status:#X}"), Vec::new()),
+        End::Exited(status) => (CRASH, format!("crashed with exit status {status}"), Vec::new()),
+        End::Killed { signal } => (CRASH, format!("crashed with {signal}"), Vec::new()),
         End::Cpu => {
             let what = format!(
                 "spins: it is in a loop that nothing can end, or has used {} of CPU time without waiting or sending",

@@ -10,14 +10,18 @@ mod config;
 #[doc(hidden)]
 mod consent;
 mod diagnosis;
+mod fault_names;
 mod host;
+mod inspection;
 mod message;
 mod model;
 mod node;
 mod services;
 mod session;
 mod signs;
+mod sources;
 mod starter;
+mod state;
 mod topology;
 mod workload;
 

@@ -9,17 +9,20 @@ use models::__private::{
     TotalsProbe, Turn,
 };
 use models::{Cluster, Delays, Knob, Model, NodeState, StateView};
-use sim_core::__private::{AnyMessage, AnyTimer, ClientConfig, Fault, MethodNames, Refiner, Step, Unready};
+use sim_core::__private::{
+    AnyMessage, AnyTimer, ClientConfig, Fault, MethodNames, PlannedFault, Record, Refiner, Step, Unready,
+};
 use sim_core::{Call, ConfigError, Crash, NodeGroup, Observer, Routing, SimDuration, Time, Violation};
 
 use crate::config::Program;
-use crate::consent;
 use crate::diagnosis::BUGS;
 use crate::host::Timer;
 use crate::message::{Envelope, Message, type_of};
 use crate::node::ProgramNode;
 use crate::session::Session;
+use crate::state::{Breach, Reports};
 use crate::workload::generator::Generator;
+use crate::{consent, fault_names, sources};
 
 /// Ends a run as soon as a program is broken.
 #[derive(Debug, Default)]
@@ -50,9 +53,9 @@ impl Model for Program {
     }
 
     fn inspect(state: NodeState<'_, Program>, view: &mut StateView<'_>) {
-        if let NodeState::Up(ProgramNode::Host(host)) = state
-            && let Some(line) = host.last_error()
-        {
+        let NodeState::Up(ProgramNode::Host(host)) = state else { return };
+        host.state.show(view);
+        if let Some(line) = host.last_error() {
             view.put("stderr", line);
         }
     }
@@ -75,7 +78,7 @@ impl Model for Program {
     }
 
     fn knobs(&self, _: &Cluster) -> Vec<Knob> {
-        vec![Knob::new("input_delay", ["5ms", "20ms"])]
+        vec![Knob::new("input_delay", ["5ms", "20ms"]), Knob::switch("switch_at_prints")]
     }
 
     fn offers(&self, call: &Call) -> bool {
@@ -147,11 +150,12 @@ impl ReadinessProbe<ProgramNode> for Program {
 
 impl TotalsProbe<ProgramNode> for Program {
     fn final_marks(&self, mut nodes: LiveNodes<'_, '_, ProgramNode>) -> Vec<(&'static str, u64)> {
-        let count = (&mut nodes).find_map(|(_, node)| match node {
-            ProgramNode::Services(host) => Some(host.session.shared().server_messages),
+        let shared = (&mut nodes).find_map(|(_, node)| match node {
+            ProgramNode::Services(host) => Some(host.session.shared()),
             ProgramNode::Host(_) => None,
         });
-        count.map(|count| (SERVER_MESSAGES, count)).into_iter().collect()
+        let Some(shared) = shared else { return Vec::new() };
+        [(SERVER_MESSAGES, shared.server_messages)].into_iter().chain(shared.reports.marks()).collect()
     }
 }
 
@@ -165,7 +169,20 @@ impl External for Program {
     }
 
     fn is_bug(&self, violation: &Violation) -> bool {
-        BUGS.contains(&violation.property.as_str())
+        BUGS.contains(&violation.property.as_str()) || Breach::is_bug(&violation.property)
+    }
+
+    fn doubts(&self, record: &Record) -> Vec<(&'static str, String)> {
+        Reports::doubts(record)
+    }
+
+    fn binaries(&self, _: u32, stored: &[&str]) -> Vec<(String, u64)> {
+        let words = Vec::from_iter([&self.bin].into_iter().chain(&self.args).map(String::as_str));
+        consent::admit(self).map(|command| sources::of(&command, &words, stored)).unwrap_or_default()
+    }
+
+    fn fault_name(&self, fault: &PlannedFault) -> Option<String> {
+        fault_names::name(fault)
     }
 
     fn unrepeatable(&self) -> Option<String> {

@@ -29,6 +29,8 @@ impl Node for ProgramNode {
     type Timer = Timer;
 
     const MESSAGE_KINDS: &'static [&'static str] = &[ANY_KIND];
+    /// See `latency-for` in Maelstrom's net.clj.
+    const DELAYS_LOOPBACK: bool = true;
 
     fn boot(session: &Arc<Session>, ctx: &mut Context<'_, Message, Timer>) -> ProgramNode {
         if ctx.me() == session.services() {
@@ -63,6 +65,10 @@ impl Node for ProgramNode {
 
     fn managed_nodes(_: &Arc<Session>) -> u32 {
         1
+    }
+
+    fn progress(&self) -> u64 {
+        if let ProgramNode::Host(host) = self { host.state.progress() } else { 0 }
     }
 
     fn message_bytes(message: &Message) -> u32 {

@@ -15,6 +15,7 @@ use tempfile::TempDir;
 use crate::config::Program;
 use crate::message::{self, UNNAMED};
 use crate::services::Service;
+use crate::state::Reports;
 use crate::workload::exchange::Exchange;
 use crate::workload::kafka::Consumer;
 
@@ -51,6 +52,7 @@ pub(crate) struct Shared {
     /// The requests without a reply, by client and `msg_id`.
     pending: BTreeMap<(u32, u64), Pending>,
     pub(crate) consumers: BTreeMap<u32, Consumer>,
+    pub(crate) reports: Reports,
     /// Messages that the nodes have sent beyond their allowance, and the time up to which the allowance is counted.
     excess: (f64, Time),
 }

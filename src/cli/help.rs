@@ -10,7 +10,7 @@ use crate::cli::Cli;
 /// Every command, below the job that it serves. A build may lack some.
 const JOBS: [(&str, &[&str]); 4] = [
     ("Learn", &["play", "run", "new", "lint", "grade", "replay", "report", "export"]),
-    ("Find bugs", &["explore", "hunt", "test", "shrink", "diagnose", "check", "cluster", "merge"]),
+    ("Find bugs", &["explore", "hunt", "test", "shrink", "diagnose", "debug", "check", "cluster", "merge"]),
     ("Compare", &["compare", "sweep", "capacity", "metastable", "advise", "import", "validate"]),
     ("Look things up", &["list", "explain", "show", "schema", "completions", "man"]),
 ];

@@ -114,6 +114,9 @@ pub enum Command {
     Shrink(ShrinkArgs),
     /// Find out why a run fails: its causes, when it became inevitable, and which faults it needs
     Diagnose(DiagnoseArgs),
+    /// Stop a program or a server at any moment of a run, and open it in gdb
+    #[cfg(feature = "programs")]
+    Debug(crate::commands::debug::DebugArgs),
     /// List models, faults, checks, scenarios, comparisons, metrics or the fields of a scenario
     List(ListArgs),
     /// Print a library scenario or comparison, or convert a file to YAML, JSON or RON
@@ -186,6 +189,8 @@ impl Command {
             | Command::Export(ExportArgs { limits, set, .. }) => (&*limits, set),
             #[cfg(feature = "services")]
             Command::Validate(args) => (&args.scenario.limits, &mut args.scenario.set),
+            #[cfg(feature = "programs")]
+            Command::Debug(args) => (&args.scenario.limits, &mut args.scenario.set),
             _ => return Ok(()),
         };
         override_files::expand(set)?;

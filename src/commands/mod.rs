@@ -7,6 +7,8 @@ pub(crate) mod advise;
 pub(crate) mod check;
 pub(crate) mod cluster;
 pub(crate) mod compare;
+#[cfg(feature = "programs")]
+pub(crate) mod debug;
 pub(crate) mod diagnose;
 pub(crate) mod explain;
 pub(crate) mod explore;
@@ -118,6 +120,8 @@ fn dispatch(command: Command) -> Result<ExitCode, CliError> {
         Command::Cluster(args) => cluster::cluster(&args),
         Command::Shrink(args) => shrink::run(&args),
         Command::Diagnose(args) => with_jobs(args.jobs, || diagnose::run(&args)),
+        #[cfg(feature = "programs")]
+        Command::Debug(args) => debug::debug(&args),
         Command::Lint(args) => lint::lint(&args),
         Command::List(args) => list::list(&args),
         Command::Schema(args) => shell::schema::schema(&args),

@@ -4,6 +4,8 @@
 pub(crate) mod atomic_write;
 #[cfg_attr(not(feature = "reports"), path = "no_charts.rs")]
 pub(crate) mod charts;
+#[cfg(feature = "programs")]
+mod core_file;
 pub(crate) mod deferred_errors;
 pub(crate) mod overwrite_guard;
 pub(crate) mod page_engine;
@@ -107,8 +109,10 @@ pub fn write_run_for(
     if !matches!(engine, EngineLocation::Server(_)) {
         let story = recording.as_ref().map_or(&serde_json::Value::Null, |recorded| &recorded.explanation);
         let report = server_report::write(loaded, &outcome, story, dir);
+        let core = core_file::write(loaded, &outcome, dir);
         let mut written = write_recorded(loaded, outcome, recording.as_ref(), engine, dir)?;
         written.extend(report?);
+        written.extend(core?);
         return Ok(written);
     }
     write_recorded(loaded, outcome, recording.as_ref(), engine, dir)

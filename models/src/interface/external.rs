@@ -1,6 +1,6 @@
 //! What generic code must know about a model whose nodes are processes outside Squall.
 
-use sim_core::__private::{AnyConfig, Fault, MethodNames, Record, Refiner};
+use sim_core::__private::{AnyConfig, Fault, MethodNames, PlannedFault, Record, Refiner};
 use sim_core::{NodeGroup, SimDuration, Violation};
 
 use super::Cluster;
@@ -68,10 +68,13 @@ pub trait External {
         Vec::new()
     }
 
-    /// Returns the name of each binary that a capsule records, and a hash of its contents.
-    fn binaries(&self, nodes: u32) -> Vec<(String, u64)> {
-        let _ = nodes;
-        Vec::new()
+    /// Returns the name of each file that a capsule records, and a hash of its contents. `stored` has the names that
+    /// earlier runs have found.
+    fn binaries(&self, nodes: u32, stored: &[&str]) -> Vec<(String, u64)>;
+
+    /// Returns the name of a fault, if its users know it by another than its path.
+    fn fault_name(&self, _fault: &PlannedFault) -> Option<String> {
+        None
     }
 
     /// Returns the limit of the results that every report states, as a sentence.

@@ -44,7 +44,7 @@ class NoRetry(Broadcast):
 class ThreadRace(Broadcast):
     """Hands each value to a new thread through a field, and clears the field without waiting for that thread.
 
-    The value is lost only if the handler runs while the new thread writes its log line. No fault or timer is involved.
+    The value is lost only if the handler runs before the new thread reads the field. No fault or timer is involved.
     """
 
     def on_broadcast(self, request: Body) -> None:

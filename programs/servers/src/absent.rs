@@ -5,8 +5,6 @@ use sim_core::{Context, Node, Peer, Time, Violation};
 
 use crate::config::Servers;
 
-pub(crate) const CRASH: &str = "crash";
-
 pub struct Session;
 
 pub enum Host {}
@@ -34,7 +32,11 @@ impl Host {
         match *self {}
     }
 
-    pub(crate) fn last_line(&self) -> Option<&str> {
+    pub(crate) fn marks_of_states(&self) -> Vec<(&'static str, u64)> {
+        match *self {}
+    }
+
+    pub(crate) fn show(&self, _: &mut models::StateView<'_>) {
         match *self {}
     }
 }

@@ -7,7 +7,7 @@ use models::__private::{
     Capabilities, ClientRules, External, FaultWarnings, LiveNodes, Probes, ReadinessProbe, TotalsProbe,
 };
 use models::{Cluster, Delays, Knob, Model, NodeState, StateView};
-use programs::__private::consent;
+use programs::__private::{Breach, CRASH, Reports, consent};
 use programs::{MaelstromWorkload, Program};
 use sim_core::__private::{AnyConfig, ClientConfig, Fault, MethodNames, Record, Refiner, Step, Unready};
 use sim_core::{Call, ConfigError, NodeGroup, Observer, SimDuration, Time, Value, Violation};
@@ -18,7 +18,7 @@ use crate::config::{FileSystem, ServerClient, ServerWorkload, Servers, invalid};
 use crate::keys::Rotation;
 use crate::operation::Function;
 use crate::plan::Plan;
-use crate::run::{CRASH, Host, Session};
+use crate::run::{Host, Session};
 use crate::template;
 
 /// Ends a run as soon as a node cannot go on.
@@ -48,10 +48,8 @@ impl Model for Servers {
     }
 
     fn inspect(state: NodeState<'_, Servers>, view: &mut StateView<'_>) {
-        if let NodeState::Up(host) = state
-            && let Some(line) = host.last_line()
-        {
-            view.put("log", line);
+        if let NodeState::Up(host) = state {
+            host.show(view);
         }
     }
 
@@ -162,7 +160,8 @@ impl TotalsProbe<Host> for Servers {
         let has_ended = hosts.iter().all(|host| host.violation(Time::ZERO).is_none());
         let of_tests = hosts.first().map(|host| host.marks_of_tests(has_ended)).unwrap_or_default();
         let no_success = reason.map(|reason| programs::intern(&format!("no success: {reason}")));
-        no_success.into_iter().chain(of_tests).map(|mark| (mark, 1)).collect()
+        let of_states = hosts.first().map(|host| host.marks_of_states()).unwrap_or_default();
+        no_success.into_iter().chain(of_tests).map(|mark| (mark, 1)).chain(of_states).collect()
     }
 }
 
@@ -207,7 +206,9 @@ impl External for Servers {
     }
 
     fn is_bug(&self, violation: &Violation) -> bool {
-        violation.property == CRASH || self.check_of(violation).is_some()
+        violation.property == CRASH
+            || Breach::is_bug(&violation.property)
+            || self.check_of(violation).is_some()
     }
 
     fn check_of(&self, violation: &Violation) -> Option<&'static str> {
@@ -219,7 +220,7 @@ impl External for Servers {
     }
 
     fn doubts(&self, record: &Record) -> Vec<(&'static str, String)> {
-        antithesis::doubts(record)
+        [antithesis::doubts(record), Reports::doubts(record)].concat()
     }
 
     fn faults_from(&self) -> Option<(&'static str, SimDuration)> {
@@ -255,7 +256,7 @@ impl External for Servers {
         self.file_system.alternatives("model.Servers.file_system")
     }
 
-    fn binaries(&self, nodes: u32) -> Vec<(String, u64)> {
+    fn binaries(&self, nodes: u32, _: &[&str]) -> Vec<(String, u64)> {
         Plan::admitted(self, nodes).map(|plan| plan.binaries.into_iter().collect()).unwrap_or_default()
     }
 

@@ -10,12 +10,15 @@ use sim_core::{SimDuration, Time};
 use super::{Ctx, Timer};
 use crate::diagnosis::{Diagnosis, shortened};
 use crate::signs::{Sign, is_of_traceback, report_of};
+use crate::state::MARKER;
 
 /// Number of last lines that a diagnosis shows, and of lines of a report.
 const LAST_LINES: usize = 12;
 const REPORT_LINES: usize = 40;
 /// Maximum number of characters in a line of the log.
 pub(super) const LINE_MAX: usize = 2000;
+/// Maximum length of a state line that takes several steps.
+const STATE_BYTES_MAX: usize = 16 << 20;
 /// Number of bytes that the log shows of a file.
 const FILE_BYTES: u64 = 80;
 /// The time that a tool gets to finish its report.
@@ -31,27 +34,45 @@ pub(super) struct Log {
 }
 
 impl Log {
-    pub(super) fn append(&mut self, bytes: &[u8], is_last: bool, ctx: Ctx<'_, '_>) {
-        let mut lines = take_lines(&mut self.unfinished, bytes);
-        if !self.unfinished.is_empty() && (is_last || self.unfinished.len() > LINE_MAX) {
-            lines.push(mem::take(&mut self.unfinished));
+    /// Returns the lines that `bytes` complete.
+    pub(super) fn split(&mut self, bytes: &[u8]) -> Vec<Vec<u8>> {
+        take_lines(&mut self.unfinished, bytes)
+    }
+
+    /// Logs an unfinished line that has no use for its end.
+    pub(super) fn flush(&mut self, is_last: bool, ctx: Ctx<'_, '_>) {
+        let start = &self.unfinished[..self.unfinished.len().min(LINE_MAX)];
+        let limit = if String::from_utf8_lossy(start).contains(MARKER) { STATE_BYTES_MAX } else { LINE_MAX };
+        if !start.is_empty() && (is_last || self.unfinished.len() > limit) {
+            let line = mem::take(&mut self.unfinished);
+            self.push(&String::from_utf8_lossy(&line), ctx);
         }
-        for line in lines {
-            let line = shortened(String::from_utf8_lossy(&line).trim_end(), LINE_MAX);
-            if let Some((_, lines)) = &mut self.report {
-                lines.extend((lines.len() < REPORT_LINES).then(|| line.clone()));
-            } else if let Some(tool) = report_of(&line) {
-                self.report = Some((tool.into(), vec![line.clone()]));
-                ctx.arm(Timer::Report, REPORT_TIME);
-            } else if is_of_traceback(&line) && self.traceback_at.replace(ctx.now()) != Some(ctx.now()) {
-                ctx.mark(Sign::Traceback.mark());
-            }
-            if self.last_lines.len() == LAST_LINES {
-                self.last_lines.pop_front();
-            }
-            self.last_lines.push_back(line.clone());
-            ctx.log(line);
+    }
+
+    pub(super) fn push(&mut self, line: &str, ctx: Ctx<'_, '_>) {
+        let line = shortened(line.trim_end(), LINE_MAX);
+        if let Some((_, lines)) = &mut self.report {
+            lines.extend((lines.len() < REPORT_LINES).then(|| line.clone()));
+        } else if let Some(tool) = report_of(&line) {
+            self.report = Some((tool.into(), vec![line.clone()]));
+            ctx.arm(Timer::Report, REPORT_TIME);
+        } else if is_of_traceback(&line) && self.traceback_at.replace(ctx.now()) != Some(ctx.now()) {
+            ctx.mark(Sign::Traceback.mark());
         }
+        // Only the latest state line stays, so that they crowd out no others.
+        if line.contains(MARKER) {
+            self.last_lines.retain(|earlier| !earlier.contains(MARKER));
+        }
+        if self.last_lines.len() == LAST_LINES {
+            self.last_lines.pop_front();
+        }
+        self.last_lines.push_back(line.clone());
+        ctx.log(line);
+    }
+
+    /// Returns the last line other than a state line.
+    pub(super) fn last_text(&self) -> Option<&str> {
+        self.last_lines.iter().map(String::as_str).rfind(|line| !line.contains(MARKER))
     }
 
     /// Returns whether a report has reached its last line.

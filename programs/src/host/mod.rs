@@ -12,12 +12,14 @@ use serde_json::{Value as Json, json};
 use sim_core::{Context, Peer, Reply, Request, RequestId, SimDuration, Time, Violation};
 use supervisor::{Clocks, End, Process};
 
-use crate::consent;
 use crate::diagnosis::{Diagnosis, shortened};
+use crate::inspection::{self, Subject};
 use crate::message::{Envelope, Message, intern, type_of};
 use crate::session::{Address, Pending, Session};
 use crate::signs::{CLIENT, REFUSED, Sign};
+use crate::state::{Breach, ReportedState};
 use crate::workload::exchange::{Exchange, Progress};
+use crate::{consent, sources};
 use log::Log;
 pub use log::take_lines;
 pub use setup::SETUP_TIMEOUT;
@@ -57,6 +59,7 @@ pub struct Host {
     /// The unfinished last line of standard output.
     stdout: Vec<u8>,
     log: Log,
+    pub(crate) state: ReportedState,
     /// The last line that the process was given.
     last_input: String,
 }
@@ -74,6 +77,7 @@ impl Host {
             wake_at: None,
             stdout: Vec::new(),
             log: Log::default(),
+            state: ReportedState::default(),
             last_input: String::new(),
         };
         match host.spawn(ctx) {
@@ -95,6 +99,7 @@ impl Host {
             log::list_files(&folder, ctx);
         }
         (command.folder, command.seed, command.cpus) = (folder, seed, settings.cpus);
+        command.switches_at_logs = settings.switch_at_prints;
         command.limits.cpu = Duration::from(settings.limits.cpu);
         (command.limits.memory, command.limits.output) = (settings.limits.memory.0, settings.limits.output.0);
         Process::spawn(&command, clocks(ctx)).map_err(|error| error.to_string())
@@ -116,7 +121,7 @@ impl Host {
     }
 
     pub(crate) fn last_error(&self) -> Option<&str> {
-        self.log.last_lines.back().map(String::as_str)
+        self.log.last_text()
     }
 
     fn fail(&mut self, diagnosis: Diagnosis) {
@@ -189,12 +194,21 @@ impl Host {
     fn step(&mut self, reads_input: bool, ctx: Ctx<'_, '_>) {
         let Some(process) = &mut self.process else { return };
         let input = if reads_input { mem::take(&mut self.input) } else { String::new() };
-        let step = process.step(clocks(ctx), input.as_bytes());
+        let step = inspection::step(
+            Subject { node: self.me, sidecar: None },
+            process,
+            clocks(ctx),
+            input.as_bytes(),
+        );
+        sources::note(&step.opened);
         if let Some(line) = input.lines().next_back() {
             line.clone_into(&mut self.last_input);
         }
         step.refused.iter().for_each(|call| ctx.mark(intern(&format!("{REFUSED}{call}"))));
-        self.log.append(&step.stderr, step.end.is_some(), ctx);
+        if let Err(breach) = self.read_log(&step.stderr, ctx) {
+            return self.fail(Diagnosis::State(breach));
+        }
+        self.log.flush(step.end.is_some(), ctx);
         if self.log.has_whole_report() {
             return self.report();
         }
@@ -217,6 +231,17 @@ impl Host {
                 None => ctx.disarm(Timer::Program),
             }
         }
+    }
+
+    fn read_log(&mut self, bytes: &[u8], ctx: Ctx<'_, '_>) -> Result<(), Breach> {
+        let name = &self.session.names[self.me.index()];
+        for line in self.log.split(bytes) {
+            let line = String::from_utf8_lossy(&line);
+            self.log.push(&line, ctx);
+            self.state
+                .read(&line, name, &mut self.session.shared().reports, |role, term| ctx.status(role, term))?;
+        }
+        Ok(())
     }
 
     /// Sends a line of standard output to its receiver.

@@ -127,6 +127,10 @@ class Node:
         """Writes a line to standard error. Standard output is for messages only."""
         sys.stderr.write(text + "\n")
 
+    def report(self, **state: Any) -> None:
+        """Shows Squall this node's state, as in `report(role="leader", term=2)` or `report(agree={"slot 7": value})`."""
+        self.log("@squall " + json.dumps(state))
+
     def save(self, record: Any) -> None:
         """Appends a JSON value to a file that survives a kill. To survive a power loss, it would need `os.fsync`."""
         with open(f"{self.id}.jsonl", "a") as file:

@@ -5,6 +5,7 @@ use std::io;
 use std::time::Duration;
 
 use crate::command::Command;
+use crate::inspection::Inspection;
 use crate::step::{Clocks, Step};
 
 pub(crate) const IS_SUPPORTED: bool = false;
@@ -26,6 +27,10 @@ impl Program {
     }
 
     pub(crate) fn step(&mut self, _: Clocks, _: &[u8]) -> Step {
+        match *self {}
+    }
+
+    pub(crate) fn inspect(&mut self, _: Inspection) {
         match *self {}
     }
 

@@ -24,6 +24,12 @@ pub struct Command {
     /// Folders in which the program finds commands, after those of Squall's own `PATH`.
     #[doc(hidden)]
     pub path: Vec<PathBuf>,
+    /// Whether a write to standard error is a scheduling point.
+    #[doc(hidden)]
+    pub switches_at_logs: bool,
+    /// The folder whose files [`Step::opened`](crate::Step::opened) lists.
+    #[doc(hidden)]
+    pub sources: Option<PathBuf>,
 }
 
 /// The resources that a program may use before the supervisor ends it.
@@ -51,6 +57,8 @@ impl Command {
             cpus: 1,
             limits,
             path: Vec::new(),
+            switches_at_logs: false,
+            sources: None,
         }
     }
 }

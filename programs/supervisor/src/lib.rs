@@ -10,6 +10,7 @@ mod command;
 mod environment;
 mod executable;
 mod forks;
+mod inspection;
 mod process;
 mod shims;
 mod step;
@@ -30,6 +31,8 @@ pub use executable::SpawnError;
 #[doc(hidden)]
 pub use executable::is_program;
 pub use forks::forking;
+#[doc(hidden)]
+pub use inspection::{Connection, CoreWriter, Inspection, Stopped, Visitor};
 pub use process::Process;
 #[doc(hidden)]
 pub use shims::{behind, in_path, program_at};

@@ -6,6 +6,7 @@ use std::time::Duration;
 use crate::availability::virtual_time;
 use crate::command::Command;
 use crate::executable::{self, SpawnError};
+use crate::inspection::Inspection;
 use crate::step::{Clocks, Step};
 use crate::{traced, wall_clock};
 
@@ -45,6 +46,14 @@ impl Process {
         match &mut self.0 {
             Mode::Traced(program) => program.step(now, input),
             Mode::WallClock(program) => program.step(now, input),
+        }
+    }
+
+    /// Applies to the later steps. It has no effect on the wall clock.
+    #[doc(hidden)]
+    pub fn inspect(&mut self, inspection: Inspection) {
+        if let Mode::Traced(program) = &mut self.0 {
+            program.inspect(inspection);
         }
     }
 

@@ -24,6 +24,12 @@ pub struct Step {
     /// The calls that Linux has and the supervisor has refused, each the first time.
     #[doc(hidden)]
     pub refused: Vec<String>,
+    /// The paths below [`Command::sources`](crate::Command::sources) that it has tried to read or has executed.
+    #[doc(hidden)]
+    pub opened: Vec<std::path::PathBuf>,
+    /// The image that ran last, or that crashed. Each `fork` and each `execve` makes an image with the next number.
+    #[doc(hidden)]
+    pub image: Option<u32>,
 }
 
 /// The reason why a program ended.

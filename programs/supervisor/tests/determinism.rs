@@ -73,15 +73,19 @@ fn the_environment_is_fixed() {
 
 #[test]
 fn some_seeds_find_a_race_and_repeat_it() {
-    let Some(mut node) = Node::c("race") else { return };
-    let mut totals = BTreeSet::new();
-    for seed in 0..80 {
-        node = node.seed(seed);
-        let run = node.run();
-        assert_eq!(run, node.run());
-        totals.insert(run.success().lines().last().unwrap().to_string());
-    }
-    assert_eq!(totals, BTreeSet::from(["total 1".into(), "total 2".into()]));
+    let totals = |mut node: Node| {
+        BTreeSet::from_iter((0..40).map(|seed| {
+            node.command.seed = seed;
+            let run = node.run();
+            assert_eq!(run, node.run());
+            run.success().lines().last().unwrap().to_string()
+        }))
+    };
+    let both = BTreeSet::from(["total 1".into(), "total 2".into()]);
+    let Some((at_message, mut at_print)) = Node::c("race_at_message").zip(Node::c("race")) else { return };
+    at_print.command.switches_at_logs = true;
+    assert_eq!(totals(at_message), both);
+    assert_eq!(totals(at_print), both);
 }
 
 #[test]

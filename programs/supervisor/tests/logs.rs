@@ -28,3 +28,18 @@ fn polling_the_log_leaves_other_polls_alone() {
     let run = node.run();
     assert_eq!((run.success(), run.stderr.len(), run.duration() / MS), ("", 1000, 20));
 }
+
+#[test]
+fn a_print_changes_neither_the_order_of_threads_nor_a_time() {
+    let mut orders = std::collections::BTreeSet::new();
+    for seed in 0..6 {
+        let run = |case| Some(Node::script("prints.py", case)?.seed(seed).run());
+        let Some(quiet) = run("quiet") else { return };
+        for loud in ["short", "large"].into_iter().filter_map(run) {
+            assert!(!loud.stderr.is_empty());
+            assert_eq!((loud.success(), &loud.steps), (quiet.success(), &quiet.steps), "seed {seed}");
+        }
+        orders.insert(quiet.stdout);
+    }
+    assert!(orders.len() > 3, "{orders:?}");
+}

@@ -17,6 +17,7 @@ use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;
 use crate::runner::driver::{drive_until_panic, named_trace};
 use crate::runner::failure_predicate::FailureOracle;
+use crate::runner::fault_names::FaultNames;
 use crate::runner::parallel::par_filter;
 use crate::runner::replay::lines;
 use crate::runner::verdicts::CheckResult;
@@ -226,11 +227,10 @@ fn fault_lines(
     past: &[TraceLine],
     fate: &dyn Fn(&Scenario) -> TrialResult,
 ) -> Vec<FaultLine> {
-    let faults = scenario
-        .faults
-        .iter()
-        .enumerate()
-        .map(|(index, line)| format!("faults[{index}] {}", line.fault.name()));
+    let names = FaultNames::of(scenario);
+    let faults = scenario.faults.iter().enumerate().map(|(index, line)| {
+        names.own(index).unwrap_or_else(|| format!("faults[{index}] {}", line.fault.name()))
+    });
     let changes =
         scenario.changes.iter().enumerate().map(|(index, change)| format!("changes[{index}] {change}"));
     let test = |(line, label)| {

@@ -33,6 +33,11 @@ pub fn build() -> &'static str {
     own
 }
 
+/// Returns whether a stored build ID ends with another hash of programs. Released capsules of programs list no files.
+pub(crate) fn has_other_programs(stored: &str) -> bool {
+    stored.rsplit('.').next() != build().rsplit('.').next()
+}
+
 /// Returns `squall`, or `cargo run --` in a crate with custom models.
 #[must_use]
 pub fn command_name() -> &'static str {

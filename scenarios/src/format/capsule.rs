@@ -7,8 +7,9 @@ use serde::Deserialize;
 use sim_core::__private::{Member, Shape};
 use sim_core::{Describe as _, Fingerprint};
 
-use crate::format::build_id::{build, program};
+use crate::format::build_id::{build, has_other_programs, program};
 use crate::format::error::ScenarioError;
+use crate::format::escape::visible;
 use crate::format::schema::{ModelSpec, Scenario};
 use crate::format::validated::{ValidScenario, check, erased};
 use crate::syntax::Document;
@@ -74,7 +75,7 @@ impl Capsule {
         if let Some(check) = &self.check {
             line("check", format!("{check:?}"));
         }
-        let binaries = binaries_of(&self.loaded.scenario);
+        let binaries = binaries_of(&self.loaded.scenario, &[]);
         if !binaries.is_empty() && self.build.is_none() {
             line("binaries", format!("{binaries:?}"));
         }
@@ -135,10 +136,20 @@ impl Capsule {
         };
         let scenario = check(inner)?;
         let mut loaded = ValidScenario { seed: Some(seed), ..ValidScenario::of(&name, scenario) };
-        for (name, found) in binaries_of(&loaded.scenario) {
-            loaded.notes.extend(binaries.get(&name).filter(|stored| **stored != found).map(|stored| {
-                format!("{name} is not the binary that this run was saved with: its hash was {stored}, and is {found}")
-            }));
+        let present = binaries_of(&loaded.scenario, &Vec::from_iter(binaries.keys().map(String::as_str)));
+        loaded.has_changed_programs =
+            binaries.is_empty() && !present.is_empty() && has_other_programs(&squall);
+        for (name, stored) in binaries.iter().filter(|_| !present.is_empty()) {
+            let difference = match present.get(name) {
+                Some(found) if found == stored => continue,
+                Some(found) => format!("its hash was {stored}, and is {found}"),
+                None => "it is missing".into(),
+            };
+            loaded.has_changed_programs = true;
+            loaded.notes.push(format!(
+                "{} is not the binary that this run was saved with: {difference}",
+                visible(name)
+            ));
         }
         let build = Some(squall).filter(|theirs| theirs != build());
         Ok(Capsule { loaded, seed, fingerprint, check: failing, build })
@@ -152,9 +163,12 @@ impl Capsule {
     }
 }
 
-fn binaries_of(scenario: &Scenario) -> BTreeMap<String, String> {
-    let binaries =
-        scenario.model.external().into_iter().flat_map(|model| model.binaries(scenario.cluster.nodes));
+fn binaries_of(scenario: &Scenario, stored: &[&str]) -> BTreeMap<String, String> {
+    let binaries = scenario
+        .model
+        .external()
+        .into_iter()
+        .flat_map(|model| model.binaries(scenario.cluster.nodes, stored));
     binaries.map(|(name, hash)| (name, format!("{hash:016x}"))).collect()
 }
 

@@ -37,6 +37,8 @@ pub struct ValidScenario {
     pub warnings: Vec<Warning>,
     /// The short names in the user's overrides, each with the full path that `overrides` has in its place.
     pub short_names: Vec<(String, String)>,
+    /// Whether the scenario is from a capsule that was saved with other programs.
+    pub has_changed_programs: bool,
 }
 
 impl ValidScenario {
@@ -124,6 +126,7 @@ impl ValidScenario {
             seed: None,
             warnings,
             short_names: Vec::new(),
+            has_changed_programs: false,
         })
     }
 }
@@ -158,6 +161,7 @@ impl ValidScenario {
             seed: None,
             warnings: Vec::new(),
             short_names: Vec::new(),
+            has_changed_programs: false,
         }
     }
 

@@ -10,6 +10,7 @@ pub(crate) mod determinism;
 pub(crate) mod driver;
 mod dyn_model;
 pub(crate) mod failure_predicate;
+pub(crate) mod fault_names;
 pub(crate) mod interrupt;
 pub(crate) mod involved;
 pub(crate) mod knobs;
@@ -237,7 +238,8 @@ impl Outcome {
     pub fn idle_faults(&self, loaded: &ValidScenario) -> Vec<String> {
         let was_injected = |index: usize| self.record.faults.iter().any(|fault| fault.line == index);
         let idle = (0..loaded.scenario.faults.len()).filter(|index| !was_injected(*index));
-        idle.map(|index| format!("faults[{index}] was never injected")).collect()
+        let names = fault_names::FaultNames::of(&loaded.scenario);
+        idle.map(|index| format!("{} was never injected", names.get(index))).collect()
     }
 
     /// Returns the marks named by `Sometimes` checks that did not occur in this run.

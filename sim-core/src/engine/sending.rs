@@ -101,7 +101,7 @@ impl<N: EngineNode> World<N> {
     }
 
     /// Sends a message over the links of node `from`. The receiver sees `name` as the sender, which differs if the
-    /// sender is forged. A message from a node to itself arrives at once.
+    /// sender is forged. A message from a node to itself always arrives.
     #[inline]
     fn send_as(
         &mut self,
@@ -117,7 +117,11 @@ impl<N: EngineNode> World<N> {
         self.check_kind(&message);
         let kind = N::kind(&message);
         let fate = if from == to {
-            MessageDelivery::Deliver(SimDuration::ZERO)
+            MessageDelivery::Deliver(if self.core.node_traits.delays_loopback {
+                self.core.network.draw_loopback(&self.core.streams, from, kind)
+            } else {
+                SimDuration::ZERO
+            })
         } else if self.core.node_traits.has_transit {
             if self.core.may_wait()
                 && from == name

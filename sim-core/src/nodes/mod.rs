@@ -234,6 +234,10 @@ pub trait Node: Sized {
         None
     }
 
+    /// Whether a node's message to itself takes a link's latency. No fault affects it.
+    #[doc(hidden)]
+    const DELAYS_LOOPBACK: bool = false;
+
     /// Whether the node has a machine of its own, and so applies the faults of its files and processes.
     #[doc(hidden)]
     const HAS_MACHINE: bool = false;

@@ -1,5 +1,7 @@
 //! `squall replay`: prints a run event by event, or reruns a folder's runs and compares them with the stored results.
 
+mod changed_run;
+
 use std::io::Write;
 use std::path::Path;
 use std::process::ExitCode;
@@ -8,8 +10,8 @@ use clap::{Args, ValueHint};
 use scenarios::__private::limits::CHECK;
 use scenarios::__private::replay::{command, json};
 use scenarios::__private::{
-    CAPSULE, Capsule, Folder, Outcome, RUN_MANIFEST, Recheck, ReplayOptions, TraceFormat, VerifyResult,
-    chain, past, repeat_across_builds, write_trace,
+    CAPSULE, Capsule, Folder, Outcome, RUN_MANIFEST, ReplayOptions, TraceFormat, VerifyResult, chain, past,
+    repeat_across_builds, write_trace,
 };
 use scenarios::{Campaign, CheckResult};
 use sim_core::{SimDuration, Time};
@@ -17,7 +19,6 @@ use sim_core::{SimDuration, Time};
 use crate::cli::arguments::LimitArgs;
 use crate::cli::error::{CliError, cli_error, file_error};
 use crate::cli::signals::on_ctrl_c;
-use crate::findings::recheck_warning;
 use crate::out_dir;
 use crate::out_dir::overwrite_guard::RECORD;
 use crate::terminal::progress::ProgressMeter;
@@ -121,26 +122,18 @@ pub fn replay(args: &ReplayArgs) -> Result<ExitCode, CliError> {
     }
     outcome.unapplied(&capsule.loaded).iter().for_each(|reason| say!("squall: {reason}"));
     print_checks(&capsule, &outcome);
-    let differs = seed == capsule.seed && !matches_stored(&capsule, &outcome, dir.filter(|_| is_run))?;
-    let code = if differs { 3 } else { u8::from(!outcome.as_expected) };
+    let run_dir = dir.filter(|_| is_run);
+    let code = if seed == capsule.seed && changed_run::applies(&capsule, &outcome) {
+        changed_run::judge(&capsule, &outcome, run_dir)?
+    } else if seed == capsule.seed && !matches_stored(&capsule, &outcome, run_dir)? {
+        3
+    } else {
+        u8::from(!outcome.as_expected)
+    };
     match dir.filter(|_| has_campaign && !is_one && !args.json) {
         Some(dir) => Ok(ExitCode::from(code.max(verify_folder(args, dir)?))),
         None => Ok(ExitCode::from(code)),
     }
-}
-
-/// Looks for a kept failure near its run, which another scheduler or another binary has changed.
-fn search_nearby(capsule: &Capsule) -> Result<(), CliError> {
-    let Some(check) = &capsule.check else { return Ok(()) };
-    say!("squall: searching nearby seeds and times for a run that fails {check}");
-    let state = capsule.recheck();
-    recheck_warning("the kept failure", &state).inspect(|warning| say!("squall: {warning}"));
-    if let Recheck::FailsNearby(found, _) = state {
-        let path = format!("nearby-{}-{}.capsule", &found.loaded.hash[..8], found.seed);
-        out_dir::atomic_write::write_atomic(Path::new(&path), found.to_text().as_bytes())?;
-        say!("squall: replay it with: {}", command("replay", &path, &[], None));
-    }
-    Ok(())
 }
 
 /// Prints the failed checks and the caveats. Also prints a notice if the check that the capsule recorded as failing passes in this run.
@@ -194,10 +187,6 @@ fn matches_stored(capsule: &Capsule, outcome: &Outcome, dir: Option<&Path>) -> R
     };
     say!("squall: this run {how}: {}", different[0]);
     different.iter().skip(1).take(DIFFERENCES_SHOWN).for_each(|line| say!("  {line}"));
-    if expected != got && capsule.loaded.scenario.model.external().is_some() && outcome.verdict() != "fail" {
-        let check = capsule.check.clone().or_else(|| out_dir::failed_check(dir?));
-        search_nearby(&Capsule { check, ..capsule.clone() })?;
-    }
     Ok(is_remeasured)
 }
 

@@ -310,8 +310,14 @@ fn diagnosis(loaded: &ValidScenario, outcome: &Outcome) -> Option<String> {
         (outcome.record.seed, colour::verdict_word(check.verdict.word(), colour::is_enabled()));
     let evidence: String = evidence.iter().map(|line| format!("  {line}\n")).collect();
     let replay = command("replay", &loaded.name, &[], seed);
+    let can_stop = outcome.record.violation.is_some() && determinism::is_repeatable(&loaded.scenario);
+    let debug = if can_stop {
+        format!("in gdb       {}\n", command("debug", &loaded.name, &[], seed))
+    } else {
+        String::new()
+    };
     Some(format!(
-        "{} · seed {seed}\n\n{verdict} {}\n{evidence}\nstep by step {replay}\n",
+        "{} · seed {seed}\n\n{verdict} {}\n{evidence}\nstep by step {replay}\n{debug}",
         loaded.name, check.detail
     ))
 }
@@ -326,5 +332,10 @@ fn story(loaded: &ValidScenario, outcome: &Outcome) -> String {
     let next = |verb| command(verb, &loaded.name, &[], seed);
     let story =
         terminal::story::text(&terminal::story::tell(loaded, outcome, failed, Budget::of(&loaded.scenario)));
-    format!("{story}\nsmaller      {}\nin a browser {}\n", next("shrink"), next("play"))
+    format!(
+        "{story}\nsmaller      {}\nin a browser {}\nin gdb       {}\n",
+        next("shrink"),
+        next("play"),
+        next("debug")
+    )
 }

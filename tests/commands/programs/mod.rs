@@ -3,6 +3,9 @@
 #![cfg(unix)]
 
 mod course;
+mod debugger;
+mod edits;
+mod state;
 mod stories;
 mod verdicts;
 
@@ -74,7 +77,10 @@ fn a_test_shows_its_caveats_with_one_seed_and_with_several() {
     let project = Project::new("caveats", COUNTER);
     let idle = r#"--set faults+=(when:At(1s),probability:0%,target:One,fault:Pause)"#;
     for options in [idle.into(), format!("{idle} --seeds 2")] {
-        assert!(out(&project.test(&options)).contains("caveat: faults[0] was never injected"), "{options}");
+        assert!(
+            out(&project.test(&options)).contains("caveat: the pause of one node at 1s was never injected"),
+            "{options}"
+        );
         assert_eq!(
             json(&project.test(&format!("{options} --json")))["caveats"][0]["kind"],
             "fault_never_injected"

@@ -133,3 +133,25 @@ fn a_kept_failure_whose_run_differs_is_searched_nearby() {
     assert!(message.contains("differs from the stored one"), "{message}");
     assert_eq!(code(&project.squall(command.trim())), 1);
 }
+
+#[test]
+fn a_message_to_itself_takes_the_latency() {
+    if !has_virtual_time() {
+        return;
+    }
+    let later =
+        r#"request=$line; echo "{\"src\":$me,\"dest\":$me,\"body\":{}}"; read -r line; line=$request"#;
+    let project = Project::new("loopback", &format!("{later}; {COUNTER}"));
+    let run = json(&project.test("--latency 100 --nemesis partition --json"));
+    // The node gathers each of the two messages for 0.5 ms.
+    assert_eq!(run["metrics"]["latency_ms_max"], 101.0, "{run}");
+}
+
+#[test]
+fn a_nemesis_goes_by_its_own_name() {
+    let project = Project::new("nemesis-names", COUNTER);
+    let shown = out(&project.test(
+        "--nemesis partition,one-way,kill,pause,clock,loss,duplicate --nemesis-interval 900 --seeds 2",
+    ));
+    assert!(shown.contains("never injected") && !shown.contains("faults["), "{shown}");
+}

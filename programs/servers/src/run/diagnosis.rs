@@ -2,15 +2,13 @@
 
 use std::io;
 
-use programs::__private::report_of;
+use programs::__private::{Breach, CRASH, report_of};
 use programs::shortened;
 use sim_core::{Peer, Time, Violation};
 use supervisor::End;
 
 use super::process::Supervised;
 
-/// The name of the one diagnosis that proves a bug. With the others, the run has no verdict.
-pub(crate) const CRASH: &str = "crash";
 const UNSUPPORTED: &str = "unsupported call";
 const CANNOT_START: &str = "cannot start";
 /// Maximum number of characters of a server's line in a diagnosis.
@@ -73,6 +71,12 @@ impl Diagnosis {
             headline: format!("{} has a bug that {tool} reports", process.name),
             lines,
         })
+    }
+
+    /// Describes a state line that ends the run.
+    pub(super) fn of_state(program: &str, breach: &Breach, line: &str) -> Diagnosis {
+        let lines = vec![format!("  {}", shortened(line, QUOTE_MAX))];
+        Diagnosis { name: breach.property, headline: format!("{program} {}", breach.what), lines }
     }
 
     /// Makes this a mistake in the scenario, rather than a bug of the server.

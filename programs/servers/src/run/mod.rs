@@ -21,6 +21,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
+use models::StateView;
 use sim_core::__private::Unready;
 use sim_core::{Context, Node, Peer, Reply, Request, SimDuration, SyncId, SyncResult, Time, Violation};
 use supervisor::{Clocks, Machine, SyncOutcome, Ticket};
@@ -30,7 +31,6 @@ use crate::config::ServerGroup;
 use crate::plan::{NodePlan, Plan};
 use antithesis::Tests;
 use client::Client;
-pub(crate) use diagnosis::CRASH;
 use diagnosis::Diagnosis;
 use faults::Faults;
 pub use report::Keeper;
@@ -195,8 +195,16 @@ impl Host {
         self.session.marks_of_tests(has_ended)
     }
 
-    pub(crate) fn last_line(&self) -> Option<&str> {
-        self.state.as_ref().ok()?.services.last_line()
+    pub(crate) fn marks_of_states(&self) -> Vec<(&'static str, u64)> {
+        self.session.shared().reports.marks().collect()
+    }
+
+    pub(crate) fn show(&self, view: &mut StateView<'_>) {
+        let Ok(running) = &self.state else { return };
+        running.services.state.show(view);
+        if let Some(line) = running.services.last_line() {
+            view.put("log", line);
+        }
     }
 
     fn handle(
@@ -316,6 +324,10 @@ impl Node for Host {
     fn refusal(message: &Message) -> Option<Message> {
         let packet = message.packet.refusal().filter(|_| message.is_powered.load(Relaxed))?;
         Some(Message { packet, is_powered: Arc::default() })
+    }
+
+    fn progress(&self) -> u64 {
+        self.state.as_ref().map_or(0, |running| running.services.state.progress())
     }
 
     fn message_bytes(message: &Message) -> u32 {

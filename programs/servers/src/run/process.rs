@@ -3,6 +3,7 @@
 use std::mem;
 use std::net::Ipv4Addr;
 
+use programs::__private::inspection::{self, Subject};
 use programs::take_lines;
 use supervisor::{Clocks, End, Machine, Process, Stalled};
 
@@ -19,6 +20,8 @@ pub(super) struct Supervised {
     /// The file name of its program.
     pub(super) name: String,
     process: Process,
+    /// Set if a user may look into it.
+    pub(super) subject: Option<Subject>,
     wake_at: Option<u64>,
     input: String,
     /// The unfinished last lines of standard output and standard error.
@@ -49,6 +52,7 @@ impl Supervised {
         Ok(Supervised {
             name: job.name.rsplit('/').next().unwrap_or_default().into(),
             process: process.map_err(|error| Diagnosis::cannot_start(error.to_string()))?,
+            subject: None,
             wake_at: Some(0),
             input: String::new(),
             unfinished: Default::default(),
@@ -88,7 +92,11 @@ impl Supervised {
     /// Runs the process until it waits, if it has something to do.
     pub(super) fn step(&mut self, now: Clocks) -> Option<Output> {
         self.wake_at().filter(|at| *at <= now.monotonic)?;
-        let step = self.process.step(now, mem::take(&mut self.input).as_bytes());
+        let input = mem::take(&mut self.input);
+        let step = match self.subject {
+            Some(subject) => inspection::step(subject, &mut self.process, now, input.as_bytes()),
+            None => self.process.step(now, input.as_bytes()),
+        };
         self.wake_at = step.wake_at;
         self.refused.extend(step.refused);
         let [stdout, stderr] = [(0, &step.stdout), (1, &step.stderr)].map(|(stream, bytes)| {

@@ -1,5 +1,7 @@
 //! The commands that run on a node, in their order: the server, its probe, its sidecars, and those that form the cluster.
 
+use programs::__private::ReportedState;
+use programs::__private::inspection::Subject;
 use programs::{intern, shortened};
 use sim_core::__private::Unready;
 use sim_core::{Peer, SimDuration, Time};
@@ -26,6 +28,8 @@ pub(super) struct Services {
     /// Whether a call has failed because of the disk since a server last ended.
     has_disk_error: bool,
     role: &'static str,
+    /// What the commands have reported since the server started.
+    pub(super) state: ReportedState,
     /// The times at which a server has ended in this life of the node.
     exits: Vec<u64>,
     /// The last lines of the latest server that has ended.
@@ -65,6 +69,7 @@ impl Services {
             phase,
             has_disk_error: false,
             role: "",
+            state: ReportedState::default(),
             exits: Vec::new(),
             last_words: Vec::new(),
         };
@@ -137,6 +142,10 @@ impl Services {
             }
             for line in output.iter().flat_map(|output| output.stdout.iter().chain(&output.stderr)) {
                 self.read(role, &process.name, line, site, ctx);
+                let reports = &mut site.session.shared().reports;
+                self.state
+                    .read(line, &site.node().name, reports, |role, term| ctx.status(role, term))
+                    .map_err(|breach| Diagnosis::of_state(&process.name, &breach, line))?;
             }
             output
                 .iter()
@@ -195,6 +204,7 @@ impl Services {
         let node = site.node();
         let job: Option<&Job> = match role {
             Role::Server => {
+                self.state = ReportedState::default();
                 node.versions.iter().rfind(|(from, _)| from.0 <= site.now.monotonic).map(|(_, job)| job)
             }
             Role::Sidecar(index) => node.sidecars.get(index),
@@ -204,8 +214,10 @@ impl Services {
         };
         if let Some(job) = job {
             let is_server = matches!(role, Role::Server | Role::Sidecar(_));
-            self.running
-                .push((role, Supervised::spawn(&site.machine, job, ctx.rng().bits(), site.now, is_server)?));
+            let mut process = Supervised::spawn(&site.machine, job, ctx.rng().bits(), site.now, is_server)?;
+            let sidecar = if let Role::Sidecar(index) = role { Some(index) } else { None };
+            process.subject = is_server.then_some(Subject { node: ctx.me(), sidecar });
+            self.running.push((role, process));
         }
         Ok(())
     }

@@ -6,6 +6,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
+use programs::__private::Reports;
 use sim_core::__private::MachineEvent;
 use sim_core::{Crash, SimDuration};
 use supervisor::{Machine, Mount, MountSource, PowerLoss};
@@ -48,6 +49,7 @@ pub(super) struct Shared {
     pub(super) has_succeeded: bool,
     pub(super) last_failure: Option<String>,
     pub(super) evidence: Evidence,
+    pub(super) reports: Reports,
 }
 
 impl Shared {

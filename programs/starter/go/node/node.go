@@ -164,6 +164,13 @@ func (n *Node) Every(interval time.Duration, task func() error) {
 	}()
 }
 
+// Report shows Squall this node's state, as in Report(Body{"role": "leader", "term": 2}).
+func Report(state Body) {
+	line, err := json.Marshal(state)
+	must(err)
+	fmt.Fprintf(os.Stderr, "@squall %s\n", line)
+}
+
 func (n *Node) serve(request message) {
 	kind := request.header.Type
 	handler, found := n.handlers[kind]

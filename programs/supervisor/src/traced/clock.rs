@@ -78,6 +78,14 @@ impl Clock {
         }
     }
 
+    /// Moves a deadline to the middle of a tick. The nanoseconds in which a print reads the clock then seldom move it.
+    pub(super) fn rounded_up(&self, deadline: Deadline) -> Deadline {
+        match self.until(deadline) {
+            0 => deadline,
+            left => deadline.later_by((TICK_NS + TICK_NS / 2 - left % TICK_NS) % TICK_NS),
+        }
+    }
+
     /// Returns the time since `deadline`, or 0 if it has not passed.
     pub(super) fn since(&self, deadline: Deadline) -> u64 {
         match deadline {

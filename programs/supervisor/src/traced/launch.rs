@@ -19,7 +19,6 @@ use super::arch::Registers;
 use super::arguments::Address;
 use super::calls::{Execution, Pipes, variables};
 use super::events::{Event, Events};
-use super::random::Random;
 use super::tables;
 use super::tracee::{CallError, PAGE_BYTES, Result, Tracee, gone};
 use crate::command::Command;
@@ -62,7 +61,7 @@ pub(super) fn execute(
     execution: &Execution,
     is_on_machine: bool,
 ) -> Result<()> {
-    let filter = tables::filter(is_on_machine, Random::new(!command.seed).next());
+    let filter = tables::filter(is_on_machine, command.switches_at_logs);
     let instruction = attach(tracee, events)?;
     for (resource, soft, hard) in LIMITS {
         let hard = getrlimit(resource).maximum.unwrap_or(u64::MAX).min(hard);

@@ -1,11 +1,13 @@
 //! The beginnings and ends of a program's processes.
 
+use std::path::Path;
 use std::sync::Arc;
 
 use nix::libc;
 use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
 
 use super::arguments::Address;
+use super::calls::InterpreterLock;
 use super::machine::Input;
 use super::state::{Id, Member, Next, Origin, State, Wait, Zombie};
 use super::tracee::{CallError, Result, Tracee};
@@ -19,10 +21,16 @@ impl Program {
         self.watch.add(leader, Arc::clone(&pidfd));
         let (origins, copies) = Default::default();
         let stops_all_writes = self.members.get(&parent).is_some_and(|parent| parent.stops_all_writes);
+        assert!(!self.members.contains_key(&id), "no id of a process repeats");
+        let interpreter_lock =
+            self.members.get(&parent).map_or(InterpreterLock::Absent, |parent| parent.interpreter_lock);
+        self.images += 1;
         self.members.insert(
             id,
             Member {
                 leader,
+                image: self.images,
+                interpreter_lock,
                 pidfd,
                 copies,
                 is_past_cpuid: None,
@@ -48,6 +56,14 @@ impl Program {
             tracee.write(Address(address), &name)?;
         }
         (self.member().page, self.member().is_past_cpuid, self.thread().has_real_cpuid) = (None, None, false);
+        let replaced = self.member().image;
+        self.debugger.end_image(replaced, &End::Exited(0));
+        self.images += 1;
+        self.member().image = self.images;
+        self.member().interpreter_lock = InterpreterLock::of(tracee);
+        if let Ok(executable) = std::fs::read_link(tracee.proc("exe")) {
+            self.note_source(&executable);
+        }
         if !self.has_served {
             self.loaded_at = self.clock.now();
         }
@@ -62,6 +78,12 @@ impl Program {
         }
         vdso::install_clock(tracee, &mut self.events, entry(libc::AT_SYSINFO_EHDR))?;
         self.guard_log()
+    }
+
+    pub(super) fn note_source(&mut self, path: &Path) {
+        if self.command.sources.as_ref().is_some_and(|folder| path.starts_with(folder)) {
+            self.opened.push(path.into());
+        }
     }
 
     pub(super) fn has_library(&self, name: &str) -> bool {
@@ -84,6 +106,9 @@ impl Program {
         let _ = pidfd_send_signal(&member.pidfd, Signal::KILL);
         for (_, thread) in self.threads.extract_if(.., |_, thread| thread.process == id) {
             let end = self.events.reap(thread.tracee);
+            if thread.tracee == member.leader {
+                self.debugger.end_image(member.image, &end);
+            }
             if id == self.root && thread.tracee == member.leader {
                 let detaches =
                     end == End::Exited(0) && self.seat.as_ref().is_some_and(|seat| seat.may_detach);

@@ -12,11 +12,14 @@ mod arguments;
 #[cfg_attr(target_arch = "aarch64", expect(dead_code, reason = "only x86-64 has the oldest calls"))]
 mod calls;
 mod clock;
+mod core_file;
+mod debugger;
 mod descriptor;
 mod events;
 mod launch;
 mod lifecycle;
 mod machine;
+mod memory;
 mod preemption;
 mod random;
 mod scheduler;
@@ -31,6 +34,7 @@ mod watchdog;
 use std::collections::BTreeMap;
 use std::io;
 use std::net::Ipv4Addr;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::thread::ThreadId;
 use std::time::Duration;
@@ -39,8 +43,9 @@ use crate::command::Command;
 use crate::step::{Clocks, End};
 use affinity::Pin;
 use arguments::Fd;
-use calls::{Files, Ipc, Streams, Timers};
+use calls::{Files, Handover, Ipc, Streams, Timers};
 use clock::Clock;
+use debugger::Debugger;
 pub use disk::{Cause, Damage, Damaged, FileSystem, Loss, Lost, PowerLoss, SyncOutcome, Ticket};
 use events::Events;
 pub(crate) use launch::has_real_counter;
@@ -71,6 +76,13 @@ pub(crate) struct Program {
     last_id: Id,
     /// The thread that runs, or whose call is being handled.
     current: Id,
+    handover: Option<Handover>,
+    /// The number of the latest image, and that of [`Step::image`](crate::Step::image).
+    images: u32,
+    last_image: Option<u32>,
+    crashed_image: Option<u32>,
+    opened: Vec<PathBuf>,
+    debugger: Debugger,
     threads: BTreeMap<Id, Thread>,
     members: BTreeMap<Id, Member>,
     zombies: Vec<Zombie>,
@@ -135,6 +147,12 @@ impl Program {
             root,
             last_id: root,
             current: root,
+            handover: None,
+            images: 0,
+            last_image: None,
+            crashed_image: None,
+            opened: Vec::new(),
+            debugger: Debugger::default(),
             threads: BTreeMap::from([(root, Thread::new(tracee, root))]),
             members: BTreeMap::new(),
             zombies: Vec::new(),

@@ -4,8 +4,6 @@
 //! leave its loop alone. It is moved to a point that depends only on the loop, so the real time of the interruption
 //! does not matter. Any other thread goes on without a trace: no tick and no random draw.
 
-use std::fs::{self, File};
-use std::os::unix::fs::FileExt;
 use std::time::Duration;
 
 use nix::libc;
@@ -15,12 +13,12 @@ use syscalls::Sysno;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::arch::{self, Position, Registers};
-use super::arguments::{Address, Fd};
+use super::arguments::Fd;
 use super::events::Event;
 use super::state::{Next, State};
 use super::tracee::{CallError, Result, Tracee, gone};
 use super::watchdog::Activity;
-use super::{Program, affinity};
+use super::{Program, affinity, memory};
 
 /// The CPU time before a probe, and its number of steps. Both double after each probe that finds no loop.
 const FIRST_PROBE: (Duration, usize) = (Duration::from_millis(20), 64);
@@ -28,22 +26,24 @@ const FIRST_PROBE: (Duration, usize) = (Duration::from_millis(20), 64);
 const STEPS_MAX: usize = 1 << 13;
 /// The CPU time before the first probe of a thread that has spun before.
 const EARLY_PROBE: Duration = Duration::from_micros(500);
-/// The time that a thread waits when it has filled the pipe of its log.
+/// A thread that fills the pipe of its log this often without another call may be waiting in a loop. It then waits this long.
+const FULL_LOGS_MAX: u32 = 4;
 const FULL_LOG_NS: u64 = 1_000_000;
-/// A larger mapping is a sanitizer's shadow of the other memory, and its pages would take too long to list.
-const MAPPING_BYTES_MAX: u64 = 256 << 30;
 
 impl Program {
-    /// Runs the current thread until its next event. Returns nothing if it has reached a scheduling point without one.
-    pub(super) fn resume(&mut self, mut signal: Option<Signal>) -> Result<Option<Event>> {
+    /// Does the work of [`Program::resume`] without a debugger.
+    pub(super) fn run_freely(&mut self, mut signal: Option<Signal>) -> Result<Option<Event>> {
         let (tracee, leader, lap) = (self.tracee(), self.member().leader, self.thread().lap);
         let (mut patience, mut steps) = FIRST_PROBE;
         let mut early = (lap > 0).then_some(EARLY_PROBE);
+        let mut full_logs = 0;
         loop {
             self.watch.allow_interruption(leader, early.take().unwrap_or(patience));
             let event = ptrace::cont(tracee.0, signal.take()).map(|()| self.events.wait(tracee));
             match (self.watch.end_interruptions(), event.map_err(gone)?) {
-                (Some(activity), Event::Signal(libc::SIGSTOP)) if self.probe(activity, steps.max(lap))? => {
+                (Some(activity), Event::Signal(libc::SIGSTOP))
+                    if self.probe(activity, steps.max(lap), &mut full_logs)? =>
+                {
                     return Ok(None);
                 }
                 (Some(_), Event::Signal(libc::SIGSTOP)) => {
@@ -87,12 +87,18 @@ impl Program {
     }
 
     /// Examines an interrupted thread, and returns whether it has reached a scheduling point.
-    fn probe(&mut self, activity: Activity, steps: usize) -> Result<bool> {
+    fn probe(&mut self, activity: Activity, steps: usize, full_logs: &mut u32) -> Result<bool> {
         let registers = Registers::of(self.tracee())?;
         if activity == Activity::AsleepInWrite
             && registers.restarts(Sysno::write)
             && Fd::of(registers.args()[0]) == Fd::STDERR
         {
+            self.streams.drain_log();
+            self.watch.expect_interruptions();
+            *full_logs += 1;
+            if *full_logs < FULL_LOGS_MAX && self.streams.is_within_limit() {
+                return Ok(false);
+            }
             self.drain_log();
             self.clock.advance(FULL_LOG_NS);
             self.thread().state = State::Ready(Next::Continue);
@@ -185,33 +191,12 @@ impl Program {
     }
 }
 
-/// Hashes a thread's vector registers and the writable pages that its process has used; see proc_pid_pagemap(5).
+/// Hashes a thread's vector registers and the writable pages that its process has used.
 fn digest(tracee: Tracee) -> Option<u64> {
-    const PAGES_AT_ONCE: u64 = 1024;
-    let (maps, table) =
-        (fs::read_to_string(tracee.proc("maps")).ok()?, File::open(tracee.proc("pagemap")).ok()?);
-    let page_bytes = *tracee.auxiliary_vector().ok()?.get(&libc::AT_PAGESZ)?;
     let mut hash = xxh3_64_with_seed(&arch::vector_registers(tracee).ok()?, 0);
-    for (range, _) in
-        maps.lines().filter_map(|line| line.split_once(' ')).filter(|(_, rest)| rest.starts_with("rw"))
+    for span in memory::spans(tracee, |mapping| mapping.is_writable).ok()?.iter().filter(|span| span.is_used)
     {
-        let (start, end) = range.split_once('-')?;
-        let (start, end) = (u64::from_str_radix(start, 16).ok()?, u64::from_str_radix(end, 16).ok()?);
-        if end - start > MAPPING_BYTES_MAX {
-            continue;
-        }
-        for mut address in (start..end).step_by((PAGES_AT_ONCE * page_bytes) as usize) {
-            let mut entries = vec![0; 8 * PAGES_AT_ONCE.min((end - address) / page_bytes) as usize];
-            table.read_exact_at(&mut entries, address / page_bytes * 8).ok()?;
-            let is_used = |entry: &[u8; 8]| u64::from_ne_bytes(*entry) >> 62 != 0;
-            for pages in entries.as_chunks().0.chunk_by(|a, b| is_used(a) == is_used(b)) {
-                let length = pages.len() as u64 * page_bytes;
-                if is_used(&pages[0]) {
-                    hash = xxh3_64_with_seed(&tracee.read(Address(address), length as usize).ok()?, hash);
-                }
-                address += length;
-            }
-        }
+        hash = xxh3_64_with_seed(&tracee.read(span.start, span.length as usize).ok()?, hash);
     }
     Some(hash)
 }

@@ -23,6 +23,8 @@ use crate::step::{Clocks, End, Step};
 const SLICE_NS: u64 = 100 * TICK_NS;
 /// A program that waits only by spinning counts as idle once in this time.
 const BUSY_NS_MAX: u64 = SECOND_NS;
+/// A thread that stops for this many prints in a row may be waiting in a loop, so the others get their turn.
+const PRINTS_MAX: u32 = 1_000;
 
 impl Program {
     pub(crate) fn step(&mut self, now: Clocks, input: &[u8]) -> Step {
@@ -49,8 +51,17 @@ impl Program {
             self.streams.drain_log();
             wake_at = None;
         }
+        assert!(wake_at.is_none_or(|time| time >= now.monotonic), "a program does not wake in the past");
         let (stdout, stderr) = self.streams.take();
-        Step { stdout, stderr, wake_at, end: self.end.clone(), refused: self.refused[reported..].into() }
+        Step {
+            stdout,
+            stderr,
+            wake_at,
+            end: self.end.clone(),
+            refused: self.refused[reported..].into(),
+            opened: std::mem::take(&mut self.opened),
+            image: self.crashed_image.take().or(self.last_image.take()),
+        }
     }
 
     /// Runs threads until all wait or the slice is over. Returns the time of the next step.
@@ -72,7 +83,8 @@ impl Program {
             self.shorten_naps();
             self.wake_threads(has_run);
             self.wake_spinners(has_run);
-            let Some(thread) = self.signalled_thread().or_else(|| self.draw_thread()) else {
+            let chosen = self.signalled_thread().or_else(|| self.handover_thread());
+            let Some(thread) = chosen.or_else(|| self.draw_thread()) else {
                 if has_run && self.drain_log() {
                     continue;
                 }
@@ -92,6 +104,16 @@ impl Program {
                 Err(CallError::Gone | CallError::Errno(_)) => self.kill_member(self.process_id()),
             }
         }
+        debug_assert!(
+            self.end.is_some()
+                || self.threads.values().all(|thread| self.members.contains_key(&thread.process)),
+            "no thread outlives its process"
+        );
+        debug_assert!(
+            self.end.is_some()
+                || !self.threads.values().any(|thread| matches!(thread.state, State::Ready(_))),
+            "time passes only while every thread waits"
+        );
         let blocked = || self.threads.values().filter(|thread| matches!(thread.state, State::Blocked(_)));
         let deadlines = blocked().filter_map(|thread| thread.call.deadline).chain(self.timers.deadlines());
         let wake_at = self.clock.earliest(deadlines);
@@ -170,7 +192,9 @@ impl Program {
         let tracee = self.tracee();
         let State::Ready(mut next) = self.thread().state else { unreachable!("the chosen thread is ready") };
         let mut signal = None;
+        let mut prints = 0;
         loop {
+            assert_eq!(self.tracee(), tracee, "only the scheduler changes the running thread");
             self.watch.work(tracee);
             match next {
                 Next::Continue | Next::Lap => {}
@@ -193,14 +217,7 @@ impl Program {
             (next, self.may_end_spins) = (Next::Continue, true);
             match event {
                 Event::Call => {
-                    let (thread, registers) = (self.thread(), Registers::of(tracee)?);
-                    thread.call = Call { registers, ..Call::default() };
-                    let reads_clock =
-                        registers.is_call(Sysno::clock_gettime) || registers.is_call(Sysno::gettimeofday);
-                    // A tick renews the free readings.
-                    if !reads_clock && std::mem::take(&mut thread.readings) > 0 {
-                        self.clock.tick();
-                    }
+                    self.begin_call(&mut prints)?;
                     next = Next::Attempt;
                 }
                 Event::Signal(libc::SIGSEGV) => {
@@ -224,6 +241,23 @@ impl Program {
         }
     }
 
+    /// Reads the call at which the current thread has stopped. `prints` counts those since its last scheduling point.
+    fn begin_call(&mut self, prints: &mut u32) -> Result<()> {
+        let registers = Registers::of(self.tracee())?;
+        self.thread().call = Call { registers, ..Call::default() };
+        if *prints < PRINTS_MAX && self.is_print() {
+            *prints += 1;
+            self.thread().call.is_print = true;
+            return Ok(());
+        }
+        let reads_clock = registers.is_call(Sysno::clock_gettime) || registers.is_call(Sysno::gettimeofday);
+        // A tick renews the free readings.
+        if !reads_clock && std::mem::take(&mut self.thread().readings) > 0 {
+            self.clock.tick();
+        }
+        Ok(())
+    }
+
     /// Attempts the current thread's call. Returns how the thread goes on, or nothing at a scheduling point.
     fn attempt(&mut self) -> Result<Option<Next>> {
         let outcome = match self.handle_call() {
@@ -237,6 +271,10 @@ impl Program {
         // An interrupted thread must take its signal before another thread can.
         let is_interrupted = std::mem::take(&mut thread.call.is_interrupted);
         let has_deadline = thread.call.deadline.is_some();
+        assert!(
+            !(thread.call.is_scheduled && matches!(outcome, Outcome::Schedule)),
+            "a call yields only once before its effect"
+        );
         thread.state = match outcome {
             Outcome::Pass => return Ok(Some(Next::Continue)),
             Outcome::Return(result) if is_interrupted || !thread.call.is_scheduled => {

@@ -8,6 +8,7 @@ use rustix::event::PollFlags;
 
 use super::arch::Registers;
 use super::arguments::{Address, Fd};
+use super::calls::InterpreterLock;
 use super::clock::Deadline;
 use super::descriptor::Descriptor;
 use super::machine::disk::Ticket;
@@ -98,6 +99,9 @@ pub(super) struct Call {
     pub(super) registers: Registers,
     /// Whether other threads have had their chance to run first.
     pub(super) is_scheduled: bool,
+    pub(super) is_print: bool,
+    /// Its futex, in a process with an [`InterpreterLock`].
+    pub(super) futex: Option<Address>,
     /// Whether the kernel has already run the call.
     pub(super) is_executed: bool,
     /// Whether an attempt has determined `deadline`.
@@ -118,6 +122,9 @@ pub(super) struct Call {
 /// A process of the program.
 pub(super) struct Member {
     pub(super) leader: Tracee,
+    /// See [`Step::image`](crate::Step::image).
+    pub(super) image: u32,
+    pub(super) interpreter_lock: InterpreterLock,
     pub(super) pidfd: Arc<OwnedFd>,
     pub(super) copies: BTreeMap<Fd, Descriptor>,
     /// Whether it will not ask `cpuid` for random instructions any more. `None` until that is examined.

@@ -13,6 +13,7 @@ use syscalls::Sysno;
 use super::arch::code::{SYSCALL, functions, jump};
 use super::arch::{self, Registers};
 use super::arguments::Address;
+use super::clock::TICK_NS;
 use super::events::Events;
 use super::tracee::{CallError, PAGE_BYTES, Result, Tracee};
 
@@ -58,10 +59,12 @@ pub(super) fn install_clock(tracee: Tracee, events: &mut Events, vdso: Option<u6
         }
         code.extend(instructions);
     }
+    assert!(CODE_START + code.len() as u64 <= PAGE + PAGE_BYTES / 2, "the clocks fit their half of the page");
     tracee.write_code(CODE_START, &code)
 }
 
 pub(super) fn publish_time(tracee: Tracee, (monotonic, wall): (u64, u64), reads: u64) {
+    assert!(reads < TICK_NS, "the free readings end before the next tick");
     // This fails only in a dying process, or in one that unmapped the page and will crash on its next read.
     let _ = tracee.write_words(Address(PAGE), &[reads, monotonic + reads + 1, wall.wrapping_add(reads + 1)]);
 }

@@ -81,7 +81,7 @@ impl Program {
             self.end = Some(End::Output);
         }
         let wake_at = self.end.is_none().then(|| now.monotonic.saturating_add(STEP_INTERVAL_NS));
-        Step { stdout, stderr, wake_at, end: self.end.clone(), refused: Vec::new() }
+        Step { stdout, stderr, wake_at, end: self.end.clone(), ..Step::default() }
     }
 
     pub(crate) fn cpu_time(&self) -> Duration {

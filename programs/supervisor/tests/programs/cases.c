@@ -125,12 +125,12 @@ static void hardware_random(void) {
 #endif
 }
 
-static int total;
+static int total, stream = 2;
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 
 static void *add_without_lock(void *unused) {
     int seen = total;
-    assert(write(2, "adding\n", 7) == 7);
+    assert(write(stream, "adding\n", 7) == 7);
     total = seen + 1;
     return unused;
 }
@@ -153,6 +153,7 @@ static void add(void *(*function)(void *), int count) {
 }
 
 static void race(void) { add(add_without_lock, 2); }
+static void race_at_message(void) { stream = 1, race(); }
 static void locks(void) { add(add_with_lock, 4); }
 
 // Waits.
@@ -483,7 +484,7 @@ static const struct { const char *name; void (*run)(void); } cases[] = {
     CASE(spin), CASE(spin_on_calls), CASE(ping_pong), CASE(bursts), CASE(hoard), CASE(flood), CASE(open_fifo),
     {"socket", open_socket}, {"signalfd", open_signalfd}, CASE(hardware_random), CASE(hangups),
     CASE(spin_lock), CASE(spin_until_signal), CASE(count_in_memory), CASE(compute_between_calls), CASE(calibrate),
-    CASE(long_log), CASE(polled_log), CASE(count), CASE(flood_log), CASE(time_by_counter),
+    CASE(long_log), CASE(polled_log), CASE(count), CASE(flood_log), CASE(time_by_counter), CASE(race_at_message),
 };
 
 // Docker's default profile denies the `personality` that fixes addresses.

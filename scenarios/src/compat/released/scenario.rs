@@ -260,7 +260,19 @@ impl Frozen for ValidScenario {
         let scenario = scenario.thaw();
         let warnings = crate::format::warnings::of(&scenario);
         let short_names = Vec::new();
-        Self::Living { name, text, overrides, scenario, hash, notes, changed, seed, warnings, short_names }
+        Self::Living {
+            name,
+            text,
+            overrides,
+            scenario,
+            hash,
+            notes,
+            changed,
+            seed,
+            warnings,
+            short_names,
+            has_changed_programs: false,
+        }
     }
 
     fn freeze(living: &Self::Living) -> ValidScenario {

@@ -101,7 +101,7 @@ fn of_runs(candidates: &[Candidate], settings: &[Setting], runs: &RunTable) -> C
             continue;
         };
         let is_meant = |caveat: &Caveat| {
-            matches!(caveat, Caveat::FaultWithoutEffect { faults, .. } | Caveat::FaultNeverInjected { faults }
+            matches!(caveat, Caveat::FaultWithoutEffect { faults, .. } | Caveat::FaultNeverInjected { faults, .. }
                 if is_off(key.candidate, faults[0]))
         };
         let mut caveats: Vec<Caveat> =

@@ -13,6 +13,7 @@ use sim_core::{Entry, Load, Peer, Target, Time};
 
 use crate::format::schema::Scenario;
 use crate::format::warnings::{Warning, links};
+use crate::runner::fault_names::FaultNames;
 use crate::runner::verdicts::load_interval;
 
 /// A reason for doubt. Faults are indexes into the scenario's `faults`.
@@ -40,10 +41,14 @@ pub enum Caveat {
     },
     FaultNeverInjected {
         faults: Vec<usize>,
+        #[serde(default, skip_serializing_if = "FaultNames::are_paths")]
+        names: FaultNames,
     },
     /// No injection of these faults had an effect. The reason is that of the first.
     FaultWithoutEffect {
         faults: Vec<usize>,
+        #[serde(default, skip_serializing_if = "FaultNames::are_paths")]
+        names: FaultNames,
         reason: String,
     },
     /// These faults are restarts with a duration, in a model that boots at once.
@@ -97,6 +102,8 @@ pub enum Caveat {
     /// These checks hold, but no operation could see what the faults did to the data.
     NoReadAfterFault {
         faults: Vec<usize>,
+        #[serde(default, skip_serializing_if = "FaultNames::are_paths")]
+        names: FaultNames,
         checks: Vec<String>,
     },
     /// A check holds for fewer operations than it needs to mean something.
@@ -231,8 +238,9 @@ fn of_faults(scenario: &Scenario, record: &Record) -> impl Iterator<Item = Cavea
     let reason = faults.first().and_then(|line| injections(*line).next()?.no_effect.clone());
     let ignored = among(&|line| scenario.ignores_duration(&scenario.faults[line]));
     [
-        (!idle.is_empty()).then_some(Caveat::FaultNeverInjected { faults: idle }),
-        reason.map(|reason| Caveat::FaultWithoutEffect { faults, reason }),
+        (!idle.is_empty())
+            .then(|| Caveat::FaultNeverInjected { faults: idle, names: FaultNames::of(scenario) }),
+        reason.map(|reason| Caveat::FaultWithoutEffect { faults, names: FaultNames::of(scenario), reason }),
         (!ignored.is_empty()).then_some(Caveat::DurationIgnored { faults: ignored }),
     ]
     .into_iter()
@@ -297,6 +305,10 @@ impl Caveat {
                 UnfinishedWork { subscription: other, overload: other_overload, .. },
             ) => (subscription, overload) == (other, other_overload),
             (FaultWithoutEffect { faults, .. }, FaultWithoutEffect { faults: others, .. })
+            | (
+                Caveat::FaultNeverInjected { faults, .. },
+                Caveat::FaultNeverInjected { faults: others, .. },
+            )
             | (Caveat::NoReadAfterFault { faults, .. }, Caveat::NoReadAfterFault { faults: others, .. }) => {
                 faults == others
             }
@@ -327,7 +339,7 @@ impl Caveat {
     /// Adds the faults or services of a caveat of the same kind. Returns false if there are none to add.
     pub(crate) fn absorb(&mut self, other: &Caveat) -> bool {
         match (self, other) {
-            (Caveat::FaultNeverInjected { faults }, Caveat::FaultNeverInjected { faults: more })
+            (Caveat::FaultNeverInjected { faults, .. }, Caveat::FaultNeverInjected { faults: more, .. })
             | (Caveat::FaultWithoutEffect { faults, .. }, Caveat::FaultWithoutEffect { faults: more, .. })
             | (Caveat::NoReadAfterFault { faults, .. }, Caveat::NoReadAfterFault { faults: more, .. })
             | (Caveat::DurationIgnored { faults }, Caveat::DurationIgnored { faults: more }) => {
@@ -343,7 +355,7 @@ impl Caveat {
 
     fn faults(&mut self) -> Option<&mut Vec<usize>> {
         match self {
-            Caveat::FaultNeverInjected { faults }
+            Caveat::FaultNeverInjected { faults, .. }
             | Caveat::FaultWithoutEffect { faults, .. }
             | Caveat::NoReadAfterFault { faults, .. }
             | Caveat::DurationIgnored { faults } => Some(faults),

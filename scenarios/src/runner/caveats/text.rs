@@ -7,6 +7,7 @@ use sim_core::SimDuration;
 
 use super::Caveat;
 use crate::format::warnings::BOOTS_AT_ONCE;
+use crate::runner::fault_names::FaultNames;
 
 /// Maximum number of faults or services that a sentence names.
 const NAMES_MAX: usize = 12;
@@ -22,7 +23,7 @@ const NO_CONGESTION_CONTROL: &str = "packets were lost with over 14 kB in flight
 
 impl fmt::Display for Caveat {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let paths = |faults: &[usize]| list(faults.iter().map(|index| format!("faults[{index}]")));
+        let paths = |faults: &[usize], names: &FaultNames| list(faults.iter().map(|index| names.get(*index)));
         match self {
             Caveat::UnfinishedWork { subscription, open, total, oldest_ns, overload, drained } => {
                 let work = subscription
@@ -31,7 +32,9 @@ impl fmt::Display for Caveat {
                 let work = format!("{} of {} {work}", whole(*open), whole(*total));
                 f.write_str(&unfinished(&work, *oldest_ns, *overload, *drained))
             }
-            Caveat::NoReadAfterFault { faults, checks } => f.write_str(&unread(&paths(faults), checks)),
+            Caveat::NoReadAfterFault { faults, names, checks } => {
+                f.write_str(&unread(&paths(faults, names), checks))
+            }
             Caveat::FewOperations { check, operations, needed } => {
                 f.write_str(&few(check, *operations, *needed))
             }
@@ -47,20 +50,24 @@ impl fmt::Display for Caveat {
                 "{node} is not ready at the end; to test its recovery, raise `run.recovery` to at least {}",
                 SimDuration(*limit_ns)
             ),
-            Caveat::FaultNeverInjected { faults } => {
+            Caveat::FaultNeverInjected { faults, names } => {
                 let verb = if faults.len() == 1 { "was" } else { "were" };
                 write!(
                     f,
                     "{} {verb} never injected: no trigger fired, or no node was a target",
-                    paths(faults)
+                    paths(faults, names)
                 )
             }
-            Caveat::FaultWithoutEffect { faults, reason } => {
+            Caveat::FaultWithoutEffect { faults, names, reason } => {
                 let first = if faults.len() == 1 { "" } else { ", the first" };
-                write!(f, "{} had no effect{first} because {reason}", paths(faults))
+                write!(f, "{} had no effect{first} because {reason}", paths(faults, names))
             }
             Caveat::DurationIgnored { faults } => {
-                write!(f, "the duration of {} has no effect, because {BOOTS_AT_ONCE}", paths(faults))
+                write!(
+                    f,
+                    "the duration of {} has no effect, because {BOOTS_AT_ONCE}",
+                    paths(faults, &FaultNames::default())
+                )
             }
             Caveat::SurvivesZone { nodes } => f.write_str(&survivors(nodes)),
             Caveat::FailsWithZone { nodes } => f.write_str(&casualties(nodes)),

@@ -12,6 +12,7 @@ use sim_core::{Entry, Load, Time};
 use super::{CheckResult, phases};
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::runner::caveats::Caveat;
+use crate::runner::fault_names::FaultNames;
 
 /// Number of operations from which a pass needs no caveat, if the check tolerates no exception.
 const OPERATIONS_MIN: u64 = 10;
@@ -159,7 +160,7 @@ fn of_observers(
     };
     let faults: Vec<usize> = (0..scenario.faults.len()).filter(is_untested).collect();
     if !faults.is_empty() {
-        return Some(Caveat::NoReadAfterFault { faults, checks });
+        return Some(Caveat::NoReadAfterFault { faults, names: FaultNames::of(scenario), checks });
     }
     (is_sampled && operations < OPERATIONS_MIN).then_some(Caveat::FewOperations {
         check,

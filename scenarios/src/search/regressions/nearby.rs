@@ -6,6 +6,7 @@
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use checks::verdict::Verdict;
+use models::__private::external;
 
 use super::Failure;
 use super::variants::{reseeded, variant};
@@ -118,8 +119,9 @@ impl Capsule {
         let undecided = own().filter(|check| check.verdict != Verdict::Pass);
         let mut doubts: Vec<String> =
             undecided.map(|check| format!("\"{}\" is undecided: {}", check.name, check.detail)).collect();
-        if let Some(name) = self.check.as_ref().filter(|name| *name != panics::CHECK && named(name).is_none())
-        {
+        // A run has these two checks only if they do not pass.
+        let is_listed = |name: &&String| *name != panics::CHECK && *name != external::CHECK;
+        if let Some(name) = self.check.as_ref().filter(is_listed).filter(|name| named(name).is_none()) {
             doubts.push(format!("its scenario has no check \"{name}\""));
         }
         if !loaded.scenario.faults.is_empty() && outcome.record.faults.is_empty() {

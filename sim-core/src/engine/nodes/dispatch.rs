@@ -203,6 +203,8 @@ pub struct NodeTraits {
     pub(crate) watches_machines: bool,
     /// See [`Node::HAS_MACHINE`].
     pub(crate) has_machine: bool,
+    /// See [`Node::DELAYS_LOOPBACK`].
+    pub(crate) delays_loopback: bool,
     /// See [`Node::ONE_TOKEN`].
     pub(crate) one_token: bool,
     /// The sizes of the protocol's node and message types, used to limit a run's memory.
@@ -231,6 +233,7 @@ impl<N: Node> EngineNode for N {
             stays_down: stays_down || reports_resets,
             watches_machines: N::watches_machines(config),
             has_machine: N::HAS_MACHINE,
+            delays_loopback: N::DELAYS_LOOPBACK,
             one_token: N::ONE_TOKEN,
             sizes: TypeSizes::of::<N>(),
         }

@@ -377,6 +377,13 @@ impl Network {
         self.lose_or_duplicate(rng, latency, thresholds, (from, to), || kind)
     }
 
+    /// Draws the latency of a node's message to itself.
+    #[cold]
+    pub(crate) fn draw_loopback(&mut self, streams: &Streams, node: Peer, kind: &'static str) -> SimDuration {
+        let mut rng = streams.link(node, node, self.counters.next(node, node));
+        self.placement.link(&self.config, node, node).config.latency_of(kind).sample(&mut rng)
+    }
+
     /// Returns true if the active fault `id` has affected a message's delivery.
     pub(crate) fn was_affected_by(&self, id: u32) -> bool {
         self.cuts.has_blocked(id)

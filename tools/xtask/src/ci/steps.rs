@@ -125,9 +125,18 @@ impl Step {
             Step::Install | Step::Fmt | Step::Readme | Step::Clippy | Step::Api => &[],
             Step::Assertions | Step::Features | Step::Doc | Step::Sweeps | Step::Figures => &[],
             Step::Engine => &[T::Node, T::Xz, T::WasmCompiler],
-            Step::Test | Step::Long => {
-                &[T::Cc, T::Kill, T::Python, T::Edn, T::Redis, T::Postgres, T::VirtualTime, T::Corpora]
-            }
+            Step::Test | Step::Long => &[
+                T::Cc,
+                T::Gdb,
+                T::Go,
+                T::Kill,
+                T::Python,
+                T::Edn,
+                T::Redis,
+                T::Postgres,
+                T::VirtualTime,
+                T::Corpora,
+            ],
             Step::Scripts => &[T::Python, T::Go, T::Node, T::PlayerPackages],
             Step::Wheel => &[T::Python, T::Git, T::Xz, T::Kill, T::Wheel],
             Step::Speed => &[T::Valgrind],

@@ -11,6 +11,8 @@ pub(in crate::traced) const MAKE_FOLDER: &[Sysno] = &[Sysno::mkdirat];
 /// The index of the argument `child_tid`; see clone(2).
 pub(in crate::traced) const CLONE_CHILD_ID: usize = 4;
 pub(in crate::traced) const UNTRACED: &[Sysno] = &[];
+/// The call behind poll(3).
+pub(in crate::traced) const POLL: Sysno = Sysno::ppoll;
 pub(in crate::traced) const TABLE: Table = |_, call, args| {
     (call == Sysno::prctl && VECTOR_LENGTHS.contains(&(args[0] as i32))).then_some(Ok(Outcome::Pass))
 };

@@ -2,6 +2,7 @@
 
 pub(super) mod calls;
 pub(super) mod code;
+pub(super) mod debug;
 mod features;
 mod registers;
 mod requests;

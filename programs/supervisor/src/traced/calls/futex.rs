@@ -75,11 +75,11 @@ impl Program {
         let is_relative = flags & libc::FUTEX_CMD_MASK == libc::FUTEX_WAIT;
         match time.map(|time| if is_relative { self.clock.after(time) } else { Deadline::at(clock, time) }) {
             Some(deadline) if self.clock.until(deadline) == 0 => self.back_off(Spin::Poll),
-            deadline => self.set_deadline(deadline),
+            deadline => self.set_deadline(deadline.map(|exact| self.clock.rounded_up(exact))),
         }
     }
 
-    fn waiters(&self, futex: Address, wanted: u32, may_be_shared: bool) -> Vec<Id> {
+    pub(super) fn waiters(&self, futex: Address, wanted: u32, may_be_shared: bool) -> Vec<Id> {
         let process = self.process_id();
         let location =
             (may_be_shared && self.members.len() > 1).then(|| locate(self.tracee(), futex)).flatten();

@@ -8,7 +8,9 @@ mod descriptors;
 mod disk;
 mod files;
 mod futex;
+mod interpreter_lock;
 mod ipc;
+mod log;
 mod network;
 mod paths;
 mod poll;
@@ -34,6 +36,7 @@ use super::{Program, tables, vdso};
 use crate::traced::arguments::Address;
 pub(super) use commands::find_command;
 pub(super) use files::Files;
+pub(super) use interpreter_lock::{Handover, InterpreterLock};
 pub(super) use ipc::Ipc;
 pub(super) use paths::{FOLDER, variables};
 pub(super) use poll::{Timeout, any_ready};
@@ -61,12 +64,12 @@ impl Program {
         tables::handle(self, number, args)
     }
 
-    /// Makes a call a scheduling point, before its effect and after it.
+    /// Makes a call a scheduling point, before its effect and after it, unless it is a print.
     pub(super) fn scheduled(
         &mut self,
         handler: impl FnOnce(&mut Program) -> Result<Outcome>,
     ) -> Result<Outcome> {
-        if self.call().is_scheduled { handler(self) } else { Ok(Outcome::Schedule) }
+        if self.call().is_scheduled || self.call().is_print { handler(self) } else { Ok(Outcome::Schedule) }
     }
 
     /// Fails a call that Linux would perform, and reports it, since the program may not do without.

@@ -74,6 +74,9 @@ impl Program {
             return Err(Errno::EACCES.into());
         }
         self.note_library(&path);
+        if flags & (libc::O_ACCMODE | libc::O_CREAT) == libc::O_RDONLY {
+            self.note_source(&path);
+        }
         if flags & libc::O_CREAT == 0 {
             return self.with_paths(args, &[index]);
         }

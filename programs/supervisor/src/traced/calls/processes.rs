@@ -70,7 +70,8 @@ impl Program {
         let mut thread = Thread::new(child, if has(libc::CLONE_THREAD) { process } else { id });
         thread.exit_futex = if has(libc::CLONE_CHILD_CLEARTID) { in_child } else { Address::NULL };
         thread.has_real_cpuid = self.thread().has_real_cpuid;
-        self.threads.insert(id, thread);
+        let earlier = self.threads.insert(id, thread);
+        assert!(earlier.is_none(), "no id of a thread repeats");
         // The kernel too ignores bad addresses here.
         if has(libc::CLONE_PARENT_SETTID) {
             let _ = parent.write_i32(in_parent, id);
@@ -110,6 +111,7 @@ impl Program {
     pub(in crate::traced) fn exit_thread(&mut self) -> Result<Outcome> {
         let (tracee, process, futex) = (self.tracee(), self.process_id(), self.thread().exit_futex);
         let count = self.threads.values().filter(|thread| thread.process == process).count();
+        assert!(self.threads.contains_key(&process), "the first thread stays until its process ends");
         if count == 1 {
             return self.exit_process();
         }

@@ -17,6 +17,8 @@ use crate::traced::tracee::{CallError, ERESTARTSYS, Result, TIMESPEC, Tracee, go
 use crate::usage;
 
 const STOPPING: [Signal; 4] = [Signal::SIGSTOP, Signal::SIGTSTP, Signal::SIGTTIN, Signal::SIGTTOU];
+const CRASHING: [Signal; 6] =
+    [Signal::SIGSEGV, Signal::SIGBUS, Signal::SIGILL, Signal::SIGFPE, Signal::SIGABRT, Signal::SIGTRAP];
 const IGNORED_BY_DEFAULT: u64 =
     bit(libc::SIGCHLD) | bit(libc::SIGCONT) | bit(libc::SIGURG) | bit(libc::SIGWINCH);
 /// Java interrupts a thread that waits for a descriptor with this real-time signal, whose handler does nothing.
@@ -95,6 +97,10 @@ impl Program {
     pub(in crate::traced) fn deliver(&mut self, signal: Option<Signal>) -> Result<Option<Signal>> {
         let Some(signal) = signal.filter(|signal| !STOPPING.contains(signal)) else { return Ok(None) };
         let tracee = self.tracee();
+        if CRASHING.contains(&signal) {
+            let sets = Sets::of(tracee);
+            self.note_fault(signal, (sets.caught | sets.ignored) & bit(signal as i32) == 0);
+        }
         let origin = self.member().origins.remove(&(signal as i32));
         let Some(origin) = origin.filter(|_| Sets::of(tracee).caught & bit(signal as i32) != 0) else {
             return Ok(Some(signal));

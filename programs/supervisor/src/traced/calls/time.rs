@@ -50,7 +50,7 @@ impl Program {
         let time = self.tracee().read_time(time, TIMESPEC)?;
         let is_absolute = flags & libc::TIMER_ABSTIME != 0;
         match (is_absolute, time) {
-            (true, _) => self.set_deadline(Some(Deadline::at(clock, time))),
+            (true, _) => self.set_deadline(Some(self.clock.rounded_up(Deadline::at(clock, time)))),
             (false, 0) => self.back_off(Spin::Clock),
             (false, _) => {
                 let slack = if self.seat.is_some() { TIMER_SLACK_NS } else { 0 };

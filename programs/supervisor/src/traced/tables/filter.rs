@@ -15,11 +15,6 @@ const LENGTH: u32 = 32;
 const PROTECTION: u32 = 32;
 const MAP_FLAGS: u32 = 40;
 
-/// A race may need a switch of threads at a line of the log. So one in this many lengths stops, unless it is that of a
-/// single character.
-const LOG_LENGTHS: u32 = 8;
-const CHARACTER_BYTES: u32 = 3;
-
 const UNTRACED: &[Sysno] = &[
     // Memory.
     Sysno::brk,
@@ -95,8 +90,9 @@ const OF_MACHINE: &[Sysno] = &[
     Sysno::uname,
 ];
 
-/// Returns the filter's instructions, each a `struct sock_filter`. `draw` chooses the lines of the log that stop.
-pub(in crate::traced) fn filter(is_on_machine: bool, draw: u64) -> Vec<u64> {
+/// Returns the filter's instructions, each a `struct sock_filter`.
+pub(in crate::traced) fn filter(is_on_machine: bool, stops_log: bool) -> Vec<u64> {
+    let free_bytes = if stops_log { 0 } else { libc::PIPE_BUF as u32 };
     let skip_unless_set =
         |bit: i32, skip| instruction(BPF_JMP | BPF_JSET | BPF_K, [0, skip], bit.cast_unsigned());
     let mut filter = vec![
@@ -105,14 +101,11 @@ pub(in crate::traced) fn filter(is_on_machine: bool, draw: u64) -> Vec<u64> {
         decide(libc::SECCOMP_RET_KILL_PROCESS),
         load(NUMBER),
         // A short write to the log passes. The kernel writes it whole or not at all.
-        skip_if(Sysno::write.id().cast_unsigned(), [0, 9]),
+        skip_if(Sysno::write.id().cast_unsigned(), [0, 6]),
         load(DESCRIPTOR),
-        skip_if(libc::STDERR_FILENO.cast_unsigned(), [0, 6]),
+        skip_if(libc::STDERR_FILENO.cast_unsigned(), [0, 3]),
         load(LENGTH),
-        instruction(BPF_JMP | BPF_JGT | BPF_K, [4, 0], libc::PIPE_BUF as u32),
-        instruction(BPF_JMP | BPF_JGT | BPF_K, [0, 2], CHARACTER_BYTES),
-        instruction(libc::BPF_ALU | libc::BPF_AND | BPF_K, [0, 0], LOG_LENGTHS - 1),
-        skip_if(draw as u32 % LOG_LENGTHS, [1, 0]),
+        instruction(BPF_JMP | BPF_JGT | BPF_K, [1, 0], free_bytes),
         decide(libc::SECCOMP_RET_ALLOW),
         decide(libc::SECCOMP_RET_TRACE),
         skip_if(Sysno::ioctl.id().cast_unsigned(), [0, 4]),
@@ -145,6 +138,7 @@ pub(in crate::traced) fn write_filter() -> [u64; 4] {
 }
 
 fn instruction(code: u32, [if_true, if_false]: [usize; 2], value: u32) -> u64 {
+    assert!(if_true.max(if_false) <= usize::from(u8::MAX), "a jump has eight bits");
     u64::from(code) | (if_true as u64) << 16 | (if_false as u64) << 24 | u64::from(value) << 32
 }
 

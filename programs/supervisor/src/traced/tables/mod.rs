@@ -30,6 +30,7 @@ pub(in crate::traced) fn handle(program: &mut Program, number: u64, args: [u64; 
 fn waits(program: &mut Program, call: Sysno, args: [u64; 6]) -> Option<Result<Outcome>> {
     let [a, b, c, d, e, f] = args;
     Some(match call {
+        Sysno::futex if program.has_interpreter_lock() => program.futex_of_interpreter(args),
         Sysno::futex => program.scheduled(|p| p.futex(args)),
         Sysno::nanosleep => program.scheduled(|p| p.sleep(libc::CLOCK_MONOTONIC, 0, Address(a), Address(b))),
         Sysno::clock_nanosleep => program.scheduled(|p| p.sleep(a as i32, b as i32, Address(c), Address(d))),
@@ -110,6 +111,9 @@ fn processes(program: &mut Program, call: Sysno, args: [u64; 6]) -> Option<Resul
     let [a, b, c, d, ..] = args;
     Some(match call {
         Sysno::clone => {
+            if a as i32 & libc::CLONE_THREAD != 0 && program.has_interpreter_lock() {
+                program.keep_running();
+            }
             program.scheduled(|p| p.clone_thread(a as i32, Address(c), Address(args[CLONE_CHILD_ID])))
         }
         Sysno::execve => program.scheduled(|p| p.execute_program(args, 0)),

@@ -17,6 +17,8 @@ pub(in crate::traced) const MAKE_FOLDER: &[Sysno] = &[Sysno::mkdir, Sysno::mkdir
 pub(in crate::traced) const CLONE_CHILD_ID: usize = 3;
 pub(in crate::traced) const UNTRACED: &[Sysno] =
     &[Sysno::arch_prctl, Sysno::pipe, Sysno::eventfd, Sysno::epoll_create];
+/// The call behind poll(3).
+pub(in crate::traced) const POLL: Sysno = Sysno::poll;
 pub(in crate::traced) const TABLE: Table = old_calls;
 pub(in crate::traced) const MACHINE_TABLE: Table = old_calls_on_machine;
 

@@ -3,6 +3,7 @@
 pub(super) mod calls;
 pub(super) mod code;
 mod cpuid;
+pub(super) mod debug;
 mod log_poll;
 mod registers;
 

@@ -1,0 +1,150 @@
+//! Parses the line in which a node reports its state.
+
+use serde_json::{Map, Value as Json};
+use sim_core::__private::nearest;
+
+use crate::diagnosis::shortened;
+
+/// Precedes the JSON object. A logger may put its own text before it.
+pub(crate) const MARKER: &str = "@squall";
+
+const FIELDS: [&str; 10] =
+    ["role", "term", "log", "from", "snapshot", "commit", "values", "assert", "agree", "check"];
+/// Every language's JSON has the whole numbers up to this one.
+const NUMBER_MAX: u64 = 1 << 53;
+/// Maximum number of characters of a role, and of the name of a value.
+const NAME_MAX: usize = 40;
+
+/// The fields of one line. Whatever it omits stays as it was.
+#[derive(Default)]
+pub(super) struct Line {
+    pub(super) role: Option<String>,
+    pub(super) term: Option<u64>,
+    /// The entries from the index `from` to the end of the log.
+    pub(super) log: Option<Vec<Entry>>,
+    pub(super) from: Option<u64>,
+    pub(super) snapshot: Option<u64>,
+    pub(super) commit: Option<u64>,
+    pub(super) values: Map<String, Json>,
+    pub(super) assertions: Vec<(String, bool)>,
+    pub(super) agreements: Map<String, Json>,
+    pub(super) checks_raft: bool,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Entry {
+    pub(super) term: u64,
+    pub(super) command: Json,
+}
+
+impl Line {
+    /// Returns nothing for an ordinary line of the log. An error completes "a state line that …".
+    pub(super) fn parse(text: &str) -> Option<Result<Line, String>> {
+        let (before, rest) = text.split_once(MARKER)?;
+        // A traceback may quote the code that prints the line.
+        let is_word = !before.ends_with(|c: char| !c.is_whitespace()) && rest.starts_with([' ', '\t', '{']);
+        is_word.then(|| match serde_json::from_str(rest) {
+            Ok(Json::Object(fields)) => Line::of(fields),
+            Ok(_) => Err("is not a JSON object".into()),
+            Err(error) => {
+                let end = text.floor_char_boundary(text.len() - rest.len() + error.column());
+                Err(format!("is not JSON (column {})", text[..end].chars().count()))
+            }
+        })
+    }
+
+    fn of(fields: Map<String, Json>) -> Result<Line, String> {
+        let mut line = Line::default();
+        for (field, value) in fields {
+            let wrong = |expected: &str| format!("has \"{field}\": {}; expected {expected}", quoted(&value));
+            let number = |min: u64| {
+                let valid = whole_number(&value).filter(|number| *number >= min);
+                valid.map(Some).ok_or_else(|| wrong(&format!("a whole number from {min}")))
+            };
+            let object = |example: &str| {
+                value.as_object().ok_or_else(|| wrong(&format!("an object, such as {example}")))
+            };
+            match field.as_str() {
+                "role" => {
+                    let role = value.as_str().filter(|role| is_name(role));
+                    line.role =
+                        Some(role.ok_or_else(|| wrong("a short name, such as \"leader\""))?.to_lowercase());
+                }
+                "term" => line.term = number(0)?,
+                "from" => line.from = number(1)?,
+                "snapshot" => line.snapshot = number(0)?,
+                "commit" => line.commit = number(0)?,
+                // Go writes an empty slice as null.
+                "log" if value.is_null() => line.log = Some(Vec::new()),
+                "log" => {
+                    let entries = value.as_array().ok_or_else(|| wrong("a list of entries"))?;
+                    line.log = Some(entries.iter().map(Entry::of).collect::<Result<_, _>>()?);
+                }
+                "values" => line.values = object(r#"{"queue": 3}"#)?.clone(),
+                "agree" => line.agreements = object(r#"{"slot 7": "x=1"}"#)?.clone(),
+                "assert" => {
+                    for (name, holds) in object(r#"{"the queue is short": true}"#)? {
+                        let holds = holds.as_bool().ok_or_else(|| wrong("true or false for each name"))?;
+                        line.assertions.push((name.clone(), holds));
+                    }
+                }
+                "check" if value.as_str().is_some_and(|name| name.eq_ignore_ascii_case("raft")) => {
+                    line.checks_raft = true
+                }
+                "check" => return Err(wrong("\"raft\"")),
+                _ => return Err(unknown(&field)),
+            }
+        }
+        if line.from.is_some() && line.log.is_none() {
+            return Err("has \"from\" without \"log\"".into());
+        }
+        match line
+            .values
+            .keys()
+            .find(|name| !is_name(name) || ["role", "term", "log", "commit"].contains(&name.as_str()))
+        {
+            Some(name) if is_name(name) => {
+                Err(format!("has \"{name}\" within \"values\"; move it out, or rename it"))
+            }
+            Some(_) => Err(format!("has a bad name in \"values\"; use 1 to {NAME_MAX} printable characters")),
+            None => Ok(line),
+        }
+    }
+}
+
+impl Entry {
+    fn of(json: &Json) -> Result<Entry, String> {
+        let (term, command) = match json.clone() {
+            Json::Array(mut items) if items.len() == 2 => (Some(items.remove(0)), items.remove(0)),
+            Json::Object(mut fields) => {
+                (fields.remove("term").or_else(|| fields.remove("Term")), fields.into())
+            }
+            _ => (None, Json::Null),
+        };
+        let term = term.as_ref().and_then(whole_number).ok_or_else(|| {
+            format!("has the entry {}; expected [term, command], or an object with \"term\"", quoted(json))
+        })?;
+        Ok(Entry { term, command })
+    }
+}
+
+/// Formats a value for a message.
+pub(super) fn quoted(value: &Json) -> String {
+    shortened(&value.to_string(), 160)
+}
+
+fn whole_number(value: &Json) -> Option<u64> {
+    value.as_u64().filter(|number| *number <= NUMBER_MAX)
+}
+
+fn is_name(text: &str) -> bool {
+    (1..=NAME_MAX).contains(&text.chars().count()) && !text.contains(char::is_control)
+}
+
+fn unknown(field: &str) -> String {
+    let advice = match nearest(field, FIELDS.into_iter()) {
+        Some(meant) => format!("did you mean \"{meant}\"?"),
+        None => format!("put it into \"values\", or use {}", FIELDS.join(", ")),
+    };
+    format!("has the unknown field {}; {advice}", quoted(&field.into()))
+}

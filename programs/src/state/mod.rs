@@ -1,0 +1,246 @@
+//! The state that a process reports in its log, and the invariants that it asks for.
+
+mod line;
+mod log;
+mod raft;
+#[cfg(test)]
+mod tests;
+mod view;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value as Json;
+use sim_core::__private::Record;
+
+use crate::message::intern;
+pub(crate) use line::MARKER;
+use line::{Line, quoted};
+use log::{Change, Log};
+
+const MALFORMED: &str = "bad state line";
+const ASSERTION: &str = "failed assertion";
+const AGREEMENT: &str = "agreement";
+
+/// The marks that count what was checked.
+const ASSERTIONS: &str = "assertion checked";
+const KEYS: &str = "key to agree on";
+const COMPARISONS: &str = "agreement checked";
+const RAFT_LINES: &str = "state checked as Raft";
+const LEADERS: &str = "leader checked";
+const COMMITS: &str = "committed entry checked";
+
+/// Maximum number of different roles and names of values in a run.
+const NAMES_MAX: usize = 100;
+
+/// The state of one process.
+#[derive(Default)]
+pub struct ReportedState {
+    role: Option<&'static str>,
+    term: Option<u64>,
+    /// The term that it leads. A line with only a later term ends that, and claims no new one.
+    leads: Option<u64>,
+    log: Option<Log>,
+    commit: u64,
+    values: BTreeMap<&'static str, Json>,
+    checks_raft: bool,
+}
+
+/// What all processes of a run have reported.
+#[derive(Debug, Default)]
+pub struct Reports {
+    names: BTreeSet<&'static str>,
+    /// The first value of each key, and its node.
+    agreed: BTreeMap<String, (Json, String)>,
+    raft: raft::History,
+    assertions: u64,
+    comparisons: u64,
+    raft_lines: u64,
+}
+
+/// The reason why a line ends the run.
+#[derive(Clone, Debug)]
+pub struct Breach {
+    /// The name of the broken rule.
+    pub property: &'static str,
+    /// Follows the node's name in a sentence.
+    pub what: String,
+}
+
+impl Breach {
+    /// Returns whether a property with this name proves a bug. A malformed line does not.
+    #[must_use]
+    pub fn is_bug(property: &str) -> bool {
+        [ASSERTION, AGREEMENT].contains(&property) || raft::PROPERTIES.contains(&property)
+    }
+
+    fn unless(holds: bool, property: &'static str, what: impl FnOnce() -> String) -> Result<(), Breach> {
+        if holds { Ok(()) } else { Err(Breach { property, what: what() }) }
+    }
+
+    fn malformed(reason: String) -> Breach {
+        Breach { property: MALFORMED, what: format!("wrote a state line that {reason}") }
+    }
+}
+
+impl ReportedState {
+    /// Reads a line of the log of `node`, and calls `set_status` with a new role or term.
+    ///
+    /// # Errors
+    /// If it is a state line that is malformed or breaks an invariant.
+    pub fn read(
+        &mut self,
+        text: &str,
+        node: &str,
+        reports: &mut Reports,
+        set_status: impl FnOnce(&'static str, u64),
+    ) -> Result<(), Breach> {
+        let Some(mut line) = Line::parse(text).transpose().map_err(Breach::malformed)? else { return Ok(()) };
+        let old_status = (self.role, self.term);
+        let (had_led, old_commit, was_checked) = (self.leads, self.commit, self.checks_raft);
+        let change = self.update(&mut line, reports).map_err(Breach::malformed)?;
+        if let Some(role) = self.role.filter(|_| (self.role, self.term) != old_status) {
+            set_status(role, self.term.unwrap_or(0));
+        }
+        if self.checks_raft {
+            reports.raft_lines += 1;
+            let change = if was_checked { change } else { Change { from: 1, replaced: None } };
+            self.check_raft(node, &change, had_led, old_commit, &mut reports.raft).map_err(|breach| {
+                Breach { what: format!("breaks {}: it {}", breach.property, breach.what), ..breach }
+            })?;
+        }
+        reports.check(line, node)
+    }
+
+    /// Returns a number that is higher for a log that is more up to date (Raft §5.4.1).
+    #[must_use]
+    pub fn progress(&self) -> u64 {
+        let of_log = |log: &Log| log.get(log.last()).map_or(0, |entry| entry.term) << 40 | log.last();
+        self.log.as_ref().map_or(self.commit, of_log)
+    }
+
+    fn update(&mut self, line: &mut Line, reports: &mut Reports) -> Result<Change, String> {
+        self.checks_raft |= line.checks_raft;
+        self.term = line.term.or(self.term);
+        self.leads = self.leads.filter(|term| Some(*term) == self.term);
+        if let Some(role) = &line.role {
+            self.role = Some(reports.name(role)?);
+            self.leads = self.term.filter(|_| role == "leader");
+        }
+        self.commit = line.commit.unwrap_or(self.commit);
+        if self.checks_raft && self.term.is_none() && (self.role == Some("leader") || self.commit > 0) {
+            return Err("lacks \"term\", which the check \"raft\" requires".into());
+        }
+        for (name, value) in std::mem::take(&mut line.values) {
+            self.values.insert(reports.name(&name)?, value);
+        }
+        if let Some(snapshot) = line.snapshot {
+            self.log.get_or_insert_default().compact(snapshot);
+        }
+        let Some(entries) = line.log.take() else {
+            return Ok(Change { from: self.log.as_ref().map_or(0, Log::last) + 1, replaced: None });
+        };
+        let log = self.log.get_or_insert_default();
+        log.replace(line.from.unwrap_or(log.snapshot + 1), entries)
+    }
+
+    fn check_raft(
+        &self,
+        node: &str,
+        change: &Change,
+        had_led: Option<u64>,
+        old_commit: u64,
+        history: &mut raft::History,
+    ) -> Result<(), Breach> {
+        if let Some(term) = self.leads {
+            history.elect(node, term)?;
+        }
+        let Some(log) = &self.log else { return Ok(()) };
+        history.append(node, log, change, self.leads.filter(|_| self.leads == had_led))?;
+        if let Some(term) = self.leads {
+            history.lead(log, term)?;
+        }
+        let unchecked = log.since(change.from.min(old_commit + 1));
+        for (index, entry) in unchecked.take_while(|(index, _)| *index <= self.commit) {
+            history.commit(node, self.term.unwrap_or(0), index, entry)?;
+        }
+        Ok(())
+    }
+}
+
+impl Reports {
+    /// Returns the counts of what has been checked, as marks.
+    pub fn marks(&self) -> impl Iterator<Item = (&'static str, u64)> + use<> {
+        let counts = [
+            (ASSERTIONS, self.assertions),
+            (KEYS, self.agreed.len() as u64),
+            (COMPARISONS, self.comparisons),
+            (RAFT_LINES, self.raft_lines),
+            (LEADERS, self.raft.leaders.len() as u64),
+            (COMMITS, self.raft.committed.len() as u64),
+        ];
+        counts.into_iter().filter(|(_, count)| *count > 0)
+    }
+
+    /// Returns a name and a sentence for each invariant that had nothing to check in a run.
+    #[must_use]
+    pub fn doubts(record: &Record) -> Vec<(&'static str, String)> {
+        let doubts = [
+            (
+                KEYS,
+                COMPARISONS,
+                "no agreement",
+                "no two nodes reported the same key in \"agree\", so none were compared",
+            ),
+            (
+                RAFT_LINES,
+                LEADERS,
+                "no leader",
+                "no node reported the role \"leader\", so the check \"raft\" has tested no election",
+            ),
+            (
+                RAFT_LINES,
+                COMMITS,
+                "no commit",
+                "no node reported a \"commit\" within its \"log\", so the check \"raft\" has tested no commit",
+            ),
+        ];
+        let has = |mark: &str| record.marks.contains_key(mark);
+        let found = doubts.into_iter().filter(|(asked, tested, ..)| has(asked) && !has(tested));
+        found.map(|(.., name, sentence)| (name, sentence.into())).collect()
+    }
+
+    fn name(&mut self, text: &str) -> Result<&'static str, String> {
+        if let Some(known) = self.names.get(text) {
+            return Ok(known);
+        }
+        if self.names.len() == NAMES_MAX {
+            return Err(format!(
+                "exceeds {NAMES_MAX} roles and names of values; put those that vary into one object"
+            ));
+        }
+        let name = intern(text);
+        self.names.insert(name);
+        Ok(name)
+    }
+
+    fn check(&mut self, line: Line, node: &str) -> Result<(), Breach> {
+        for (name, holds) in line.assertions {
+            self.assertions += 1;
+            Breach::unless(holds, ASSERTION, || format!("fails its assertion {}", quoted(&name.into())))?;
+        }
+        for (key, value) in line.agreements {
+            let (first, other) =
+                self.agreed.entry(key.clone()).or_insert_with(|| (value.clone(), node.into()));
+            self.comparisons += u64::from(other != node);
+            Breach::unless(*first == value, AGREEMENT, || {
+                format!(
+                    "disagrees on {}: it has {}, and {other} has had {}",
+                    quoted(&key.into()),
+                    quoted(&value),
+                    quoted(first)
+                )
+            })?;
+        }
+        Ok(())
+    }
+}

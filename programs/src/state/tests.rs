@@ -1,0 +1,81 @@
+use std::collections::BTreeMap;
+
+use super::{Breach, ReportedState, Reports};
+
+/// Each line of a script is a node's name, and then `restarts` or the fields of a state line.
+fn run(script: &str) -> Result<(), Breach> {
+    let (mut nodes, mut reports) = (BTreeMap::<&str, ReportedState>::new(), Reports::default());
+    for (node, fields) in script.lines().filter_map(|line| line.trim().split_once(' ')) {
+        if fields == "restarts" {
+            nodes.remove(node);
+        } else {
+            let line = format!(r#"12:00 @squall {{"check": "raft", {fields}}}"#);
+            nodes.entry(node).or_default().read(&line, node, &mut reports, |_, _| ())?;
+        }
+    }
+    Ok(())
+}
+
+const START: &str = r#"a "role": "Leader", "term": 1, "log": [[1, "x"], [1, "y"]], "commit": 1"#;
+
+#[test]
+fn each_property_has_a_history_that_breaks_it() {
+    for (next, property) in [
+        (r#"b "role": "leader", "term": 1"#, "election safety"),
+        (r#"a "from": 2, "log": []"#, "leader append-only"),
+        (r#"b "log": [[1, "z"]]"#, "log matching"),
+        (r#"b "log": [[0, "w"], [1, "y"]]"#, "log matching"),
+        (r#"b "role": "leader", "term": 2, "log": null"#, "leader completeness"),
+        ("a restarts\na \"role\": \"leader\", \"term\": 2, \"log\": []", "leader completeness"),
+        (r#"b "term": 2, "log": [[2, "z"]], "commit": 1"#, "state machine safety"),
+        (r#"a "role": "follower", "term": 2, "log": [[2, "z"]]"#, "state machine safety"),
+        (r#"b "assert": {"one": true, "two": false}"#, "failed assertion"),
+        ("a \"agree\": {\"k\": 1}\na restarts\nb \"agree\": {\"k\": 2}", "agreement"),
+    ] {
+        assert_eq!(run(&format!("{START}\n{next}")).expect_err(next).property, property, "{next}");
+        assert!(Breach::is_bug(property));
+    }
+}
+
+#[test]
+fn a_sound_history_passes() {
+    let script = r#"
+        b "role": "leader", "term": 2, "log": [[1, "x"], {"Term": 2, "p": 1, "q": 2}], "commit": 2
+        a "from": 3, "log": [[1, "of a deposed leader"]]
+        a "term": 2
+        a "from": 2, "log": [{"q": 2, "p": 1, "term": 2}], "commit": 9
+        b "snapshot": 1
+        b "log": [{"term": 2, "p": 1, "q": 2}, [2, null]]
+        c "term": 2, "snapshot": 2, "commit": 2
+        c "role": "leader", "term": 3, "from": 3, "log": [[3, "z"]], "agree": {"k": [1]}
+        a restarts
+        a "role": "leader", "term": 4, "agree": {"k": [1], "other": 2}"#;
+    run(&format!("{START}{script}")).unwrap();
+}
+
+#[test]
+fn a_malformed_line_gets_its_reason_and_proves_no_bug() {
+    for (fields, reason) in [
+        (r#""comit": 1"#, r#"did you mean "commit"?"#),
+        (r#""voted_for": 1"#, r#"put it into "values""#),
+        (r#""commit": -1"#, "a whole number from 0"),
+        (r#""snapshot": 18446744073709551615"#, "a whole number from 0"),
+        (r#""from": 0, "log": []"#, "a whole number from 1"),
+        (r#""from": 2, "log": []"#, "the log ends at 0"),
+        (r#""log": ["x"]"#, "[term, command]"),
+        (r#""role": 2"#, "a short name"),
+        (r#""role": "leader""#, r#"lacks "term""#),
+        (r#""assert": {"a": 0}"#, "true or false"),
+        ("'role': 1", "not JSON (column 33)"),
+    ] {
+        let breach = run(&format!("a {fields}")).expect_err(fields);
+        assert!(breach.what.contains(reason) && !Breach::is_bug(breach.property), "{breach:?}");
+    }
+}
+
+#[test]
+fn a_mention_is_no_state_line() {
+    for text in [r#"    log("@squall " + text)"#, "root@squall {", "@squalls {", "see @squall"] {
+        ReportedState::default().read(text, "a", &mut Reports::default(), |_, _| ()).expect(text);
+    }
+}
