@@ -6,7 +6,16 @@ import { around, clamp } from './geometry.ts';
 import { isWalled, Links } from './links.tsx';
 import { Messages } from './messages.tsx';
 import { boxOf, detailedNotes, isMarked, NOTE_SIZE, type Note, placeNotes } from './notes.ts';
-import { activeClients, arrange, DETAILED, NAMED_CLIENTS_MAX, nearest, nodePeers, RING_MAX } from './places.ts';
+import {
+  activeClients,
+  arrange,
+  DETAILED,
+  managedPeers,
+  NAMED_CLIENTS_MAX,
+  nearest,
+  nodePeers,
+  RING_MAX,
+} from './places.ts';
 import type { Run } from './run.ts';
 import { Sides, sidesOf } from './sides.tsx';
 import { fitted, resultOf, textWidth } from './text.ts';
@@ -25,7 +34,7 @@ export interface Plan {
 const ROLES = ['plain', 'rise', 'lead'];
 
 export function Cluster(props: ClusterProps) {
-  const { frame, box, place, minor = [], detail } = props;
+  const { frame, box, place, minor = managedPeers(frame.run), detail } = props;
   const { run, em } = frame;
   const [nodes, clients] = [nodePeers(run), props.clients ?? activeClients(run)];
   const own = arrange(run, clients, box, em);
@@ -101,7 +110,7 @@ function Network({ plan, links }: { plan: Plan; links: ClusterProps['links'] }) 
 }
 
 function usualNotes(plan: Plan, looks: Look[], clients: number[], taken: Box[], props: ClusterProps): Note[] {
-  const { frame, minor = [] } = props;
+  const { frame, minor = managedPeers(frame.run) } = props;
   const notes = clients.flatMap((peer) => placeNotes(plan, peer, clientNotes(frame, peer)));
   const isOutside = props.notes ? props.notes === 'outside' : !props.place && !props.decorate;
   looks.forEach((look, node) => {

@@ -2,6 +2,7 @@
 
 import { Cluster, roleOf } from './cluster.tsx';
 import { RING_MAX } from './places.ts';
+import type { Run } from './run.ts';
 import type { Frame, Scene } from './view.ts';
 
 /** The most lines of state below a node. */
@@ -49,4 +50,4 @@ function picture(frame: Frame) {
   return <Cluster frame={frame} box={{ ...box, height: box.height - em * (LINES_MAX - 1) }} look={look} />;
 }
 
-export const generic: Scene = { picture, steps: [] };
+export const generic = (run: Run): Scene => ({ picture, steps: [], followsMessages: run.document.is_external });

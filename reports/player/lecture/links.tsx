@@ -2,7 +2,7 @@
 
 import type { Plan } from './cluster.tsx';
 import { between } from './geometry.ts';
-import { askedNode, DETAILED, NAMED_CLIENTS_MAX, nodePeers } from './places.ts';
+import { askedNode, DETAILED, NAMED_CLIENTS_MAX, nodePeers, ownPeers } from './places.ts';
 import type { Fault, Run } from './run.ts';
 import type { Point } from './view.ts';
 
@@ -32,7 +32,7 @@ export function blocks(fault: Fault, from: number, to: number): boolean {
 
 /** Whether a fault splits all nodes into sides, as opposed to cutting single links. */
 export function isSplit(run: Run, { groups }: Fault): boolean {
-  return groups.length > 1 && groups.flat().filter((peer) => peer > 0).length === run.nodes;
+  return groups.length > 1 && groups.flat().filter((peer) => peer > 0 && peer <= run.ownNodes).length === run.ownNodes;
 }
 
 /** Whether the debugger gives a peer the colour of a wall: it is on a smaller side of a partition. */
@@ -49,7 +49,7 @@ export function cutLinks(run: Run, time: number): [number, number][] {
     .filter((fault) => !isSplit(run, fault))
     .map(({ groups, targets, one_way: way }) =>
       way && run.nodes <= DETAILED.ringMax
-        ? [targets, nodePeers(run).filter((peer) => !targets.includes(peer))]
+        ? [targets, ownPeers(run).filter((peer) => !targets.includes(peer))]
         : groups,
     )
     .flatMap((groups) =>
@@ -84,13 +84,14 @@ export function Links({
   sides: number[][];
 }) {
   const { run, time, em } = plan.frame;
-  const faults = inForce(run, time);
-  const unwalled = faults.filter((fault) => !isSplit(run, fault));
+  const all = inForce(run, time);
   return (
     <g>
       {(links ?? usualLinks(plan)).map(([a, b]) => {
         const [from, to] = [plan.at.get(a), plan.at.get(b)];
         if (!from || !to) return null;
+        const faults = Math.max(a, b) > run.ownNodes ? all.filter((fault) => !fault.one_way) : all;
+        const unwalled = faults.filter((fault) => !isSplit(run, fault));
         const isCut = faults.some((fault) => blocks(fault, a, b) || blocks(fault, b, a));
         const forth = unwalled.some((fault) => blocks(fault, a, b));
         const back = unwalled.some((fault) => blocks(fault, b, a));

@@ -102,9 +102,11 @@ export function Messages({ plan, taken, message, isAlarming = () => false }: Pro
   const { run, time, em } = plan.frame;
   const { detail } = plan;
   const isSelected = ({ place }: Flight) => place === detail?.flight;
+  // The step of a message without latency must show it too.
+  const isJustSent = ({ at }: Flight) => run.document.is_external && at === time;
   const shown = run.flights
     .between(time, time)
-    .filter(({ fate, until }) => detail || fate === FATE.lost || until > time)
+    .filter((flight) => detail || flight.fate === FATE.lost || flight.until > time || isJustSent(flight))
     .flatMap((flight) => locate(plan, flight, message ? message(flight) : messageName(run, flight)))
     .filter(({ flight }, index) => index < (detail ? DETAILED_MAX : DRAWN_MAX) || isSelected(flight));
   const first = shown.filter(({ flight }) => isAlarming(flight) || isSelected(flight));

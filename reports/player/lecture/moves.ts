@@ -6,7 +6,7 @@ import { exact, lectureTime } from '../src/time.js';
 import { canGoOn } from './endless.ts';
 import { blocks, inForce } from './links.tsx';
 import { messageName } from './messages.tsx';
-import { nodePeers } from './places.ts';
+import { ownPeers } from './places.ts';
 import type { Fault, Run } from './run.ts';
 
 /** A change of the run, as a link holds it. */
@@ -102,7 +102,7 @@ export class Moves {
 
   /** Separates `side` from the other nodes and from the other `clients`. */
   split(side: number[], clients: number[]): Move {
-    const nodes = nodePeers(this.run);
+    const nodes = ownPeers(this.run);
     // The clients of the viewer's requests are the last ones. They are on no side, so that Undo can remove them.
     const own = this.run.document.clients.length - this.edits.filter(({ list }) => list === 'requests').length;
     const all = [...nodes, ...clients.filter((peer) => -peer <= own)];

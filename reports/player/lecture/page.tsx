@@ -278,7 +278,7 @@ function sceneOf(page: LecturePage): [string, Scene] {
     const scene = view.scene(page.run, page);
     if (scene) return [view.name, scene];
   }
-  return ['generic', generic];
+  return ['generic', generic(page.run)];
 }
 
 /** Empties the lecture view when the debugger takes over. */

@@ -62,6 +62,9 @@ export function isViewers({ document: { added = [], clients } }: Run, client: nu
 
 export const nodePeers = (run: Run) => Array.from({ length: run.nodes }, (_, node) => node + 1);
 
+export const ownPeers = (run: Run) => nodePeers(run).slice(0, run.ownNodes);
+export const managedPeers = (run: Run) => nodePeers(run).slice(run.ownNodes);
+
 /** Whether clients get no room for their notes. */
 export const isCrowded = (clients: number[], box: Box, em: number, density: Density) =>
   clients.length > density.notedClientsMax || (density.isStretched && box.width < 36 * em);
@@ -140,7 +143,7 @@ export function ringOrder(run: Run): number[] {
   if (known) return known;
   const zone = (peer: number) => nodes[peer - 1]?.place ?? '';
   const peers = nodePeers(run).sort((a, b) => zone(a).localeCompare(zone(b)) || a - b);
-  const sides = faults.find(({ groups }) => groups.length > 1 && groups.flat().length >= run.nodes)?.groups ?? [];
+  const sides = faults.find(({ groups }) => groups.length > 1 && groups.flat().length >= run.ownNodes)?.groups ?? [];
   const side = (peer = 0) => sides.findIndex((group) => group.includes(peer));
   const borders = peers.filter((peer, seat) => side(peer) !== side(peers.at(seat - 1))).length;
 

@@ -132,6 +132,8 @@ export interface RunDocument {
   as_expected: boolean | null;
   /** The protocol's word for an epoch, such as `term`. */
   epoch: string;
+  /** Whether the nodes are processes outside Squall. Their timer events are turns on the CPU, not timeouts. */
+  is_external?: boolean;
   clients: string[];
   /** `place` is the zone. */
   nodes: { name: string; place?: string }[];
@@ -176,8 +178,10 @@ export interface Events {
 
 export interface Run {
   document: RunDocument;
-  /** The number of nodes. */
+  /** The number of nodes. Managed nodes count only if the recorded part uses any. */
   nodes: number;
+  /** The number of nodes without the managed ones. Those come last, and no partition cuts them off. */
+  ownNodes: number;
   ended: number;
   /** The recorded part. */
   from: number;

@@ -125,7 +125,7 @@ function latestField({ run, event }: Frame): (Field | undefined)[] {
   const [name, item] =
     run.fields.find(([name, item]) => name === 'value' && accused.includes(item)) ??
     [...Map.groupBy(states.flat(), ([name, item]) => `${name} ${item}`).values()]
-      .filter((copies) => copies.length * 2 > run.nodes && new Set(copies.map(([, , value]) => value)).size > 1)
+      .filter((copies) => copies.length * 2 > run.ownNodes && new Set(copies.map(([, , value]) => value)).size > 1)
       .sort((a, b) => changed(b) - changed(a))[0]?.[0] ??
     [];
   return states.map((fields) => fields.find((field) => field[0] === name && field[1] === item));

@@ -11,7 +11,9 @@ export interface Standing {
 
 const VERDICTS: Record<string, string> = { pass: '✓ Checks pass', fail: '✗ A check fails', unknown: '? Undecided' };
 
-const isSafety = ({ run }: LecturePage, { name }: Check) => sandboxOf(run)?.safety_checks.includes(name);
+/** A program's invariants share one check with its crashes, so its safety has no verdict of its own. */
+const isSafety = ({ run }: LecturePage, { name }: Check) =>
+  !run.document.is_external && sandboxOf(run)?.safety_checks.includes(name);
 
 /** An endless run is computed ahead, and the viewer can still prevent a failure that lies ahead. */
 const hasFailed = ({ run, cursor }: LecturePage, { verdict, at }: Check) =>

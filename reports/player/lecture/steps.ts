@@ -4,6 +4,7 @@ import { eventOf } from '../src/beats.js';
 import { withExplanation } from '../src/explanation.js';
 import { FATE } from '../src/flights.js';
 import { said } from '../src/words.js';
+import { messageSteps } from './message-steps.ts';
 import { messageName } from './messages.tsx';
 import { isViewers } from './places.ts';
 import { failureOf, retrySteps } from './retries.ts';
@@ -18,16 +19,17 @@ const JOINED_MAX = 3;
 
 export function stepsOf(run: Run, scene: Scene, isRevealed: boolean): Step[] {
   const replaced = scene.replaces ?? [];
-  const followed = followedOperations(run);
+  const followed = followedOperations(run, scene);
   const operations = replaced.includes('operation') ? [] : followed.flatMap((own) => operationSteps(run, own));
   const retries = replaced.includes('retry') ? [] : withRetried(run, followed).flatMap((own) => retrySteps(run, own));
   const told = new Set([...operations, ...scene.steps].map(({ at }) => at));
   const isKept = ({ at, kind }: Step) =>
     !replaced.includes(kind) && !(told.has(at) && ['operation', 'answer', 'mark'].includes(kind));
   const own = run.document.steps.filter(isKept).map((step) => inPlainWords(run, without(run, step, replaced)));
+  const messages = scene.followsMessages ? messageSteps(run) : [];
   const all = [...recoverySteps(run), ...changeSteps(run), ...scene.steps, ...own, ...operations, ...retries];
   // The first caption is the scenario's description, or its author's own.
-  const derived = all
+  const derived = [...all, ...messages]
     .map((step) => asLoss(run, step))
     .filter(({ at, kind }) => (at > 0 && at <= run.ended) || ['fault', 'loss', 'violation'].includes(kind));
   const open = isRevealed ? derived : withoutVerdict(run, derived);
@@ -108,12 +110,14 @@ function withoutVerdict(run: Run, steps: Step[]): Step[] {
   return [...open, ...plain, { at: run.ended, text, kind: 'end', rank: 1, who: [] }];
 }
 
-/** All operations of a short run, and the viewer's own of a long one. */
-function followedOperations(run: Run): Operation[] {
+/** All operations of a short run, and the viewer's own of a long one. `followsMessages` adds its first ones. */
+function followedOperations(run: Run, { followsMessages }: Scene): Operation[] {
   const count = run.document.outcomes.flat().reduce((sum, each) => sum + each, 0);
   const requests = run.document.added?.filter(({ list }) => list === 'requests').length ?? 0;
   const isShort = count - requests <= OPERATIONS_MAX;
-  return run.operations.filter(({ client, from }) => (isShort && from >= run.from) || isViewers(run, client));
+  const recorded = run.operations.filter(({ from }) => from >= run.from);
+  const chosen = new Set(isShort ? recorded : recorded.slice(0, followsMessages ? OPERATIONS_MAX : 0));
+  return run.operations.filter((operation) => chosen.has(operation) || isViewers(run, operation.client));
 }
 
 /** Adds the first operation with a retry after the first fault, and after each of the viewer's changes. */

@@ -64,6 +64,8 @@ export interface Scene {
   /** Steps whose captions say why. They replace the run's own steps of the kinds in `replaces`. */
   steps: Step[];
   replaces?: string[];
+  /** Whether messages and the first operations are steps, because the run declares little else. */
+  followsMessages?: boolean;
   settings?: Setting[];
   editor?: Editor | undefined;
   /** An operation's name in a witness. Default: its call, as in the history. */
@@ -111,7 +113,7 @@ export interface ClusterProps {
   place?: (peer: number) => Point;
   /** The radius of a node. Default: as large as fits. */
   radius?: number;
-  /** The nodes to draw small and quiet, as peers. They need `place`. */
+  /** The nodes to draw small and quiet, as peers. Default: the managed nodes. */
   minor?: number[];
   /** A node's colour and the line below its name. Default: by its role. */
   look?: (node: number) => { fill?: string; ink?: string; note?: string };

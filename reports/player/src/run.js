@@ -56,12 +56,17 @@ function changes(columns, nodes, read) {
   };
 }
 
+/** Whether a managed node does more than start, or is the receiver of a message. */
+function usesManagedNodes({ events: { what, who, peer }, ownNodes }) {
+  return what.some((kind, i) => kind !== IS.boot && Math.max(who[i], peer[i]) > ownNodes);
+}
+
 export class Run {
   constructor(document) {
     keepLastFaults(document);
     this.document = document;
     this.ended = document.ended;
-    this.nodes = document.node_count;
+    this.ownNodes = document.own_nodes || document.node_count;
     const { recording, statuses, lives } = document;
     this.texts = recording.texts;
     const { labels, requests, entries } = document.annotations;
@@ -72,7 +77,8 @@ export class Run {
     this.from = recording.from;
     this.until = recording.until;
     this.events = eventsOf(recording);
-    this.order = neighbours(this.events, this.nodes);
+    this.nodes = usesManagedNodes(this) ? document.node_count : this.ownNodes;
+    this.order = neighbours(this.events, document.node_count);
     this.flights = flightsOf(this);
     this.steps = Int32Array.from(this.events.what.keys()).filter((i) => this.isStep(i));
     const status = (i) => ({ role: statuses.role[i], rank: statuses.rank[i], epoch: statuses.epoch[i] });
@@ -90,7 +96,7 @@ export class Run {
   readTracks({ fields, nodes, headlines }) {
     this.fields = fields;
     this.headlines = new Set(headlines);
-    this.tracks = nodes.map((tracks) =>
+    this.tracks = nodes.slice(0, this.nodes).map((tracks) =>
       tracks.map(({ field, at, value }) => ({ field, at: sums(at), value })));
   }
 

@@ -20,6 +20,7 @@ for (const file of readdirSync(join(sources, 'families'))) {
     const stdin = { contents, resolveDir: sources };
     await build({ stdin, outfile, bundle: true, platform: 'node', format: 'esm', loader: { '.css': 'empty' } });
     const { campaign, family } = await import(pathToFileURL(outfile));
+    if (family.programs && process.platform !== 'linux') return context.skip('programs require Linux');
     context.diagnostic(await campaign(family));
   });
 }

@@ -44,6 +44,7 @@ pub fn for_player(
         ("captions".into(), captions.into_iter().flatten().map(caption).collect()),
         ("added".into(), added),
         ("sandbox".into(), sandbox),
+        ("is_external".into(), loaded.scenario.model.external().is_some().into()),
         (
             "puzzle".into(),
             referee.map_or(Value::Null, |referee| puzzle(&referee, loaded, record.seed, checks)),

@@ -3,8 +3,9 @@
 import assert from 'node:assert/strict';
 import type { LecturePage } from '../../lecture/page.tsx';
 import { stepsOf } from '../../lecture/steps.ts';
+import { documentOf, programPage } from '../programs.js';
 import { COMMON } from './common.ts';
-import { game, play, worldOf } from './game.ts';
+import { game, pageOf, play, worldOf } from './game.ts';
 import { accepts, type Family, type Rule, State } from './oracle.ts';
 
 /** The share of corrupted statements that must be rejected. A few are true by chance. */
@@ -71,7 +72,8 @@ class Judge {
 }
 
 /** Throws unless all captions are true. Returns a summary. */
-export async function campaign({ view, address, check, scenarios, more = [], rules }: Family): Promise<string> {
+export async function campaign(family: Family): Promise<string> {
+  const { view, address, check, scenarios, more = [], programs = [], rules } = family;
   const games = process.env.SQUALL_CAPTIONS;
   assert.match(games ?? '1', /^\d+$/, 'SQUALL_CAPTIONS must be a number of games');
   const judge = new Judge([...rules, ...COMMON]);
@@ -87,6 +89,11 @@ export async function campaign({ view, address, check, scenarios, more = [], rul
     for (let seed = 1; seed <= Number(games ?? 1); seed += 1) {
       for await (const page of game(world, start, seed)) read(page);
     }
+  }
+  for (const mode of programs) {
+    const page = pageOf(documentOf(programPage(mode)));
+    assert.equal(page.viewName, view, `the view of the program in mode ${mode}`);
+    judge.read(page, '');
   }
   assert.ok(judge.wrong.size === 0, [...judge.wrong.values()].join('\n'));
   for (const [{ pattern }, { rejected }] of judge.trials) assert.ok(rejected > 0, `${pattern} rejects nothing`);

@@ -54,7 +54,7 @@ export const FAULTS: Rule[] = [
   rule(/(.+) (?:is|are) cut off(?: from (.+?))?(?:, for clients too)?/, (s, who, rest) =>
     starting(s).some(
       ({ groups }) =>
-        s.nodes.every((name) => named(s, groups.flat()).includes(name)) &&
+        s.nodes.slice(0, s.run.ownNodes).every((name) => named(s, groups.flat()).includes(name)) &&
         who !== rest &&
         [who, rest || who].every((list) => groups.some((side) => titles(s, list, side))),
     ),

@@ -39,7 +39,11 @@ export async function worldOf(scenario: Scenario): Promise<World> {
 
 export async function play(world: World, address = ''): Promise<LecturePage> {
   const { document } = await ask({ play: { world: world.request(), from: 0 } });
-  const host = { live: { world }, options: new Options(), news: new News(() => {}) };
+  return pageOf(document, { world }, address);
+}
+
+export function pageOf(document: object, live: object | null = null, address = ''): LecturePage {
+  const host = { live, options: new Options(), news: new News(() => {}) };
   host.options.read(address);
   return new LecturePage(new RecordedRun(document) as unknown as Run, host as unknown as Host);
 }

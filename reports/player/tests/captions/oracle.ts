@@ -14,6 +14,8 @@ export interface Family {
   /** Further assertions about each run. */
   check?(run: Run): void;
   scenarios: Scenario[];
+  /** Modes of tests/programs/store.py. Their recorded runs are judged without gestures. */
+  programs?: string[];
   /** Further scenarios for a campaign with SQUALL_CAPTIONS. */
   more?: Scenario[];
   /** The rules for the view's own captions. Those in common.ts apply too. */

@@ -34,6 +34,8 @@ pub(super) struct Document<'a> {
     ended: Time,
     events: u64,
     node_count: u32,
+    /// The number of nodes without the managed ones, which come last.
+    own_nodes: u32,
     nodes: &'a [NodeInfo],
     clients: &'a [String],
     /// The protocol's word for an epoch, such as "term" or "view".
@@ -148,6 +150,7 @@ impl<'a> Document<'a> {
             ended: record.ended,
             events: record.events,
             node_count: record.node_count,
+            own_nodes: record.own_nodes(),
             nodes: &record.nodes,
             clients: &record.clients,
             epoch: roles.epoch().word(),

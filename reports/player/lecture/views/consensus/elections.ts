@@ -76,6 +76,7 @@ function roles(source: Source): Told[] {
     }
     if (before.rank === 2) return [told(at, node, KEY, stepsDown(source, turn))];
     if (now.rank !== 1) return [];
+    if (run.document.is_external) return [told(at, node, MAJOR, `${name} becomes ${now.role}${inEpoch}`)];
     // A removed server asks again and again. Only the first time is a step.
     if (isOutsider(source, node, event)) {
       const text = `${name} asks for votes, although the latest configuration leaves it out`;
@@ -108,6 +109,7 @@ function stepsDown(source: Source, { node, event, before, now }: Turn): string {
   const own = source.configurations.at(node, event);
   const isFinal = (own?.index ?? 0) <= (source.logs.extents.at(node, event)?.committed ?? 0);
   if (isFinal && seatIn(own, node) !== 'voter') return `${name} ${deed}, because its removal is committed`;
+  if (run.document.is_external) return `${name} ${deed}`;
   if (run.events.what[event] === IS.timer) {
     const tracksFollowers = progress.changes.length > 0;
     return `${name} ${tracksFollowers ? 'hears from too few followers' : 'times out'} and ${deed}`;

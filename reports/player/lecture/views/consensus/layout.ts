@@ -72,9 +72,13 @@ function seated(frame: Frame, seats: Point[], at: Map<number, Point>): Map<numbe
     const home = at.get(askedNode(run, visit.peer, -1)) ?? { x: 0, y: 0 };
     const done = (seat: Point) => taken.get(seat)?.until ?? 0;
     const free = seats.filter((seat) => !taken.has(seat) || done(seat) + stay < visit.from);
+    // Each server of a program has a client, so some links cross the ring. They must not seem to end at another server.
+    const others = run.document.is_external ? [...at.values()].filter((point) => point !== home) : [];
+    const isHidden = (seat: Point) =>
+      others.some((point) => distance(seat, point) + distance(point, home) < distance(seat, home) + frame.em);
     const [seat] =
       free.length > 0
-        ? free.sort((a, b) => distance(a, home) - distance(b, home))
+        ? free.sort((a, b) => Number(isHidden(a)) - Number(isHidden(b)) || distance(a, home) - distance(b, home))
         : seats.toSorted((a, b) => done(a) - done(b));
     if (seat) taken.set(seat, visit);
   }

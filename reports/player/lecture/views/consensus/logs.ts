@@ -32,7 +32,22 @@ export function mostUpToDate({ members, extents, entries }: Logs, event: number)
 /** Null if no node shows a log. */
 export function logsOf(run: Run): Logs | null {
   if (!Facts.exist(run, 'replicated log')) return fromFields(run);
-  return assemble(historyOf(run, 'replicated log'), new Facts<Entry>(run, 'replicated entry').changes(), String);
+  const extents = historyOf<Extent>(run, 'replicated log');
+  const shown = new Facts<Entry>(run, 'replicated entry').changes();
+  if (!run.document.is_external) return assemble(extents, shown, String);
+  return assemble(new History(extents.changes.filter(({ now }) => now)), deferLosses(extents, shown), String);
+}
+
+/** A restarted process shows no log until its first report. Only that report says which entries it has lost. */
+function deferLosses(extents: History<Extent>, shown: Change<Entry>[]): Change<Entry>[] {
+  const firstReports = extents.changes.filter(({ before, now }) => now && !before);
+  const deferred = shown.flatMap((change) => {
+    if (extents.at(change.node, change.event)) return [change];
+    const report = firstReports.find(({ node, event }) => node === change.node && event > change.event);
+    return report ? [{ ...change, at: report.at, event: report.event }] : [];
+  });
+  const latest = new Map(deferred.map((change) => [`${change.node} ${change.event} ${change.key}`, change]));
+  return [...latest.values()].sort((a, b) => a.event - b.event);
 }
 
 const bySnapshot = <T>(changes: Change<T>[]) => Map.groupBy(changes, ({ node, event }) => `${node} ${event}`).values();

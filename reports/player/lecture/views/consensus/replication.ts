@@ -35,8 +35,15 @@ function entryName({ logs }: Source, index: number, entry: Entry | undefined): s
 
 const isLeader = ({ run }: Source, node: number, at: number) => run.status(node, at)?.rank === 2;
 
+/** Whether a node shows the log that it starts with. A process does so in its first report, some time after its boot. */
+function isStart({ run, logs }: Source, node: number, event: number): boolean {
+  if (!run.document.is_external) return run.events.what[event] === IS.boot;
+  const report = logs.extents.latest(node, event);
+  return report?.event === event && !report.before;
+}
+
 /** Whether a change is the node's own doing, and not the start of the node or of the recording. */
-const isLive = ({ run }: Source, { event }: Change<unknown>) => event > 0 && run.events.what[event] !== IS.boot;
+const isLive = (source: Source, { node, event }: Change<unknown>) => event > 0 && !isStart(source, node, event);
 
 /** Whether any node knows that an entry is committed. */
 const isSettled = ({ logs }: Source, index: number, event: number, entry: Entry | undefined) =>
@@ -187,7 +194,7 @@ function overwrites(source: Source): Told[] {
     const old = `${wasCommitted ? 'the committed' : 'the uncommitted'} ${entryName(source, index, before)}${age}`;
     const origin = now?.term == null ? '' : ` from ${run.document.epoch} ${now.term}`;
     const say = (names: string, s: string) => {
-      if (run.events.what[event] === IS.boot) return `${names} start${s} without ${old}`;
+      if (isStart(source, node, event)) return `${names} start${s} without ${old}`;
       return now ? `${names} overwrite${s} ${old} with ${now.label}${origin}` : `${names} discard${s} ${old}`;
     };
     const topic = `${say('', '')} ${Math.floor(at / run.flights.usual / 8)}`;

@@ -29,7 +29,7 @@ export function keyed<T>(
 }
 
 const entry = (s: State, name: string, index: string) => keyed<Entry>(s, 'replicated entry', name, index);
-const holds = (s: State, name: string, index: string, label: string) => entry(s, name, index)?.label === label;
+export const holds = (s: State, name: string, index: string, label: string) => entry(s, name, index)?.label === label;
 const log = (s: State, name: string) => keyed<Extent>(s, 'replicated log', name, '') ?? { last: 0, committed: 0 };
 const configuration = (s: State, name: string) => keyed<Configuration>(s, 'configuration', name, '');
 const term = (s: State, name: string) => Number(s.field(name, 'term'));
@@ -38,7 +38,7 @@ export const becomes = (s: State, who: string, word: string, epoch: string) =>
   s.has({ what: 'status', who, word, number: +epoch });
 export const timesOut = (s: State, who: string) => s.has({ what: 'timer', who });
 export const stepsDown = (s: State, name: string) => leads(s.before, name) && !leads(s, name);
-const commits = (s: State, name: string, index: string, label: string) =>
+export const commits = (s: State, name: string, index: string, label: string) =>
   holds(s, name, index, label) && log(s, name).committed >= +index && log(s.before, name).committed < +index;
 
 /** The states after a node's steps up to now. */
