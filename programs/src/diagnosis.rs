@@ -96,7 +96,7 @@ impl Diagnosis {
         match self {
             Diagnosis::CannotStart(reason) => ("cannot start", format!("cannot start: {reason}"), Vec::new()),
             Diagnosis::Ended(end) => ended(end, limits),
-            Diagnosis::State(breach) => (breach.property, breach.what.clone(), Vec::new()),
+            Diagnosis::State(breach) => (breach.property, breach.what.clone(), Vec::from_iter(breach.rule())),
             Diagnosis::BadLine { line, reason } => {
                 let advice = "Standard output is for messages, one JSON object on each line with \"src\", \"dest\" and \
                               \"body\". Write logs to standard error.";

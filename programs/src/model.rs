@@ -12,7 +12,9 @@ use models::{Cluster, Delays, Knob, Model, NodeState, StateView};
 use sim_core::__private::{
     AnyMessage, AnyTimer, ClientConfig, Fault, MethodNames, PlannedFault, Record, Refiner, Step, Unready,
 };
-use sim_core::{Call, ConfigError, Crash, NodeGroup, Observer, Routing, SimDuration, Time, Violation};
+use sim_core::{
+    Call, ConfigError, Crash, Involved, NodeGroup, Observer, Routing, SimDuration, Time, Violation,
+};
 
 use crate::config::Program;
 use crate::diagnosis::BUGS;
@@ -26,15 +28,20 @@ use crate::{consent, fault_names, sources};
 
 /// Ends a run as soon as a program is broken.
 #[derive(Debug, Default)]
-pub struct Watchdog;
+pub struct Watchdog(Option<Involved>);
 
 impl Observer<ProgramNode> for Watchdog {
     const NODES_ONLY: bool = true;
+
+    fn involved(&self) -> Option<Involved> {
+        self.0.clone()
+    }
 
     fn on_engine_step(&mut self, step: &Step<'_, ProgramNode>) -> ControlFlow<Violation> {
         let Some(ProgramNode::Host(host)) = step.states.get(step.node) else {
             return ControlFlow::Continue(());
         };
+        self.0 = host.violated_entry().map(|entry| Involved::new([step.node], [entry]));
         host.violation(step.at).map_or(ControlFlow::Continue(()), ControlFlow::Break)
     }
 }
@@ -170,6 +177,10 @@ impl External for Program {
 
     fn is_bug(&self, violation: &Violation) -> bool {
         BUGS.contains(&violation.property.as_str()) || Breach::is_bug(&violation.property)
+    }
+
+    fn is_of_logs(&self, violation: &Violation) -> bool {
+        Breach::is_of_raft(&violation.property)
     }
 
     fn doubts(&self, record: &Record) -> Vec<(&'static str, String)> {

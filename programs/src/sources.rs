@@ -8,8 +8,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use sim_core::__private::content_hash;
 use supervisor::Command;
 
-/// Folders of installed libraries and of caches.
-const FOREIGN: [&str; 4] = ["__pycache__", "node_modules", "site-packages", "vendor"];
+/// Folders of installed libraries.
+const FOREIGN: [&str; 3] = ["node_modules", "site-packages", "vendor"];
 
 /// The hash of each file when this process first needed it.
 fn hashes() -> MutexGuard<'static, BTreeMap<PathBuf, Option<u64>>> {
@@ -35,8 +35,14 @@ pub(crate) fn folder_of(command: &Command, is_script: bool) -> Option<PathBuf> {
 pub(crate) fn note(opened: &[PathBuf]) {
     for path in opened.iter().filter(|path| !path.iter().any(|part| FOREIGN.iter().any(|name| part == *name)))
     {
-        hash(path);
+        hash(source_of_bytecode(path).as_ref().unwrap_or(path));
     }
+}
+
+/// Python does not open `a.py` if it has a valid `__pycache__/a.cpython-311.pyc`.
+fn source_of_bytecode(path: &Path) -> Option<PathBuf> {
+    let cache = path.parent().filter(|folder| folder.ends_with("__pycache__"))?;
+    Some(cache.with_file_name(path.file_prefix()?).with_extension("py"))
 }
 
 /// Returns the name and the hash of each known file. `words` are the scenario's `bin` and `args`, and `stored` the names

@@ -124,10 +124,14 @@ pub fn write_partial_run(part: PartialRun, dir: &Path) -> Result<Vec<PathBuf>, C
 }
 
 /// Writes the capsule, from which all other files of the run can be computed again. Returns its path.
-pub fn write_capsule(loaded: &ValidScenario, record: &Record, dir: &Path) -> Result<PathBuf, CliError> {
+pub fn write_capsule(loaded: &ValidScenario, outcome: &Outcome, dir: &Path) -> Result<PathBuf, CliError> {
+    let record = &outcome.record;
+    // After an edit of a program, `replay` searches nearby for this failure.
+    let failed = outcome.checks.iter().find(|check| check.verdict.is_fail());
+    let check = loaded.scenario.model.external().and(failed).map(|check| check.name.clone());
     atomic_write::make_dir(dir)?;
     let (seed, fingerprint, path) = (record.seed, Some(record.fingerprint), dir.join(CAPSULE));
-    let capsule = Capsule { loaded: loaded.clone(), seed, fingerprint, check: None, build: None };
+    let capsule = Capsule { loaded: loaded.clone(), seed, fingerprint, check, build: None };
     atomic_write::write_atomic(&path, capsule.to_text().as_bytes()).map(|()| path)
 }
 
@@ -138,7 +142,7 @@ fn write_recorded(
     engine: EngineLocation<'_>,
     dir: &Path,
 ) -> Result<Vec<PathBuf>, CliError> {
-    write_capsule(loaded, &outcome.record, dir)?;
+    write_capsule(loaded, &outcome, dir)?;
     let cut = outcome.checks.iter().find(|check| check.name == CHECK).map(|check| check.detail.clone());
     let replay = command("replay", &loaded.name, &loaded.overrides, outcome.record.seed);
     // `as_expected` stays unknown if the scenario's expectation is about most runs, because a single run cannot decide

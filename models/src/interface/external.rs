@@ -20,6 +20,9 @@ pub trait External {
     /// Returns whether a violation of the invariants proves a bug. If not, the run has reached a limit.
     fn is_bug(&self, violation: &Violation) -> bool;
 
+    /// Returns whether a violation breaks a rule of replicated logs, so that the invariants name its entries.
+    fn is_of_logs(&self, violation: &Violation) -> bool;
+
     /// Returns the name of the check that a violation fails. If the scenario lacks that check, it fails [`CHECK`].
     fn check_of(&self, _violation: &Violation) -> Option<&'static str> {
         None

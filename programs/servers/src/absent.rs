@@ -32,6 +32,10 @@ impl Host {
         match *self {}
     }
 
+    pub(crate) fn violated_entry(&self) -> Option<u64> {
+        match *self {}
+    }
+
     pub(crate) fn marks_of_states(&self) -> Vec<(&'static str, u64)> {
         match *self {}
     }

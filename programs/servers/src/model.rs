@@ -10,7 +10,7 @@ use models::{Cluster, Delays, Knob, Model, NodeState, StateView};
 use programs::__private::{Breach, CRASH, Reports, consent};
 use programs::{MaelstromWorkload, Program};
 use sim_core::__private::{AnyConfig, ClientConfig, Fault, MethodNames, Record, Refiner, Step, Unready};
-use sim_core::{Call, ConfigError, NodeGroup, Observer, SimDuration, Time, Value, Violation};
+use sim_core::{Call, ConfigError, Involved, NodeGroup, Observer, SimDuration, Time, Value, Violation};
 
 use crate::antithesis::{self, template::Template};
 use crate::bank::Transfers;
@@ -23,14 +23,19 @@ use crate::template;
 
 /// Ends a run as soon as a node cannot go on.
 #[derive(Debug, Default)]
-pub struct Watchdog;
+pub struct Watchdog(Option<Involved>);
 
 impl Observer<Host> for Watchdog {
     const NODES_ONLY: bool = true;
 
+    fn involved(&self) -> Option<Involved> {
+        self.0.clone()
+    }
+
     fn on_engine_step(&mut self, step: &Step<'_, Host>) -> ControlFlow<Violation> {
-        let violation = step.states.get(step.node).and_then(|host| host.violation(step.at));
-        violation.map_or(ControlFlow::Continue(()), ControlFlow::Break)
+        let Some(host) = step.states.get(step.node) else { return ControlFlow::Continue(()) };
+        self.0 = host.violated_entry().map(|entry| Involved::new([step.node], [entry]));
+        host.violation(step.at).map_or(ControlFlow::Continue(()), ControlFlow::Break)
     }
 }
 
@@ -217,6 +222,10 @@ impl External for Servers {
 
     fn property<'m>(&self, mark: &'m str) -> Option<(&'m str, bool)> {
         antithesis::property(mark)
+    }
+
+    fn is_of_logs(&self, violation: &Violation) -> bool {
+        Breach::is_of_raft(&violation.property)
     }
 
     fn doubts(&self, record: &Record) -> Vec<(&'static str, String)> {

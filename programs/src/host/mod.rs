@@ -120,6 +120,10 @@ impl Host {
         ))
     }
 
+    pub(crate) fn violated_entry(&self) -> Option<u64> {
+        if let Some(Diagnosis::State(breach)) = &self.diagnosis { breach.entry } else { None }
+    }
+
     pub(crate) fn last_error(&self) -> Option<&str> {
         self.log.last_text()
     }

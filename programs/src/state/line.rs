@@ -38,19 +38,33 @@ pub(super) struct Entry {
 }
 
 impl Line {
-    /// Returns nothing for an ordinary line of the log. An error completes "a state line that …".
-    pub(super) fn parse(text: &str) -> Option<Result<Line, String>> {
-        let (before, rest) = text.split_once(MARKER)?;
-        // A traceback may quote the code that prints the line.
-        let is_word = !before.ends_with(|c: char| !c.is_whitespace()) && rest.starts_with([' ', '\t', '{']);
-        is_word.then(|| match serde_json::from_str(rest) {
-            Ok(Json::Object(fields)) => Line::of(fields),
-            Ok(_) => Err("is not a JSON object".into()),
-            Err(error) => {
-                let end = text.floor_char_boundary(text.len() - rest.len() + error.column());
-                Err(format!("is not JSON (column {})", text[..end].chars().count()))
+    /// Returns the state lines within a line of the log. It has several if threads have printed at once. An error
+    /// completes "a state line that …".
+    pub(super) fn all_in(text: &str) -> Result<Vec<Line>, String> {
+        let mut lines = Vec::new();
+        let mut end = 0;
+        for (start, _) in text.match_indices(MARKER) {
+            let after = &text[start + MARKER.len()..];
+            let rest = after.trim_start_matches([':', '=', ' ', '\t']);
+            if start < end
+                || !after.starts_with([':', '=', ' ', '\t', '{'])
+                || !is_state(&text[..start], rest)
+            {
+                continue;
             }
-        })
+            let mut values = serde_json::Deserializer::from_str(rest).into_iter();
+            end = text.len() - rest.len();
+            match values.next().map(|value| value.map(normalised)) {
+                Some(Ok(Json::Object(fields))) => lines.push(Line::of(fields)?),
+                Some(Err(error)) => {
+                    let before = &text[..text.floor_char_boundary(end + error.column())];
+                    return Err(format!("is not JSON (column {})", before.chars().count()));
+                }
+                _ => return Err("is not a JSON object".into()),
+            }
+            end += values.byte_offset();
+        }
+        Ok(lines)
     }
 
     fn of(fields: Map<String, Json>) -> Result<Line, String> {
@@ -125,6 +139,27 @@ impl Entry {
             format!("has the entry {}; expected [term, command], or an object with \"term\"", quoted(json))
         })?;
         Ok(Entry { term, command })
+    }
+}
+
+/// Returns whether the marker between two texts is meant to begin a state.
+fn is_state(before: &str, rest: &str) -> bool {
+    match before.chars().next_back() {
+        // A traceback may show the code that prints the line. A logger that quotes it must not go unnoticed.
+        Some('"' | '\'' | '`') => rest.starts_with("{\\\""),
+        Some(last) if last.is_alphanumeric() => rest.starts_with("{\""),
+        Some(_) => !rest.is_empty(),
+        None => true,
+    }
+}
+
+/// Makes `1.0` equal to `1`.
+fn normalised(value: Json) -> Json {
+    let whole = value.as_f64().filter(|number| number.fract() == 0.0 && number.abs() < NUMBER_MAX as f64);
+    match value {
+        Json::Array(items) => items.into_iter().map(normalised).collect(),
+        Json::Object(fields) => fields.into_iter().map(|(name, field)| (name, normalised(field))).collect(),
+        other => whole.map_or(other, |number| (number as i64).into()),
     }
 }
 

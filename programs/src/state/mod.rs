@@ -64,21 +64,35 @@ pub struct Breach {
     pub property: &'static str,
     /// Follows the node's name in a sentence.
     pub what: String,
+    /// The index of the log entry that it is about.
+    pub entry: Option<u64>,
 }
 
 impl Breach {
     /// Returns whether a property with this name proves a bug. A malformed line does not.
     #[must_use]
     pub fn is_bug(property: &str) -> bool {
-        [ASSERTION, AGREEMENT].contains(&property) || raft::PROPERTIES.contains(&property)
+        [ASSERTION, AGREEMENT].contains(&property) || Breach::is_of_raft(property)
+    }
+
+    /// Returns whether the check `raft` has a property with this name.
+    #[must_use]
+    pub fn is_of_raft(property: &str) -> bool {
+        raft::PROPERTIES.contains(&property)
+    }
+
+    /// Returns a sentence that names the broken property of Raft, if it is one.
+    #[must_use]
+    pub fn rule(&self) -> Option<String> {
+        Breach::is_of_raft(self.property).then(|| format!("That breaks Raft's {}.", self.property))
     }
 
     fn unless(holds: bool, property: &'static str, what: impl FnOnce() -> String) -> Result<(), Breach> {
-        if holds { Ok(()) } else { Err(Breach { property, what: what() }) }
+        if holds { Ok(()) } else { Err(Breach { property, what: what(), entry: None }) }
     }
 
     fn malformed(reason: String) -> Breach {
-        Breach { property: MALFORMED, what: format!("wrote a state line that {reason}") }
+        Breach { property: MALFORMED, what: format!("wrote a state line that {reason}"), entry: None }
     }
 }
 
@@ -92,9 +106,19 @@ impl ReportedState {
         text: &str,
         node: &str,
         reports: &mut Reports,
-        set_status: impl FnOnce(&'static str, u64),
+        mut set_status: impl FnMut(&'static str, u64),
     ) -> Result<(), Breach> {
-        let Some(mut line) = Line::parse(text).transpose().map_err(Breach::malformed)? else { return Ok(()) };
+        let lines = Line::all_in(text).map_err(Breach::malformed)?;
+        lines.into_iter().try_for_each(|line| self.apply(line, node, reports, &mut set_status))
+    }
+
+    fn apply(
+        &mut self,
+        mut line: Line,
+        node: &str,
+        reports: &mut Reports,
+        set_status: &mut dyn FnMut(&'static str, u64),
+    ) -> Result<(), Breach> {
         let old_status = (self.role, self.term);
         let (had_led, old_commit, was_checked) = (self.leads, self.commit, self.checks_raft);
         let change = self.update(&mut line, reports).map_err(Breach::malformed)?;
@@ -104,9 +128,7 @@ impl ReportedState {
         if self.checks_raft {
             reports.raft_lines += 1;
             let change = if was_checked { change } else { Change { from: 1, replaced: None } };
-            self.check_raft(node, &change, had_led, old_commit, &mut reports.raft).map_err(|breach| {
-                Breach { what: format!("breaks {}: it {}", breach.property, breach.what), ..breach }
-            })?;
+            self.check_raft(node, &change, had_led, old_commit, &mut reports.raft)?;
         }
         reports.check(line, node)
     }

@@ -36,7 +36,7 @@ impl History {
     pub(super) fn elect(&mut self, node: &str, term: u64) -> Result<(), Breach> {
         let first = self.leaders.entry(term).or_insert_with(|| node.into());
         Breach::unless(first == node, ELECTION_SAFETY, || {
-            format!("becomes leader of term {term}, as {first} has")
+            format!("is the second leader of term {term}, after {first}")
         })
     }
 
@@ -54,7 +54,7 @@ impl History {
                 shown(entry),
                 change.from
             );
-            return Err(Breach { property: LEADER_APPEND_ONLY, what });
+            return Err(Breach { property: LEADER_APPEND_ONLY, what, entry: Some(change.from) });
         }
         for (index, entry) in log.since(change.from) {
             let previous = log.get(index - 1).map(|previous| previous.term);
@@ -62,7 +62,7 @@ impl History {
                 .entries
                 .entry((index, entry.term))
                 .or_insert_with(|| (Sighting::new(entry, node), previous));
-            Breach::unless(first.entry == *entry, LOG_MATCHING, || {
+            check_entry(index, first.entry == *entry, LOG_MATCHING, || {
                 format!(
                     "has {} at index {index}, where {} has had {}",
                     shown(entry),
@@ -71,7 +71,7 @@ impl History {
                 )
             })?;
             if let Some((own, other)) = previous.zip(*known) {
-                Breach::unless(own == other, LOG_MATCHING, || {
+                check_entry(index, own == other, LOG_MATCHING, || {
                     format!(
                         "has an entry of term {own} before that of term {} at index {index}, where {} has had one of term {other}",
                         entry.term, first.node
@@ -87,7 +87,7 @@ impl History {
         let (first, since) =
             self.committed.entry(index).or_insert_with(|| (Sighting::new(entry, node), term));
         *since = term.min(*since);
-        Breach::unless(first.entry == *entry, STATE_MACHINE_SAFETY, || {
+        check_entry(index, first.entry == *entry, STATE_MACHINE_SAFETY, || {
             format!(
                 "commits {} at index {index}, where {} has committed {}",
                 shown(entry),
@@ -103,7 +103,7 @@ impl History {
         let Some((index, (first, since))) = known.rfind(|(_, (_, since))| *since < term) else {
             return Ok(());
         };
-        Breach::unless(log.get(*index) == Some(&first.entry), LEADER_COMPLETENESS, || {
+        check_entry(*index, log.get(*index) == Some(&first.entry), LEADER_COMPLETENESS, || {
             format!(
                 "leads term {term} without {} at index {index}, which was committed by term {since}",
                 shown(&first.entry)
@@ -116,6 +116,15 @@ impl Sighting {
     fn new(entry: &Entry, node: &str) -> Sighting {
         Sighting { entry: entry.clone(), node: node.into() }
     }
+}
+
+fn check_entry(
+    index: u64,
+    holds: bool,
+    property: &'static str,
+    what: impl FnOnce() -> String,
+) -> Result<(), Breach> {
+    Breach::unless(holds, property, what).map_err(|breach| Breach { entry: Some(index), ..breach })
 }
 
 fn shown(entry: &Entry) -> String {

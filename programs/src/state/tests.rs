@@ -49,7 +49,7 @@ fn a_sound_history_passes() {
         c "term": 2, "snapshot": 2, "commit": 2
         c "role": "leader", "term": 3, "from": 3, "log": [[3, "z"]], "agree": {"k": [1]}
         a restarts
-        a "role": "leader", "term": 4, "agree": {"k": [1], "other": 2}"#;
+        a "role": "leader", "term": 4, "agree": {"k": [1.0], "other": 2}"#;
     run(&format!("{START}{script}")).unwrap();
 }
 
@@ -77,5 +77,20 @@ fn a_malformed_line_gets_its_reason_and_proves_no_bug() {
 fn a_mention_is_no_state_line() {
     for text in [r#"    log("@squall " + text)"#, "root@squall {", "@squalls {", "see @squall"] {
         ReportedState::default().read(text, "a", &mut Reports::default(), |_, _| ()).expect(text);
+    }
+}
+
+#[test]
+fn a_logger_hides_no_state_line() {
+    for text in [
+        r#"DEBUG:root:@squall {"assert": {"a": false}}"#,
+        r#"[n0]@squall: {"assert": {"a": false}} (main.go:7)"#,
+        r#"@squall {"values": {"a": "@squall {"}}torn@squall {"assert": {"a": false}}"#,
+        r#"{"msg": "@squall {\"term\": 1}"}"#,
+        "12:00 @squall role=leader",
+    ] {
+        let breach =
+            ReportedState::default().read(text, "a", &mut Reports::default(), |_, _| ()).expect_err(text);
+        assert_eq!(Breach::is_bug(breach.property), text.contains("assert"), "{breach:?}");
     }
 }

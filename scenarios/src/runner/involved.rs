@@ -1,6 +1,6 @@
 //! Finds the nodes and log entries involved in a violation of a model's invariant.
 
-use sim_core::Involved;
+use sim_core::{Involved, Violation};
 
 use crate::format::schema::CheckSpec;
 use crate::format::validated::ValidScenario;
@@ -13,7 +13,10 @@ pub(crate) fn involved(loaded: &ValidScenario, outcome: &Outcome) -> Involved {
     let (scenario, record) = (&loaded.scenario, &outcome.record);
     let name = CheckSpec::Invariants.name();
     let has_failed = outcome.checks.iter().any(|check| check.name == name && check.verdict.is_fail());
-    let Some(violation) = record.violation.as_ref().filter(|_| has_failed) else {
+    let is_described = |violation: &&Violation| {
+        scenario.model.external().map_or(has_failed, |model| model.is_of_logs(violation))
+    };
+    let Some(violation) = record.violation.as_ref().filter(is_described) else {
         return Involved::default();
     };
     let model = scenario.model.get();

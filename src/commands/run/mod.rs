@@ -145,7 +145,7 @@ pub fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
 
 /// Stores the capsule first, so that Ctrl-C need not wait for the large files.
 fn keep_capsule(loaded: &ValidScenario, outcome: &Outcome, dir: &Path) -> Result<Waiting, CliError> {
-    let capsule = out_dir::write_capsule(loaded, &outcome.record, dir)?;
+    let capsule = out_dir::write_capsule(loaded, outcome, dir)?;
     let [capsule, dir] = [&capsule, dir].map(|path| file_argument(&path.to_string_lossy()));
     let command = format!("{} run {capsule} --out {dir}", scenarios::program());
     Ok(signals::waiting_with(format!("stopping now; this writes the remaining files: {command}")))

@@ -35,7 +35,7 @@ fn a_reported_state_shows_and_aims_faults() {
 fn a_line_can_end_a_run() {
     for (fields, verdict, words) in [
         (r#""agree": {"first": $me}"#, "fail", r#"disagrees on "first""#),
-        (r#""check": "raft", "role": "leader", "term": 1"#, "fail", "breaks election safety"),
+        (r#""check": "raft", "role": "leader", "term": 1"#, "fail", "second leader of term 1"),
         (r#""assert": {"calm": false}"#, "fail", r#"fails its assertion "calm""#),
         (r#""trem": 1"#, "unknown", r#"did you mean "term"?"#),
     ] {

@@ -175,6 +175,16 @@ fn a_server_that_ends_is_a_bug_only_once_it_has_been_ready() {
 }
 
 #[test]
+fn a_server_reports_its_state() {
+    let Some(project) = Project::new("state") else { return };
+    project
+        .write_server(r#"echo up; echo '@squall {"role": "primary", "agree": {"pid": '$$'}}' >&2; sleep 9"#);
+    assert!(out(&project.squall("replay file.ron --at 1s", &[])).contains("role: primary"));
+    let restarted = project.squall("run file.ron", &[]);
+    assert!(code(&restarted) == 1 && out(&restarted).contains("disagrees"), "{}", out(&restarted));
+}
+
+#[test]
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_capsule_says_when_a_binary_differs() {
     let Some(project) = Project::new("capsule") else { return };

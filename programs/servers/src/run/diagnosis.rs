@@ -21,11 +21,13 @@ pub(super) struct Diagnosis {
     headline: String,
     /// Advice and evidence.
     lines: Vec<String>,
+    /// See [`Breach::entry`].
+    pub(super) entry: Option<u64>,
 }
 
 impl Diagnosis {
     pub(super) fn new(name: &'static str, headline: String) -> Diagnosis {
-        Diagnosis { name, headline, lines: Vec::new() }
+        Diagnosis { name, headline, lines: Vec::new(), entry: None }
     }
 
     pub(super) fn cannot_start(headline: String) -> Diagnosis {
@@ -70,13 +72,19 @@ impl Diagnosis {
             name: CRASH,
             headline: format!("{} has a bug that {tool} reports", process.name),
             lines,
+            entry: None,
         })
     }
 
     /// Describes a state line that ends the run.
     pub(super) fn of_state(program: &str, breach: &Breach, line: &str) -> Diagnosis {
-        let lines = vec![format!("  {}", shortened(line, QUOTE_MAX))];
-        Diagnosis { name: breach.property, headline: format!("{program} {}", breach.what), lines }
+        let lines = [format!("  {}", shortened(line, QUOTE_MAX))].into_iter().chain(breach.rule()).collect();
+        Diagnosis {
+            name: breach.property,
+            headline: format!("{program} {}", breach.what),
+            lines,
+            entry: breach.entry,
+        }
     }
 
     /// Makes this a mistake in the scenario, rather than a bug of the server.

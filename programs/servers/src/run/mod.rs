@@ -195,6 +195,10 @@ impl Host {
         self.session.marks_of_tests(has_ended)
     }
 
+    pub(crate) fn violated_entry(&self) -> Option<u64> {
+        self.state.as_ref().err()?.entry
+    }
+
     pub(crate) fn marks_of_states(&self) -> Vec<(&'static str, u64)> {
         self.session.shared().reports.marks().collect()
     }

@@ -13,7 +13,8 @@ results: "queue.Queue[int]" = queue.Queue()
 
 def log(number: int) -> None:
     if sys.argv[1] == "short":
-        print(time.time(), "x" * number, file=sys.stderr)
+        for _ in range(10):
+            print(time.time(), "x" * number, file=sys.stderr)
     elif sys.argv[1] == "large":
         os.write(2, b"x" * 5000)
         os.writev(2, [b"x", b"\n"])

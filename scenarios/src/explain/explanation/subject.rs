@@ -93,11 +93,11 @@ impl Subject {
         let until = record.violation.as_ref().map_or(record.ended, |violation| violation.at);
         let mut subject = Subject { symptom, operations, since, until, ..Subject::default() };
         match (&subject.symptom, &subject.operations[..]) {
-            (Symptom::Invariant, _) if loaded.scenario.model.external().is_none() => {
+            (Symptom::Invariant, _) => {
                 let involved = involved(loaded, outcome);
                 (subject.nodes, subject.entries, subject.since) = (involved.nodes, involved.entries, until);
             }
-            (Symptom::Invariant | Symptom::Panic, _) | (Symptom::Replies, []) => subject.since = until,
+            (Symptom::Panic, _) | (Symptom::Replies, []) => subject.since = until,
             (Symptom::Replies, _) => subject.pick_operations(all),
             (Symptom::Failed | Symptom::Slow, operations) => {
                 let first = &all[operations[0]];

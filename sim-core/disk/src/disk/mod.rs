@@ -238,7 +238,7 @@ impl<B: Bytes, U> Disk<B, U> {
     fn commit(&mut self, entries: Vec<Entry<U>>, before: u64) {
         let (mut emptied, mut removed) = (Vec::new(), Vec::new());
         for Entry { stamp, change } in entries {
-            assert!(stamp.number < before, "a commit covers no later change");
+            assert!(stamp.number <= self.clock.number, "a commit has only recorded changes");
             match change {
                 Metadata::Length(id, length) => {
                     let Some(file) = self.files.get_mut(&id) else { continue };

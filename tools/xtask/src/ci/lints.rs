@@ -19,6 +19,13 @@ const PYTHON_FOLDERS: [&str; 9] = [
     "tools/validation",
 ];
 
+/// Test programs, which need no types.
+const PYTHON_TESTS: [&str; 3] = [
+    "programs/supervisor/tests/programs/prints.py",
+    "reports/player/tests/programs",
+    "tests/outside/windows",
+];
+
 /// The linters, and the packages that the code imports.
 const PYTHON_PACKAGES: [&str; 8] = [
     "ruff==0.17.8",
@@ -64,6 +71,6 @@ pub fn python(sh: &Shell) -> Result<()> {
         cmd!(sh, "{programs}/ruff check --no-cache").run()?;
         cmd!(sh, "{programs}/mypy --cache-dir {work}/mypy .").run()?;
     }
-    cmd!(sh, "{programs}/ruff format --no-cache --check --line-length 120 tests/outside/windows").run()?;
-    Ok(cmd!(sh, "{programs}/ruff check --no-cache tests/outside/windows").run()?)
+    cmd!(sh, "{programs}/ruff format --no-cache --check --line-length 120 {PYTHON_TESTS...}").run()?;
+    Ok(cmd!(sh, "{programs}/ruff check --no-cache {PYTHON_TESTS...}").run()?)
 }

@@ -23,6 +23,8 @@ const NAP_NS: (u64, u64) = (20_000, 10_000_000);
 
 /// A thread that reads a clock more often than this in a row may be timing its own work, until that takes long enough.
 const FIRST_READINGS: u64 = 24;
+/// CPython reads a clock for each of its locks, and so several times in a print.
+const FIRST_READINGS_OF_PYTHON: u64 = 480;
 /// So its next readings take this long. Each length comes twice, because only every second reading ends a measurement.
 const SLOW_READINGS_NS: [u64; 6] = [1_000, 1_000, 50_000, 50_000, 1_000_000, 1_000_000];
 /// After this many, the thread is taken to wait for a time.
@@ -95,10 +97,11 @@ impl Program {
     }
 
     /// Returns how often the current thread may read a clock before that takes a system call.
-    pub(in crate::traced) fn free_readings(&self) -> u64 {
+    pub(in crate::traced) fn free_readings(&mut self) -> u64 {
+        let first = if self.has_interpreter_lock() { FIRST_READINGS_OF_PYTHON } else { FIRST_READINGS };
         match self.threads[&self.current].readings {
             SLOW_READINGS_MAX.. => TICK_NS - 1,
-            count if count.is_multiple_of(self.slow_readings().len()) => FIRST_READINGS,
+            count if count.is_multiple_of(self.slow_readings().len()) => first,
             _ => 0,
         }
     }
