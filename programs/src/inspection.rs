@@ -21,8 +21,8 @@ pub enum Plan {
     Stop {
         /// The number of steps that come first.
         after: usize,
-        /// See [`Step::image`].
-        image: u32,
+        /// The [`Step::image`] to stop when it runs. Without one, the stop follows the step.
+        image: Option<u32>,
         /// Gets the stopped process.
         visitor: Visitor,
     },
@@ -71,9 +71,14 @@ pub fn take_steps() -> Vec<ProcessStep> {
 /// Steps a process that a user may look into.
 pub fn step(subject: Subject, process: &mut Process, now: Clocks, input: &[u8]) -> Step {
     let mut plan = match PLAN.take() {
-        Some(Plan::Stop { after: 0, image, visitor }) => {
+        Some(Plan::Stop { after: 0, image: Some(image), visitor }) => {
             process.inspect(Inspection::Stop(image, visitor));
             None
+        }
+        Some(Plan::Stop { after: 0, image: None, visitor }) => {
+            let step = process.step(now, input);
+            process.inspect(Inspection::StopNow(visitor));
+            return step;
         }
         other => other,
     };

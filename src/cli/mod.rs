@@ -116,7 +116,7 @@ pub enum Command {
     Diagnose(DiagnoseArgs),
     /// Stop a program or a server at any moment of a run, and open it in gdb
     #[cfg(feature = "programs")]
-    Debug(crate::commands::debug::DebugArgs),
+    Debug(crate::commands::replay::debug::DebugArgs),
     /// List models, faults, checks, scenarios, comparisons, metrics or the fields of a scenario
     List(ListArgs),
     /// Print a library scenario or comparison, or convert a file to YAML, JSON or RON

@@ -7,8 +7,6 @@ pub(crate) mod advise;
 pub(crate) mod check;
 pub(crate) mod cluster;
 pub(crate) mod compare;
-#[cfg(feature = "programs")]
-pub(crate) mod debug;
 pub(crate) mod diagnose;
 pub(crate) mod explain;
 pub(crate) mod explore;
@@ -121,7 +119,7 @@ fn dispatch(command: Command) -> Result<ExitCode, CliError> {
         Command::Shrink(args) => shrink::run(&args),
         Command::Diagnose(args) => with_jobs(args.jobs, || diagnose::run(&args)),
         #[cfg(feature = "programs")]
-        Command::Debug(args) => debug::debug(&args),
+        Command::Debug(args) => replay::debug::debug(&args),
         Command::Lint(args) => lint::lint(&args),
         Command::List(args) => list::list(&args),
         Command::Schema(args) => shell::schema::schema(&args),

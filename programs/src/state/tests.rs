@@ -1,3 +1,5 @@
+//! Histories of state lines, and their verdicts.
+
 use std::collections::BTreeMap;
 
 use super::{Breach, ReportedState, Reports};

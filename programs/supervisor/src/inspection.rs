@@ -21,6 +21,8 @@ pub type CrashVisitor = Box<dyn FnMut(&Stopped, CoreWriter<'_>) + Send + Sync>;
 pub enum Inspection {
     /// Stops the image with this number when it next runs.
     Stop(u32, Visitor),
+    /// Stops the process that ran last, at once.
+    StopNow(Visitor),
     /// Stops each process that crashes.
     Crashes(CrashVisitor),
 }

@@ -49,7 +49,7 @@ impl Process {
         }
     }
 
-    /// Applies to the later steps. It has no effect on the wall clock.
+    /// Looks into the program. This has no effect on the wall clock.
     #[doc(hidden)]
     pub fn inspect(&mut self, inspection: Inspection) {
         if let Mode::Traced(program) = &mut self.0 {

@@ -98,8 +98,8 @@ fn input_may_be_larger_than_a_pipe() {
 fn only_deadlines_on_the_wall_clock_follow_its_jumps() {
     let Some(node) = Node::c("wall_deadline") else { return };
     let mut process = node.spawn();
-    assert_eq!(process.step(at(0), b"").wake_at, Some(10_000 * MS));
-    assert_eq!(process.step(Clocks { monotonic: 1_000 * MS, wall: 0 }, b"").wake_at, Some(11_000 * MS));
+    assert_eq!(process.step(at(0), b"").wake_at, Some(10_000 * MS + 500));
+    assert_eq!(process.step(Clocks { monotonic: 1_000 * MS, wall: 0 }, b"").wake_at, Some(11_000 * MS + 500));
     let step = process.step(Clocks { monotonic: 2_000 * MS, wall: 60_000 * MS }, b"");
     assert_eq!(step.stdout, b"wall 60 60 60\n");
     assert_eq!((step.wake_at.map(|time| time / MS), step.end), (Some(20_000), None::<End>));

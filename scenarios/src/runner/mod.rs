@@ -10,7 +10,6 @@ pub(crate) mod determinism;
 pub(crate) mod driver;
 mod dyn_model;
 pub(crate) mod failure_predicate;
-pub(crate) mod fault_names;
 pub(crate) mod interrupt;
 pub(crate) mod involved;
 pub(crate) mod knobs;
@@ -238,7 +237,7 @@ impl Outcome {
     pub fn idle_faults(&self, loaded: &ValidScenario) -> Vec<String> {
         let was_injected = |index: usize| self.record.faults.iter().any(|fault| fault.line == index);
         let idle = (0..loaded.scenario.faults.len()).filter(|index| !was_injected(*index));
-        let names = fault_names::FaultNames::of(&loaded.scenario);
+        let names = caveats::FaultNames::of(&loaded.scenario);
         idle.map(|index| format!("{} was never injected", names.get(index))).collect()
     }
 

@@ -1,6 +1,8 @@
 //! `squall replay`: prints a run event by event, or reruns a folder's runs and compares them with the stored results.
 
 mod changed_run;
+#[cfg(feature = "programs")]
+pub(crate) mod debug;
 
 use std::io::Write;
 use std::path::Path;
@@ -122,18 +124,24 @@ pub fn replay(args: &ReplayArgs) -> Result<ExitCode, CliError> {
     }
     outcome.unapplied(&capsule.loaded).iter().for_each(|reason| say!("squall: {reason}"));
     print_checks(&capsule, &outcome);
-    let run_dir = dir.filter(|_| is_run);
-    let code = if seed == capsule.seed && changed_run::applies(&capsule, &outcome) {
-        changed_run::judge(&capsule, &outcome, run_dir)?
-    } else if seed == capsule.seed && !matches_stored(&capsule, &outcome, run_dir)? {
-        3
-    } else {
-        u8::from(!outcome.as_expected)
-    };
+    let code = exit_code(&capsule, &outcome, dir.filter(|_| is_run))?;
     match dir.filter(|_| has_campaign && !is_one && !args.json) {
         Some(dir) => Ok(ExitCode::from(code.max(verify_folder(args, dir)?))),
         None => Ok(ExitCode::from(code)),
     }
+}
+
+/// Compares a run with the stored one, if that has its seed.
+fn exit_code(capsule: &Capsule, outcome: &Outcome, dir: Option<&Path>) -> Result<u8, CliError> {
+    if outcome.record.seed == capsule.seed {
+        if changed_run::applies(capsule, outcome) {
+            return changed_run::judge(capsule, outcome, dir);
+        }
+        if !matches_stored(capsule, outcome, dir)? {
+            return Ok(3);
+        }
+    }
+    Ok(u8::from(!outcome.as_expected))
 }
 
 /// Prints the failed checks and the caveats. Also prints a notice if the check that the capsule recorded as failing passes in this run.

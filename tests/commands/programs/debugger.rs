@@ -66,6 +66,12 @@ fn gdb_steps_through_the_wrong_reply_of_a_c_node() {
         &commands,
         &["Thread 2 hit Breakpoint 1", "$1 = 7", "returned is $2 = 0", "hit Breakpoint 2"],
     );
+    check(
+        &project,
+        (RUN, " --at 4s"),
+        &["backtrace", "continue"],
+        &["still at 4.000000 s", "in main", "SIGKILL"],
+    );
     let commands = ["set may-write-memory on", "set variable period = 99", "print period", "monitor time"];
     check(
         &project,
@@ -141,9 +147,9 @@ fn the_tutorial_leads_from_a_failing_go_node_to_its_fix() {
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn gdb_reads_the_stack_of_redis() {
     let Some(project) = project("gdb-redis", "redis-server") else { return };
-    let run = ("server/redis-everysec --allow-programs", " --at 1s");
+    let run = ("server/redis-everysec --allow-programs", " --at 0.6s");
     let commands = ["break processCommand", "continue", "backtrace 4", "info threads"];
-    check(&project, run, &commands, &["stands still at 1.0", "readQueryFromClient", "bio_"]);
+    check(&project, run, &commands, &["stands still at 0.6", "readQueryFromClient", "bio_"]);
 }
 
 #[test]
@@ -155,7 +161,7 @@ fn a_command_sees_the_process_and_a_change_is_declared() {
     project.test("--write-scenario test.ron");
     for (options, command, status, expected) in [
         ("--bin sh --node n1 --at 1s", "readlink /proc/$PID/cwd", 0, "/1\n"),
-        ("--bin sh --at 1s", "kill -KILL $PID", 3, "the run has changed"),
+        ("--bin sh --at 1ms", "kill -KILL $PID", 3, "the run has changed"),
         ("--bin sh --at 1s", "false", 2, "--exec failed"),
         ("--bin sh --node m1", "true", 2, "did you mean n1?"),
         ("--bin sh --at 1h", "true", 2, "its last step is --at"),

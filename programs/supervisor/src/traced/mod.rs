@@ -12,7 +12,6 @@ mod arguments;
 #[cfg_attr(target_arch = "aarch64", expect(dead_code, reason = "only x86-64 has the oldest calls"))]
 mod calls;
 mod clock;
-mod core_file;
 mod debugger;
 mod descriptor;
 mod events;

@@ -35,6 +35,8 @@ impl Program {
         );
         let (mut wake_at, reported) = (None, self.refused.len());
         if self.end.is_none() {
+            self.last_image = None;
+            self.crashed_image = None;
             self.clock.set(now);
             self.streams.queue(input);
             self.has_transferred |= self.seat.as_ref().is_some_and(Seat::begin_step);
@@ -60,7 +62,7 @@ impl Program {
             end: self.end.clone(),
             refused: self.refused[reported..].into(),
             opened: std::mem::take(&mut self.opened),
-            image: self.crashed_image.take().or(self.last_image.take()),
+            image: self.crashed_image.or(self.last_image),
         }
     }
 

@@ -1,5 +1,6 @@
 //! Caveats: the reasons to doubt a run's verdict or its numbers. Every command shows them beside its result.
 
+mod fault_names;
 mod text;
 
 use std::cell::LazyCell;
@@ -13,8 +14,8 @@ use sim_core::{Entry, Load, Peer, Target, Time};
 
 use crate::format::schema::Scenario;
 use crate::format::warnings::{Warning, links};
-use crate::runner::fault_names::FaultNames;
 use crate::runner::verdicts::load_interval;
+pub(crate) use fault_names::FaultNames;
 
 /// A reason for doubt. Faults are indexes into the scenario's `faults`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

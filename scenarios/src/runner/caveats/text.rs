@@ -7,7 +7,7 @@ use sim_core::SimDuration;
 
 use super::Caveat;
 use crate::format::warnings::BOOTS_AT_ONCE;
-use crate::runner::fault_names::FaultNames;
+use crate::runner::caveats::FaultNames;
 
 /// Maximum number of faults or services that a sentence names.
 const NAMES_MAX: usize = 12;
@@ -23,7 +23,6 @@ const NO_CONGESTION_CONTROL: &str = "packets were lost with over 14 kB in flight
 
 impl fmt::Display for Caveat {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let paths = |faults: &[usize], names: &FaultNames| list(faults.iter().map(|index| names.get(*index)));
         match self {
             Caveat::UnfinishedWork { subscription, open, total, oldest_ns, overload, drained } => {
                 let work = subscription
@@ -33,7 +32,7 @@ impl fmt::Display for Caveat {
                 f.write_str(&unfinished(&work, *oldest_ns, *overload, *drained))
             }
             Caveat::NoReadAfterFault { faults, names, checks } => {
-                f.write_str(&unread(&paths(faults, names), checks))
+                f.write_str(&unread(&named(faults, names), checks))
             }
             Caveat::FewOperations { check, operations, needed } => {
                 f.write_str(&few(check, *operations, *needed))
@@ -50,23 +49,16 @@ impl fmt::Display for Caveat {
                 "{node} is not ready at the end; to test its recovery, raise `run.recovery` to at least {}",
                 SimDuration(*limit_ns)
             ),
-            Caveat::FaultNeverInjected { faults, names } => {
-                let verb = if faults.len() == 1 { "was" } else { "were" };
-                write!(
-                    f,
-                    "{} {verb} never injected: no trigger fired, or no node was a target",
-                    paths(faults, names)
-                )
-            }
+            Caveat::FaultNeverInjected { faults, names } => f.write_str(&never_injected(faults, names)),
             Caveat::FaultWithoutEffect { faults, names, reason } => {
                 let first = if faults.len() == 1 { "" } else { ", the first" };
-                write!(f, "{} had no effect{first} because {reason}", paths(faults, names))
+                write!(f, "{} had no effect{first} because {reason}", named(faults, names))
             }
             Caveat::DurationIgnored { faults } => {
                 write!(
                     f,
                     "the duration of {} has no effect, because {BOOTS_AT_ONCE}",
-                    paths(faults, &FaultNames::default())
+                    named(faults, &FaultNames::default())
                 )
             }
             Caveat::SurvivesZone { nodes } => f.write_str(&survivors(nodes)),
@@ -162,4 +154,13 @@ fn list(names: impl ExactSizeIterator<Item = String>) -> String {
     let more = names.len().saturating_sub(NAMES_MAX);
     let shown = names.take(NAMES_MAX).collect::<Vec<_>>().join(", ");
     if more > 0 { format!("{shown} and {more} more") } else { shown }
+}
+
+fn named(faults: &[usize], names: &FaultNames) -> String {
+    list(faults.iter().map(|index| names.get(*index)))
+}
+
+fn never_injected(faults: &[usize], names: &FaultNames) -> String {
+    let verb = if faults.len() == 1 { "was" } else { "were" };
+    format!("{} {verb} never injected: no trigger fired, or no node was a target", named(faults, names))
 }

@@ -12,7 +12,7 @@ use sim_core::{Entry, Load, Time};
 use super::{CheckResult, phases};
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::runner::caveats::Caveat;
-use crate::runner::fault_names::FaultNames;
+use crate::runner::caveats::FaultNames;
 
 /// Number of operations from which a pass needs no caveat, if the check tolerates no exception.
 const OPERATIONS_MIN: u64 = 10;

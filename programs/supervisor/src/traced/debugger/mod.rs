@@ -2,6 +2,7 @@
 //!
 //! Breakpoints are in memory only while a thread of that process runs. A forked child thus inherits none.
 
+mod core_file;
 mod session;
 mod target;
 
@@ -17,8 +18,8 @@ use super::arch::debug::{BREAKPOINT, before_breakpoint};
 use super::events::Event;
 use super::state::Id;
 use super::tracee::{Result, Tracee, gone};
-use super::{Program, core_file, memory};
-use crate::inspection::{Inspection, Stopped};
+use super::{Program, memory};
+use crate::inspection::{Inspection, Stopped, Visitor};
 use crate::step::End;
 use session::{Reason, Session};
 
@@ -53,7 +54,21 @@ impl Drop for Debugger {
 
 impl Program {
     pub(crate) fn inspect(&mut self, inspection: Inspection) {
-        *self.debugger.request = Some(inspection);
+        match inspection {
+            Inspection::StopNow(visit) if self.threads.contains_key(&self.root) => {
+                if !self.threads.contains_key(&self.current) {
+                    self.current = self.root;
+                }
+                self.stop(visit);
+            }
+            later => *self.debugger.request = Some(later),
+        }
+    }
+
+    fn stop(&mut self, visit: Visitor) {
+        let image = self.member().image;
+        *self.debugger.session = visit(&self.stopped()).map(|connection| (image, Session::new(connection)));
+        self.pause(Reason::Signal(Signal::SIGTRAP));
     }
 
     /// Runs the current thread until its next event. Returns nothing if it has reached a scheduling point without one.
@@ -62,9 +77,7 @@ impl Program {
         self.last_image = Some(image);
         let is_due = |request: &mut Inspection| matches!(request, Inspection::Stop(own, _) if *own == image);
         if let Some(Inspection::Stop(_, visit)) = self.debugger.request.take_if(is_due) {
-            *self.debugger.session =
-                visit(&self.stopped()).map(|connection| (image, Session::new(connection)));
-            self.pause(Reason::Signal(Signal::SIGTRAP));
+            self.stop(visit);
         }
         while let Some(session) = self.debugger.session(image) {
             if session.is_interrupted() {

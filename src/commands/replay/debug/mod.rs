@@ -106,10 +106,7 @@ fn visit(capsule: &Capsule, moment: Moment, tool: Tool) -> Result<Outcome, CliEr
     let Moment { after, image, node, at } = moment;
     let (sender, results) = mpsc::channel();
     let visitor = Box::new(move |stopped: &Stopped| {
-        say!(
-            "squall: {node} stands still at {:.6} s, before its next step, and the cluster waits",
-            at.as_secs_f64()
-        );
+        say!("squall: {node} stands still at {:.6} s, and the cluster waits", at.as_secs_f64());
         let (connection, result) = match tool.start(stopped) {
             Ok((connection, child)) => (connection, Ok(child)),
             Err(reason) => (None, Err(reason)),

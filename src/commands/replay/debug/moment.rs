@@ -2,7 +2,7 @@
 
 use scenarios::__private::{Outcome, ValidScenario, replay};
 use scenarios::programs::__private::inspection::{self, Plan, ProcessStep};
-use sim_core::__private::nearest;
+use sim_core::__private::{ProcessEvent, nearest};
 use sim_core::{Peer, SimDuration, Time};
 
 /// A busy process takes several steps for one piece of work. They are at most this far apart, and this long in all.
@@ -19,7 +19,7 @@ pub(super) struct Survey {
 /// See [`Plan::Stop`].
 pub(super) struct Moment {
     pub(super) after: usize,
-    pub(super) image: u32,
+    pub(super) image: Option<u32>,
     pub(super) node: String,
     pub(super) at: Time,
 }
@@ -77,6 +77,11 @@ impl Survey {
         let name = self.outcome.record.name_of(node);
         let last =
             self.steps_of(node).next_back().ok_or_else(|| format!("{name} has no server of its own"))?;
+        if let Some(at) = at
+            && let Some(step) = self.final_step(node, at)
+        {
+            return Ok(Moment { after: step.index, image: None, node: name, at });
+        }
         let step = match (at, failure) {
             (Some(at), _) => self.steps_of(node).find(|step| step.at >= at).ok_or_else(|| {
                 format!(
@@ -93,12 +98,7 @@ impl Survey {
             }
         };
         let first = if at.is_some() { step } else { self.start_of_work(step) };
-        Ok(Moment {
-            after: first.index,
-            image: step.of.image.expect("a thread has run"),
-            node: name,
-            at: first.at,
-        })
+        Ok(Moment { after: first.index, image: step.of.image, node: name, at: first.at })
     }
 
     /// Returns the step that ends the run, or that gives the wrong reply, or that gets the request without a reply.
@@ -121,6 +121,16 @@ impl Survey {
                 && chain(*index).find_map(|cause| self.lines[cause].operation) == operation
         })?;
         steps_at(request)?.find(|step| step.lines > request)
+    }
+
+    /// Returns the last step of a process that exists at `at`, and never runs again.
+    fn final_step(&self, node: Peer, at: Time) -> Option<&Step> {
+        let step = self.steps_of(node).rfind(|step| step.at < at).filter(|step| !step.of.is_last)?;
+        let record = &self.outcome.record;
+        let mut later = record.lives.iter().filter(|change| change.node == node && change.at > step.at);
+        let death = later.find(|change| matches!(change.life, ProcessEvent::Crashed | ProcessEvent::Halted));
+        let rest = at..=death.map_or(record.ended, |death| death.at);
+        (!rest.is_empty() && !self.steps_of(node).any(|next| rest.contains(&next.at))).then_some(step)
     }
 
     fn start_of_work<'a>(&'a self, last: &'a Step) -> &'a Step {

@@ -5,10 +5,10 @@ use std::io::{self, Write};
 
 use nix::libc;
 
-use super::arch::debug::{MACHINE, core_registers};
-use super::memory::{self, Span};
-use super::state::Id;
-use super::tracee::Tracee;
+use crate::traced::arch::debug::{MACHINE, core_registers};
+use crate::traced::memory::{self, Span};
+use crate::traced::state::Id;
+use crate::traced::tracee::Tracee;
 
 const HEADER_BYTES: u16 = 64;
 const SEGMENT_HEADER_BYTES: u16 = 56;
