@@ -241,7 +241,7 @@ fn resolve(bin: &str, args: &[String], variables: Variables) -> Result<Admitted,
         hashes.extend(contents.map(|contents| content_hash(&contents)));
         command.args.push(absolute.unwrap_or_else(|| arg.clone()));
     }
-    command.sources = sources::folder_of(&command, contents.starts_with(b"#!"));
+    command.sources = sources::folders_of(&command, contents.starts_with(b"#!"));
     command.check().map_err(|error| error.to_string())?;
     Ok(Admitted { command, hash: content_hash(&hashes) })
 }

@@ -23,12 +23,15 @@ fn hash(path: &Path) -> Option<u64> {
     *hashes().entry(path.into()).or_insert_with(read)
 }
 
-/// Returns the folder of a script, which is the program itself or else the first file among its arguments.
-pub(crate) fn folder_of(command: &Command, is_script: bool) -> Option<PathBuf> {
+/// Returns the folder of a script, which is the program itself or else the first file among its arguments. Some
+/// runtimes follow links and `..` before they import, so the real folder comes too.
+pub(crate) fn folders_of(command: &Command, is_script: bool) -> Vec<PathBuf> {
     let mut files = command.args.iter().map(Path::new).filter(|arg| arg.is_absolute() && arg.is_file());
     let main = files.next().filter(|_| !is_script).unwrap_or(&command.program);
+    let real = main.canonicalize().ok().filter(|real| real != main);
+    let folders = [main].into_iter().chain(real.as_deref()).filter_map(Path::parent);
     // Below the root are all files of the system.
-    main.parent().filter(|folder| folder.parent().is_some()).map(Path::to_owned)
+    folders.filter(|folder| folder.parent().is_some()).map(Path::to_owned).collect()
 }
 
 /// Notes the files that a run has opened.
@@ -52,14 +55,15 @@ pub(crate) fn of(command: &Command, words: &[&str], stored: &[&str]) -> Vec<(Str
     let named: BTreeMap<&Path, &str> = paths.zip(words.iter().copied()).collect();
     let mut files =
         Vec::from_iter(named.iter().filter_map(|(path, name)| Some((name.to_string(), hash(path)?))));
-    let Some(folder) = &command.sources else { return files };
     let is_below = |name: &Path| name.components().all(|part| matches!(part, Component::Normal(_)));
     let modules =
         stored.iter().filter(|name| !words.contains(name)).map(Path::new).filter(|name| is_below(name));
-    note(&Vec::from_iter(modules.map(|name| folder.join(name))));
-    for (path, hash) in hashes().iter().filter(|(path, _)| !named.contains_key(path.as_path())) {
-        let name = path.strip_prefix(folder).ok().filter(|name| is_below(name)).and_then(Path::to_str);
-        files.extend(name.filter(|name| !words.contains(name)).map(String::from).zip(*hash));
+    for folder in &command.sources {
+        note(&Vec::from_iter(modules.clone().map(|name| folder.join(name))));
+        for (path, hash) in hashes().iter().filter(|(path, _)| !named.contains_key(path.as_path())) {
+            let name = path.strip_prefix(folder).ok().filter(|name| is_below(name)).and_then(Path::to_str);
+            files.extend(name.filter(|name| !words.contains(name)).map(String::from).zip(*hash));
+        }
     }
     files
 }

@@ -72,7 +72,10 @@ pub fn report(result: Result<(), Nondeterminism>) -> Option<ExitCode> {
 pub fn no_failure(args: &ScenarioArgs, seed: u64, reason: &str) -> Result<ExitCode, CliError> {
     let stored = crate::commands::replay::load_run(&args.scenario, &args.set).ok().filter(|capsule| {
         let is_own = capsule.build.is_none() && !registry::is_built_in(&capsule.loaded.scenario.model);
-        is_own && capsule.seed == seed && capsule.fingerprint.is_some()
+        is_own
+            && !capsule.loaded.has_changed_programs
+            && capsule.seed == seed
+            && capsule.fingerprint.is_some()
     });
     let code = confirm(&stored).ok_or_else(|| cli_error(reason))?;
     say!("squall: if you have changed the capsule, remove its line `fingerprint`");

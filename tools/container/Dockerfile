@@ -8,7 +8,7 @@ COPY . .
 RUN cargo xtask wheel
 
 FROM python:3.13-slim-bookworm
-ARG PACKAGES="gcc golang-go libc6-dev nodejs redis-server"
+ARG PACKAGES="gcc gdb golang-go libc6-dev nodejs redis-server"
 # hadolint ignore=SC2086
 RUN apt-get update && apt-get install --yes --no-install-recommends $PACKAGES && rm -rf /var/lib/apt/lists/*
 RUN --mount=from=build,source=/source/target/wheels,target=/wheels pip install --no-cache-dir --no-index /wheels/*.whl

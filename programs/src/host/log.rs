@@ -10,7 +10,7 @@ use sim_core::{SimDuration, Time};
 use super::{Ctx, Timer};
 use crate::diagnosis::{Diagnosis, shortened};
 use crate::signs::{Sign, is_of_traceback, report_of};
-use crate::state::MARKER;
+use crate::state::{self, MARKER};
 
 /// Number of last lines that a diagnosis shows, and of lines of a report.
 const LAST_LINES: usize = 12;
@@ -36,7 +36,7 @@ pub(super) struct Log {
 impl Log {
     /// Returns the lines that `bytes` complete.
     pub(super) fn split(&mut self, bytes: &[u8]) -> Vec<Vec<u8>> {
-        take_lines(&mut self.unfinished, bytes)
+        take_log_lines(&mut self.unfinished, bytes)
     }
 
     /// Logs an unfinished line that has no use for its end.
@@ -117,9 +117,25 @@ pub fn take_lines(unfinished: &mut Vec<u8>, bytes: &[u8]) -> Vec<Vec<u8>> {
     pieces.map(|next| mem::replace(unfinished, next.to_vec())).collect()
 }
 
+/// Like [`take_lines`], but a state line needs no newline.
+pub fn take_log_lines(unfinished: &mut Vec<u8>, bytes: &[u8]) -> Vec<Vec<u8>> {
+    let mut lines = take_lines(unfinished, bytes);
+    if bytes.ends_with(b"}") && state::is_whole(&String::from_utf8_lossy(unfinished)) {
+        lines.push(mem::take(unfinished));
+    }
+    lines
+}
+
 #[cfg(test)]
 mod tests {
-    use super::take_lines;
+    use super::{take_lines, take_log_lines};
+
+    #[test]
+    fn a_state_line_ends_with_its_object() {
+        let mut unfinished = Vec::new();
+        assert!(take_log_lines(&mut unfinished, br#"@squall {"assert": {"a": false}"#).is_empty());
+        assert_eq!(take_log_lines(&mut unfinished, b"}").len(), 1);
+    }
 
     #[test]
     fn a_line_may_arrive_in_pieces() {

@@ -21,7 +21,7 @@ use crate::state::{Breach, ReportedState};
 use crate::workload::exchange::{Exchange, Progress};
 use crate::{consent, sources};
 use log::Log;
-pub use log::take_lines;
+pub use log::{take_lines, take_log_lines};
 pub use setup::SETUP_TIMEOUT;
 use setup::Setup;
 

@@ -112,11 +112,10 @@ impl Line {
         if line.from.is_some() && line.log.is_none() {
             return Err("has \"from\" without \"log\"".into());
         }
-        match line
-            .values
-            .keys()
-            .find(|name| !is_name(name) || ["role", "term", "log", "commit"].contains(&name.as_str()))
-        {
+        match line.values.keys().find(|name| {
+            !is_name(name)
+                || ["role", "term", "log", "commit", "committed", "stderr"].contains(&name.as_str())
+        }) {
             Some(name) if is_name(name) => {
                 Err(format!("has \"{name}\" within \"values\"; move it out, or rename it"))
             }
@@ -142,13 +141,20 @@ impl Entry {
     }
 }
 
+/// Returns whether a text is a state line that lacks only its newline.
+pub(crate) fn is_whole(text: &str) -> bool {
+    Line::all_in(text).is_ok_and(|lines| !lines.is_empty())
+}
+
 /// Returns whether the marker between two texts is meant to begin a state.
 fn is_state(before: &str, rest: &str) -> bool {
+    let is_within_quotes = ['"', '\'', '`'].iter().any(|quote| before.matches(*quote).count() % 2 == 1);
     match before.chars().next_back() {
         // A traceback may show the code that prints the line. A logger that quotes it must not go unnoticed.
         Some('"' | '\'' | '`') => rest.starts_with("{\\\""),
         Some(last) if last.is_alphanumeric() => rest.starts_with("{\""),
-        Some(_) => !rest.is_empty(),
+        Some(_) if is_within_quotes => rest.starts_with("{\"") || rest.starts_with("{\\\""),
+        Some(_) => rest.contains(['{', '[', '=']),
         None => true,
     }
 }

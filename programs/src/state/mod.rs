@@ -13,8 +13,8 @@ use serde_json::Value as Json;
 use sim_core::__private::Record;
 
 use crate::message::intern;
-pub(crate) use line::MARKER;
 use line::{Line, quoted};
+pub(crate) use line::{MARKER, is_whole};
 use log::{Change, Log};
 
 const MALFORMED: &str = "bad state line";
@@ -97,7 +97,7 @@ impl Breach {
 }
 
 impl ReportedState {
-    /// Reads a line of the log of `node`, and calls `set_status` with a new role or term.
+    /// Reads a line of the log of `node`, and calls `set_status` with a new role or term. Returns whether it is a state line.
     ///
     /// # Errors
     /// If it is a state line that is malformed or breaks an invariant.
@@ -107,9 +107,11 @@ impl ReportedState {
         node: &str,
         reports: &mut Reports,
         mut set_status: impl FnMut(&'static str, u64),
-    ) -> Result<(), Breach> {
+    ) -> Result<bool, Breach> {
         let lines = Line::all_in(text).map_err(Breach::malformed)?;
-        lines.into_iter().try_for_each(|line| self.apply(line, node, reports, &mut set_status))
+        let is_state = !lines.is_empty();
+        lines.into_iter().try_for_each(|line| self.apply(line, node, reports, &mut set_status))?;
+        Ok(is_state)
     }
 
     fn apply(
@@ -131,6 +133,12 @@ impl ReportedState {
             self.check_raft(node, &change, had_led, old_commit, &mut reports.raft)?;
         }
         reports.check(line, node)
+    }
+
+    /// Returns whether the process has reported a replicated log.
+    #[must_use]
+    pub fn has_log(&self) -> bool {
+        self.log.is_some()
     }
 
     /// Returns a number that is higher for a log that is more up to date (Raft §5.4.1).

@@ -77,7 +77,14 @@ fn a_malformed_line_gets_its_reason_and_proves_no_bug() {
 
 #[test]
 fn a_mention_is_no_state_line() {
-    for text in [r#"    log("@squall " + text)"#, "root@squall {", "@squalls {", "see @squall"] {
+    for text in [
+        r#"    log("@squall " + text)"#,
+        "root@squall {",
+        "@squalls {",
+        "see @squall",
+        "sending @squall state",
+        r#"    print(f"[{me}] @squall {json.dumps(s)}")"#,
+    ] {
         ReportedState::default().read(text, "a", &mut Reports::default(), |_, _| ()).expect(text);
     }
 }

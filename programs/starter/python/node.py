@@ -128,7 +128,7 @@ class Node:
         sys.stderr.write(text + "\n")
 
     def report(self, **state: Any) -> None:
-        """Shows Squall this node's state, as in `report(role="leader", term=2)` or `report(agree={"slot 7": value})`."""
+        """Reports this node's state, as in `report(role="leader", term=2)` or `report(agree={"slot 7": value})`."""
         self.log("@squall " + json.dumps(state))
 
     def save(self, record: Any) -> None:

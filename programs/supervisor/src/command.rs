@@ -27,9 +27,9 @@ pub struct Command {
     /// Whether a write to standard error is a scheduling point.
     #[doc(hidden)]
     pub switches_at_logs: bool,
-    /// The folder whose files [`Step::opened`](crate::Step::opened) lists.
+    /// The folders whose files [`Step::opened`](crate::Step::opened) lists.
     #[doc(hidden)]
-    pub sources: Option<PathBuf>,
+    pub sources: Vec<PathBuf>,
 }
 
 /// The resources that a program may use before the supervisor ends it.
@@ -58,7 +58,7 @@ impl Command {
             limits,
             path: Vec::new(),
             switches_at_logs: false,
-            sources: None,
+            sources: Vec::new(),
         }
     }
 }

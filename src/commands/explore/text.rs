@@ -125,7 +125,7 @@ fn failures(loaded: &ValidScenario, result: &Exploration, all: bool) -> String {
         format!("  seed {}: {}\n    {again}\n", run.seed, reasons.join("; "))
     };
     let more = result.failed() - listed.len() as u64;
-    let more = (more > 0).then(|| format!("  … and {more} more; use --json or --out for the full list\n"));
+    let more = (more > 0).then(|| format!("  … and {more} more; use --json for the full list\n"));
     listed.iter().map(lines).chain(more).collect()
 }
 

@@ -32,20 +32,26 @@ pub(super) fn judge(capsule: &Capsule, outcome: &Outcome, dir: Option<&Path>) ->
         return Ok(3);
     }
     let check = capsule.check.clone().or_else(|| out_dir::failed_check(dir?));
-    let has_failed = check.is_some();
-    let passes = match check {
-        Some(check) if outcome.verdict() != "fail" => passes_nearby(capsule, &check)?,
-        _ => outcome.verdict() == "pass",
-    };
+    // A released `run.capsule` names no check.
+    let may_have_failed = check.is_some() || capsule.build.is_some() && dir.is_none();
+    let passes = outcome.verdict() == "pass"
+        && (!may_have_failed || passes_nearby(&Capsule { check, ..capsule.clone() }, outcome)?);
+    for undecided in outcome
+        .checks
+        .iter()
+        .filter(|check| outcome.verdict() == "unknown" && check.verdict.word() == "unknown")
+    {
+        say!("squall: {} has no verdict: {}", undecided.name, undecided.detail);
+    }
     // Without an edit, a failure that is gone is lost, and not fixed.
-    let is_explained = is_edited || capsule.build.is_some() && !(has_failed && passes);
+    let is_explained = is_edited || capsule.build.is_some() && !(may_have_failed && passes);
     Ok(if is_explained { u8::from(!passes) } else { 3 })
 }
 
-/// Searches the runs near a capsule's for its failure, and saves the first that has it.
-fn passes_nearby(capsule: &Capsule, check: &str) -> Result<bool, CliError> {
-    say!("squall: searching nearby seeds and times for a run that fails {check}");
-    let state = Capsule { check: Some(check.into()), ..capsule.clone() }.recheck();
+/// Searches the runs near a capsule's for a failure, and saves the first.
+fn passes_nearby(capsule: &Capsule, outcome: &Outcome) -> Result<bool, CliError> {
+    say!("squall: searching nearby seeds and times for a run that fails");
+    let state = capsule.confirm_pass(outcome);
     match state {
         Recheck::Moved(runs) if capsule.loaded.has_changed_programs => say!(
             "squall: it no longer fails, in this run and {runs} nearby; any edit can hide a race, so also test more seeds"
@@ -55,6 +61,7 @@ fn passes_nearby(capsule: &Capsule, check: &str) -> Result<bool, CliError> {
     if let Recheck::FailsNearby(found, _) = &state {
         let path = format!("nearby-{}-{}.capsule", &found.loaded.hash[..8], found.seed);
         write_atomic(Path::new(&path), found.to_text().as_bytes())?;
+        say!("squall: {}", found.loaded.scenario.about);
         say!("squall: replay it with: {}", command("replay", &path, &[], None));
     }
     Ok(matches!(state, Recheck::Moved(_)))

@@ -141,6 +141,9 @@ fn exit_code(capsule: &Capsule, outcome: &Outcome, dir: Option<&Path>) -> Result
             return Ok(3);
         }
     }
+    if capsule.loaded.has_changed_programs && outcome.as_expected && outcome.verdict() == "fail" {
+        say!("squall: the changed program still fails; the exit code is 0, because the capsule expects that");
+    }
     Ok(u8::from(!outcome.as_expected))
 }
 

@@ -207,7 +207,7 @@ impl Host {
         let Ok(running) = &self.state else { return };
         running.services.state.show(view);
         if let Some(line) = running.services.last_line() {
-            view.put("log", line);
+            view.put(if running.services.state.has_log() { "stderr" } else { "log" }, line);
         }
     }
 

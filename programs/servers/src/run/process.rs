@@ -4,7 +4,7 @@ use std::mem;
 use std::net::Ipv4Addr;
 
 use programs::__private::inspection::{self, Subject};
-use programs::take_lines;
+use programs::__private::take_log_lines;
 use supervisor::{Clocks, End, Machine, Process, Stalled};
 
 use super::diagnosis::Diagnosis;
@@ -101,7 +101,7 @@ impl Supervised {
         self.refused.extend(step.refused);
         let [stdout, stderr] = [(0, &step.stdout), (1, &step.stderr)].map(|(stream, bytes)| {
             let unfinished = &mut self.unfinished[stream];
-            let mut lines = take_lines(unfinished, bytes);
+            let mut lines = take_log_lines(unfinished, bytes);
             if !unfinished.is_empty() && (step.end.is_some() || unfinished.len() > LINE_BYTES_MAX) {
                 lines.push(mem::take(unfinished));
             }

@@ -28,8 +28,9 @@ pub(super) struct Services {
     /// Whether a call has failed because of the disk since a server last ended.
     has_disk_error: bool,
     role: &'static str,
-    /// What the commands have reported since the server started.
+    /// What the commands have reported, until one of the `reporters` starts again.
     pub(super) state: ReportedState,
+    reporters: Vec<Role>,
     /// The times at which a server has ended in this life of the node.
     exits: Vec<u64>,
     /// The last lines of the latest server that has ended.
@@ -70,6 +71,7 @@ impl Services {
             has_disk_error: false,
             role: "",
             state: ReportedState::default(),
+            reporters: Vec::new(),
             exits: Vec::new(),
             last_words: Vec::new(),
         };
@@ -143,9 +145,13 @@ impl Services {
             for line in output.iter().flat_map(|output| output.stdout.iter().chain(&output.stderr)) {
                 self.read(role, &process.name, line, site, ctx);
                 let reports = &mut site.session.shared().reports;
-                self.state
+                let is_state = self
+                    .state
                     .read(line, &site.node().name, reports, |role, term| ctx.status(role, term))
                     .map_err(|breach| Diagnosis::of_state(&process.name, &breach, line))?;
+                if is_state && !self.reporters.contains(&role) {
+                    self.reporters.push(role);
+                }
             }
             output
                 .iter()
@@ -204,7 +210,6 @@ impl Services {
         let node = site.node();
         let job: Option<&Job> = match role {
             Role::Server => {
-                self.state = ReportedState::default();
                 node.versions.iter().rfind(|(from, _)| from.0 <= site.now.monotonic).map(|(_, job)| job)
             }
             Role::Sidecar(index) => node.sidecars.get(index),
@@ -214,6 +219,9 @@ impl Services {
         };
         if let Some(job) = job {
             let is_server = matches!(role, Role::Server | Role::Sidecar(_));
+            if is_server && self.reporters.contains(&role) {
+                self.state = ReportedState::default();
+            }
             let mut process = Supervised::spawn(&site.machine, job, ctx.rng().bits(), site.now, is_server)?;
             let sidecar = if let Role::Sidecar(index) = role { Some(index) } else { None };
             process.subject = is_server.then_some(Subject { node: ctx.me(), sidecar });

@@ -81,7 +81,7 @@ impl Program {
     }
 
     pub(super) fn note_source(&mut self, path: &Path) {
-        if self.command.sources.as_ref().is_some_and(|folder| path.starts_with(folder)) {
+        if self.command.sources.iter().any(|folder| path.starts_with(folder)) {
             self.opened.push(path.into());
         }
     }

@@ -17,7 +17,7 @@ use crate::format::validated::ValidScenario;
 use crate::runner::deadlines::count_from_last_fault;
 use crate::runner::failure_predicate::{failure_title, validation_error};
 use crate::runner::parallel::{par_filter, par_find_first};
-use crate::runner::{Outcome, attempt, panics};
+use crate::runner::{CheckResult, Outcome, attempt, panics};
 use crate::search::hunt::judges;
 
 /// Minimum and maximum number of nearby runs.
@@ -63,6 +63,21 @@ impl Capsule {
     #[must_use]
     pub fn recheck(&self) -> Recheck {
         self.recheck_until(&|| false).expect("only a stop leaves it open")
+    }
+
+    /// Searches the runs near a capsule's, whose own run now passes with `outcome`. Other checks count too, because a
+    /// wrong fix can trade one failure for another. Only conclusive runs count as passes.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn confirm_pass(&self, outcome: &Outcome) -> Recheck {
+        let nearby = Nearby { has_all_checks: true, ..Nearby::of(self, outcome) };
+        match nearby.search(&|| false).expect("only a stop leaves it open") {
+            Ok((capsule, failure)) => Recheck::FailsNearby(Box::new(capsule), failure),
+            Err(0) => {
+                Recheck::Stale(vec!["no nearby run has its faults, its interventions and a verdict".into()])
+            }
+            Err(conclusive) => Recheck::Moved(conclusive),
+        }
     }
 
     /// Like [`Capsule::recheck`], but returns `None` if `is_over` ends the search before it finds a failure.
@@ -139,6 +154,8 @@ struct Nearby<'a> {
     events_max: u64,
     /// False for a check such as availability, which a longer fault can break in a sound system. Only the seed varies.
     varies_timing: bool,
+    /// Whether a run must also pass the checks that the capsule does not name.
+    has_all_checks: bool,
 }
 
 impl<'a> Nearby<'a> {
@@ -152,6 +169,7 @@ impl<'a> Nearby<'a> {
             runs: (EVENTS / events).clamp(RUNS.0, runs_max),
             events_max: events.saturating_mul(GROWTH_MAX).max(EVENTS_PER_RUN_MIN),
             varies_timing: saved.check.as_ref().is_some_and(|check| judges(&saved.loaded, check)),
+            has_all_checks: false,
         }
     }
 
@@ -168,6 +186,23 @@ impl<'a> Nearby<'a> {
         }
     }
 
+    fn judge(&self, loaded: &ValidScenario, outcome: Outcome) -> Result<Vec<String>, Failure> {
+        if self.has_all_checks {
+            if outcome.checks.iter().any(|check| self.is_failure(check)) {
+                return Err(Failure::Check(Box::new(outcome)));
+            }
+            if outcome.verdict() == "unknown" {
+                return Ok(vec!["it has no verdict".into()]);
+            }
+        }
+        self.saved.judge(loaded, outcome)
+    }
+
+    /// Returns whether a check fails for another reason than the search's own changes.
+    fn is_failure(&self, check: &CheckResult) -> bool {
+        check.verdict.is_fail() && (!self.varies_timing || judges(&self.saved.loaded, &check.name))
+    }
+
     /// Judges one run like [`Capsule::judge`]. Returns `None` if it is invalid or too long.
     fn run(&self, number: u64) -> Option<Result<Vec<String>, Failure>> {
         let (mut scenario, seed) = self.scenario_and_seed(number);
@@ -181,7 +216,7 @@ impl<'a> Nearby<'a> {
         // A fault that now ends later must not make a sound system miss a deadline.
         count_from_last_fault(&loaded.scenario, &mut outcome);
         let is_whole = outcome.checks.iter().all(|check| check.name != limits::CHECK);
-        is_whole.then(|| self.saved.judge(&loaded, outcome))
+        is_whole.then(|| self.judge(&loaded, outcome))
     }
 
     /// Returns the first run that fails, or else the number of runs that pass conclusively. Returns `None` if `is_over`
@@ -209,13 +244,16 @@ impl<'a> Nearby<'a> {
         let (mut scenario, seed) = self.scenario_and_seed(number);
         let loaded = ValidScenario::bare(scenario.clone());
         let outcome = attempt(&loaded, seed);
-        let (fingerprint, check) = (Some(outcome.record.fingerprint), self.saved.check.clone());
+        let (fingerprint, mut check) = (Some(outcome.record.fingerprint), self.saved.check.clone());
         // The saved description is of another run.
-        let failed = outcome.checks.iter().filter(|result| result.verdict.is_fail());
+        let failed = outcome.checks.iter().filter(|result| self.is_failure(result));
         if let Some(failed) = failed.min_by_key(|result| Some(&result.name) != check.as_ref()) {
             scenario.about = failure_title(failed);
+            if self.has_all_checks {
+                check = Some(failed.name.clone());
+            }
         }
-        let failure = self.saved.judge(&loaded, outcome).err()?;
+        let failure = self.judge(&loaded, outcome).err()?;
         let loaded =
             ValidScenario { seed: Some(seed), ..ValidScenario::of(&self.saved.loaded.name, scenario) };
         Some((Capsule { loaded, seed, fingerprint, check, build: None }, failure))

@@ -12,10 +12,11 @@ use clap::{Args, ValueHint};
 use scenarios::__private::replay::{self, command};
 use scenarios::__private::{Capsule, Outcome, visible};
 use scenarios::programs::__private::inspection::{self, Connection, Plan, Stopped};
+use sim_core::{SimDuration, Time};
 
 use crate::cli::arguments::ScenarioArgs;
 use crate::cli::error::{CliError, cli_error};
-use crate::commands::replay::{load_run, parse_time};
+use crate::commands::replay::load_run;
 use moment::{Moment, Survey};
 
 /// Options of `debug`.
@@ -32,7 +33,7 @@ pub struct DebugArgs {
     node: Option<String>,
     /// Stop before the node's first step from this time on, as in 2.5s [default: the step that goes wrong]
     #[arg(long, value_name = "TIME")]
-    at: Option<String>,
+    at: Option<SimDuration>,
     #[command(flatten)]
     tool: Tool,
 }
@@ -76,7 +77,7 @@ pub fn debug(args: &DebugArgs) -> Result<ExitCode, CliError> {
             "`debug` cannot stop a program that runs on the wall clock: {reason}"
         )));
     }
-    let at = args.at.as_deref().map(parse_time).transpose()?;
+    let at = args.at.map(|at| Time::ZERO + at);
     say!("squall: {} with seed {}", capsule.loaded.name, capsule.seed);
     crate::cli::determinism_guard::warn_of_binaries(&capsule.loaded);
 
@@ -116,8 +117,8 @@ fn visit(capsule: &Capsule, moment: Moment, tool: Tool) -> Result<Outcome, CliEr
     });
     let run = || replay::follow(&capsule.loaded, capsule.seed, &mut |_| ());
     let outcome = inspection::with_plan(Plan::Stop { after, image, visitor }, run);
-    // A run that has missed its stop has another fingerprint.
-    if let Some(mut gdb) = results.try_recv().unwrap_or(Ok(None)).map_err(cli_error)? {
+    let missed = |_| Err("the process is not there at that moment; choose another with --at TIME".into());
+    if let Some(mut gdb) = results.try_recv().unwrap_or_else(missed).map_err(cli_error)? {
         gdb.wait().map_err(|error| cli_error(format!("gdb: {error}")))?;
     }
     Ok(outcome)
@@ -142,9 +143,15 @@ impl Tool {
 fn execute(line: &str, stopped: &Stopped) -> Result<(), String> {
     match Command::new("/bin/sh").args(["-c", line]).env("PID", stopped.pid.to_string()).status() {
         Ok(status) if status.success() => Ok(()),
-        Ok(status) => Err(format!(
-            "the command of --exec failed ({status}); it can read the process, but not attach to it, so py-spy needs --nonblocking"
-        )),
+        Ok(status) => {
+            let attaches = line.contains("py-spy") && !line.contains("--nonblocking");
+            let advice = if attaches {
+                "; no tool can attach to the process, so py-spy needs --nonblocking"
+            } else {
+                ""
+            };
+            Err(format!("the command of --exec failed ({status}){advice}"))
+        }
         Err(error) => Err(format!("--exec: {error}")),
     }
 }

@@ -105,7 +105,10 @@ impl Survey {
     fn failure(&self) -> Option<&Step> {
         if let Some(violation) = &self.outcome.record.violation {
             let end = self.steps.iter().rfind(|step| step.of.is_last && step.at == violation.at);
-            return end.or_else(|| self.steps_of(violation.node).next_back());
+            let own = |step: &&Step| step.of.subject.node == violation.node && step.at == violation.at;
+            return end
+                .or_else(|| self.steps.iter().rfind(own))
+                .or_else(|| self.steps_of(violation.node).next_back());
         }
         let operation = Some(self.outcome.blamed()?);
         let chain = |index: usize| std::iter::successors(Some(index), |index| self.lines[*index].cause);

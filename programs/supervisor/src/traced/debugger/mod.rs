@@ -55,9 +55,9 @@ impl Drop for Debugger {
 impl Program {
     pub(crate) fn inspect(&mut self, inspection: Inspection) {
         match inspection {
-            Inspection::StopNow(visit) if self.threads.contains_key(&self.root) => {
+            Inspection::StopNow(visit) if let Some(&first) = self.threads.keys().next() => {
                 if !self.threads.contains_key(&self.current) {
-                    self.current = self.root;
+                    self.current = first;
                 }
                 self.stop(visit);
             }
