@@ -153,7 +153,9 @@ fn is_state(before: &str, rest: &str) -> bool {
         // A traceback may show the code that prints the line. A logger that quotes it must not go unnoticed.
         Some('"' | '\'' | '`') => rest.starts_with("{\\\""),
         Some(last) if last.is_alphanumeric() => rest.starts_with("{\""),
-        Some(_) if is_within_quotes => rest.starts_with("{\"") || rest.starts_with("{\\\""),
+        Some(_) if is_within_quotes => {
+            rest.strip_prefix('{').is_some_and(|fields| fields.trim_start().starts_with(['"', '\\']))
+        }
         Some(_) => rest.contains(['{', '[', '=']),
         None => true,
     }

@@ -97,7 +97,7 @@ impl Breach {
 }
 
 impl ReportedState {
-    /// Reads a line of the log of `node`, and calls `set_status` with a new role or term. Returns whether it is a state line.
+    /// Reads a line of the log of `node`, and calls `set_status` with a new role or term.
     ///
     /// # Errors
     /// If it is a state line that is malformed or breaks an invariant.
@@ -107,11 +107,9 @@ impl ReportedState {
         node: &str,
         reports: &mut Reports,
         mut set_status: impl FnMut(&'static str, u64),
-    ) -> Result<bool, Breach> {
+    ) -> Result<(), Breach> {
         let lines = Line::all_in(text).map_err(Breach::malformed)?;
-        let is_state = !lines.is_empty();
-        lines.into_iter().try_for_each(|line| self.apply(line, node, reports, &mut set_status))?;
-        Ok(is_state)
+        lines.into_iter().try_for_each(|line| self.apply(line, node, reports, &mut set_status))
     }
 
     fn apply(

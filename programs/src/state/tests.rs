@@ -96,6 +96,7 @@ fn a_logger_hides_no_state_line() {
         r#"[n0]@squall: {"assert": {"a": false}} (main.go:7)"#,
         r#"@squall {"values": {"a": "@squall {"}}torn@squall {"assert": {"a": false}}"#,
         r#"{"msg": "@squall {\"term\": 1}"}"#,
+        r#"can't vote @squall { "assert": {"a": false}}"#,
         "12:00 @squall role=leader",
     ] {
         let breach =

@@ -205,9 +205,12 @@ impl Host {
 
     pub(crate) fn show(&self, view: &mut StateView<'_>) {
         let Ok(running) = &self.state else { return };
-        running.services.state.show(view);
+        running.services.states().for_each(|state| state.show(view));
         if let Some(line) = running.services.last_line() {
-            view.put(if running.services.state.has_log() { "stderr" } else { "log" }, line);
+            view.put(
+                if running.services.states().any(|state| state.has_log()) { "stderr" } else { "log" },
+                line,
+            );
         }
     }
 
@@ -331,7 +334,8 @@ impl Node for Host {
     }
 
     fn progress(&self) -> u64 {
-        self.state.as_ref().map_or(0, |running| running.services.state.progress())
+        let states = self.state.iter().flat_map(|running| running.services.states());
+        states.map(|state| state.progress()).max().unwrap_or(0)
     }
 
     fn message_bytes(message: &Message) -> u32 {

@@ -1,5 +1,7 @@
 //! The commands that run on a node, in their order: the server, its probe, its sidecars, and those that form the cluster.
 
+use std::collections::BTreeMap;
+
 use programs::__private::ReportedState;
 use programs::__private::inspection::Subject;
 use programs::{intern, shortened};
@@ -28,16 +30,15 @@ pub(super) struct Services {
     /// Whether a call has failed because of the disk since a server last ended.
     has_disk_error: bool,
     role: &'static str,
-    /// What the commands have reported, until one of the `reporters` starts again.
-    pub(super) state: ReportedState,
-    reporters: Vec<Role>,
+    /// What each command has reported since it started.
+    states: BTreeMap<Role, ReportedState>,
     /// The times at which a server has ended in this life of the node.
     exits: Vec<u64>,
     /// The last lines of the latest server that has ended.
     last_words: Vec<String>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Role {
     Server,
     Sidecar(usize),
@@ -70,8 +71,7 @@ impl Services {
             phase,
             has_disk_error: false,
             role: "",
-            state: ReportedState::default(),
-            reporters: Vec::new(),
+            states: BTreeMap::new(),
             exits: Vec::new(),
             last_words: Vec::new(),
         };
@@ -119,6 +119,10 @@ impl Services {
         self.server()?.last_output.last()
     }
 
+    pub(super) fn states(&self) -> impl Iterator<Item = &ReportedState> {
+        self.states.values()
+    }
+
     pub(super) fn wake_at(&self) -> Option<u64> {
         let deadline = if let Phase::Starting { deadline } = self.phase { deadline } else { None };
         let steps = self.running.iter().filter_map(|(_, process)| process.wake_at());
@@ -145,13 +149,11 @@ impl Services {
             for line in output.iter().flat_map(|output| output.stdout.iter().chain(&output.stderr)) {
                 self.read(role, &process.name, line, site, ctx);
                 let reports = &mut site.session.shared().reports;
-                let is_state = self
-                    .state
+                self.states
+                    .entry(role)
+                    .or_default()
                     .read(line, &site.node().name, reports, |role, term| ctx.status(role, term))
                     .map_err(|breach| Diagnosis::of_state(&process.name, &breach, line))?;
-                if is_state && !self.reporters.contains(&role) {
-                    self.reporters.push(role);
-                }
             }
             output
                 .iter()
@@ -219,9 +221,7 @@ impl Services {
         };
         if let Some(job) = job {
             let is_server = matches!(role, Role::Server | Role::Sidecar(_));
-            if is_server && self.reporters.contains(&role) {
-                self.state = ReportedState::default();
-            }
+            self.states.remove(&role);
             let mut process = Supervised::spawn(&site.machine, job, ctx.rng().bits(), site.now, is_server)?;
             let sidecar = if let Role::Sidecar(index) = role { Some(index) } else { None };
             process.subject = is_server.then_some(Subject { node: ctx.me(), sidecar });

@@ -12,7 +12,7 @@ use super::Failure;
 use super::variants::{reseeded, variant};
 use crate::format::capsule::Capsule;
 use crate::format::limits;
-use crate::format::schema::Scenario;
+use crate::format::schema::{Expect, Scenario};
 use crate::format::validated::ValidScenario;
 use crate::runner::deadlines::count_from_last_fault;
 use crate::runner::failure_predicate::{failure_title, validation_error};
@@ -191,8 +191,8 @@ impl<'a> Nearby<'a> {
             if outcome.checks.iter().any(|check| self.is_failure(check)) {
                 return Err(Failure::Check(Box::new(outcome)));
             }
-            if outcome.verdict() == "unknown" {
-                return Ok(vec!["it has no verdict".into()]);
+            if outcome.verdict() != "pass" {
+                return Ok(vec!["it does not pass".into()]);
             }
         }
         self.saved.judge(loaded, outcome)
@@ -251,6 +251,9 @@ impl<'a> Nearby<'a> {
             scenario.about = failure_title(failed);
             if self.has_all_checks {
                 check = Some(failed.name.clone());
+                if let Expect::Violates { check, .. } = &mut scenario.expect {
+                    check.clone_from(&failed.name);
+                }
             }
         }
         let failure = self.judge(&loaded, outcome).err()?;
