@@ -44,7 +44,7 @@ fn a_fix_that_fails_otherwise_is_not_confirmed() {
 
     let draw = r#": "${draw:=$(od -An -N4 -tu4 /dev/urandom)}"; echo "draw $((draw))." >&2"#;
     write(&format!("{draw}; {COUNTER}"));
-    let trace = out(&project.squall("replay kept --bin sh --until 1m"));
+    let trace = out(&project.squall("replay kept --bin sh --until 60s"));
     let draws = Vec::from_iter(trace.split("draw ").skip(1).filter_map(|rest| rest.split('.').next()));
     write(&format!("{draw}; case $((draw)) in {}) ;; *) exit 1;; esac; {COUNTER}", draws.join("|")));
     let output = replay();
