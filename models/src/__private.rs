@@ -66,7 +66,7 @@ pub mod chain {
 }
 
 pub mod external {
-    pub use crate::interface::external::CHECK;
+    pub use crate::interface::external::{CHECK, FAILED, Unfinished};
 }
 
 pub mod lock {

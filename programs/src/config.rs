@@ -58,6 +58,9 @@ pub struct Program {
     /// but any new print then changes the run. A hunt tries both. Default: false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub switch_at_prints: bool,
+    /// Assertions that neither fail nor end a run, as in `"assertion: the queue is short"`. Default: none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ignored: Vec<String>,
     /// Limits that end a run with the verdict `unknown`.
     #[serde(default)]
     pub limits: ProgramLimits,
@@ -110,6 +113,7 @@ impl Program {
             cpus: 1,
             input_delay: input_delay(),
             switch_at_prints: false,
+            ignored: Vec::new(),
             limits: ProgramLimits::default(),
         }
     }

@@ -192,6 +192,10 @@ impl External for Program {
         consent::admit(self).map(|command| sources::of(&command, &words, stored)).unwrap_or_default()
     }
 
+    fn ignored(&self) -> (&'static str, &[String]) {
+        ("model.Program.ignored", &self.ignored)
+    }
+
     fn fault_name(&self, fault: &PlannedFault) -> Option<String> {
         fault_names::name(fault)
     }

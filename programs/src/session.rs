@@ -78,7 +78,8 @@ pub(crate) fn client_number(name: &str) -> Option<u32> {
 
 impl Session {
     pub(crate) fn new(settings: &Program, nodes: u32) -> Session {
-        Session { settings: settings.clone(), names: settings.names(nodes), shared: Mutex::default() }
+        let shared = Mutex::new(Shared { reports: Reports::new(&settings.ignored), ..Shared::default() });
+        Session { settings: settings.clone(), names: settings.names(nodes), shared }
     }
 
     pub(crate) fn shared(&self) -> MutexGuard<'_, Shared> {

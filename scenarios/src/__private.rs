@@ -135,7 +135,7 @@ pub mod goal {
 }
 
 pub mod hunt {
-    pub use crate::search::hunt::Cause;
+    pub use crate::search::hunt::{Cause, STRETCH_MAX, Tried, TriedFault, Tries};
 }
 
 pub mod input {

@@ -157,7 +157,11 @@ impl<S: Service> Host<S> {
     }
 
     fn apply_damage(&self, ctx: Ctx<'_, '_, S>) {
-        for injection in ctx.delegated_faults().iter().filter(|injection| injection.take()) {
+        for injection in ctx
+            .delegated_faults()
+            .iter()
+            .filter(|injection| injection.fault.destroys_data() && injection.take())
+        {
             self.process.kernel.lock().store.iter_mut().for_each(|store| store.damage(injection, ctx));
         }
     }
@@ -219,7 +223,17 @@ impl<S: Service> sim_core::Node for Host<S> {
     fn on_message(&mut self, from: Peer, wire: Wire<S>, ctx: Ctx<'_, '_, S>) {
         self.read_clock(ctx);
         match wire {
-            Wire::Packet(packet) => self.receive(packet),
+            Wire::Packet(packet) => {
+                for injection in ctx.delegated_faults() {
+                    if let Some(reset) = packet.as_reset()
+                        && injection.resets(|name| self.process.directory.find(name) == Ok(from))
+                    {
+                        // The broken socket answers the packet with a reset of its own.
+                        self.receive(reset);
+                    }
+                }
+                self.receive(packet);
+            }
             wire => {
                 let copy = self.mailbox.lock().deliver(from, wire, &mut self.output.woken);
                 copy.inspect(|kind| {

@@ -9,6 +9,7 @@ mod files;
 mod hangs;
 mod harness;
 mod hooks;
+mod hunts;
 mod messages;
 mod races;
 mod sim;

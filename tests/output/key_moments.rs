@@ -64,6 +64,7 @@ DiskFull => the disk of the leader n0 is full
 Stall(Server) => the server on the leader n0 stalls
 Stall(Thread) => one thread of the leader n0 stalls
 Hold(from: "n1", port: 80) => one connection from n1 to the leader n0 on port 80 is held
+Reset(from: "n1") => one connection from n1 to the leader n0 is reset
 Run("remove") => n0 runs the command "remove""#;
 
 #[test]
@@ -82,6 +83,7 @@ fn every_fault_has_a_phrase_with_its_parameters_after_storage() {
             "Stall(Server)" => json!({ "Stall": "Server" }),
             "Stall(Thread)" => json!({ "Stall": "Thread" }),
             _ if fault.starts_with("Hold") => json!({ "Hold": { "from": "n1", "port": 80 } }),
+            _ if fault.starts_with("Reset") => json!({ "Reset": { "from": "n1" } }),
             _ if fault.starts_with("Run") => json!({ "Run": "remove" }),
             _ => json!("Pause"),
         })

@@ -8,6 +8,19 @@ use super::Cluster;
 /// Name of the check that reports a broken program. A scenario does not list it.
 pub const CHECK: &str = "program";
 
+/// Begins the mark of a failure after which its run could go on. The name for [`External::ignored`] follows.
+pub const FAILED: &str = "failed: ";
+
+/// The commands of a test that had not finished at the end of their run.
+pub struct Unfinished {
+    /// The time after the last fault from which they count as stuck.
+    pub limit: SimDuration,
+    /// The failure if they are.
+    pub violation: Violation,
+    /// Whether they may run for ever in a scenario without the check of that violation.
+    pub may_be_endless: bool,
+}
+
 /// A model whose nodes are processes. Its runs cost about a thousand times more for each event, so searches make few
 /// of them. Its invariants are always checked: they report a process that crashes or breaks the protocol.
 pub trait External {
@@ -37,6 +50,24 @@ pub trait External {
     /// Returns a name and a sentence for each reason to doubt a run that has reached its end.
     fn doubts(&self, _record: &Record) -> Vec<(&'static str, String)> {
         Vec::new()
+    }
+
+    /// Returns the failures that do not end a run, after the path of their setting.
+    fn ignored(&self) -> (&'static str, &[String]);
+
+    /// Returns the mark with which a test's last command succeeds.
+    fn last_mark(&self) -> Option<&'static str> {
+        None
+    }
+
+    /// Returns the test commands that a run has not waited for.
+    fn unfinished(&self, _record: &Record) -> Option<Unfinished> {
+        None
+    }
+
+    /// Returns the faults that a group must survive, if it lists them.
+    fn survives(&self, _group: &str) -> Option<&[Fault]> {
+        None
     }
 
     /// Returns the time before which no fault may begin, after the path of its setting.
@@ -89,5 +120,6 @@ pub trait External {
 /// Returns the error for a fault that only real servers have.
 #[must_use]
 pub fn needs_servers(fault: &Fault) -> String {
-    format!("{} requires the model Servers", fault.name())
+    let or = if matches!(fault, Fault::Reset { .. }) { ", or async nodes" } else { "" };
+    format!("{} requires the model Servers{or}", fault.name())
 }

@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use models::__private::external::Unfinished;
 use models::__private::{
     Capabilities, ClientRules, External, FaultWarnings, LiveNodes, Probes, ReadinessProbe, TotalsProbe,
 };
@@ -230,6 +231,22 @@ impl External for Servers {
 
     fn doubts(&self, record: &Record) -> Vec<(&'static str, String)> {
         [antithesis::doubts(record), Reports::doubts(record)].concat()
+    }
+
+    fn ignored(&self) -> (&'static str, &[String]) {
+        ("model.Servers.ignored", &self.ignored)
+    }
+
+    fn last_mark(&self) -> Option<&'static str> {
+        self.has_template().then_some(antithesis::FINISHED)
+    }
+
+    fn unfinished(&self, record: &Record) -> Option<Unfinished> {
+        antithesis::stall(record)
+    }
+
+    fn survives(&self, group: &str) -> Option<&[Fault]> {
+        self.groups.iter().find(|own| own.name == group)?.survives.as_deref()
     }
 
     fn faults_from(&self) -> Option<(&'static str, SimDuration)> {

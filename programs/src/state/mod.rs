@@ -9,16 +9,19 @@ mod view;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use models::__private::external::FAILED;
 use serde_json::Value as Json;
 use sim_core::__private::Record;
 
+use crate::diagnosis::shortened;
 use crate::message::intern;
 use line::{Line, quoted};
 pub(crate) use line::{MARKER, is_whole};
 use log::{Change, Log};
 
 const MALFORMED: &str = "bad state line";
-const ASSERTION: &str = "failed assertion";
+/// The name of the assertion follows.
+const ASSERTION: &str = "assertion: ";
 const AGREEMENT: &str = "agreement";
 
 /// The marks that count what was checked.
@@ -48,6 +51,10 @@ pub struct ReportedState {
 /// What all processes of a run have reported.
 #[derive(Debug, Default)]
 pub struct Reports {
+    /// The failures that do not end the run.
+    ignored: Vec<String>,
+    /// The marks of the failures after which the run could go on.
+    failed: BTreeSet<&'static str>,
     names: BTreeSet<&'static str>,
     /// The first value of each key, and its node.
     agreed: BTreeMap<String, (Json, String)>,
@@ -72,7 +79,7 @@ impl Breach {
     /// Returns whether a property with this name proves a bug. A malformed line does not.
     #[must_use]
     pub fn is_bug(property: &str) -> bool {
-        [ASSERTION, AGREEMENT].contains(&property) || Breach::is_of_raft(property)
+        property.starts_with(ASSERTION) || property == AGREEMENT || Breach::is_of_raft(property)
     }
 
     /// Returns whether the check `raft` has a property with this name.
@@ -196,7 +203,19 @@ impl ReportedState {
 }
 
 impl Reports {
-    /// Returns the counts of what has been checked, as marks.
+    /// Creates the reports of a run that goes on after the `ignored` failures.
+    #[must_use]
+    pub fn new(ignored: &[String]) -> Reports {
+        Reports { ignored: ignored.to_vec(), ..Reports::default() }
+    }
+
+    /// Notes a failure after which the run could go on, and returns whether it does.
+    pub fn ignores(&mut self, property: &str) -> bool {
+        self.failed.insert(intern(&format!("{FAILED}{property}")));
+        self.ignored.iter().any(|name| name == property)
+    }
+
+    /// Returns the counts of what has been checked, and the failures, as marks.
     pub fn marks(&self) -> impl Iterator<Item = (&'static str, u64)> + use<> {
         let counts = [
             (ASSERTIONS, self.assertions),
@@ -206,7 +225,10 @@ impl Reports {
             (LEADERS, self.raft.leaders.len() as u64),
             (COMMITS, self.raft.committed.len() as u64),
         ];
-        counts.into_iter().filter(|(_, count)| *count > 0)
+        counts
+            .into_iter()
+            .filter(|(_, count)| *count > 0)
+            .chain(self.failed.clone().into_iter().map(|mark| (mark, 1)))
     }
 
     /// Returns a name and a sentence for each invariant that had nothing to check in a run.
@@ -254,7 +276,12 @@ impl Reports {
     fn check(&mut self, line: Line, node: &str) -> Result<(), Breach> {
         for (name, holds) in line.assertions {
             self.assertions += 1;
-            Breach::unless(holds, ASSERTION, || format!("fails its assertion {}", quoted(&name.into())))?;
+            if !holds {
+                let property = intern(&format!("{ASSERTION}{}", shortened(&name, 160)));
+                Breach::unless(self.ignores(property), property, || {
+                    format!("fails its assertion {}", quoted(&name.into()))
+                })?;
+            }
         }
         for (key, value) in line.agreements {
             let (first, other) =

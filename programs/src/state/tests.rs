@@ -31,7 +31,7 @@ fn each_property_has_a_history_that_breaks_it() {
         ("a restarts\na \"role\": \"leader\", \"term\": 2, \"log\": []", "leader completeness"),
         (r#"b "term": 2, "log": [[2, "z"]], "commit": 1"#, "state machine safety"),
         (r#"a "role": "follower", "term": 2, "log": [[2, "z"]]"#, "state machine safety"),
-        (r#"b "assert": {"one": true, "two": false}"#, "failed assertion"),
+        (r#"b "assert": {"one": true, "two": false}"#, "assertion: two"),
         ("a \"agree\": {\"k\": 1}\na restarts\nb \"agree\": {\"k\": 2}", "agreement"),
     ] {
         assert_eq!(run(&format!("{START}\n{next}")).expect_err(next).property, property, "{next}");

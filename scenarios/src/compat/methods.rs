@@ -56,7 +56,7 @@ impl crate::decide::compare::gate_result::GateResult {
     }
 }
 
-impl crate::search::hunt::strategy::Strategy {
+impl crate::compat::released::Strategy {
     #[doc(hidden)]
     #[deprecated = "renamed to `name_and_help`"]
     pub const fn told(self) -> (&'static str, &'static str) {

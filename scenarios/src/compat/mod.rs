@@ -148,10 +148,8 @@ pub mod found {
 }
 
 pub mod hunt {
-    pub use crate::compat::released::{Bug, Hunt, hunt, judges};
-    pub use crate::search::hunt::{
-        Cause, Changed, ROUND, Strategy, Unjudged, find, mark_coverage as reached,
-    };
+    pub use crate::compat::released::{Bug, Hunt, Strategy, hunt, judges};
+    pub use crate::search::hunt::{Cause, Changed, ROUND, Unjudged, find, mark_coverage as reached};
     pub mod exhaustive {
         pub use crate::compat::released::{Search, search};
     }

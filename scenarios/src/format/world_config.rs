@@ -137,6 +137,7 @@ fn validate_machine_faults(scenario: &Scenario) -> Result<(), InvalidSetting> {
     faults.filter(|(_, fault)| fault.needs_machine()).try_for_each(|(index, fault)| {
         let checked = match scenario.model.external() {
             Some(model) => model.check_machine_fault(fault),
+            None if matches!(fault, Fault::Reset { .. }) && scenario.model.runtime().is_some() => Ok(()),
             None => Err(models::__private::needs_servers(fault)),
         };
         let path = format!("faults[{index}].fault");

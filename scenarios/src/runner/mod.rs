@@ -120,10 +120,7 @@ impl Outcome {
             };
             let is_expected = matches!(loaded.expects(), Expect::Violates { check, share }
                 if check == broken.name && broken.verdict.is_fail() && least(share).get() > 0.0);
-            match checks.iter_mut().find(|check| check.name == broken.name) {
-                Some(listed) => *listed = broken,
-                None => checks.push(broken),
-            }
+            verdicts::program::put(broken, &mut checks);
             #[cfg(feature = "programs")]
             verdicts::program::excuse_refusals(&record, &mut checks);
             return Outcome { as_expected: is_expected, ..Outcome::cut_short(record, checks) };
@@ -135,7 +132,10 @@ impl Outcome {
         if !options.unchecked {
             checks = verdicts::run_checks(scenario, &record, (&metrics, &upper_bounds));
             verdicts::program::judge_readiness(scenario, &record, &mut checks, &mut caveats);
-            caveats.extend(verdicts::program::doubts(scenario, &record));
+            match verdicts::program::stuck(scenario, &record) {
+                Some(stuck) => verdicts::program::put(stuck, &mut checks),
+                None => caveats.extend(verdicts::program::doubts(scenario, &record)),
+            }
             verdicts::doubts::weigh(scenario, (&record, &metrics), &mut checks, &mut caveats);
             #[cfg(feature = "programs")]
             if scenario.model.external().is_some() {

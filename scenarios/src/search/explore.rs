@@ -1,5 +1,7 @@
 //! Runs one scenario with many seeds in parallel. The result does not depend on the number of threads.
 
+use std::sync::atomic::AtomicBool;
+
 use checks::__private::{Curve, wilson};
 use checks::verdict::Verdict;
 use indexmap::IndexMap;
@@ -9,6 +11,7 @@ use sim_core::{Fingerprint, Ratio};
 
 pub use checks::Summary;
 
+use super::hidden::{self, HiddenFailure};
 use crate::campaigns::caveat_tally::CaveatTally;
 use crate::campaigns::property_tally::PropertyTally;
 use crate::campaigns::run_summary::unbounded_metrics;
@@ -227,7 +230,7 @@ impl Exploration {
         crate::runner::replay::command("replay", &self.scenario, &self.overrides, seed)
     }
 
-    fn summaries(&self) -> impl Iterator<Item = (u64, &SeedSummary)> {
+    pub(super) fn summaries(&self) -> impl Iterator<Item = (u64, &SeedSummary)> {
         self.runs.iter().filter_map(|run| run.result.as_ref().ok().map(|summary| (run.seed, summary)))
     }
 
@@ -357,6 +360,8 @@ pub struct Explored {
     pub properties: PropertyTally,
     /// For each metric, the number of runs in which it has no upper bound, if any.
     pub unbounded: IndexMap<String, u64>,
+    /// The failures behind those that have ended the runs.
+    pub hidden: Vec<HiddenFailure>,
 }
 
 impl Explored {
@@ -370,7 +375,12 @@ impl Explored {
         }
         let runs = runs.into_iter().map(|(key, run)| run.into_seed_run(key.seed)).collect();
         let found = Exploration::of(loaded, runs, stopped);
-        Explored { properties: found.properties(loaded), found, caveats, unbounded }
+        Explored { properties: found.properties(loaded), found, caveats, unbounded, hidden: Vec::new() }
+    }
+
+    /// Fills `hidden`, with further runs.
+    pub fn look_behind(&mut self, loaded: &ValidScenario, jobs: usize, stop: &AtomicBool) {
+        self.hidden = hidden::behind(loaded, &self.found, jobs, stop);
     }
 
     /// Returns the JSON document that `explore --json` prints.
@@ -378,6 +388,9 @@ impl Explored {
     pub fn to_json(&self) -> Value {
         let mut document = self.found.to_json();
         document["caveats"] = self.caveats.to_json();
+        if let Some(failures) = document["failures"].as_array_mut() {
+            failures.extend(self.hidden.iter().map(|failure| json!(failure)));
+        }
         if !self.unbounded.is_empty() {
             document["unbounded"] = json!(self.unbounded);
         }

@@ -3,6 +3,7 @@
 
 pub(crate) mod explore;
 pub(crate) mod findings;
+mod hidden;
 pub(crate) mod hunt;
 pub(crate) mod regressions;
 pub(crate) mod shrink;

@@ -206,3 +206,30 @@ fn a_kept_run_that_stops_at_a_limit_proves_nothing() {
         "{repeated:?}"
     );
 }
+
+#[test]
+fn an_exhaustive_search_loses_the_reply_to_a_client() {
+    let text = r#"(
+        model: Raft(election_timeout: Uniform(min: "20ms", max: "40ms"), heartbeat: "10ms"),
+        cluster: (nodes: 1),
+        network: (link: (latency: "1ms")),
+        clients: [(count: 1, retry: (timeout: "100ms", attempts: 2), workload: (operations: [(Increment, 1), (Read, 1)], keys: 1),
+            load: Script([(at: "200ms", operation: Increment, key: 0), (at: "600ms", operation: Read, key: 0)]))],
+        run: (duration: "1s"),
+        checks: [Linearizable],
+    )"#;
+    for sessions in [true, false] {
+        let loaded =
+            ValidScenario::parse("once", text, &[format!("model.sessions={sessions}")]).expect("a scenario");
+        assert_eq!(near(&loaded, 1).found.bugs.is_empty(), sessions);
+    }
+}
+
+#[test]
+fn the_checklist_reaches_each_group_with_each_permitted_fault() {
+    let found = rounds(&small(&[]), Some(Strategy::Checklist), false, 1);
+    assert!(found.bugs.is_empty(), "{:?}", found.bugs);
+    for (fault, tries) in &found.tried.0["n"] {
+        assert_eq!(tries.permitted, tries.judged > 0, "{fault:?}");
+    }
+}

@@ -58,6 +58,7 @@ impl Core {
         self.record_overrides(&mut record);
         record.set_groups(&self.plan.names.groups);
         record.managed_nodes = self.node_traits.managed_nodes;
+        record.lasting_nodes = self.node_traits.lasting_nodes;
         record.ended = self.now;
         record.events = self.counts.events;
         record.fingerprint = self.counts.fingerprint;

@@ -140,6 +140,13 @@ pub enum Fault {
     },
     /// A real server's node runs the command that has this name in its group's `commands`, such as a membership change.
     Run(String),
+    /// The next TCP connection that brings data to a real server or an async node breaks. That data is lost, and both
+    /// ends get a reset.
+    Reset {
+        /// Node at the other end. Default: any.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        from: Option<String>,
+    },
 }
 
 /// Part of a real server that stalls.
@@ -224,7 +231,10 @@ impl Fault {
     /// Returns true if only a node with a machine of its own can apply the fault.
     #[must_use]
     pub fn needs_machine(&self) -> bool {
-        matches!(self, Fault::DiskFull | Fault::Stall(_) | Fault::Hold { .. } | Fault::Run(_))
+        matches!(
+            self,
+            Fault::DiskFull | Fault::Stall(_) | Fault::Hold { .. } | Fault::Reset { .. } | Fault::Run(_)
+        )
     }
 
     /// Returns true if the fault destroys durable data.
@@ -321,7 +331,9 @@ impl Fault {
             Fault::BitFlips(0) => Err("at least 1 bit".into()),
             Fault::Misdirect(0) => Err("at least 1 sector".into()),
             Fault::Truncate(Bytes(0)) => Err("at least 1 byte".into()),
-            Fault::Hold { from: Some(name), .. } if names.peer(name).is_none_or(|peer| peer.is_client()) => {
+            Fault::Hold { from: Some(name), .. } | Fault::Reset { from: Some(name) }
+                if names.peer(name).is_none_or(|peer| peer.is_client()) =>
+            {
                 Err(format!("from: {}", unknown_name_error("node", name, &names.nodes)))
             }
             Fault::Reorder { by, .. } if *by == SimDuration::ZERO => Err("by: a length above 0".into()),

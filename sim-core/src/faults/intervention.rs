@@ -158,7 +158,9 @@ pub(crate) type MessageSelector<'a> = (&'a str, &'a str, &'a str, u64);
 
 impl Change {
     /// Returns the message that this intervention targets, if any.
-    pub(crate) fn message(&self) -> Option<MessageSelector<'_>> {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn message(&self) -> Option<MessageSelector<'_>> {
         match self {
             Change::Drop { from, to, kind, number }
             | Change::Delay { from, to, kind, number, .. }

@@ -109,6 +109,7 @@ fault_kinds! {
     Stall: Process, "a real Server, or one Process or Thread of it, gets no CPU time";
     Hold: Traffic, "the packets of one connection to a real server wait until the fault ends";
     Run: Process, "a real server's node runs one of its `commands`";
+    Reset: Traffic, "one TCP connection to a real server or an async node breaks";
     @interventions Drop, Deliver, Timeout, Reseed
 }
 

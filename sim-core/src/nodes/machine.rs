@@ -88,6 +88,12 @@ impl DelegatedFault {
         }
     }
 
+    /// Returns whether this fault resets the connection on which data has just arrived. It does so once.
+    pub fn resets(&self, is_sender: impl FnOnce(&str) -> bool) -> bool {
+        let Fault::Reset { from } = &self.fault else { return false };
+        from.as_deref().is_none_or(is_sender) && !self.has_effect.swap(true, Ordering::Relaxed)
+    }
+
     /// Returns true only at the first call, even if the node restarts.
     pub fn take(&self) -> bool {
         !self.is_taken.swap(true, Ordering::Relaxed)

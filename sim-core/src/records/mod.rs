@@ -91,6 +91,8 @@ pub struct Record {
     pub escapes: Vec<Escape>,
     /// The number of delays of async tasks that nodes have reported. A stored run has only the resulting caveat.
     pub task_delays: u64,
+    /// See [`Node::lasting_nodes`](crate::Node::lasting_nodes). A stored run lacks it.
+    pub lasting_nodes: u32,
     /// The cost of the run in the currency of the scenario's prices. `None` if the scenario has no prices.
     pub cost: Option<f64>,
     /// The facts that the nodes recorded, in order. Empty unless a check needed them.

@@ -101,6 +101,15 @@ impl Packet {
         Some(Packet { from: self.to, to: self.from, body })
     }
 
+    /// Returns a reset from this packet's sender, if it brings data on a connection.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn as_reset(&self) -> Option<Packet> {
+        let Body::Tcp(connection, _) = self.body else { return None };
+        let reset = Packet { from: self.from, to: self.to, body: Body::Tcp(connection, Segment::Reset) };
+        (!self.payload().is_empty()).then_some(reset)
+    }
+
     fn payload(&self) -> &[u8] {
         match &self.body {
             Body::Tcp(_, Segment::Stream(Stream { data, .. })) | Body::Datagram(data) => data,

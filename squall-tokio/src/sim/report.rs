@@ -57,11 +57,12 @@ pub(super) fn hunt(test: Test) -> Result<(), String> {
     if !first.as_expected {
         return Err(format!("seed 1 does not pass, even without faults\n{}", explain(&test, &plain, 1)?));
     }
-    // Faults belong in the time in which the clients work.
+    // Faults belong in the time in which the clients work. The hunt lengthens it for a long fault.
     let duration = SimDuration(first.record.ended.0).times(1.5);
-    let time_limit = test.time_limit.saturating_add(RECOVERY + duration.into());
+    let time_limit =
+        test.time_limit.saturating_add(RECOVERY + duration.saturating_add(private::hunt::STRETCH_MAX).into());
     let patient = Test { time_limit, ..test };
-    let loaded = load(&patient, duration, &[format!("run.duration={duration}")])?;
+    let loaded = load(&patient, duration)?;
     let goes_on = &mut |found: &private::Hunt| found.runs < patient.seeds && found.bugs.is_empty();
     let seed = only_seed().unwrap_or(1);
     let found = private::hunt(&loaded, None, seed, &NEVER, goes_on)?;
@@ -81,11 +82,11 @@ pub(super) fn hunt(test: Test) -> Result<(), String> {
 }
 
 fn load_plain(test: &Test) -> Result<ValidScenario, String> {
-    load(test, SimDuration(nanoseconds(test.time_limit.saturating_add(HEAD_START))), &[])
+    load(test, SimDuration(nanoseconds(test.time_limit.saturating_add(HEAD_START))))
 }
 
 /// Faults end after `duration`. The run goes on for longer than a client may take, so that its timeout fires.
-fn load(test: &Test, duration: SimDuration, fixed: &[String]) -> Result<ValidScenario, String> {
+fn load(test: &Test, duration: SimDuration) -> Result<ValidScenario, String> {
     if test.seeds == 0 {
         return Err("a test requires at least one seed".into());
     }
@@ -107,7 +108,7 @@ fn load(test: &Test, duration: SimDuration, fixed: &[String]) -> Result<ValidSce
         format!("run.recovery={}", SimDuration(nanoseconds(test.time_limit.saturating_add(RECOVERY))));
     // The standard harness names each test's thread after the test.
     let name = std::thread::current().name().unwrap_or("test").to_string();
-    let loaded = ValidScenario::parse(&name, &text, &[fixed, &[recovery], &test.overrides].concat());
+    let loaded = ValidScenario::parse(&name, &text, &[&[recovery][..], &test.overrides].concat());
     let loaded = loaded.map_err(|error| error.to_string())?;
     determinism::sample(&loaded, only_seed().unwrap_or(1)).map_err(|error| error.to_string())?;
     Ok(loaded)

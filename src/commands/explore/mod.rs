@@ -67,7 +67,7 @@ pub fn explore(args: &ExploreArgs) -> Result<ExitCode, CliError> {
     let runner = (args.jobs, &meter, stopping);
     let mut campaign =
         campaign::open((folder.as_ref(), args.shard), RUNS, runner, |hash| hash == loaded.hash)?;
-    let result = meter.follow(|| explore_with_caveats(&loaded, &seeds, &mut campaign));
+    let mut result = meter.follow(|| explore_with_caveats(&loaded, &seeds, &mut campaign));
     if let Some(code) = determinism_guard::confirm_exploration(&loaded, &result.found) {
         return Ok(code);
     }
@@ -76,6 +76,7 @@ pub fn explore(args: &ExploreArgs) -> Result<ExitCode, CliError> {
         let manifest = Manifest::of_exploration(&args.scenario.scenario, &loaded, range, part);
         return campaign::end_shard(folder, &manifest, result.found.stopped);
     }
+    result.look_behind(&loaded, args.jobs, stopping);
     let written =
         campaign::finish(&mut campaign, folder.as_ref(), |out_dir| write_result(out_dir, &loaded, &result));
     print(&loaded, &result, written, Detail::of(args.json, args.all))?;

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use checks::__private::{FailureRate, Proportion, is_per_client};
+use models::__private::external::FAILED;
 use scenarios::__private::limits::CHECK;
 use scenarios::__private::replay::command;
 use scenarios::__private::{CheckSpec, Explored, SeedRun, ValidScenario};
@@ -30,7 +31,9 @@ fn failures_to_list(result: &Exploration, all: bool) -> Vec<&SeedRun> {
             Err(_) => known.insert("panic"),
             Ok(summary) => {
                 let failed = summary.failed.iter().filter(|check| check.is_fail());
-                failed.map(|check| known.insert(&check.name)).max() == Some(true)
+                let assertions = summary.marks.keys().filter(|mark| mark.starts_with(FAILED));
+                failed.map(|check| &check.name).chain(assertions).map(|name| known.insert(name)).max()
+                    == Some(true)
             }
         };
         if is_first { first.push(run) } else { others.push(run) }
@@ -84,8 +87,11 @@ pub fn verdicts(loaded: &ValidScenario, explored: &Explored, all: bool) -> Scree
     }
     answer.extend(result.unexpected.iter().map(|reason| format!("  {reason}")));
     answer.extend(result.stopped.then(|| "stopped early: the results cover only the finished runs".into()));
-    let evidence =
-        failures(loaded, result, all) + &at_limits(result) + &undecided(result) + &properties.summary();
+    let evidence = failures(loaded, result, all)
+        + &hidden(explored)
+        + &at_limits(result)
+        + &undecided(result)
+        + &properties.summary();
     let mut screen =
         Screen { answer, evidence: vec![evidence], caveats: caveats.sentences(), next: Vec::new() };
     if let Some(seed) = loaded.seed.filter(|seed| result.runs.iter().all(|run| run.seed != *seed)) {
@@ -127,6 +133,15 @@ fn failures(loaded: &ValidScenario, result: &Exploration, all: bool) -> String {
     let more = result.failed() - listed.len() as u64;
     let more = (more > 0).then(|| format!("  … and {more} more; use --json for the full list\n"));
     listed.iter().map(lines).chain(more).collect()
+}
+
+/// Formats the first run of each failure that an earlier one has hidden.
+fn hidden(explored: &Explored) -> String {
+    let mut known = BTreeSet::new();
+    let first = explored.hidden.iter().filter(|failure| known.insert((&failure.check, &failure.anomaly)));
+    first
+        .map(|own| format!("  seed {}, later: {}: {}\n    {}\n", own.seed, own.check, own.detail, own.replay))
+        .collect()
 }
 
 /// Returns the verdicts, and the distributions of the main metrics or of `all`.

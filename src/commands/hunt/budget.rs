@@ -8,6 +8,9 @@ use sim_core::__private::{counted, short};
 use super::HuntArgs;
 use crate::terminal::progress_format::{REFRESH_INTERVAL, Update, is_json, now};
 
+/// The first round of a model has its largest runs, so an estimate waits this long.
+const SAMPLE_MIN: Duration = Duration::from_secs(3);
+
 /// The limits of one hunt.
 pub struct Budget {
     /// `None` for an exhaustive search, which ends by itself.
@@ -16,12 +19,23 @@ pub struct Budget {
     started: Instant,
     /// Time of the latest progress update.
     shown: Option<Instant>,
+    /// Whether the user has set no limit, and has yet to learn how long the hunt takes.
+    owes_estimate: bool,
+    /// Time at which the first round began.
+    first_round: Option<Instant>,
 }
 
 impl Budget {
     /// Starts the clock of `--max-time`.
     pub fn start(args: &HuntArgs, runs: Option<u64>) -> Budget {
-        Budget { runs, longest: args.time.map(Duration::from), started: now(), shown: None }
+        Budget {
+            runs,
+            longest: args.time.map(Duration::from),
+            started: now(),
+            shown: None,
+            owes_estimate: args.runs.is_none() && args.time.is_none(),
+            first_round: None,
+        }
     }
 
     /// Returns whether the time of `--max-time` has run out.
@@ -36,7 +50,28 @@ impl Budget {
             self.shown = Some(now());
             self.report(found);
         }
+        self.estimate(found);
         !is_spent
+    }
+
+    /// Says once how long a slow hunt without limits takes.
+    fn estimate(&mut self, found: &Hunt) {
+        let spent = self.first_round.get_or_insert_with(now).elapsed();
+        let is_due = self.owes_estimate && found.runs > 0 && (found.runs < ROUND || spent >= SAMPLE_MIN);
+        let Some(runs) = self.runs.filter(|_| is_due) else { return };
+        let minutes = spent.as_secs_f64() / 60.0 * runs as f64 / found.runs as f64;
+        if minutes >= 1.5 {
+            self.owes_estimate = false;
+            let time = if minutes < 100.0 {
+                format!("{minutes:.0} minutes")
+            } else {
+                format!("{:.0} hours", minutes / 60.0)
+            };
+            say!(
+                "squall: at this rate, {} take about {time}; --max-time 5m or --runs 200 ends sooner, and Ctrl-C keeps the finds",
+                counted(runs, "run")
+            );
+        }
     }
 
     fn report(&self, found: &Hunt) {

@@ -3,9 +3,11 @@
 mod budget;
 mod capsules;
 mod output;
+mod tried;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::sync::LazyLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use clap::builder::PossibleValue;
@@ -47,8 +49,9 @@ pub struct HuntArgs {
     #[command(flatten)]
     pub scenario: ScenarioArgs,
     /// Number of runs, rounded up to whole rounds (batches of runs); 0 only replays the failures kept beside a scenario file
-    #[arg(long, alias = "seeds", value_name = "N", value_parser = runs, default_value = "10000")]
-    pub runs: u64,
+    /// [default: 10000]
+    #[arg(long, alias = "seeds", value_name = "N", value_parser = runs)]
+    pub runs: Option<u64>,
     /// Stop after this much wall-clock time, as in 60s, at the end of a round
     #[arg(long = "max-time", alias = "for", value_name = "TIME")]
     pub time: Option<SimDuration>,
@@ -90,6 +93,10 @@ pub struct HuntArgs {
 }
 
 impl HuntArgs {
+    fn runs(&self) -> u64 {
+        self.runs.unwrap_or(10_000)
+    }
+
     /// Returns the command that makes the same runs, and writes their failures.
     fn command_to_keep(&self, loaded: &ValidScenario, found: &Hunt) -> String {
         // The seed of a capsule need not be 1.
@@ -116,10 +123,7 @@ pub struct StrategyArg(Strategy);
 
 impl ValueEnum for StrategyArg {
     fn value_variants<'a>() -> &'a [StrategyArg] {
-        const ALL: [StrategyArg; Strategy::ALL.len()] = {
-            let [a, b, c, d] = Strategy::ALL;
-            [StrategyArg(a), StrategyArg(b), StrategyArg(c), StrategyArg(d)]
-        };
+        static ALL: LazyLock<Vec<StrategyArg>> = LazyLock::new(|| Strategy::ALL.map(StrategyArg).into());
         &ALL
     }
 
@@ -141,7 +145,7 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
     }
     say!("squall: {} from seed {}", loaded.name, seed);
     let (stop, waiting) = (on_ctrl_c()?, signals::waiting());
-    let mut budget = Budget::start(args, args.exhaustive.is_none().then_some(args.runs));
+    let mut budget = Budget::start(args, args.exhaustive.is_none().then_some(args.runs()));
     let mut regressions = Regressions::of_scenario(&loaded)?;
     let Review { failing, undecided, .. } = regressions
         .as_mut()
@@ -159,8 +163,8 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
         None => hunt_with(&loaded, args.options(seed), stop, &mut keep_going)
             .map(|found| (found, SearchScope::Sample)),
         Some(changes) => exhaustive::search_with(&loaded, args.options(seed), changes, stop, &mut keep_going)
-            .map(|Search { found, orders, is_complete }| {
-                (found, SearchScope::Near { changes, orders, is_complete })
+            .map(|Search { found, orders, is_complete, never_restarted }| {
+                (found, SearchScope::Near { changes, orders, is_complete, never_restarted })
             }),
     }
     .map_err(cli_error)?;
@@ -175,8 +179,8 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
     });
     findings.write_table(&loaded, &found);
     let is_whole = match extent {
-        SearchScope::Sample => found.runs >= args.runs,
-        SearchScope::Near { is_complete, .. } => is_complete,
+        SearchScope::Sample => found.runs >= args.runs() || found.broken.is_some(),
+        SearchScope::Near { is_complete, .. } => is_complete || !budget.is_late(),
     };
     let is_finished = undecided.is_empty() && (is_whole || is_enough(&found));
     let is_interrupted = stop.load(Ordering::Relaxed);
@@ -194,7 +198,7 @@ pub fn run(args: &HuntArgs) -> Result<ExitCode, CliError> {
     };
     print(args, seed, &report, &failing, beside)?;
     let is_clear = !is_interrupted && failing.is_empty() && undecided.is_empty();
-    Ok(if is_clear && (found.runs > 0 || args.runs == 0) { exit_code(&found) } else { ExitCode::FAILURE })
+    Ok(if is_clear && (found.runs > 0 || args.runs() == 0) { exit_code(&found) } else { ExitCode::FAILURE })
 }
 
 fn print(
@@ -307,7 +311,7 @@ fn shard(
     dir: &Path,
     loaded: &ValidScenario,
 ) -> Result<ExitCode, CliError> {
-    let whole = seed..seed.saturating_add(args.runs);
+    let whole = seed..seed.saturating_add(args.runs());
     let seeds = seeds_of(part, &whole);
     say!("squall: {} from seed {}", loaded.name, seeds.start);
     let stop = on_ctrl_c()?;

@@ -52,7 +52,7 @@ pub enum SearchScope {
     Sample,
     /// Exhaustive search of the runs that differ from one base run by at most `changes` restarts or lost, delayed or
     /// duplicated messages.
-    Near { changes: u32, orders: usize, is_complete: bool },
+    Near { changes: u32, orders: usize, is_complete: bool, never_restarted: Vec<String> },
 }
 
 /// State of the scenario's regression file after a hunt.
@@ -101,6 +101,13 @@ impl Report<'_> {
                 "{name}: undecided, because the hunt stopped before it had checked this kept run"
             );
         }
+        if let Some(diagnosis) = &found.broken {
+            let lines = Vec::from_iter(diagnosis.lines()).join("\n  ");
+            return text
+                + &format!(
+                    "the system does not run even without faults, so this hunt has tested nothing:\n  {lines}\n"
+                );
+        }
         if found.has_judged_nothing() {
             let advice = found.advice.as_ref().map_or(String::new(), |advice| format!(": {advice}"));
             let _ = writeln!(text, "no run has a verdict, so this hunt has tested nothing{advice}");
@@ -116,6 +123,9 @@ impl Report<'_> {
             found.caveats.clone().without_chaos().sentences()
         };
         if found.runs > 0 {
+            if self.all || found.bugs.is_empty() {
+                screen.evidence.push(super::tried::summary(&found.tried, &self.loaded.scenario, self.all));
+            }
             screen.evidence.push(self.changed_settings() + &self.scope() + &self.coverage());
             if !self.all {
                 screen.suggest("details", "add --all");
@@ -168,6 +178,12 @@ impl Report<'_> {
         let kinds: IndexSet<_> = added.map(|line| fault_name(&line.fault)).collect();
         if !kinds.is_empty() {
             let _ = writeln!(text, "    added to faults: {}", Vec::from_iter(kinds).join(", "));
+        }
+        let added = bug.capsule.loaded.scenario.changes.iter().skip(self.loaded.scenario.changes.len());
+        let messages = added.filter(|change| change.message().is_some()).count();
+        if messages > 0 {
+            let _ =
+                writeln!(text, "    dropped, delayed or duplicated {}", counted(messages as u64, "message"));
         }
         let brief = |own: &Changed| {
             if own.to.contains('(') { own.setting.into() } else { format!("{}={}", own.setting, own.to) }
@@ -245,11 +261,18 @@ impl Report<'_> {
             SearchScope::Sample => {
                 phrases::behaviours(found.behaviours, found.chance_of_new, found.runs, "run") + "\n"
             }
-            SearchScope::Near { changes, orders, is_complete } => {
+            SearchScope::Near { changes, orders, is_complete, ref never_restarted } => {
                 let whole = if is_complete { "every run was tried" } else { "not every run was tried" };
                 let orders = number(orders as f64);
+                let spared = if never_restarted.is_empty() {
+                    String::new()
+                } else {
+                    format!(", restarts of {}", first_of(never_restarted))
+                };
                 format!(
-                    "{whole} that differs from seed {} in at most {changes} messages or restarts, around {orders} orders of events\n",
+                    "{whole} that differs from seed {} in at most {changes} messages or restarts, around {orders} orders of events\n  \
+                     tried: a lost message, a copy between nodes, a delay past the receiver's next event, a restart after a send\n  \
+                     not tried: longer delays, other timing of the same order, other faults{spared}\n",
                     found.seed
                 )
             }
@@ -289,12 +312,13 @@ impl Report<'_> {
             "skipped_checks": self.skipped_checks(),
             "unjudged": found.unjudged,
             "undecided_checks": found.undecided_checks().collect::<Vec<_>>(),
-            "advice": found.advice.as_ref().filter(|_| found.has_judged_nothing()),
+            "advice": found.broken.as_ref().or(found.advice.as_ref()).filter(|_| found.has_judged_nothing()),
+            "tried": found.tried,
             "caveats": found.caveats.to_json(),
         });
         found.properties.add_to(&mut document);
-        if let SearchScope::Near { changes, orders, is_complete } = extent {
-            document["exhaustive"] = json!({ "changes": changes, "orders": orders, "complete": is_complete });
+        if let SearchScope::Near { changes, orders, is_complete, never_restarted } = extent {
+            document["exhaustive"] = json!({ "changes": changes, "orders": orders, "complete": is_complete, "never_restarted": never_restarted });
         }
         document
     }
@@ -306,7 +330,7 @@ fn fault_name(fault: &Fault) -> String {
     standard(&format!("{PARENT}{}", fault.name())).replace(PARENT, "")
 }
 
-fn first_of(names: &[String]) -> String {
+pub(super) fn first_of(names: &[String]) -> String {
     match names.split_at_checked(SETTINGS_SHOWN) {
         Some((first, more @ [_, ..])) => format!("{} and {} more", first.join(", "), more.len()),
         _ => names.join(", "),

@@ -165,6 +165,10 @@ impl Trial {
             report.text +=
                 &format!("\nThis is one seed, and a bug may show in few. Try more with --seeds {seeds}.\n");
         }
+        if report.is_passed && determinism::is_repeatable(&loaded.scenario) {
+            let hunt = command("hunt", &loaded.name, &[], None);
+            report.text += &format!("\nrarer bugs   {hunt} --first --max-time 2m\n");
+        }
         // Scripts that wrap Maelstrom look for these words.
         report.text += if report.is_passed { "\nEverything looks good!\n" } else { "\nAnalysis invalid!\n" };
         Ok(Ok(report))
@@ -242,9 +246,12 @@ fn run_seeds(
         return Ok(Err(nondeterminism));
     }
     let meter = ProgressMeter::new("runs");
-    let mut campaign = campaign::open((None, None), RUNS, (wishes.jobs, &meter, on_ctrl_c()?), |_| true)?;
+    let stop = on_ctrl_c()?;
+    let mut campaign = campaign::open((None, None), RUNS, (wishes.jobs, &meter, stop), |_| true)?;
     let seeds = Seeds::of(SeedShard::WHOLE, from, from..until);
-    let explored = meter.follow(|| scenarios::__private::explore_with_caveats(loaded, &seeds, &mut campaign));
+    let mut explored =
+        meter.follow(|| scenarios::__private::explore_with_caveats(loaded, &seeds, &mut campaign));
+    explored.look_behind(loaded, wishes.jobs, stop);
     let result = &explored.found;
     let found = findings(loaded, result);
     if let Err(nondeterminism) = found.iter().try_for_each(|finding| determinism::confirm(&finding.capsule)) {

@@ -34,10 +34,10 @@ const HOLDS: &str = "say always true true holds";
 const POWER_LOSS: &str =
     r#"faults=[(when: At("1500ms"), target: All, fault: Crash(LoseUnsynced), duration: "100ms")]"#;
 
-struct Project(PathBuf);
+pub(super) struct Project(PathBuf);
 
 impl Project {
-    fn new(name: &str) -> Option<Project> {
+    pub(super) fn new(name: &str) -> Option<Project> {
         let project = Project(folder(&format!("antithesis/{name}")));
         fs::create_dir_all(project.0.join("main")).expect("a folder");
         fs::write(project.0.join("file.ron"), SCENARIO).expect("a file");
@@ -46,13 +46,13 @@ impl Project {
         has_virtual_time().then_some(project)
     }
 
-    fn write(&self, name: &str, script: &str) {
+    pub(super) fn write(&self, name: &str, script: &str) {
         let path = self.0.join(name);
         fs::write(&path, format!("{PRELUDE}{script}\n")).expect("a file");
         fs::set_permissions(path, fs::Permissions::from_mode(0o755)).expect("a mode");
     }
 
-    fn squall(&self, arguments: &str, sets: &[&str]) -> Output {
+    pub(super) fn squall(&self, arguments: &str, sets: &[&str]) -> Output {
         let mut command = Command::new(env!("CARGO_BIN_EXE_squall"));
         command.arg("--allow-programs").args(arguments.split(' '));
         command.args(sets.iter().flat_map(|set| ["--set", set]));
@@ -60,7 +60,7 @@ impl Project {
     }
 
     #[track_caller]
-    fn says(&self, arguments: &str, sets: &[&str], status: i32, texts: &[&str]) {
+    pub(super) fn says(&self, arguments: &str, sets: &[&str], status: i32, texts: &[&str]) {
         let output = self.squall(arguments, sets);
         let all = (out(&output) + &err(&output)).split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(

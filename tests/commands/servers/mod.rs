@@ -4,6 +4,7 @@
 
 mod antithesis;
 mod faults;
+mod hunts;
 mod reports;
 
 use std::fs;

@@ -12,6 +12,8 @@ mod compat;
 mod decisions;
 mod editor;
 mod engine;
+mod hunts;
+mod meter;
 mod mutants;
 mod nodes;
 mod old_paths;
@@ -154,6 +156,10 @@ enum Task {
     ///
     /// Requires Debian 12 on x86-64, and micromamba. Installing a missing Debian package requires root.
     ServerBugs(servers::bugs::Options),
+    /// Measure the CPU time in which a hunt finds each bug of tools/hunts
+    ///
+    /// Requires Linux, and python3. SQUALL names a binary to use instead of building one.
+    Hunts(hunts::Options),
     /// Check every claim in the stories of failing runs: repeat their trials, and compare their findings with the trace
     ///
     /// Requires Linux on x86-64, and python3 with pip.
@@ -258,6 +264,7 @@ fn main() -> Result<()> {
         Task::Antithesis { binary } => servers::antithesis::run(sh, &binary.path(sh)?),
         Task::Servers { binary, options } => servers::run(sh, &binary.path(sh)?, &options),
         Task::Disks => testbed::disks::run(sh),
+        Task::Hunts(options) => hunts::run(sh, &options),
         Task::ServerBugs(options) => servers::bugs::run(sh, &options),
         Task::Stories { binary, runs } => nodes::stories::run(sh, &binary.path(sh)?, runs),
         Task::Outside => outside::run(sh),

@@ -123,6 +123,8 @@ fn planned(fault: &Fault, who: &str, is_one: bool) -> Option<String> {
             let port = port.map_or_else(String::new, |port| format!(" on port {port}"));
             format!("one connection{from} to {who}{port} is held")
         }
+        Fault::Reset { from: Some(ref name) } => format!("one connection from {name} to {who} is reset"),
+        Fault::Reset { from: None } => format!("one connection to {who} is reset"),
         Fault::Run(ref name) => format!("{who} run{s} the command \"{name}\""),
         Fault::Loss(share) => format!("{links} lose {share} of the messages"),
         Fault::Delay(ref delay) => match delay.mean() {

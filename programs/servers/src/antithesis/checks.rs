@@ -2,12 +2,16 @@
 
 use checks::__private::{Check, Finished};
 use checks::verdict::{DetailedVerdict, pass, unknown};
+use models::__private::external::Unfinished;
 use serde::{Deserialize, Serialize};
 use sim_core::__private::{Record, counted};
-use sim_core::Describe;
+use sim_core::{Describe, Peer, SimDuration, Violation};
 
 use super::template::Phase;
-use super::{EVALUATED, FINALLY_SKIPPED, Kind, MALFORMED, UNFINISHED};
+use super::{EVALUATED, FINALLY_SKIPPED, Kind, MALFORMED, STARTED, UNFINISHED};
+
+/// The time after the last fault in which commands must finish. TCP alone may wait two minutes.
+const TIME_MAX: SimDuration = SimDuration::secs(300);
 
 /// No `Always`, `AlwaysOrUnreachable` or `Unreachable` of an Antithesis SDK fails, and at least one assertion is
 /// evaluated. It requires the model's setting `antithesis`, or a group's `template`.
@@ -61,6 +65,23 @@ pub(crate) fn doubts(record: &Record) -> Vec<(&'static str, String)> {
         ("malformed output of an SDK", after(record, MALFORMED).next().map(String::from)),
     ];
     all.into_iter().filter_map(|(name, finding)| Some((name, finding?))).collect()
+}
+
+/// Describes the commands that are still unfinished at the end of a run.
+pub(crate) fn stall(record: &Record) -> Option<Unfinished> {
+    let names = Vec::from_iter(after(record, UNFINISHED));
+    // A `finally_` command may only be waiting for another.
+    let name = names.iter().min_by_key(|name| Phase::of(name) == Some(Phase::Finally))?;
+    let started = record.mark_spans.iter().find(|span| span.mark.strip_prefix(STARTED) == Some(name));
+    let waited = record.ended.since(record.healed?);
+    let violation = Violation {
+        at: record.ended,
+        node: started.map_or(Peer::node(0), |span| span.last.1),
+        property: Kind::Command.name(&format!("{name} is stuck")),
+        detail: format!("{name} is stuck: it has not finished {waited} after the faults have ended"),
+    };
+    let has_last = names.iter().any(|name| Phase::of(name).is_some_and(Phase::is_last));
+    Some(Unfinished { limit: TIME_MAX, violation, may_be_endless: !has_last })
 }
 
 fn unfinished(record: &Record) -> Option<String> {

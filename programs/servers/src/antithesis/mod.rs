@@ -5,14 +5,19 @@ mod checks;
 pub(crate) mod output;
 pub(crate) mod template;
 
-pub(crate) use checks::doubts;
 pub use checks::{Assertions, Commands};
+pub(crate) use checks::{doubts, stall};
 
 /// The marks that count an evaluated assertion, and a command that a fault or an `eventually_` command has killed.
 pub(crate) const EVALUATED: &str = "assertion evaluated";
 pub(crate) const KILLED: &str = "command killed";
+/// The mark of an `eventually_` or `finally_` command that has succeeded.
+pub(crate) const FINISHED: &str = "test finished";
 /// The mark of a run in which a killed command has ruled out `finally_`.
 pub(crate) const FINALLY_SKIPPED: &str = "finally skipped";
+
+/// The beginning of the mark of a command that starts.
+pub(crate) const STARTED: &str = "started ";
 
 /// The beginnings of the marks of a run's end. A property, a command or a line of output follows.
 pub(crate) const UNSATISFIED: &str = "unsatisfied ";

@@ -37,6 +37,10 @@ pub(crate) struct Template {
 }
 
 impl Phase {
+    pub(crate) fn is_last(self) -> bool {
+        matches!(self, Phase::Eventually | Phase::Finally)
+    }
+
     /// Returns the phase of a command, whose name may follow that of its template and a slash.
     pub(crate) fn of(name: &str) -> Option<Phase> {
         let file = name.rsplit('/').next()?;

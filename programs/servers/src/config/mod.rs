@@ -2,10 +2,12 @@
 
 mod antithesis;
 mod client;
+mod survival;
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize, Serializer};
+use sim_core::__private::Fault;
 use sim_core::{Bytes, ConfigError, Describe, SimDuration};
 
 pub use antithesis::{Antithesis, ServerMount, SetupSign};
@@ -53,6 +55,9 @@ pub struct Servers {
     /// group has a `template`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub antithesis: Option<Antithesis>,
+    /// Assertions and test commands that neither fail nor end a run, as in `"Always: the gauge is exact"`. Default: none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ignored: Vec<String>,
 }
 
 /// Nodes that run the same commands.
@@ -131,6 +136,10 @@ pub struct ServerGroup {
     /// this group has no `command` and another has one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub spared: Option<bool>,
+    /// Crashes, restarts, faults of the disk and commands that a hunt may inject into these nodes, as in
+    /// `[Crash(LoseUnsynced), DiskFull]`. Default: those that the scenario's `faults` aim at this group.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) survives: Option<Vec<Fault>>,
 }
 
 /// Sign that a server has started.
@@ -244,8 +253,11 @@ impl Servers {
         }
         for (index, group) in self.groups.iter().enumerate() {
             let is_repeated = self.groups[..index].iter().any(|other| other.name == group.name);
-            let checked =
-                if is_repeated { Err(invalid("name", "another group has this name")) } else { group.check() };
+            let checked = if is_repeated {
+                Err(invalid("name", "another group has this name"))
+            } else {
+                group.check().and_then(|()| survival::check(group, self.spares(group)))
+            };
             checked.map_err(|error| invalid(format!("groups[{index}].{}", error.path), error.message))?;
         }
         if self.max_writes_per_key.is_some() && !self.has_keys() {

@@ -59,6 +59,7 @@ impl Faults {
                         .for_each(|server| server.set_stall(injection.id, stall));
                 }
                 Fault::Hold { .. } => drop(self.holds.insert(injection.id, Hold::default())),
+                Fault::Reset { .. } => {}
                 Fault::Run(name) if services.run(name, site) => injection.note_effect(),
                 _ => damage::apply(injection, site, ctx)?,
             }
@@ -70,6 +71,13 @@ impl Faults {
     pub(super) fn receive(&mut self, packet: Packet, site: &Site, ctx: Ctx<'_, '_>) {
         let ends = [packet.from(), packet.to()];
         for injection in ctx.delegated_faults() {
+            if let Some(reset) = packet.as_reset()
+                && injection.resets(|name| is_sender(name, &packet, site))
+            {
+                ctx.log(format!("squall: resetting the connection of {packet:?}"));
+                // The broken socket answers the packet with a reset of its own.
+                site.machine.with_stack(|stack| stack.receive(&reset));
+            }
             let Some(hold) = self.holds.get_mut(&injection.id) else { continue };
             if hold.connection.is_none() && begins(injection, &packet, site) {
                 let sender = site.plan.nodes.iter().find(|node| node.address == *ends[0].ip());
@@ -115,10 +123,11 @@ pub(super) fn is_disk_full(ctx: Ctx<'_, '_>) -> bool {
 /// Returns whether a hold takes the connection of this packet.
 fn begins(injection: &DelegatedFault, packet: &Packet, site: &Site) -> bool {
     let Fault::Hold { from, port } = &injection.fault else { return false };
-    let is_sender = |name: &String| {
-        site.plan.nodes.iter().any(|node| node.name == *name && node.address == *packet.from().ip())
-    };
     packet.kind() == "data"
-        && from.as_ref().is_none_or(is_sender)
+        && from.as_ref().is_none_or(|name| is_sender(name, packet, site))
         && port.is_none_or(|port| [packet.from().port(), packet.to().port()].contains(&port))
+}
+
+fn is_sender(name: &str, packet: &Packet, site: &Site) -> bool {
+    site.plan.nodes.iter().any(|node| node.name == name && node.address == *packet.from().ip())
 }

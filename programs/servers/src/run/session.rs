@@ -89,7 +89,7 @@ impl Session {
             heal_at,
             plan: OnceLock::new(),
             is_powered,
-            shared: Mutex::default(),
+            shared: Mutex::new(Shared { reports: Reports::new(&settings.ignored), ..Shared::default() }),
         }
     }
 

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use super::Strategy;
 use super::{
     Candidate, Capsule, Format, Hunt, Inspection, Merged, Outcome, PartialRun, Scenario, Search,
     ShrinkProgress, Shrunk, ValidScenario,
@@ -27,7 +28,6 @@ use crate::runner::objectives::Objective;
 use crate::runner::replay::ReplayOptions;
 use crate::runner::verdicts::CheckResult;
 use crate::search::explore::Exploration;
-use crate::search::hunt::Strategy;
 use crate::shards::Manifest;
 use checks::__private::Goal;
 use models::Model;
@@ -232,8 +232,10 @@ pub fn hunt(
     stop: &AtomicBool,
     keep_going: &mut dyn FnMut(&Hunt) -> bool,
 ) -> Result<Hunt, String> {
-    crate::search::hunt::hunt(&loaded.thaw(), by, seed, stop, &mut |found| keep_going(&Hunt::freeze(found)))
-        .map(|it| Frozen::freeze(&it))
+    crate::search::hunt::hunt(&loaded.thaw(), by.map(Strategy::thaw), seed, stop, &mut |found| {
+        keep_going(&Hunt::freeze(found))
+    })
+    .map(|it| Frozen::freeze(&it))
 }
 
 #[must_use]

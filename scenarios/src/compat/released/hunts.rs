@@ -25,6 +25,7 @@ frozen_struct! {
         /// Capsule that replays the failing run with the fewest events.
         pub capsule: Capsule as frozen,
         events: u64,
+        strategy: Option<Strategy>,
     }
 }
 
@@ -52,7 +53,7 @@ frozen_struct! {
         seen: Coverage,
         by: Option<Strategy>,
         keeps_settings: bool,
-    } added { caveats, properties, undecided, advice }
+    } added { caveats, properties, undecided, advice, tried, broken }
 }
 
 macro_rules! stored_like_living {
@@ -100,5 +101,5 @@ frozen_struct! {
         pub found: Hunt as frozen,
         pub orders: usize,
         pub is_complete: bool,
-    }
+    } added { never_restarted }
 }

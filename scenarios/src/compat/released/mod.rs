@@ -6,6 +6,7 @@ mod hunts;
 mod methods;
 mod results;
 mod scenario;
+mod strategy;
 mod studies;
 
 pub use check::CheckSpec;
@@ -21,4 +22,5 @@ pub use results::{
     Failing, Failure, Format, Inspection, Outcome, PartialRun, ReplayResult, ShrinkProgress, Shrunk,
 };
 pub use scenario::{Capsule, Scenario, ValidScenario};
+pub use strategy::Strategy;
 pub use studies::{Candidate, Cause, Merged, MergedResult, Plan, RunFindings, Study, SweepPlan};

@@ -132,8 +132,8 @@ fn samples(shape: Shape, span: SimDuration) -> Vec<String> {
 fn faults(span: SimDuration) -> Vec<Fault> {
     let more = [format!("Slow(extra: \"{}ns\")", span.0), "Unusual(0)".into(), "Loss(\"0.1%\")".into()];
     let texts = samples(Fault::SHAPE, span).into_iter().chain(more);
-    // All its fields are optional.
-    let texts = texts.map(|text| if text == "Hold" { "Hold()".into() } else { text });
+    // All their fields are optional.
+    let texts = texts.map(|text| if text == "Hold" || text == "Reset" { text + "()" } else { text });
     let all = texts.map(|text| ron::from_str(&text).unwrap_or_else(|reason| panic!("{text}: {reason}")));
     // A drift this small shifts a short timer by less than a nanosecond.
     all.filter(|fault| !matches!(fault, Fault::ClockDrift { ppm } if *ppm < 1000.0)).collect()

@@ -2,18 +2,51 @@
 
 use checks::__private::NO_RECOVERY;
 use checks::verdict::{Verdict, Witness};
-use models::__private::external::CHECK;
+use models::__private::external::{CHECK, FAILED, Unfinished};
 use sim_core::__private::{FaultKind, Injection, Record, Unready};
-use sim_core::Time;
+use sim_core::{SimDuration, Time, Violation};
 
 use crate::format::schema::Scenario;
 use crate::runner::caveats::Caveat;
 use crate::runner::verdicts::CheckResult;
 
+/// The name of the caveat of a run that has gone on after a failure.
+pub(crate) const IGNORED: &str = "ignored failures";
+
 /// Returns the result of the check [`CHECK`], or of the one that the model names, if a program has ended the run. The
 /// run must not have reached one of the engine's limits.
 pub(crate) fn broken(scenario: &Scenario, record: &Record) -> Option<CheckResult> {
-    let (violation, model) = (record.violation.as_ref()?, scenario.model.external()?);
+    result_of(scenario, record.violation.as_ref()?)
+}
+
+/// Returns the time after which a run's unfinished test commands count as stuck, and their result then.
+pub(crate) fn unfinished(scenario: &Scenario, record: &Record) -> Option<(SimDuration, CheckResult)> {
+    let Unfinished { limit, violation, may_be_endless } = scenario.model.external()?.unfinished(record)?;
+    let result = result_of(scenario, &violation)?;
+    (result.name != CHECK || !may_be_endless).then_some((limit, result))
+}
+
+/// Returns the failure of a test command that has had enough time.
+pub(crate) fn stuck(scenario: &Scenario, record: &Record) -> Option<CheckResult> {
+    let (limit, result) = unfinished(scenario, record)?;
+    (record.ended.since(record.healed?) >= limit).then_some(result)
+}
+
+/// Replaces the result of a listed check, or adds that of another.
+pub(crate) fn put(result: CheckResult, checks: &mut Vec<CheckResult>) {
+    match checks.iter_mut().find(|check| check.name == result.name) {
+        Some(listed) => *listed = result,
+        None => checks.push(result),
+    }
+}
+
+/// Returns the failures among a run's marks after which it has gone on, or could have.
+pub(crate) fn ignorable<'m>(marks: impl IntoIterator<Item = &'m String>) -> impl Iterator<Item = &'m str> {
+    marks.into_iter().filter_map(|mark| mark.strip_prefix(FAILED))
+}
+
+fn result_of(scenario: &Scenario, violation: &Violation) -> Option<CheckResult> {
+    let model = scenario.model.external()?;
     let mut lines = violation.detail.lines().map(str::to_string);
     let headline = lines.next().unwrap_or_default();
     let verdict = if model.is_bug(violation) {
@@ -29,7 +62,12 @@ pub(crate) fn broken(scenario: &Scenario, record: &Record) -> Option<CheckResult
 
 /// Returns the caveats that a model of processes finds in a run.
 pub(crate) fn doubts(scenario: &Scenario, record: &Record) -> impl Iterator<Item = Caveat> {
-    let doubts = scenario.model.external().map(|model| model.doubts(record)).unwrap_or_default();
+    let mut doubts = Vec::new();
+    if let Some(model) = scenario.model.external() {
+        doubts = model.doubts(record);
+        let failed = Vec::from_iter(ignorable(record.marks.keys())).join("; ");
+        doubts.extend((!failed.is_empty()).then(|| (IGNORED, failed)));
+    }
     doubts.into_iter().map(|(name, finding)| Caveat::Lapse { name: name.into(), finding })
 }
 

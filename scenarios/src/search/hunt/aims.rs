@@ -35,10 +35,10 @@ impl Aims {
         for (hash, template) in &run.templates {
             self.templates.entry(*hash).or_insert_with(|| template.clone());
         }
-        for tally in &run.events {
+        for tally in run.events.iter().filter(|tally| tally.in_phase > 0) {
             let frequency = self.events.entry(tally.event).or_default();
             frequency.runs += 1;
-            frequency.doublings += u64::from(tally.count.ilog2());
+            frequency.doublings += u64::from(tally.in_phase.ilog2());
         }
     }
 
@@ -90,6 +90,11 @@ impl Aims {
     /// Draws the length of a timer, rounded down to a power of two, from 1 ms to `max`.
     pub(super) fn timer(&self, max: SimDuration, rng: &mut Rng) -> Option<SimDuration> {
         one_of(&self.timers_up_to(max), rng).copied()
+    }
+
+    /// Returns the longest timer up to `max`, rounded down to a power of two.
+    pub(super) fn longest_timer(&self, max: SimDuration) -> SimDuration {
+        self.timers_up_to(max).pop().unwrap_or_default()
     }
 
     /// Draws a duration that outlasts one of the two longest timers, such as a lease, and is at most about `max`.

@@ -7,8 +7,9 @@ use sim_core::{Crash, Distribution, PartitionShape, Ratio, Rng, SimDuration, Tar
 
 use super::aims::Aims;
 use super::draws::{duration, log_uniform, one_of, rounded};
-use super::processes::has_servers;
+use super::permissions::Permissions;
 use super::server_faults::stall_or_hold;
+use super::system::{System, hop};
 use crate::format::schema::Scenario;
 
 /// Maximum number of faults in a random plan.
@@ -19,8 +20,8 @@ pub(super) const ALWAYS: u32 = 1000;
 /// Generates faults for one scenario.
 pub(super) struct Chaos<'a> {
     pub(super) aims: &'a Aims,
-    /// The scenario as the user wrote it, if it has real servers.
-    pub(super) servers: Option<&'a Scenario>,
+    /// Set if the nodes are real servers.
+    pub(super) servers: Option<&'a Permissions>,
     /// Time before which no fault is injected.
     pub(super) from: SimDuration,
     /// End of the fault phase.
@@ -32,22 +33,19 @@ pub(super) struct Chaos<'a> {
 impl<'a> Chaos<'a> {
     pub(super) fn new(
         aims: &'a Aims,
-        base: &'a Scenario,
+        permissions: &'a Permissions,
         scenario: &Scenario,
         from: SimDuration,
     ) -> Chaos<'a> {
-        let network = &scenario.network;
-        let link = network.topology.as_ref().map_or(&network.link, |topology| &topology.between_regions);
-        let mean = |delay: &Distribution| delay.mean().unwrap_or_else(|| delay.least());
-        let hop = mean(&link.latency).saturating_add(mean(&scenario.cluster.disk.sync));
-        Chaos { aims, servers: has_servers(base).then_some(base), from, until: scenario.run.duration, hop }
+        let servers = (System::of(scenario) == System::Servers).then_some(permissions);
+        Chaos { aims, servers, from, until: scenario.run.duration, hop: hop(scenario) }
     }
 
     /// Generates a few faults. Few at a time, so that one kind does not mask another (swarm testing).
     pub(super) fn plan(&self, rng: &mut Rng) -> Vec<PlannedFault> {
         let mut plan: Vec<_> = (0..=rng.below(FAULTS_MAX)).map(|_| self.fault(rng)).collect();
-        if let Some(base) = self.servers {
-            self.complete_for_servers(base, &mut plan, rng);
+        if let Some(permissions) = self.servers {
+            self.complete_for_servers(permissions, &mut plan, rng);
         } else if rng.chance(0.1) {
             plan.push(PlannedFault::new(Trigger::At(self.from), Target::All, Fault::Unusual(share(rng))));
         }
@@ -56,8 +54,8 @@ impl<'a> Chaos<'a> {
 
     /// Generates one fault with its trigger, target and duration.
     pub(super) fn fault(&self, rng: &mut Rng) -> PlannedFault {
-        if let Some(base) = self.servers.filter(|_| rng.chance(0.6)) {
-            return self.server_fault(base, rng);
+        if let Some(permissions) = self.servers.filter(|_| rng.chance(0.6)) {
+            return self.server_fault(permissions, rng);
         }
         match rng.below(20) {
             0..=2 => self.restart_after_send(rng),

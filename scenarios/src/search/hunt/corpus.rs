@@ -35,15 +35,21 @@ pub(super) struct Entry {
 /// The earlier runs of a hunt, by feature.
 #[derive(Debug, Default)]
 pub(super) struct Corpus {
+    /// The number of events that any run is charged. A run in which faults stop all work is no bargain.
+    events_min: u64,
     entries: BTreeMap<Feature, Entry>,
     schedule: Weighted<Feature>,
 }
 
 impl Corpus {
+    pub(super) fn new(events_min: u64) -> Corpus {
+        Corpus { events_min, ..Corpus::default() }
+    }
+
     /// Makes a run the entry of its features, where it is the first or the cheapest. An entry that runs were derived
     /// from also gives way to a dearer run, whose settings may allow what its own did not.
     pub(super) fn add(&mut self, trial: Trial, record: &Record, features: &BTreeMap<Feature, Moment>) {
-        let (trial, cost) = (Arc::new(trial), RUN_EVENTS + record.events);
+        let (trial, cost) = (Arc::new(trial), RUN_EVENTS + record.events.max(self.events_min));
         // No fault can follow a moment after the fault phase.
         for (feature, moment) in features.iter().filter(|(_, moment)| moment.at < trial.scenario.run.duration)
         {

@@ -4,12 +4,14 @@
 //! checker, the search tries each perturbation, then each pair, and so on. It adds no further perturbations to a run in
 //! which every node handles the same events in the same order as in an earlier run.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use sim_core::__private::{Change, Fault, PlannedFault, Recording, Trigger, content_hash};
-use sim_core::{Crash, SimDuration, Target, Time};
+use sim_core::{SimDuration, Target, Time};
 
+use super::permissions::{POWER_LOSS, Permissions};
+use super::system::faults_from;
 use super::trial::{Trial, without_bulk};
 use super::{Hunt, HuntOptions, with_checks};
 use crate::format::schema::{CheckSpec, Scenario};
@@ -32,6 +34,8 @@ pub struct Search {
     pub orders: usize,
     /// True if the search tried every run with up to the maximum number of perturbations.
     pub is_complete: bool,
+    /// The groups that the search had no permission to restart.
+    pub never_restarted: Vec<String>,
 }
 
 /// A single deviation from a run. In each variant, the first field is the index of the affected event. The run is
@@ -67,11 +71,21 @@ pub fn search_with(
     let (base, seed) = (with_checks(loaded, CheckSpec::holds_under_any_faults)?, options.seed);
     let mut search = Search { found: Hunt::new(options), ..Search::default() };
     let mut seen = BTreeSet::new();
-    let trial = |lines: &[Perturbation]| Trial::new(perturbed(&base, lines), seed);
-    let baseline = trial(&[]);
+    let baseline = Trial::new(base.clone(), seed);
     let outcome = baseline.run()?;
     search.found.record_run(loaded, &baseline, Ok(&outcome));
-    let users = &names(&outcome)[..base.model.user_nodes().min(outcome.record.nodes.len())];
+    let permissions = Permissions::of(&base, &outcome.record);
+    let trial = |lines: &[Perturbation]| Trial::new(perturbed(&base, lines, &permissions), seed);
+    let groups = permissions.groups.iter().filter(|group| !group.survives(&Fault::Restart));
+    search.never_restarted = groups.map(|group| group.name.clone()).collect();
+    let is_possible = |line: &Perturbation| match line {
+        Perturbation::Message(..) => true,
+        Perturbation::Restart(_, at, node) => {
+            permissions.group_of(node).is_some_and(|group| group.survives(&Fault::Restart))
+                && (faults_from(&base)..base.run.duration).contains(&at.since(Time::ZERO))
+        }
+    };
+    let mut has_gap = false;
     let mut level: Vec<Vec<Perturbation>> = vec![Vec::new()];
     for depth in 1..=lines {
         let mut next = Vec::new();
@@ -80,13 +94,15 @@ pub fn search_with(
                 search.orders = seen.len();
                 return Ok(search);
             }
-            let Some(run) = recorded(trial(parent)) else { continue };
+            let run = recorded(trial(parent));
+            has_gap |= !run.as_ref().is_some_and(|(_, is_whole)| *is_whole);
+            let Some((run, _)) = run else { continue };
             if !seen.insert(event_order_hash(&run)) {
                 continue;
             }
             let children: Vec<Vec<Perturbation>> = perturbations(&run, &names(&outcome))
                 .into_iter()
-                .filter(|line| !matches!(line, Perturbation::Restart(.., node) if users.contains(node)))
+                .filter(is_possible)
                 .filter(|line| parent.last().is_none_or(|last| last.sort_key() < line.sort_key()))
                 .map(|line| parent.iter().cloned().chain([line]).collect::<Vec<_>>())
                 .collect();
@@ -109,7 +125,7 @@ pub fn search_with(
         }
         level = next;
     }
-    (search.orders, search.is_complete) = (seen.len(), true);
+    (search.orders, search.is_complete) = (seen.len(), !has_gap);
     search.found.advise(loaded);
     Ok(search)
 }
@@ -126,15 +142,15 @@ impl Perturbation {
 }
 
 /// Returns `base` with the given perturbations applied.
-fn perturbed(base: &Scenario, lines: &[Perturbation]) -> Scenario {
+fn perturbed(base: &Scenario, lines: &[Perturbation], permissions: &Permissions) -> Scenario {
     let mut scenario = base.clone();
     for line in lines {
         match line {
             Perturbation::Message(_, change) => scenario.changes.push(change.clone()),
             Perturbation::Restart(_, at, node) => {
                 let (when, target) = (Trigger::At(SimDuration(at.0)), Target::Nodes(vec![node.clone()]));
-                let restart =
-                    PlannedFault::new(when, target, Fault::Crash(Crash::LoseUnsynced)).lasting(DOWNTIME);
+                let mut restart = PlannedFault::new(when, target, POWER_LOSS).lasting(DOWNTIME);
+                permissions.fit(&mut restart);
                 scenario.faults.push(restart);
             }
         }
@@ -146,9 +162,12 @@ fn names(outcome: &Outcome) -> Vec<String> {
     outcome.record.nodes.iter().map(|node| node.name.clone()).collect()
 }
 
-fn recorded(trial: Trial) -> Option<Recording> {
+/// Returns the recording of a run, and whether it reaches the end. That of a long run does not.
+fn recorded(trial: Trial) -> Option<(Recording, bool)> {
     let outcome = trial.run().ok()?;
-    record(&ValidScenario::bare(trial.scenario), &outcome, Some(Time::ZERO))
+    let run = record(&ValidScenario::bare(trial.scenario), &outcome, Some(Time::ZERO))?;
+    let is_whole = run.until >= outcome.record.ended;
+    Some((run, is_whole))
 }
 
 /// An event of a recording.
@@ -203,7 +222,9 @@ fn event_order_hash(run: &Recording) -> u64 {
         hash.into_iter()
             .for_each(|hash| *hash = content_hash(&(*hash, event.what, event.peer, event.word, text)));
     }
-    content_hash(&nodes)
+    // A lost reply changes what a client knows, even if no node notices.
+    let of_clients = events.iter().filter(|event| matches!(event.what, "invoke" | "complete"));
+    content_hash(&(nodes, Vec::from_iter(of_clients.map(|event| (event.what, event.number, event.word)))))
 }
 
 /// Returns every possible perturbation of a run.
@@ -214,22 +235,33 @@ fn perturbations(run: &Recording, names: &[String]) -> Vec<Perturbation> {
         _ => Some(format!("c{}", -who - 1)),
     };
     let mut lines = Vec::new();
+    let mut of_clients = BTreeMap::new();
     for (index, event) in events.iter().enumerate() {
-        if event.what == "send" && event.who != event.peer {
-            let (Some(arrived), Some(from), Some(to)) = (event.arrived, name(event.who), name(event.peer))
-            else {
-                continue;
-            };
-            let (kind, number) = (event.word.to_string(), event.number);
+        let message = match event.what {
+            "send" => (event.who != event.peer).then_some((event.word, event.number)),
+            "attempt" | "reply" => {
+                let number =
+                    of_clients.entry((event.who, event.peer)).and_modify(|count| *count += 1).or_insert(1);
+                Some((if event.what == "reply" { "reply" } else { "request" }, *number))
+            }
+            _ => None,
+        };
+        if let (Some((kind, number)), Some(arrived), Some(from), Some(to)) =
+            (message, event.arrived, name(event.who), name(event.peer))
+        {
+            let kind = kind.to_string();
             let mut add = |change| lines.push(Perturbation::Message(index, change));
             add(Change::Drop { from: from.clone(), to: to.clone(), kind: kind.clone(), number });
-            add(Change::Duplicate {
-                from: from.clone(),
-                to: to.clone(),
-                kind: kind.clone(),
-                number,
-                after: SimDuration::ZERO,
-            });
+            // The connection of a client delivers nothing twice.
+            if event.what == "send" {
+                add(Change::Duplicate {
+                    from: from.clone(),
+                    to: to.clone(),
+                    kind: kind.clone(),
+                    number,
+                    after: SimDuration::ZERO,
+                });
+            }
             // Try two delays: until after the receiver's next event, and until after the receiver's next role change or
             // mark.
             let arrival = event.at + arrived;
@@ -269,7 +301,7 @@ mod tests {
         let loaded = crate::resolve::load("raft/two-operations", &[]).expect("a scenario");
         let trial = Trial::new(loaded.scenario, 1);
         let outcome = trial.run().expect("a run");
-        let run = recorded(trial).expect("a recording");
+        let (run, _) = recorded(trial).expect("a recording");
         let (events, lines) = (events(&run), perturbations(&run, &names(&outcome)));
         let at = |line: &Perturbation| events[line.sort_key().0].at;
         // A leader sends to both followers at the same instant. The two perturbations need different keys, so that the

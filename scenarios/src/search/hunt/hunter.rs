@@ -1,23 +1,32 @@
-//! A hunt in progress: generates each run from what the earlier rounds have shown.
+//! A hunt in progress: chooses the runs of each round, makes them, and learns from them.
 
-use sim_core::__private::{Change, Entity};
-use sim_core::{Rng, SimDuration};
+use std::collections::BTreeSet;
+
+use checks::verdict::Verdict;
+use models::__private::external;
+use sim_core::__private::content_hash;
+use sim_core::{Peer, SimDuration};
 
 use super::aims::Aims;
-use super::chaos::Chaos;
-use super::corpus::{Corpus, Entry};
-use super::draws::{log_uniform, rounded};
-use super::load::{LoadCutter, move_end};
-use super::settings::{Fixed, turned};
+use super::checklist::{Checklist, Item};
+use super::corpus::Corpus;
+use super::load::{EVENTS_MIN, LoadCutter};
+use super::permissions::Permissions;
+use super::planner::{Planner, Task};
+use super::settings::Fixed;
 use super::states::Watcher;
+use super::survey::Survey;
+use super::system::System;
 use super::trial::Trial;
-use super::variation::{turn_knobs, vary_clients, vary_environment, vary_task_delays};
-use super::{Hunt, HuntOptions, ROUND, Strategy, patience, pct, processes, with_checks};
+use super::tried::Tried;
+use super::{Hunt, HuntOptions, ROUND, Strategy, patience, with_checks};
 use crate::format::limits;
-use crate::format::schema::{CheckSpec, Scenario};
+use crate::format::schema::{CheckSpec, Scenario, Stop};
 use crate::format::validated::ValidScenario;
 use crate::runner::knobs::Knobs;
+use crate::runner::verdicts::program::ignorable;
 use crate::runner::{Outcome, panics, run_observed};
+use crate::search::hidden::ignoring;
 
 /// Number of added faults and changes from which a run is not continued.
 const ADDED_MAX: usize = 12;
@@ -27,6 +36,7 @@ const EXTERNAL_ROUND: u64 = 4;
 
 /// A finished run of a hunt.
 pub(super) struct Finished {
+    items: Vec<Item>,
     trial: Trial,
     result: Result<(Outcome, Watcher), String>,
     /// The same run with a longer quiet period, if its verdict needed that.
@@ -34,28 +44,28 @@ pub(super) struct Finished {
 }
 
 impl Finished {
-    /// Returns whether the run fails a check that no run of `found` has failed.
+    /// Returns whether the run has a failure that no run of `found` has.
     pub(super) fn has_new_failure(&self, found: &Hunt) -> bool {
         let first = self.result.as_ref().ok().map(|(outcome, _)| outcome);
         let outcome = self.longer.as_ref().map(|(_, outcome)| outcome).or(first);
         let mut checks = outcome.into_iter().flat_map(|outcome| &outcome.checks);
-        checks.any(|check| check.verdict.is_fail() && found.bugs.iter().all(|bug| bug.check != check.name))
+        checks.any(|check| {
+            let Verdict::Fail(witness) = &check.verdict else { return false };
+            found.bugs.iter().all(|bug| bug.check != check.name || bug.anomaly != witness.anomaly)
+        })
     }
 }
 
 pub(super) struct Hunter<'a> {
     pub(super) found: Hunt,
     loaded: &'a ValidScenario,
-    strategy: Option<Strategy>,
-    /// The scenario with only the checks that a hunt evaluates, and with a limit of events.
-    base: Scenario,
-    /// Names of the nodes of `base`, without its users.
-    nodes: Vec<String>,
-    fixed: Fixed,
-    knobs: Knobs,
-    load: LoadCutter,
-    aims: Aims,
-    corpus: Corpus,
+    planner: Planner,
+    /// See [`Watcher::new`].
+    groups: Vec<u64>,
+    /// The failures that the hunt has found, and that later runs go past.
+    ignored: BTreeSet<String>,
+    /// The reason why the first run has ended without a verdict, before any fault.
+    obstacle: Option<String>,
 }
 
 impl<'a> Hunter<'a> {
@@ -64,162 +74,136 @@ impl<'a> Hunter<'a> {
         options: HuntOptions,
         is_judged: fn(&CheckSpec) -> bool,
     ) -> Result<Hunter<'a>, String> {
-        let HuntOptions { by, seed, keeps_settings, .. } = options;
+        let HuntOptions { seed, keeps_settings, .. } = options;
         let mut base = with_checks(loaded, is_judged)?;
         let knobs = if keeps_settings { Knobs::default() } else { Knobs::of(&base, &loaded.overrides)? };
-        let mut watcher = Watcher::of(&base, SimDuration::ZERO);
+        let (system, fixed) = (System::of(&base), Fixed::new(loaded, keeps_settings));
+        if base.clients.is_empty() && base.run.stop.is_none() && !fixed.has("run.stop") {
+            base.run.stop =
+                base.model.external().and_then(|model| model.last_mark()).map(|mark| Stop::Mark(mark.into()));
+        }
+        let mut watcher = Watcher::new(&base, SimDuration::ZERO, &[]);
+        watcher.survey = Some(Survey::new(&base, seed));
         let first = run_observed(&ValidScenario::bare(base.clone()), seed, &mut watcher);
-        // Derive the event limit from the first run, unless a panic cut that run short.
-        if !first.checks.iter().any(|check| check.name == panics::CHECK) {
+        // Derive the event limit from the first run, unless it was cut short.
+        if !first.checks.iter().any(|check| check.name == panics::CHECK)
+            && ignorable(first.record.marks.keys()).next().is_none()
+        {
             base.run.limits.events.get_or_insert(first.record.events.saturating_mul(4).max(50_000));
         }
         let mut aims = Aims::default();
         aims.observe(&watcher);
-        Ok(Hunter {
-            found: Hunt::new(options),
-            loaded,
-            strategy: by,
-            nodes: first
-                .record
-                .nodes
-                .iter()
-                .skip(base.model.user_nodes())
-                .map(|node| node.name.clone())
-                .collect(),
-            fixed: Fixed::new(loaded, keeps_settings),
+        let record = &first.record;
+        let mut survey = watcher.survey.take().expect("the watcher keeps its survey");
+        survey.finish(record);
+        let permissions = Permissions::of(&base, record);
+        let found = Hunt { tried: Tried::new(system, &permissions, &survey), ..Hunt::new(options) };
+        let nodes = (0..record.node_count).filter(|_| system.has_sockets());
+        let planner = Planner {
+            system,
+            fixed,
             knobs,
-            load: LoadCutter::new(&base, seed, &first.record),
+            load: LoadCutter::new(&base, seed, record),
             aims,
-            corpus: Corpus::default(),
+            corpus: Corpus::new(if system.hides_timers() {
+                record.events
+            } else {
+                record.events.min(EVENTS_MIN as u64)
+            }),
+            checklist: Checklist::new(system, &permissions, &survey),
+            permissions,
+            survey,
             base,
-        })
+        };
+        let groups = nodes.map(|node| content_hash(record.group_of(Peer::node(node)))).collect();
+        Ok(Hunter { found, loaded, planner, groups, ignored: BTreeSet::new(), obstacle: obstacle(&first) })
     }
 
-    /// Prepares the next round, and returns the numbers of its runs, from 0.
-    pub(super) fn begin_round(&mut self) -> Vec<u64> {
-        self.corpus.reschedule(&self.found.seen);
-        let runs = if self.base.model.external().is_some() { EXTERNAL_ROUND } else { ROUND };
-        (self.found.runs..self.found.runs + runs).collect()
+    /// Prepares the next round, and returns its runs.
+    pub(super) fn begin_round(&mut self) -> Vec<Task> {
+        let Planner { corpus, checklist, system, .. } = &mut self.planner;
+        corpus.reschedule(&self.found.seen);
+        let Hunt { runs, seed, by, .. } = self.found;
+        let task = |number: u64| {
+            let strategy = by.unwrap_or_else(|| Strategy::of_run(number, *system));
+            // The first pass through the checklist takes every other run, and those that have nothing to continue yet.
+            let is_spare = number.is_multiple_of(2) || strategy == Strategy::Guided && number < ROUND;
+            let may_list =
+                strategy == Strategy::Checklist || by.is_none() && strategy != Strategy::Seeds && is_spare;
+            let items = checklist.pending.pop_front_if(|_| may_list).unwrap_or_default();
+            let strategy = if items.is_empty() { strategy } else { Strategy::Checklist };
+            Task { number, seed: seed.wrapping_add(number), strategy, items }
+        };
+        (runs..runs + if system.is_costly() { EXTERNAL_ROUND } else { ROUND }).map(task).collect()
+    }
+
+    /// Follows the last run of a round.
+    pub(super) fn end_round(&mut self) {
+        let found = &mut self.found;
+        (found.behaviours, found.chance_of_new) = (found.seen.count(), found.seen.chance_of_new());
+        found.broken = self.obstacle.take().filter(|_| found.has_judged_nothing());
     }
 
     /// Generates a run of the current round.
-    pub(super) fn trial(&self, number: u64) -> Trial {
-        let mut trial = self.draw_trial(number);
-        processes::fit(&self.base, &mut trial.scenario);
-        trial
-    }
-
-    fn draw_trial(&self, number: u64) -> Trial {
-        let seed = self.found.seed.wrapping_add(number);
-        let rng = &mut Rng::from_key(seed);
-        let strategy = self.strategy.unwrap_or_else(|| Strategy::of_run(number + 1));
-        if strategy == Strategy::Guided
-            && let Some((feature, entry)) = self.corpus.draw(rng)
+    pub(super) fn trial(&self, task: &Task) -> Trial {
+        let mut trial = self.planner.trial(task, &self.found.tried);
+        if let Some(line) = ignoring(&trial.scenario, &self.ignored)
+            && let Ok(patient) =
+                ValidScenario::embedded(&self.loaded.name, &trial.scenario.to_text(), &[line])
         {
-            let trial = if rng.chance(0.75) { self.continued(entry, rng) } else { self.mutated(entry, rng) };
-            return Trial { origin: Some(feature), strategy: Some(strategy), ..trial };
-        }
-        // A guided run without an earlier run to continue gets random faults.
-        let used = if strategy == Strategy::Guided { Strategy::Chaos } else { strategy };
-        let mut trial = Trial { strategy: Some(used), ..Trial::new(self.base.clone(), seed) };
-        if strategy == Strategy::Seeds {
-            return trial;
-        }
-        let scenario = &mut trial.scenario;
-        // Short runs and short faults never let a long timer expire. Some runs therefore have one long stall instead.
-        let has_stall = strategy == Strategy::Chaos && number >= ROUND && number % 16 == 5;
-        let stall = has_stall.then(|| self.aims.beyond_long_timer(scenario.run.duration, rng)).flatten();
-        // Half of the first round keeps the load, so that a short hunt finds the simple bugs that need it.
-        if number >= ROUND || number.is_multiple_of(2) {
-            self.load.cut(scenario, stall.unwrap_or_default().times(1.5), &self.fixed, rng);
-        }
-        vary_task_delays(scenario, &self.fixed, rng);
-        let faults = if strategy == Strategy::Order {
-            pct::plan(&self.nodes, scenario.run.duration, rng)
-        } else {
-            turn_knobs(scenario, &self.knobs, rng);
-            vary_environment(scenario, &self.knobs, &self.fixed, rng);
-            vary_clients(scenario, &self.fixed, rng);
-            trial.turned = turned(&self.knobs, scenario).map(|changed| changed.setting).collect();
-            let chaos = Chaos::new(&self.aims, &self.base, scenario, processes::faults_from(scenario));
-            match stall {
-                Some(lasts) => vec![chaos.stall(lasts, rng)],
-                None => chaos.plan(rng),
-            }
-        };
-        faults.into_iter().for_each(|fault| trial.add_fault(fault));
-        trial
-    }
-
-    /// Returns a run that repeats an entry's run up to its moment, and then has other faults or other random draws.
-    fn continued(&self, entry: &Entry, rng: &mut Rng) -> Trial {
-        let from = (entry.at + SimDuration(1)).max(processes::faults_from(&self.base));
-        let mut trial = Trial { repeats: from, ..Trial::clone(&entry.trial) };
-        let longest = self.base.run.duration;
-        let rest = rounded(longest.times(log_uniform(0.05, 0.5, rng)));
-        let end = SimDuration::ms(from.saturating_add(rest).0.div_ceil(1_000_000)).min(longest);
-        move_end(&mut trial.scenario, &self.fixed, from, end);
-        let chaos = Chaos::new(&self.aims, &self.base, &trial.scenario, from);
-        let (follows_up, adds) = (rng.chance(0.7), rng.chance(0.4));
-        if follows_up {
-            trial.add_fault(chaos.follow_up(
-                entry.node.as_deref().filter(|node| self.nodes.iter().any(|own| own == node)),
-                rng,
-            ));
-        }
-        if adds {
-            trial.add_fault(chaos.fault(rng));
-        }
-        if !follows_up {
-            trial.scenario.changes.push(Change::Reseed { entity: Entity::All, from, seed: rng.bits() >> 32 });
+            trial.scenario.model = patient.scenario.model;
         }
         trial
     }
 
-    /// Returns an entry's run with one of the hunt's faults replaced, removed or added.
-    fn mutated(&self, entry: &Entry, rng: &mut Rng) -> Trial {
-        let mut trial = Trial { repeats: SimDuration::ZERO, ..Trial::clone(&entry.trial) };
-        let fault = Chaos::new(&self.aims, &self.base, &trial.scenario, processes::faults_from(&self.base))
-            .fault(rng);
-        let mut added = trial.scenario.faults.split_off(self.base.faults.len());
-        let index = rng.below(added.len() as u64) as usize;
-        match rng.below(3) {
-            0 if added.len() > 1 => drop(added.remove(index)),
-            1 if !added.is_empty() => added[index] = fault,
-            _ => added.push(fault),
-        }
-        added.into_iter().for_each(|fault| trial.add_fault(fault));
-        // The moments at which the run was reseeded are gone.
-        trial.scenario.changes.truncate(self.base.changes.len());
-        trial
-    }
-
-    pub(super) fn run(&self, trial: Trial) -> Finished {
-        let result = trial.run_watched();
-        let longer =
-            result.as_ref().ok().and_then(|(outcome, _)| patience::extend(&self.base, &trial, outcome));
-        Finished { trial, result, longer }
+    pub(super) fn run(&self, task: &Task, trial: Trial) -> Finished {
+        let result = trial.run_watched(&self.groups);
+        let longer = result
+            .as_ref()
+            .ok()
+            .and_then(|(outcome, _)| patience::extend(&self.planner.base, &trial, outcome));
+        Finished { items: task.items.clone(), trial, result, longer }
     }
 
     /// Records the result of a run.
-    pub(super) fn add(&mut self, Finished { trial, result, longer }: Finished) {
+    pub(super) fn add(&mut self, Finished { items, trial, result, longer }: Finished) {
         match &longer {
             Some((trial, outcome)) => self.found.record_run(self.loaded, trial, Ok(outcome)),
             None => self.found.record_run(self.loaded, &trial, result.as_ref().map(|(outcome, _)| outcome)),
         }
-        trial.origin.inspect(|feature| self.corpus.count_derived(*feature));
+        let Planner { base, aims, corpus, checklist, survey, permissions, system, .. } = &mut self.planner;
+        trial.origin.inspect(|feature| corpus.count_derived(*feature));
         let Ok((outcome, watcher)) = result else { return };
-        self.aims.observe(&watcher);
+        aims.observe(&watcher);
         self.found.seen.add(watcher.features.keys().copied());
         // The continuation of a run that failed, or stopped at a limit, would mostly end in the same way.
         let judged = longer.as_ref().map_or(&outcome, |(_, outcome)| outcome);
         let has_ended =
             judged.checks.iter().any(|check| check.verdict.is_fail() || check.name == limits::CHECK);
         let entries = |scenario: &Scenario| scenario.faults.len() + scenario.changes.len();
-        if !has_ended && entries(&trial.scenario) < entries(&self.base) + ADDED_MAX {
-            self.corpus.add(trial, &outcome.record, &watcher.features);
+        if !has_ended && entries(&trial.scenario) < entries(base) + ADDED_MAX {
+            corpus.add(trial, &outcome.record, &watcher.features);
         }
+        if let Some(latest) = watcher.survey.filter(|_| outcome.record.violation.is_none()) {
+            // A failure may have ended the first run before it showed all links.
+            if !latest.links().is_subset(&survey.links()) && !self.ignored.is_empty() {
+                *checklist = Checklist::new(*system, permissions, &latest);
+            }
+            *survey = latest;
+        }
+        // One item of a run may have hidden the others.
+        if has_ended && items.len() > 1 {
+            checklist.pending.extend(items.into_iter().map(|item| vec![item]));
+        }
+        self.ignored.extend(ignorable(judged.record.marks.keys()).map(String::from));
     }
+}
+
+/// Returns the diagnosis of a process that has ended a run without a verdict, before any fault.
+fn obstacle(outcome: &Outcome) -> Option<String> {
+    let check = outcome.checks.iter().find(|check| check.name == external::CHECK)?;
+    let Verdict::Unknown(diagnosis) = &check.verdict else { return None };
+    outcome.record.faults.is_empty().then(|| diagnosis.clone())
 }
 
 #[cfg(test)]
@@ -236,18 +220,19 @@ mod tests {
             crate::resolve::load("raft/healthy", &["clients[0].load.rate=5/s".into()]).expect("a scenario");
         let options = HuntOptions { by: None, seed: 1, keeps_settings: false, lists_runs: false };
         let mut hunter = Hunter::new(&loaded, options, is_hunted).expect("a hunt");
-        for number in 0..6 {
-            hunter.add(hunter.run(hunter.trial(number)));
+        let tasks = hunter.begin_round();
+        for task in &tasks[..6] {
+            hunter.add(hunter.run(task, hunter.trial(task)));
         }
         for seed in 0..24 {
             hunter.begin_round();
             let rng = &mut Rng::from_key(seed);
-            let (feature, entry) = hunter.corpus.draw(rng).expect("a corpus");
-            let trial = hunter.continued(entry, rng);
+            let (feature, entry) = hunter.planner.corpus.draw(rng).expect("a corpus");
+            let trial = hunter.planner.continued(entry, rng);
             let whole = Trial { repeats: SimDuration::ZERO, ..trial.clone() };
-            let (_, watcher) = whole.run_watched().expect("a valid scenario");
+            let (_, watcher) = whole.run_watched(&[]).expect("a valid scenario");
             assert!(watcher.features.get(&feature).is_some_and(|moment| moment.at <= entry.at), "{trial:?}");
-            hunter.add(hunter.run(trial));
+            hunter.add(hunter.run(&tasks[0], trial));
         }
     }
 }

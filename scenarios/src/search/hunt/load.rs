@@ -7,15 +7,15 @@ use sim_core::__private::{ClientConfig, PlannedFault, Record, Trigger};
 use sim_core::{Distribution, Load, Rate, Rng, Routing, SimDuration};
 
 use super::draws::{log_uniform, rounded};
-use super::processes::has_servers;
 use super::settings::Fixed;
-use super::states::Watcher;
+use super::states::{Event, Watcher};
+use super::system::System;
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::format::validated::ValidScenario;
 use crate::runner::run_observed;
 
 /// Number of events in the smallest runs.
-const EVENTS_MIN: f64 = 1000.0;
+pub(super) const EVENTS_MIN: f64 = 1000.0;
 /// The same for real servers, whose start costs as much as thousands of events.
 const SERVER_EVENTS_MIN: f64 = 16_000.0;
 /// Smallest share of the fault phase that a run keeps.
@@ -49,9 +49,18 @@ impl LoadCutter {
             .iter_mut()
             .filter(|group| !is_timed(group))
             .for_each(|group| group.stop = Some(group.start));
-        let mut watcher = Watcher::new(SimDuration::FOREVER);
-        let idle = run_observed(&ValidScenario::bare(idle), seed, &mut watcher).record.events;
-        let firsts = watcher.events.iter().map(|tally| tally.first);
+        let mut watcher = Watcher::new(&idle, SimDuration::FOREVER, &[]);
+        let has_own_load = idle.clients.is_empty() && System::of(scenario).has_sockets();
+        let idle = if has_own_load {
+            first.events
+        } else {
+            run_observed(&ValidScenario::bare(idle), seed, &mut watcher).record.events
+        };
+        let firsts = watcher
+            .events
+            .iter()
+            .filter(|tally| !matches!(tally.event, Event::Logs(_) | Event::Syncs))
+            .map(|tally| tally.first);
         // A violation ends a run early.
         let whole = scenario.run.schedule().end_at.0 as f64 / first.ended.0.max(1) as f64;
         let events = first.events.max(1) as f64 * whole.max(1.0);
@@ -67,7 +76,7 @@ impl LoadCutter {
     /// Cuts the scenario to a random size. The cut falls on its time and on its rate in random parts, so some runs are
     /// short and dense, and others long and sparse. The fault phase is not cut below `at_least`.
     pub(super) fn cut(&self, scenario: &mut Scenario, at_least: SimDuration, fixed: &Fixed, rng: &mut Rng) {
-        let smallest = if has_servers(scenario) { SERVER_EVENTS_MIN } else { EVENTS_MIN };
+        let smallest = if System::of(scenario) == System::Servers { SERVER_EVENTS_MIN } else { EVENTS_MIN };
         let size = smallest / rng.open_unit() / self.events;
         if size >= 1.0 {
             return;

@@ -1,12 +1,13 @@
 //! Coverage-guided search for rare failures, using random fault plans.
 //!
 //! A hunt proceeds in rounds. Each round depends only on earlier rounds, so the result is the same for any number of
-//! threads. `hunter` generates each run by a [`Strategy`]: a new run gets its `load`, a `variation` of the settings and
-//! faults from `chaos`; a derived run continues one from the `corpus`. [`exhaustive`] instead enumerates all runs close
-//! to a base run.
+//! threads. A first run gives the `survey` and the `permissions`. `planner` then generates each run by a [`Strategy`]: a
+//! new run gets its `load`, a `variation` of the settings, and faults from the `checklist`, `weather` or `chaos`; a derived
+//! run continues one from the `corpus`. [`exhaustive`] instead enumerates all runs close to a base run.
 
 mod aims;
 mod chaos;
+mod checklist;
 mod corpus;
 pub(crate) mod coverage;
 mod draws;
@@ -17,38 +18,43 @@ mod load;
 mod missing_checks;
 mod patience;
 mod pct;
-mod processes;
+mod permissions;
+mod planner;
+mod recording;
 mod server_faults;
 mod settings;
 pub(crate) mod shard;
 mod states;
 pub(crate) mod strategy;
+mod stretch;
+mod survey;
+mod system;
 mod templates;
 mod trial;
+mod tried;
 mod variation;
+mod weather;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use checks::verdict::Verdict;
 use serde::{Deserialize, Serialize};
 
 use crate::campaigns::caveat_tally::CaveatTally;
 use crate::campaigns::property_tally::PropertyTally;
 use crate::format::capsule::Capsule;
-use crate::format::limits;
 use crate::format::schema::{CheckSpec, Expect, Scenario};
 use crate::format::validated::ValidScenario;
-use crate::runner::caveats::Caveat;
+use crate::runner::panics;
 use crate::runner::parallel::par_map;
-use crate::runner::{CheckResult, Outcome, panics};
 use coverage::Coverage;
 pub use coverage::mark_coverage;
 use hunter::{Finished, Hunter};
 pub use listed_run::ListedRun;
 pub use settings::Changed;
 pub use strategy::Strategy;
-use trial::Trial;
+pub use stretch::STRETCH_MAX;
+pub use tried::{Tried, TriedFault, Tries};
 
 /// Number of runs per round.
 pub const ROUND: u64 = 48;
@@ -70,6 +76,9 @@ pub struct Bug {
     #[serde(with = "shard::as_text")]
     pub capsule: Capsule,
     pub(crate) events: u64,
+    /// The strategy of the first run with this failure.
+    #[serde(skip)]
+    pub strategy: Option<Strategy>,
 }
 
 /// The results of a hunt: failures, run counts and coverage.
@@ -108,6 +117,12 @@ pub struct Hunt {
     /// What to add to the scenario, if no check could decide in any run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub advice: Option<String>,
+    /// The faults that the runs have had, and those that they have not.
+    #[serde(default)]
+    pub tried: Tried,
+    /// The diagnosis of a process that does not run even without faults. It ends the hunt after one round.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub broken: Option<String>,
     pub(crate) seen: Coverage,
     /// The hunt's [`HuntOptions::by`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -195,10 +210,10 @@ pub fn hunt_with(
     keep_going: &mut dyn FnMut(&Hunt) -> bool,
 ) -> Result<Hunt, String> {
     let mut hunter = Hunter::new(loaded, options, is_hunted)?;
-    while keep_going(&hunter.found) && !stop.load(Ordering::Relaxed) {
-        let runs = par_map(&hunter.begin_round(), |number| {
+    while hunter.found.broken.is_none() && keep_going(&hunter.found) && !stop.load(Ordering::Relaxed) {
+        let runs = par_map(&hunter.begin_round(), |task| {
             let goes_on = || !stop.load(Ordering::Relaxed);
-            goes_on().then(|| hunter.run(hunter.trial(*number))).filter(|_| goes_on())
+            goes_on().then(|| hunter.run(task, hunter.trial(task))).filter(|_| goes_on())
         });
         let is_whole = runs.iter().all(Option::is_some);
         let runs: Vec<Finished> = runs.into_iter().map_while(|run| run).collect();
@@ -206,8 +221,7 @@ pub fn hunt_with(
         if is_whole || hunter.found.runs == 0 || runs.iter().any(|run| run.has_new_failure(&hunter.found)) {
             runs.into_iter().for_each(|run| hunter.add(run));
         }
-        let found = &mut hunter.found;
-        (found.behaviours, found.chance_of_new) = (found.seen.count(), found.seen.chance_of_new());
+        hunter.end_round();
     }
     hunter.found.advise(loaded);
     Ok(hunter.found)
@@ -231,10 +245,10 @@ pub fn find(
     )?;
     while hunter.found.runs < runs {
         let left = runs - hunter.found.runs;
-        let numbers = hunter.begin_round().into_iter().take(left.min(ROUND) as usize);
-        for trial in numbers.map(|number| hunter.trial(number)).collect::<Vec<_>>() {
+        let tasks = hunter.begin_round().into_iter().take(left.min(ROUND) as usize);
+        for (trial, task) in tasks.map(|task| (hunter.trial(&task), task)).collect::<Vec<_>>() {
             hunter.found.bugs.clear();
-            hunter.add(hunter.run(trial));
+            hunter.add(hunter.run(&task, trial));
             if let Some(bug) = hunter.found.bugs.iter().find(|bug| accept(bug)) {
                 return Ok(Some(bug.clone()));
             }
@@ -318,88 +332,9 @@ impl Hunt {
     }
 
     fn advise(&mut self, loaded: &ValidScenario) {
-        if self.has_judged_nothing() && self.unjudged.contains_key(&Cause::Undecided) {
+        if self.broken.is_none() && self.has_judged_nothing() && self.unjudged.contains_key(&Cause::Undecided)
+        {
             self.advice = Some(missing_checks::advice(&loaded.scenario, self.seed));
         }
-    }
-
-    /// Records a run: its changed settings, and either its failures or the reason that it has no verdict.
-    fn record_run(&mut self, loaded: &ValidScenario, trial: &Trial, result: Result<&Outcome, &String>) {
-        self.runs += 1;
-        if let Some(listed) = &mut self.listed {
-            listed.push(ListedRun::of(self.runs, trial, result.ok()));
-        }
-        for path in
-            settings::changed_paths(&loaded.scenario, &trial.scenario).into_iter().chain(trial.turned.clone())
-        {
-            *self.changed.entry(path.into()).or_default() += 1;
-        }
-        let outcome = match result {
-            Ok(outcome) => outcome,
-            Err(reason) => return self.count_unjudged(Cause::Invalid, reason),
-        };
-        self.properties.add(&loaded.scenario.model, outcome.record.marks.keys());
-        let own = outcome
-            .caveats
-            .iter()
-            .filter(|caveat| !matches!(caveat, Caveat::NoVerdict | Caveat::Setting(_)))
-            .cloned()
-            .filter_map(|caveat| caveat.of_first_faults(loaded.scenario.faults.len()))
-            .chain(loaded.warnings.iter().cloned().map(Caveat::Setting));
-        self.caveats.add(trial.seed, None, &own.collect::<Vec<_>>());
-        let is_unknown = |check: &CheckResult| matches!(check.verdict, Verdict::Unknown(_));
-        let unknown = outcome.checks.iter().filter(|check| is_unknown(check) && check.name != limits::CHECK);
-        for name in BTreeSet::from_iter(unknown.map(|check| &check.name)) {
-            *self.undecided.entry(name.clone()).or_default() += 1;
-        }
-        // Progress is no verdict on safety.
-        let is_liveness = |check: &CheckResult| patience::is_liveness(&trial.scenario, check);
-        let is_silent =
-            |check: &CheckResult| is_unknown(check) || is_liveness(check) && !check.verdict.is_fail();
-        let has_safety = outcome.checks.iter().any(|check| !is_liveness(check));
-        let decides_nothing =
-            outcome.checks.iter().all(|check| if has_safety { is_silent(check) } else { is_unknown(check) });
-        // If the run hit a limit, the result that reports the limit is last, after the scenario's checks.
-        let is_reason = |check: &&CheckResult| is_unknown(check) && decides_nothing;
-        if let Some(last) = outcome.checks.iter().rfind(is_reason) {
-            match last.name.as_str() {
-                limits::CHECK => self.count_unjudged(Cause::Limit, &last.detail),
-                _ => self.count_unjudged(Cause::Undecided, &format!("{}: {}", last.name, last.detail)),
-            }
-        }
-        outcome.checks.iter().for_each(|check| self.record_failure(loaded, trial, outcome, check));
-    }
-
-    fn count_unjudged(&mut self, cause: Cause, detail: &str) {
-        let first = || Unjudged { runs: 0, first: self.runs, detail: detail.into() };
-        self.unjudged.entry(cause).or_insert_with(first).runs += 1;
-    }
-
-    /// Records `check` if it failed, merging it with earlier failures of the same kind.
-    fn record_failure(
-        &mut self,
-        loaded: &ValidScenario,
-        trial: &Trial,
-        outcome: &Outcome,
-        check: &CheckResult,
-    ) {
-        let Verdict::Fail(witness) = &check.verdict else { return };
-        let events = outcome.record.events;
-        let is_shorter = |bug: &&mut Bug| {
-            bug.check == check.name && bug.anomaly == witness.anomaly && bug.events <= events
-        };
-        if let Some(bug) = self.bugs.iter_mut().find(is_shorter) {
-            bug.count += 1;
-            return;
-        }
-        self.add(Bug {
-            check: check.name.clone(),
-            anomaly: witness.anomaly.clone(),
-            detail: check.detail.clone(),
-            count: 1,
-            first: self.runs,
-            capsule: trial.capsule(loaded, outcome, check),
-            events,
-        });
     }
 }

@@ -9,6 +9,7 @@ use sim_core::{SimDuration, Time, Value};
 use super::trial::{Trial, without_bulk};
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::runner::caveats::Caveat;
+use crate::runner::verdicts::program;
 use crate::runner::{CheckResult, Outcome};
 
 /// The time that a system without load gets to finish its late work. It outlasts the default timeouts of the products.
@@ -23,9 +24,10 @@ pub(super) fn extend(base: &Scenario, trial: &Trial, outcome: &Outcome) -> Optio
         Caveat::NotReady { limit_ns, .. } => Some(SimDuration(*limit_ns)),
         _ => None,
     });
+    let of_test = program::unfinished(scenario, &outcome.record).map(|(limit, _)| limit);
     let results = scenario.all_checks().zip(&outcome.checks);
     let undecided = results.filter(|(_, result)| matches!(result.verdict, Verdict::Unknown(_)));
-    let needed = undecided.filter_map(|(check, _)| deadline(check)).chain(not_ready).max();
+    let needed = undecided.filter_map(|(check, _)| deadline(check)).chain(not_ready).chain(of_test).max();
     let has_ended = outcome.record.violation.is_some();
     let mut longer =
         needed.filter(|_| !has_ended).and_then(|needed| with_more_time((trial, outcome), needed, true));
@@ -114,7 +116,11 @@ fn with_more_time(
     keeps_load: bool,
 ) -> Option<(Trial, Outcome)> {
     let mut longer = trial.clone();
-    if trial.has_added_faults && trial.scenario.all_checks().any(|check| check.promise().is_some()) {
+    let is_starting =
+        first.record.unready.is_some() && program::unfinished(&trial.scenario, &first.record).is_none();
+    if is_starting
+        || trial.has_added_faults && trial.scenario.all_checks().any(|check| check.promise().is_some())
+    {
         run_to_the_end(&mut longer.scenario, first.record.ended);
     }
     lengthen(&mut longer.scenario, extra, keeps_load, trial.has_added_faults);

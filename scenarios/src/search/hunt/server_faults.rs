@@ -2,16 +2,14 @@
 //! the scenario's own faults of disks and commands at other moments. Nothing here knows a particular server.
 
 use sim_core::__private::{Fault, PlannedFault, StallScope, Trigger, TriggerCondition};
-use sim_core::{Crash, Distribution, PartitionShape, Rng, SimDuration, Target};
+use sim_core::{Distribution, PartitionShape, Rng, SimDuration, Target};
 
 use super::chaos::{ALWAYS, Chaos};
 use super::draws::{duration, log_uniform, one_of, rounded};
-use super::processes::{RESTARTS_MAX, is_kill};
+use super::permissions::{POWER_LOSS, Permissions, RESTARTS_MAX};
 use super::states::Event;
-use crate::format::schema::Scenario;
 
 const HOLD: Fault = Fault::Hold { from: None, port: None };
-const POWER_LOSS: Fault = Fault::Crash(Crash::LoseUnsynced);
 
 pub(super) fn stall_or_hold(rng: &mut Rng) -> Fault {
     match rng.below(6) {
@@ -23,20 +21,25 @@ pub(super) fn stall_or_hold(rng: &mut Rng) -> Fault {
 }
 
 impl Chaos<'_> {
-    pub(super) fn server_fault(&self, base: &Scenario, rng: &mut Rng) -> PlannedFault {
-        let has_kills = base.faults.iter().any(|line| is_kill(&line.fault));
+    pub(super) fn server_fault(&self, permissions: &Permissions, rng: &mut Rng) -> PlannedFault {
+        let has_kills = permissions.has_kills();
         match rng.below(10) {
             0 | 1 if has_kills => self.crash_at_sync(rng),
-            2..=4 if let Some(line) = self.own_fault(base, rng) => line,
+            2..=4 if let Some(line) = self.own_fault(permissions, rng) => line,
             0 | 2 | 5 | 6 => self.short_stalls(rng),
             _ => self.long_stalls(rng),
         }
     }
 
     /// Sometimes adds a freeze, or a crash at an acknowledgement. Damage to a disk gets a later crash, which shows it.
-    pub(super) fn complete_for_servers(&self, base: &Scenario, plan: &mut Vec<PlannedFault>, rng: &mut Rng) {
-        let has_kills = base.faults.iter().any(|line| is_kill(&line.fault));
-        if base.cluster.nodes > 1 && rng.chance(0.3) {
+    pub(super) fn complete_for_servers(
+        &self,
+        permissions: &Permissions,
+        plan: &mut Vec<PlannedFault>,
+        rng: &mut Rng,
+    ) {
+        let has_kills = permissions.has_kills();
+        if permissions.nodes().count() > 1 && rng.chance(0.3) {
             plan.truncate(rng.below(2) as usize);
             plan.extend(self.freezes(rng));
         }
@@ -121,17 +124,9 @@ impl Chaos<'_> {
             .map(|(fault, lasts)| PlannedFault::new(when.clone(), target.clone(), fault).lasting(lasts))
     }
 
-    /// Repeats one of the scenario's faults that a server need not survive unless its user says so.
-    fn own_fault(&self, base: &Scenario, rng: &mut Rng) -> Option<PlannedFault> {
-        let may_repeat = |line: &&PlannedFault| match line.fault {
-            Fault::SyncFails(_) | Fault::DiskFull | Fault::Run(_) => line.target != Target::Cause,
-            // Damage to further nodes could destroy all copies.
-            Fault::BitFlips(_) | Fault::Truncate(_) | Fault::Misdirect(_) => {
-                matches!(line.target, Target::Nodes(_)) && line.keep_up == 0
-            }
-            _ => false,
-        };
-        let line = *one_of(&Vec::from_iter(base.faults.iter().filter(may_repeat)), rng)?;
+    /// Generates a fault that a server need not survive unless its user says so.
+    fn own_fault(&self, permissions: &Permissions, rng: &mut Rng) -> Option<PlannedFault> {
+        let line = *one_of(&Vec::from_iter(permissions.groups.iter().flat_map(|group| &group.others)), rng)?;
         let (event, skip) = self.aims.event(rng);
         let when = Trigger::On {
             event,

@@ -5,6 +5,8 @@ use sim_core::__private::{PlannedFault, Trigger};
 use sim_core::{Describe, SimDuration};
 
 use super::load::is_timed;
+use super::stretch::STRETCH_MAX;
+use super::system::System;
 use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;
 use crate::runner::knobs::{Knobs, interned, is_set};
@@ -36,16 +38,28 @@ pub(super) struct Fixed {
     /// The user's `--set` lines, or `None` if all settings are fixed.
     set: Option<Vec<String>>,
     has_times: bool,
+    /// The longest fault phase that a run may have.
+    pub(super) longest: SimDuration,
+    pub(super) has_event_limit: bool,
 }
 
 impl Fixed {
     pub(super) fn new(loaded: &ValidScenario, is_all: bool) -> Fixed {
-        let mut fixed = Fixed { set: (!is_all).then(|| loaded.overrides.clone()), has_times: false };
-        let Scenario { clients, faults, changes, cluster, .. } = &loaded.scenario;
+        let Scenario { clients, faults, changes, cluster, run, .. } = &loaded.scenario;
+        let mut fixed = Fixed {
+            set: (!is_all).then(|| loaded.overrides.clone()),
+            has_times: false,
+            longest: run.duration,
+            has_event_limit: run.limits.events.is_some(),
+        };
         let is_set = |group| fixed.has_client_field(group, "start") || fixed.has_client_field(group, "stop");
-        fixed.has_times = fixed.has(DURATION)
-            || (0..clients.len()).any(is_set)
-            || clients.iter().any(is_timed)
+        let is_rigid = fixed.has(DURATION) || (0..clients.len()).any(is_set) || clients.iter().any(is_timed);
+        if !is_rigid {
+            fixed.longest = run.duration.saturating_add(STRETCH_MAX);
+        }
+        // A test that makes its own load keeps its own times.
+        fixed.has_times = is_rigid
+            || clients.is_empty() && System::of(&loaded.scenario).has_sockets()
             || faults.iter().any(starts_later)
             || !(changes.is_empty() && cluster.versions.is_empty());
         fixed
@@ -60,7 +74,7 @@ impl Fixed {
         self.has(&format!("clients[{group}].{field}")) || self.has("load")
     }
 
-    /// Returns whether the length of the fault phase is fixed: the user set it, or the scenario names times in it.
+    /// Returns whether the fault phase cannot be cut: the user set it, or the scenario names times in it.
     pub(super) fn has_times(&self) -> bool {
         self.has_times
     }
@@ -120,6 +134,7 @@ fn differences<'a>(
     compare!("run.recovery", base, run, run.settle);
     compare!("run.quiet_period", base, run, run.calm);
     compare!("run.drain", base, run, run.drain);
+    compare!("run.stop", base, run, run.stop);
     all
 }
 
@@ -145,6 +160,10 @@ pub(super) fn changed(base: &Scenario, run: &Scenario) -> Vec<Changed> {
         all.push(Changed { setting, from: Some(from.text()), to: to.text() });
     }
     let added = |setting, to| Changed { setting, from: None, to };
+    if let Some((own, later)) = base.model.external().zip(run.model.external()) {
+        let (path, ignored) = later.ignored();
+        all.extend(ignored.iter().skip(own.ignored().1.len()).map(|name| added(path, name.text())));
+    }
     all.extend(run.faults.iter().skip(base.faults.len()).map(|fault| added(FAULTS, fault.text())));
     all.extend(run.changes.iter().skip(base.changes.len()).map(|change| added(CHANGES, change.text())));
     all

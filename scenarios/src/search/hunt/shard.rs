@@ -52,6 +52,8 @@ impl Hunt {
             merged.caveats.merge(part.caveats);
             merged.properties.merge(part.properties);
             merged.advice = merged.advice.or(part.advice);
+            merged.broken = merged.broken.or(part.broken);
+            merged.tried.merge(part.tried);
             merged.seen.merge(part.seen);
         }
         merged.bugs.sort_by_key(|bug| bug.first);
@@ -66,7 +68,7 @@ impl Hunt {
         let Some(known) = known else { return self.bugs.push(bug) };
         let (count, first) = (known.count + bug.count, known.first.min(bug.first));
         if bug.events < known.events {
-            *known = bug;
+            *known = Bug { strategy: known.strategy, ..bug };
         }
         (known.count, known.first) = (count, first);
     }

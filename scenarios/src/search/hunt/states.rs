@@ -9,10 +9,11 @@
 //! - For a mark: its count so far, at each power of two.
 //! - For async code: each pair of a delayed task and one that runs ahead of it, by the places that spawn them.
 //!
-//! A real server declares no marks, and its steps are all alike. The templates of its log's lines count as its marks.
+//! A real server declares no marks, and its steps are all alike. The templates of its log's lines count as its marks. A step
+//! with sockets also has the groups of its node and its receivers. Bare packets and the frames of a traceback count for nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Range};
 
 use sim_core::__private::{
     AnyNode, Effect, EngineNode, MachineEvent, NodeInput, ProcessEvent, SimEvent, Step, TaskEvent, TaskName,
@@ -21,8 +22,9 @@ use sim_core::__private::{
 use sim_core::{Fingerprint, Observer, Peer, Reply, SimDuration, Time, Violation};
 
 use super::coverage::Feature;
-use super::processes::{faults_from, has_servers};
-use super::templates::template;
+use super::survey::Survey;
+use super::system::{System, faults_from};
+use super::templates::{is_continuation, template};
 use crate::format::schema::Scenario;
 
 /// Larger clusters have no features that compare nodes, because a comparison takes time linear in the node count.
@@ -61,6 +63,8 @@ pub(super) struct Moment {
 pub(super) struct Tally {
     pub(super) event: Event,
     pub(super) count: u64,
+    /// The occurrences that a fault could follow.
+    pub(super) in_phase: u64,
     /// Time of the first occurrence.
     pub(super) first: SimDuration,
     hash: u64,
@@ -79,6 +83,8 @@ struct NodeState {
     is_running: bool,
     is_syncing: bool,
     last_step: u64,
+    /// Hash of the name of its group.
+    group: u64,
 }
 
 /// The observer of a hunt's runs.
@@ -90,8 +96,11 @@ pub(super) struct Watcher {
     pub(super) timers: u64,
     /// The templates of the servers' logs, by their hashes.
     pub(super) templates: BTreeMap<u64, String>,
-    /// For real servers: the time from which their logs and syncs count, because a fault can follow them.
-    servers_from: Option<SimDuration>,
+    /// Also observes the run, if set.
+    pub(super) survey: Option<Survey>,
+    system: System,
+    /// The time in which faults may begin.
+    phase: Range<SimDuration>,
     /// Time before which the run repeats an earlier one, and so has no features of its own.
     from: SimDuration,
     nodes: Vec<NodeState>,
@@ -103,25 +112,23 @@ pub(super) struct Watcher {
 }
 
 impl Watcher {
-    pub(super) fn new(from: SimDuration) -> Watcher {
+    /// `groups` has a hash of the group of each node, or is empty.
+    pub(super) fn new(scenario: &Scenario, from: SimDuration, groups: &[u64]) -> Watcher {
         Watcher {
             features: BTreeMap::new(),
             events: Vec::new(),
             timers: 0,
             templates: BTreeMap::new(),
-            servers_from: None,
+            survey: None,
+            system: System::of(scenario),
+            phase: faults_from(scenario)..scenario.run.duration,
             from,
-            nodes: Vec::new(),
+            nodes: groups.iter().map(|&group| NodeState { group, ..NodeState::default() }).collect(),
             input: 0,
             steps: 0,
             now: SimDuration::ZERO,
             recent: vec![0; RECENT],
         }
-    }
-
-    /// Creates a watcher that also reads the logs of a scenario's servers.
-    pub(super) fn of(scenario: &Scenario, from: SimDuration) -> Watcher {
-        Watcher { servers_from: has_servers(scenario).then(|| faults_from(scenario)), ..Watcher::new(from) }
     }
 
     /// Returns the event of a server's line, unless its template is empty or one too many.
@@ -152,6 +159,7 @@ impl Watcher {
             self.events.push(Tally {
                 event,
                 count: 0,
+                in_phase: 0,
                 first: self.now,
                 hash: content_hash(&event),
                 step: u64::MAX,
@@ -163,6 +171,7 @@ impl Watcher {
             return None;
         }
         (tally.count, tally.step) = (tally.count + 1, self.steps);
+        tally.in_phase += u64::from(self.phase.contains(&self.now));
         Some(tally)
     }
 
@@ -183,10 +192,14 @@ impl Watcher {
     /// Applies a step's effects to `state`. Returns a hash of their kinds, and whether one is a role or a mark.
     fn apply(&mut self, step: &Step<'_, AnyNode>, state: &mut NodeState, moment: Moment) -> (u64, bool) {
         let (mut kinds, mut is_notable) = (0, false);
-        let is_of_server = self.servers_from.is_some_and(|from| from <= moment.at);
+        let is_of_server = self.system == System::Servers && self.phase.start <= moment.at;
         for effect in step.effects {
             match effect {
-                Effect::Send { message, .. } => kinds ^= self.hash_of(Event::Sends(AnyNode::kind(message))),
+                Effect::Send { message, .. } if self.system.is_bare(AnyNode::kind(message)) => {}
+                Effect::Send { to, message } => {
+                    let receiver = self.nodes.get(to.index()).map_or(0, |node| node.group);
+                    kinds ^= self.hash_of(Event::Sends(AnyNode::kind(message))).wrapping_mul(receiver | 1);
+                }
                 Effect::Reply { reply: Reply::Done(_) | Reply::Told(..), .. } => {
                     kinds ^= self.hash_of(Event::Answers);
                 }
@@ -195,7 +208,7 @@ impl Watcher {
                     state.is_syncing = true;
                     kinds ^= if is_of_server { self.hash_of(Event::Syncs) } else { 0 };
                 }
-                Effect::Log(line) if is_of_server => {
+                Effect::Log(line) if is_of_server && !is_continuation(line) => {
                     let Some(&Tally { hash, count, .. }) =
                         self.event_of(line).and_then(|event| self.count(event))
                     else {
@@ -242,15 +255,19 @@ impl Observer<AnyNode> for Watcher {
     fn on_engine_event(
         &mut self,
         at: Time,
-        _: Fingerprint,
+        fingerprint: Fingerprint,
         event: &SimEvent<'_, AnyNode>,
     ) -> ControlFlow<Violation> {
+        if let Some(survey) = &mut self.survey {
+            survey.on_engine_event(at, fingerprint, event)?;
+        }
         self.now = SimDuration(at.0);
         match event {
             SimEvent::Work { node, work } => {
                 self.steps += 1;
                 self.input = match work {
                     NodeInput::Boot => self.hash_of(Event::Boots),
+                    NodeInput::Message { message, .. } if self.system.is_bare(AnyNode::kind(message)) => 5,
                     NodeInput::Message { message, .. } => {
                         self.hash_of(Event::Receives(AnyNode::kind(message)))
                     }
@@ -277,13 +294,20 @@ impl Observer<AnyNode> for Watcher {
     }
 
     fn on_engine_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+        if let Some(survey) = &mut self.survey {
+            survey.on_engine_step(step)?;
+        }
         let moment = Moment { at: SimDuration(step.at.0), node: step.node };
         let before = *self.node(step.node);
         let progress = step.states.get(step.node).map_or(before.progress, EngineNode::progress);
         let mut state = NodeState { progress, is_running: true, ..before };
         let (effects, is_notable) = self.apply(step, &mut state, moment);
         let changes = (order(state.epoch, before.epoch), order(progress, before.progress));
-        let hash = content_hash(&(before.role, self.input, effects, changes));
+        if self.system.has_sockets() && effects == 0 && changes == (1, 1) {
+            *self.node(step.node) = state;
+            return ControlFlow::Continue(());
+        }
+        let hash = content_hash(&(before.role ^ before.group, self.input, effects, changes));
         state.last_step = hash;
         *self.node(step.node) = state;
         self.add((1, hash, before.last_step ^ u64::from(state.is_syncing)), moment);

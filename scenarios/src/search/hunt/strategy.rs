@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::ROUND;
+use super::system::System;
 
 /// A way to generate the next run of a hunt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -16,10 +17,24 @@ pub enum Strategy {
     Order,
     /// Continuation of an earlier run from a rare state, or that run with one fault changed.
     Guided,
+    /// The obvious faults of each group and link, at moments of a run without them.
+    Checklist,
+    /// Late, lost and duplicated messages on all links.
+    Rough,
+    /// Crashes, pauses and partitions, one after another.
+    Outages,
 }
 
 impl Strategy {
-    pub const ALL: [Strategy; 4] = [Strategy::Seeds, Strategy::Chaos, Strategy::Order, Strategy::Guided];
+    pub const ALL: [Strategy; 7] = [
+        Strategy::Seeds,
+        Strategy::Checklist,
+        Strategy::Rough,
+        Strategy::Outages,
+        Strategy::Chaos,
+        Strategy::Order,
+        Strategy::Guided,
+    ];
 
     /// Returns the strategy's command-line name and description.
     #[must_use]
@@ -27,6 +42,11 @@ impl Strategy {
     pub const fn name_and_help(self) -> (&'static str, &'static str) {
         match self {
             Strategy::Seeds => ("seeds", "the scenario as it is, with another seed"),
+            Strategy::Checklist => {
+                ("checklist", "pause, stop and restart each group; hold and reset each connection")
+            }
+            Strategy::Rough => ("rough", "late, lost and duplicated messages on all links"),
+            Strategy::Outages => ("outages", "crashes, pauses and partitions, one after another"),
             Strategy::Chaos => ("chaos", "random faults, aimed at what the system does"),
             Strategy::Order => {
                 ("order", "random priorities of nodes, which decide whose messages are late (PCT)")
@@ -37,16 +57,28 @@ impl Strategy {
         }
     }
 
-    /// Returns the strategy that generated run `number` (one-based) in a hunt that mixes all strategies.
-    #[must_use]
-    pub fn of_run(number: u64) -> Strategy {
-        let index = number.saturating_sub(1) % ROUND;
-        match index % 16 {
-            // Only once per round, because it has the scenario's whole load.
-            _ if index == 0 => Strategy::Seeds,
-            0..=5 => Strategy::Chaos,
-            6 => Strategy::Order,
-            _ => Strategy::Guided,
-        }
+    /// Returns the strategy of run `number`, from 0, in a hunt that mixes all.
+    pub(super) fn of_run(number: u64, system: System) -> Strategy {
+        use Strategy::{Chaos, Checklist, Guided, Order, Outages, Rough};
+        let mix = match system {
+            System::StateMachines => [
+                Chaos, Rough, Chaos, Chaos, Checklist, Chaos, Order, Outages, Guided, Rough, Guided, Guided,
+                Guided, Guided, Guided, Guided,
+            ],
+            System::Async => [
+                Chaos, Checklist, Outages, Chaos, Checklist, Chaos, Order, Guided, Checklist, Rough, Outages,
+                Guided, Checklist, Guided, Checklist, Guided,
+            ],
+            System::Programs => [
+                Outages, Rough, Checklist, Outages, Rough, Chaos, Guided, Rough, Outages, Checklist, Chaos,
+                Outages, Rough, Checklist, Chaos, Guided,
+            ],
+            System::Servers => [
+                Chaos, Checklist, Outages, Chaos, Checklist, Chaos, Guided, Rough, Checklist, Chaos,
+                Checklist, Outages, Checklist, Chaos, Checklist, Guided,
+            ],
+        };
+        // Only once per round, because it has the scenario's whole load.
+        if number.is_multiple_of(ROUND) { Strategy::Seeds } else { mix[number as usize % mix.len()] }
     }
 }

@@ -29,6 +29,13 @@ pub(super) fn template(line: &str) -> String {
     template.trim_matches(|letter: char| letter == '*' || letter.is_whitespace()).into()
 }
 
+/// Returns whether a line is indented, like a frame of a traceback. The name of its program may come first.
+pub(super) fn is_continuation(line: &str) -> bool {
+    let own =
+        line.split_once(": ").filter(|(program, _)| !program.contains(' ')).map_or(line, |(_, rest)| rest);
+    [line, own].iter().any(|text| text.starts_with("  ") || text.starts_with('\t'))
+}
+
 fn is_variable(word: &str) -> bool {
     let capitals = word.chars().filter(char::is_ascii_uppercase).count();
     word.contains(|letter: char| letter.is_ascii_digit())

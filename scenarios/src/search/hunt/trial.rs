@@ -1,11 +1,12 @@
 //! One run of a hunt.
 
-use sim_core::__private::PlannedFault;
+use sim_core::__private::{Change, PlannedFault};
 use sim_core::{Ratio, SimDuration};
 
 use super::coverage::Feature;
 use super::states::Watcher;
 use super::strategy::Strategy;
+use super::survey::Survey;
 use crate::format::capsule::Capsule;
 use crate::format::schema::{Expect, Scenario};
 use crate::format::validated::ValidScenario;
@@ -53,6 +54,14 @@ impl Trial {
         self.has_added_faults = true;
     }
 
+    /// Appends a fault of one message, unless that message has one.
+    pub(super) fn add_change(&mut self, change: Change) {
+        if self.scenario.changes.iter().all(|other| other.message() != change.message()) {
+            self.scenario.changes.push(change);
+        }
+        self.has_added_faults = true;
+    }
+
     /// Runs the trial. Returns an error if its scenario is invalid.
     pub(super) fn run(&self) -> Result<Outcome, String> {
         Ok(interrupt::attempt(&self.loaded()?, self.seed, None))
@@ -63,14 +72,29 @@ impl Trial {
         self.run().map(|outcome| self.allow_for_faults(outcome))
     }
 
-    /// Like `run_judged`, but also collects the run's features and events.
-    pub(super) fn run_watched(&self) -> Result<(Outcome, Watcher), String> {
+    /// Like `run_judged`, but also collects the run's features and events. A plain run of processes is also surveyed.
+    pub(super) fn run_watched(&self, groups: &[u64]) -> Result<(Outcome, Watcher), String> {
         let loaded = self.loaded()?;
-        let (outcome, watcher) = warmed(&self.scenario, &mut || {
-            let mut watcher = Watcher::of(&self.scenario, self.repeats);
+        let is_surveyed = self.strategy == Some(Strategy::Seeds) && self.scenario.model.external().is_some();
+        let (outcome, mut watcher) = warmed(&self.scenario, &mut || {
+            let mut watcher = Watcher::new(&self.scenario, self.repeats, groups);
+            watcher.survey = is_surveyed.then(|| Survey::new(&self.scenario, self.seed));
             (interrupt::attempt(&loaded, self.seed, Some(&mut watcher)), watcher)
         });
+        watcher.survey.iter_mut().for_each(|survey| survey.finish(&outcome.record));
         Ok((without_bulk(self.allow_for_faults(outcome)), watcher))
+    }
+
+    /// Surveys the fault phase of the run as it is.
+    pub(super) fn survey(&self) -> Result<Survey, String> {
+        let mut loaded = self.loaded()?;
+        loaded.scenario.checks.clear();
+        let (outcome, mut survey) = warmed(&self.scenario, &mut || {
+            let mut survey = Survey::new(&self.scenario, self.seed);
+            (interrupt::attempt(&loaded, self.seed, Some(&mut survey)), survey)
+        });
+        survey.finish(&outcome.record);
+        Ok(survey)
     }
 
     fn allow_for_faults(&self, mut outcome: Outcome) -> Outcome {

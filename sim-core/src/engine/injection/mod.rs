@@ -199,7 +199,7 @@ impl Injector<'_> {
                 targets.truncate(running.saturating_sub(spec.min_running as usize));
             }
         }
-        if matches!(spec.fault, Fault::Stall(_) | Fault::Hold { .. } | Fault::Run(_)) {
+        if matches!(spec.fault, Fault::Stall(_) | Fault::Hold { .. } | Fault::Reset { .. } | Fault::Run(_)) {
             targets.retain(|node| !node.is_client() && self.slots.is_up(*node));
         }
         if spec.min_running > 0 && spec.fault.destroys_data() {

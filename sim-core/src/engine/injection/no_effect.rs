@@ -151,7 +151,7 @@ impl Injector<'_> {
             Fault::Errors(_) => "it failed no request",
             Fault::DiskFull => "no call needed space",
             Fault::Stall(_) => "no thread had to wait",
-            Fault::Hold { .. } => "no such connection brought data",
+            Fault::Hold { .. } | Fault::Reset { .. } => "no such connection brought data",
             Fault::Run(_) => "these nodes did not run the command",
             Fault::Stale(_) if self.core.delegates(fault) => "it reverted no sector",
             _ if self.core.delegates(fault) => "the disk holds nothing",
@@ -202,7 +202,7 @@ fn uses_during(fault: &Fault) -> &'static [Activity] {
         | Fault::Bandwidth(_)
         | Fault::Lie { .. } => &[],
         Fault::SlowDisk { .. } | Fault::SyncFails(_) | Fault::SyncLies(_) => &[],
-        Fault::DiskFull | Fault::Stall(_) | Fault::Hold { .. } | Fault::Run(_) => &[],
+        Fault::DiskFull | Fault::Stall(_) | Fault::Hold { .. } | Fault::Reset { .. } | Fault::Run(_) => &[],
         Fault::BitFlips(_) | Fault::Truncate(_) | Fault::Misdirect(_) | Fault::Stale(_) => &[],
     }
 }

@@ -44,7 +44,7 @@ impl dyn AnyWorld + '_ {
                 injector.hardware(node).chances.delegated.push(DelegatedFault::new(id, fault.clone(), seed));
                 self.call_on_delegated_fault(node);
             }
-            Fault::DiskFull | Fault::Stall(_) | Fault::Hold { .. } | Fault::Run(_) => {}
+            Fault::DiskFull | Fault::Stall(_) | Fault::Hold { .. } | Fault::Reset { .. } | Fault::Run(_) => {}
             Fault::Errors(share) => {
                 let rng = injector.core.streams.block(Purpose::Fault, rng_key, ERRORS_BLOCK | raw);
                 injector.hardware(node).chances.errors.push(ErrorReplies::new(id, share.get(), rng));
@@ -118,7 +118,7 @@ impl dyn AnyWorld + '_ {
         let mut injector = self.injector();
         match fault {
             Fault::Errors(_) => injector.hardware(node).chances.errors.retain(|of| of.id != id),
-            Fault::DiskFull | Fault::Stall(_) | Fault::Hold { .. } | Fault::Run(_) => {
+            Fault::DiskFull | Fault::Stall(_) | Fault::Hold { .. } | Fault::Reset { .. } | Fault::Run(_) => {
                 injector.hardware(node).chances.delegated.retain(|of| of.id != id);
                 self.call_on_delegated_fault(node);
             }

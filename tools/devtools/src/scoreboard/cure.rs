@@ -133,11 +133,7 @@ fn hunt(
         verdict.map_err(|reason| rejected.push((bug.clone(), reason))).is_ok()
     };
     let bug = if runs > 0 { find(hunted, 1, runs, &mut accept).expect("a check to judge") } else { None };
-    let find = bug.map(|bug| Find {
-        capsule: bug.capsule,
-        run: bug.first,
-        strategy: Some(Strategy::of_run(bug.first)),
-    });
+    let find = bug.map(|bug| Find { capsule: bug.capsule, run: bug.first, strategy: bug.strategy });
     Search { find, rejected }
 }
 

@@ -1,5 +1,7 @@
 //! Formatting, lints and types of the Rust and Python code.
 
+use std::path::PathBuf;
+
 use anyhow::Result;
 use xshell::{Shell, cmd};
 
@@ -40,8 +42,14 @@ const PYTHON_PACKAGES: [&str; 8] = [
 
 pub fn formatting(sh: &Shell) -> Result<()> {
     cmd!(sh, "cargo fmt --all --check").run()?;
-    for workspace in ["examples", "examples/async", "programs/nodes/rust", "tools/bench", "tools/bench/async"]
-    {
+    for workspace in [
+        "examples",
+        "examples/async",
+        "programs/nodes/rust",
+        "tools/bench",
+        "tools/bench/async",
+        "tools/hunts/rust",
+    ] {
         let _folder = sh.push_dir(workspace);
         cmd!(sh, "cargo fmt --check").run()?;
     }
@@ -64,8 +72,13 @@ pub fn python(sh: &Shell) -> Result<()> {
     let work = tempfile::tempdir()?;
     let work = work.path();
     let programs = project::python_environment(sh, work, &PYTHON_PACKAGES)?;
-    for folder in PYTHON_FOLDERS {
-        println!("{folder}");
+    let mut folders = Vec::from(PYTHON_FOLDERS.map(PathBuf::from));
+    // These systems have modules of the same names, so mypy takes them one by one.
+    folders.extend(
+        sh.read_dir("tools/hunts/systems")?.into_iter().filter(|system| system.join("mypy.ini").exists()),
+    );
+    for folder in folders {
+        println!("{}", folder.display());
         let _folder = sh.push_dir(folder);
         cmd!(sh, "{programs}/ruff format --no-cache --check").run()?;
         cmd!(sh, "{programs}/ruff check --no-cache").run()?;

@@ -6,7 +6,8 @@ use supervisor::End;
 
 use super::schedule::{Schedule, Stage, Test};
 use super::{Evidence, satisfy};
-use crate::antithesis::{FINALLY_SKIPPED, KILLED, Kind};
+use crate::antithesis::template::Phase;
+use crate::antithesis::{FINALLY_SKIPPED, FINISHED, KILLED, Kind, STARTED};
 use crate::config::{Antithesis, SetupSign};
 use crate::run::diagnosis::Diagnosis;
 use crate::run::process::{LINE_CHARS_MAX, Supervised};
@@ -48,7 +49,7 @@ impl Composer {
         if self.poll_at.is_some_and(|at| at <= site.now.monotonic) {
             for test in self.poll(site, ctx)? {
                 let job = &test.of(&site.plan).job;
-                ctx.mark(intern(&format!("started {}", job.name)));
+                ctx.mark(intern(&format!("{STARTED}{}", job.name)));
                 self.running
                     .push((test, Supervised::spawn(&site.machine, job, ctx.rng().bits(), site.now, false)?));
             }
@@ -65,10 +66,17 @@ impl Composer {
                 continue;
             };
             let property = Kind::Command.name(&test.of(&site.plan).job.name);
-            if end != End::Exited(0) {
+            // The test builds on its first command, and nothing follows the last.
+            let may_go_on =
+                test.phase != Phase::First && !test.phase.is_last() && matches!(end, End::Exited(_));
+            if end == End::Exited(0) {
+                satisfy(property, site, ctx);
+            } else if !(may_go_on && site.session.shared().reports.ignores(&property)) {
                 return Err(Diagnosis::ended(&process, &end).violating(intern(&property)));
             }
-            satisfy(property, site, ctx);
+            if test.phase.is_last() {
+                ctx.mark(FINISHED);
+            }
             site.session.shared().evidence.schedule.iter_mut().for_each(|schedule| schedule.finish(test));
         }
         Ok(())

@@ -75,7 +75,10 @@ impl Session {
         for test in plan.nodes.iter().flat_map(|node| &node.tests) {
             properties.entry(Kind::Command.name(&test.job.name)).or_default();
         }
-        let is_required = |name: &str| !optional.iter().any(|part| name.contains(part));
+        let is_required = |name: &str| {
+            !optional.iter().any(|part| name.contains(part))
+                && !self.settings.ignored.iter().any(|own| own == name)
+        };
         let missing = properties.iter().filter(|(name, is_satisfied)| !**is_satisfied && is_required(name));
         let mut marks: Vec<String> = missing.map(|(name, _)| format!("{UNSATISFIED}{name}")).collect();
         if has_ended {

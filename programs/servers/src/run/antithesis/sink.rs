@@ -75,7 +75,7 @@ fn judge(assertion: &Assertion, site: &Site, ctx: Ctx<'_, '_>) -> Result<(), Dia
     } else if kind.is_required() {
         site.session.shared().evidence.properties.entry(name.clone()).or_default();
     }
-    if !assertion.is_violated() {
+    if !assertion.is_violated() || site.session.shared().reports.ignores(&name) {
         return Ok(());
     }
     let details = Some(&assertion.details).filter(|details| !details.is_null());

@@ -167,11 +167,9 @@ impl Bug {
         self.ordinary.unwrap_or(self.scenario)
     }
 
-    /// Returns the override that removes the scenario's faults. Each permitted kind waits for an event that never comes.
-    pub fn unaimed(&self) -> String {
-        let never = "when: On(event: Replies, skip: 1000000), target: All";
-        let fault = |kind| format!("({never}, fault: {kind}, duration: \"1s\")");
-        format!("faults=[{}]", self.permits.iter().map(fault).collect::<Vec<_>>().join(", "))
+    /// Returns the override that lets a hunt add the bug's kinds of fault.
+    pub fn permission(&self) -> String {
+        format!("model.Servers.groups[0].survives=[{}]", self.permits.join(", "))
     }
 }
 

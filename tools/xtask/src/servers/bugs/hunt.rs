@@ -10,7 +10,8 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::catalog::{Bug, scenario_text};
-use super::{Options, meter, page};
+use super::{Options, page};
+use crate::meter;
 
 /// Number of seeds in which a scenario must show its bug.
 const AIMED_SEEDS: u32 = 40;
@@ -98,7 +99,7 @@ impl<'a> Bench<'a> {
         let mut command = self.command("hunt");
         command
             .arg(copy(self.bug.hunted(), out)?)
-            .args(["--set", &self.bug.unaimed(), "--json", "--out"])
+            .args(["--set", "faults=[]", "--set", &self.bug.permission(), "--json", "--out"])
             .arg(out);
         command.args([
             format!("--seed={seed}"),

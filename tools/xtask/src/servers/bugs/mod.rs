@@ -1,9 +1,8 @@
 //! Measures how long a hunt takes for each public bug of a real server. `catalog` lists the bugs, `hunt` runs Squall,
-//! `meter` counts its CPU time, and `page` stores the results.
+//! and `page` stores the results.
 
 mod catalog;
 mod hunt;
-mod meter;
 mod page;
 
 use std::path::{Path, PathBuf};

@@ -48,9 +48,7 @@ const METHOD: &str = "
 
 The list was fixed before any of these hunts ran, but the search was tuned on it. Other bugs may take longer.
 
-A hunt adds kills and disk faults only if the scenario has a fault of that
-kind. So `--set faults=[…]` replaces each scenario's faults with those under \"permitted\", as in
-`(when: On(event: Replies, skip: 1000000), target: All, fault: Crash(Torn), duration: \"1s\")`. That event never comes.
+Each hunt starts with `faults=[]`, and the server's `survives` lists the faults under \"permitted\".
 
 The scenarios keep their settings and workloads, which were written with the bug in mind. For example, the clients of Redis
 call `WAITAOF`. Only etcd's stale read has scripted clients, so its hunt uses `server/etcd`.

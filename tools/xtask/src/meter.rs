@@ -5,7 +5,7 @@ pub use linux::run_until;
 
 #[cfg(not(target_os = "linux"))]
 pub fn run_until(_: &mut std::process::Command, _: impl FnMut(f64) -> bool) -> anyhow::Result<f64> {
-    anyhow::bail!("real servers require Linux")
+    anyhow::bail!("this measurement requires Linux")
 }
 
 #[cfg(target_os = "linux")]

@@ -1,0 +1,152 @@
+//! The faults that a person would try first: one list for each group, and one for each link between groups.
+
+mod placing;
+
+use std::collections::VecDeque;
+
+use sim_core::__private::{Fault, PlannedFault};
+use sim_core::{PartitionShape, Rng};
+
+use super::draws::one_of;
+use super::permissions::{Group, KILL, POWER_LOSS, Permissions};
+use super::survey::{CLIENTS, Link, Survey};
+use super::system::System;
+pub(super) use placing::Placer;
+
+/// Maximum number of items in one run.
+const ITEMS_MAX: usize = 4;
+
+#[derive(Clone, Debug)]
+pub(super) struct Item {
+    action: Action,
+    length: Length,
+}
+
+#[derive(Clone, Debug)]
+enum Action {
+    Group(String, GroupAction),
+    Link(Link, LinkAction),
+}
+
+#[derive(Clone, Debug)]
+enum GroupAction {
+    One(Fault),
+    All(Fault),
+    CrashAtSync,
+    /// Kills one node several times in a row.
+    Flap,
+    /// One of [`Group::others`].
+    Other(Box<PlannedFault>),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum LinkAction {
+    Hold,
+    /// Resets a connection, or drops a message.
+    Break,
+    /// Delivers a message again later.
+    Repeat,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Length {
+    Brief,
+    /// About as long as one of the timeouts.
+    Middle,
+    /// Longer than all timeouts.
+    Long,
+}
+
+#[derive(Debug)]
+pub(super) struct Checklist {
+    items: Vec<Item>,
+    /// The items of each run that the first pass still needs.
+    pub(super) pending: VecDeque<Vec<Item>>,
+}
+
+impl Item {
+    pub(super) fn brief(self) -> Item {
+        Item { length: Length::Brief, ..self }
+    }
+}
+
+impl Checklist {
+    pub(super) fn new(system: System, permissions: &Permissions, survey: &Survey) -> Checklist {
+        let mut items = Vec::from_iter(permissions.groups.iter().flat_map(|group| of_group(group, survey)));
+        items.extend(survey.links().into_iter().flat_map(|link| of_link(link, system, permissions)));
+        Rng::from_key(survey.seed).shuffle(&mut items);
+        let (long, brief): (Vec<Item>, Vec<Item>) =
+            items.iter().cloned().partition(|item| item.length == Length::Long);
+        let together = if system.is_costly() { ITEMS_MAX } else { 1 };
+        let pending = brief.chunks(together).chain(long.chunks(1)).map(<[Item]>::to_vec).collect();
+        Checklist { items, pending }
+    }
+
+    /// Draws the items of a run after the first pass.
+    pub(super) fn draw(&self, rng: &mut Rng) -> Vec<Item> {
+        (0..=rng.below(ITEMS_MAX as u64)).filter_map(|_| self.draw_one(&|_| true, rng)).collect()
+    }
+
+    /// Draws an item for a group that `is_wanted` accepts, or for one of its links, with a new length.
+    pub(super) fn draw_one(&self, is_wanted: &dyn Fn(&str) -> bool, rng: &mut Rng) -> Option<Item> {
+        let wanted = Vec::from_iter(self.items.iter().filter(|item| match &item.action {
+            Action::Group(group, _) => is_wanted(group),
+            Action::Link(link, _) => is_wanted(&link.from) || is_wanted(&link.to),
+        }));
+        let item = *one_of(&wanted, rng)?;
+        // A long fault makes its run expensive.
+        let length = if rng.chance(if item.length == Length::Long { 0.8 } else { 0.2 }) {
+            Length::Middle
+        } else {
+            item.length
+        };
+        Some(Item { length, ..item.clone() })
+    }
+}
+
+fn of_group(group: &Group, survey: &Survey) -> Vec<Item> {
+    let mut items = Vec::new();
+    let mut add =
+        |action, length| items.push(Item { action: Action::Group(group.name.clone(), action), length });
+    let stops = [KILL, POWER_LOSS].into_iter().filter(|stop| group.survives(stop));
+    for fault in [Fault::Pause, Fault::partition(PartitionShape::Isolate)].into_iter().chain(stops) {
+        add(GroupAction::One(fault.clone()), Length::Brief);
+        add(GroupAction::One(fault), Length::Long);
+    }
+    if group.survives(&Fault::Restart) {
+        add(GroupAction::One(Fault::Restart), Length::Brief);
+        add(GroupAction::Flap, Length::Brief);
+    }
+    if group.survives(&KILL) && survey.syncs(&group.name) {
+        add(GroupAction::CrashAtSync, Length::Brief);
+    }
+    if group.survives(&Fault::Restart) && (group.nodes.len() > 1 || !group.survives(&KILL)) {
+        add(GroupAction::All(POWER_LOSS), Length::Brief);
+        add(GroupAction::All(KILL), Length::Long);
+    }
+    for line in &group.others {
+        add(GroupAction::Other(Box::new(line.clone())), Length::Brief);
+    }
+    items
+}
+
+fn of_link(link: Link, system: System, permissions: &Permissions) -> Vec<Item> {
+    let is_exposed = |name: &str| permissions.groups.iter().any(|group| group.name == name);
+    let ends = [&link.from, &link.to];
+    let is_inner = ends.iter().all(|end| is_exposed(end));
+    let is_open = match system {
+        // The client of a server runs on its node.
+        System::Servers => ends.iter().any(|end| is_exposed(end)) && ends.iter().all(|end| *end != CLIENTS),
+        // Maelstrom's clients get every message, and at once.
+        System::Programs => ends.iter().all(|end| *end != CLIENTS),
+        _ => ends.iter().any(|end| is_exposed(end)),
+    };
+    let actions = [
+        (LinkAction::Hold, Length::Brief, is_open),
+        (LinkAction::Hold, Length::Long, is_open),
+        (LinkAction::Break, Length::Brief, is_open && (!link.is_stream || is_exposed(&link.to))),
+        (LinkAction::Repeat, Length::Middle, is_inner && !system.has_sockets()),
+    ];
+    let possible = actions.into_iter().filter(|(.., is_possible)| *is_possible);
+    possible.map(|(action, length, _)| Item { action: Action::Link(link.clone(), action), length }).collect()
+}

@@ -1,0 +1,123 @@
+//! Adds a finished run to the results of a hunt.
+
+use std::collections::BTreeSet;
+
+use checks::verdict::Verdict;
+
+use super::trial::Trial;
+use super::{Bug, Cause, Hunt, ListedRun, Unjudged, patience, settings};
+use crate::format::limits;
+use crate::format::validated::ValidScenario;
+use crate::runner::caveats::Caveat;
+use crate::runner::verdicts::program::{IGNORED, ignorable};
+use crate::runner::{CheckResult, Outcome};
+
+impl Hunt {
+    /// Records a run: its changed settings, and either its failures or the reason that it has no verdict.
+    pub(super) fn record_run(
+        &mut self,
+        loaded: &ValidScenario,
+        trial: &Trial,
+        result: Result<&Outcome, &String>,
+    ) {
+        self.runs += 1;
+        if let Some(listed) = &mut self.listed {
+            listed.push(ListedRun::of(self.runs, trial, result.ok()));
+        }
+        for path in
+            settings::changed_paths(&loaded.scenario, &trial.scenario).into_iter().chain(trial.turned.clone())
+        {
+            *self.changed.entry(path.into()).or_default() += 1;
+        }
+        let outcome = match result {
+            Ok(outcome) => outcome,
+            Err(reason) => return self.count_unjudged(Cause::Invalid, reason),
+        };
+        self.properties.add(&loaded.scenario.model, outcome.record.marks.keys());
+        let has_own_ignored =
+            loaded.scenario.model.external().is_some_and(|model| !model.ignored().1.is_empty());
+        let own = outcome
+            .caveats
+            .iter()
+            .filter(|caveat| !matches!(caveat, Caveat::NoVerdict | Caveat::Setting(_)))
+            .filter(|caveat| {
+                has_own_ignored || !matches!(caveat, Caveat::Lapse { name, .. } if name == IGNORED)
+            })
+            .cloned()
+            .filter_map(|caveat| caveat.of_first_faults(loaded.scenario.faults.len()))
+            .chain(loaded.warnings.iter().cloned().map(Caveat::Setting));
+        self.caveats.add(trial.seed, None, &own.collect::<Vec<_>>());
+        let is_unknown = |check: &CheckResult| matches!(check.verdict, Verdict::Unknown(_));
+        let unknown = outcome.checks.iter().filter(|check| is_unknown(check) && check.name != limits::CHECK);
+        for name in BTreeSet::from_iter(unknown.map(|check| &check.name)) {
+            *self.undecided.entry(name.clone()).or_default() += 1;
+        }
+        // Progress is no verdict on safety.
+        let is_liveness = |check: &CheckResult| patience::is_liveness(&trial.scenario, check);
+        let is_silent =
+            |check: &CheckResult| is_unknown(check) || is_liveness(check) && !check.verdict.is_fail();
+        let has_safety = outcome.checks.iter().any(|check| !is_liveness(check));
+        let decides_nothing =
+            outcome.checks.iter().all(|check| if has_safety { is_silent(check) } else { is_unknown(check) });
+        // If the run hit a limit, the result that reports the limit is last, after the scenario's checks.
+        let is_reason = |check: &&CheckResult| is_unknown(check) && decides_nothing;
+        let reason = outcome.checks.iter().rfind(is_reason);
+        self.tried.add(&outcome.record, reason.is_none());
+        if let Some(last) = reason {
+            match last.name.as_str() {
+                limits::CHECK => self.count_unjudged(Cause::Limit, &last.detail),
+                _ => self.count_unjudged(Cause::Undecided, &format!("{}: {}", last.name, last.detail)),
+            }
+        }
+        outcome.checks.iter().for_each(|check| self.record_failure(loaded, trial, outcome, check));
+        self.count_ignored(trial, outcome);
+    }
+
+    /// Counts the known failures that a run has gone past.
+    fn count_ignored(&mut self, trial: &Trial, outcome: &Outcome) {
+        let Some(model) = trial.scenario.model.external() else { return };
+        for bug in self.bugs.iter_mut().filter(|bug| model.ignored().1.contains(&bug.anomaly)) {
+            if ignorable(outcome.record.marks.keys()).any(|name| name == bug.anomaly) {
+                bug.count += 1;
+                if let Some(run) = self.listed.as_mut().and_then(|listed| listed.last_mut()) {
+                    run.failures =
+                        [&[(bug.check.clone(), bug.anomaly.clone())], &*run.failures].concat().into();
+                }
+            }
+        }
+    }
+
+    fn count_unjudged(&mut self, cause: Cause, detail: &str) {
+        let first = || Unjudged { runs: 0, first: self.runs, detail: detail.into() };
+        self.unjudged.entry(cause).or_insert_with(first).runs += 1;
+    }
+
+    /// Records `check` if it failed, merging it with earlier failures of the same kind.
+    fn record_failure(
+        &mut self,
+        loaded: &ValidScenario,
+        trial: &Trial,
+        outcome: &Outcome,
+        check: &CheckResult,
+    ) {
+        let Verdict::Fail(witness) = &check.verdict else { return };
+        let events = outcome.record.events;
+        let is_shorter = |bug: &&mut Bug| {
+            bug.check == check.name && bug.anomaly == witness.anomaly && bug.events <= events
+        };
+        if let Some(bug) = self.bugs.iter_mut().find(is_shorter) {
+            bug.count += 1;
+            return;
+        }
+        self.add(Bug {
+            check: check.name.clone(),
+            anomaly: witness.anomaly.clone(),
+            detail: check.detail.clone(),
+            count: 1,
+            first: self.runs,
+            capsule: trial.capsule(loaded, outcome, check),
+            events,
+            strategy: trial.strategy,
+        });
+    }
+}

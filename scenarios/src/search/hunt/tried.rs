@@ -1,0 +1,166 @@
+//! Counts the runs in which each kind of fault has reached each group.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+use sim_core::__private::{Fault, FaultKind, FaultParameters, Injection, PlannedFault, Record};
+use sim_core::{Crash, Target};
+
+use super::permissions::{Permissions, STOPS};
+use super::survey::Survey;
+use super::system::System;
+
+/// The faults of a hunt, by group.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Tried(pub BTreeMap<String, BTreeMap<TriedFault, Tries>>);
+
+/// A column of the table.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum TriedFault {
+    Pause,
+    Stall,
+    Restart,
+    Kill,
+    PowerLoss,
+    TornWrite,
+    Partition,
+    Delay,
+    Loss,
+    Duplicate,
+    Hold,
+    Reset,
+    Disk,
+    Clock,
+    Other,
+}
+
+/// The runs with one kind of fault on one group.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub struct Tries {
+    /// Whether the hunt may add this fault.
+    pub permitted: bool,
+    /// The runs in which it had an effect, those of them with a verdict, and those that a failure ended early.
+    pub fired: u64,
+    pub judged: u64,
+    #[serde(skip)]
+    fatal: u64,
+}
+
+impl TriedFault {
+    fn of(fault: &Fault) -> TriedFault {
+        match fault {
+            Fault::Crash(Crash::KeepAll) => TriedFault::Kill,
+            Fault::Crash(Crash::Torn) => TriedFault::TornWrite,
+            _ if fault.destroys_data() => TriedFault::Disk,
+            _ => TriedFault::of_kind(&fault.kind()),
+        }
+    }
+
+    fn of_injection(injection: &Injection) -> Option<TriedFault> {
+        match &injection.parameters {
+            Some(FaultParameters::Planned(fault)) => Some(TriedFault::of(fault)),
+            _ => Some(TriedFault::of_kind(&injection.fault)).filter(|kind| *kind != TriedFault::Other),
+        }
+    }
+
+    fn of_kind(kind: &FaultKind) -> TriedFault {
+        match kind {
+            FaultKind::Pause => TriedFault::Pause,
+            FaultKind::Stall => TriedFault::Stall,
+            FaultKind::Restart => TriedFault::Restart,
+            FaultKind::Crash => TriedFault::PowerLoss,
+            FaultKind::Partition => TriedFault::Partition,
+            FaultKind::Delay | FaultKind::Reorder => TriedFault::Delay,
+            FaultKind::Loss | FaultKind::BurstLoss | FaultKind::Drop => TriedFault::Loss,
+            FaultKind::Duplicate => TriedFault::Duplicate,
+            FaultKind::Hold => TriedFault::Hold,
+            FaultKind::Reset => TriedFault::Reset,
+            FaultKind::SyncFails | FaultKind::SyncLies | FaultKind::DiskFull => TriedFault::Disk,
+            FaultKind::ClockForward | FaultKind::ClockBack | FaultKind::ClockDrift => TriedFault::Clock,
+            _ => TriedFault::Other,
+        }
+    }
+}
+
+impl Tried {
+    /// Lists the faults that could reach each group, without any runs.
+    pub(super) fn new(system: System, permissions: &Permissions, survey: &Survey) -> Tried {
+        use TriedFault as F;
+        let links = survey.links();
+        let mut tried = Tried::default();
+        for group in &permissions.groups {
+            let has_streams = links.iter().any(|link| link.is_stream && link.to == group.name);
+            let has_links = links.iter().any(|link| link.from == group.name || link.to == group.name);
+            let possible = [
+                (F::Pause, true),
+                (F::Stall, system == System::Servers),
+                (F::Partition, has_links && permissions.nodes().nth(1).is_some()),
+                (F::Delay, has_links),
+                (F::Loss, has_links),
+                (F::Hold, has_streams && system == System::Servers),
+                (F::Reset, has_streams),
+            ];
+            let mut row = BTreeMap::from_iter(possible.into_iter().filter(|(_, is_possible)| *is_possible));
+            // A program's files are real, and the client of an async test never stops.
+            let stops = match system {
+                System::Programs => &STOPS[..2],
+                System::Async if !group.survives(&Fault::Restart) => &[],
+                _ => &STOPS[..],
+            };
+            row.extend(stops.iter().map(|stop| (F::of(stop), group.survives(stop))));
+            row.extend((stops == STOPS).then_some((F::Disk, false)));
+            row.insert(F::Clock, false);
+            row.extend(group.others.iter().map(|line| (F::of(&line.fault), true)));
+            let row =
+                row.into_iter().map(|(fault, permitted)| (fault, Tries { permitted, ..Tries::default() }));
+            tried.0.insert(group.name.clone(), row.collect());
+        }
+        tried
+    }
+
+    pub(super) fn add(&mut self, record: &Record, is_judged: bool) {
+        let mut fired = BTreeSet::new();
+        for injection in record.effective_faults() {
+            let Some(fault) = TriedFault::of_injection(injection) else { continue };
+            for group in injection.targets.iter().map(|node| record.group_of(*node)) {
+                fired.insert((group, fault));
+                fired.extend((fault == TriedFault::TornWrite).then_some((group, TriedFault::PowerLoss)));
+            }
+        }
+        for (group, fault) in fired {
+            let Some(row) = self.0.get_mut(group) else { continue };
+            let tries = row.entry(fault).or_insert(Tries { permitted: true, ..Tries::default() });
+            tries.fired += 1;
+            tries.judged += u64::from(is_judged);
+            tries.fatal += u64::from(is_judged && record.violation.is_some());
+        }
+    }
+
+    pub(super) fn merge(&mut self, other: Tried) {
+        for (group, row) in other.0 {
+            for (fault, added) in row {
+                let tries = self.0.entry(group.clone()).or_default().entry(fault).or_default();
+                tries.permitted |= added.permitted;
+                tries.fired += added.fired;
+                tries.judged += added.judged;
+            }
+        }
+    }
+
+    /// Returns whether most runs with such a fault have ended early in a failure, which would hide any later one.
+    pub(super) fn is_fatal(&self, line: &PlannedFault, permissions: &Permissions) -> bool {
+        let mut groups = permissions.groups.iter().filter(|group| match &line.target {
+            Target::Nodes(nodes) => nodes.iter().any(|node| group.nodes.contains(node)),
+            Target::Group(name) => *name == group.name,
+            Target::OneOf(names) => names.contains(&group.name),
+            _ => true,
+        });
+        let fault = TriedFault::of(&line.fault);
+        groups.any(|group| {
+            let tries = self.0.get(&group.name).and_then(|row| row.get(&fault));
+            tries.is_some_and(|tries| tries.fatal >= 3 && 3 * tries.fatal > 2 * tries.fired)
+        })
+    }
+}

@@ -1,0 +1,94 @@
+//! Hunts of applications: their permissions, their patience, and their account of the faults.
+
+use super::antithesis::Project;
+use crate::common::json;
+
+const TWO_SERVERS: &str = r#"model.groups=[
+    (name: "db", count: 1, command: "sh server.sh", ready: Log("up")),
+    (name: "worker", count: 1, command: "sh worker.sh", ready: Log("up")),
+    (name: "test", count: 1, template: "main", mounts: {"/worker": Node("worker0", "/squall-node")})]"#;
+const KILLS_WORKER: &str =
+    r#"faults=[(when: At("1100ms"), target: Group("worker"), fault: Crash(KeepAll), duration: "10ms")]"#;
+
+/// Returns a project with a worker, and one short driver.
+fn application(name: &str, worker: &str) -> Option<Project> {
+    let project = Project::new(name)?;
+    project.write("server.sh", "set_up; sleep 9999");
+    project.write("worker.sh", worker);
+    project.write("main/parallel_driver_a", "say always true true holds; sleep 0.2");
+    project.write("main/eventually_done", "say always true true holds");
+    Some(project)
+}
+
+#[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
+fn a_permission_holds_for_one_group() {
+    let Some(project) = application("permission", "echo up; sleep 9999") else { return };
+    project.write(
+        "server.sh",
+        "[ -e started ] && say reachability false true again; : > started; set_up; sleep 9999",
+    );
+    let never = KILLS_WORKER.replace(r#"At("1100ms")"#, "On(event: Replies, skip: 1000000)");
+    for permission in [KILLS_WORKER, &never, "model.groups[1].survives=[Crash(KeepAll)]"] {
+        let hunt = json(
+            &project.squall("hunt file.ron --runs 16 --keep-settings --json", &[TWO_SERVERS, permission]),
+        );
+        let [db, worker] = ["db", "worker"].map(|group| &hunt["tried"][group]);
+        assert!(hunt["failures"][0].is_null() && worker["restart"]["judged"].as_u64() > Some(0), "{hunt}");
+        assert!(db["kill"]["permitted"] == false && worker["power_loss"]["fired"] == 0, "{hunt}");
+    }
+    project.says(
+        "hunt file.ron --runs 4",
+        &[TWO_SERVERS, KILLS_WORKER],
+        0,
+        &["never tried", "restart, kill on db"],
+    );
+    project.says("run file.ron", &["model.groups[0].survives=[Crash(Wipe)]"], 2, &["expected Restart"]);
+    project.says("hunt file.ron --runs 16 --first", &["model.groups[0].survives=[Restart]"], 1, &["again"]);
+}
+
+#[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
+fn a_worker_that_a_long_outage_stops_for_good_fails_and_a_slow_one_passes() {
+    let worker = |rest: u32| {
+        format!(
+            "echo up; while :; do t=$(date +%s); echo $t > beat; sleep 1; [ $(date +%s) -gt $((t + 30)) ] && sleep {rest}; done"
+        )
+    };
+    let Some(project) = application("stuck", &worker(100)) else { return };
+    project.write(
+        "main/eventually_done",
+        "read a < /worker/beat; b=$a; while [ $a = $b ]; do sleep 20; read b < /worker/beat; done",
+    );
+    let sets = [TWO_SERVERS, "model.antithesis.gap=5s"];
+    project.says("hunt file.ron --runs 12", &sets, 0, &["all judged"]);
+    project.write("worker.sh", &worker(9999));
+    project.says("hunt file.ron --runs 12 --first --out found", &sets, 1, &["eventually_done is stuck"]);
+    project.says("run found/command--main-eventually-done-is-stuck.capsule", &[], 0, &["commands FAIL"]);
+}
+
+#[test]
+fn a_server_that_cannot_start_ends_the_hunt() {
+    let Some(project) = Project::new("no-start") else { return };
+    project.write("server.sh", "echo no library >&2; exit 127");
+    project.says("hunt file.ron --runs 40", &[], 1, &[": 4 runs", "even without faults", "no library"]);
+}
+
+#[test]
+fn a_failed_assertion_hides_no_later_one() {
+    let Some(project) = Project::new("hidden") else { return };
+    project.write(
+        "main/parallel_driver_a",
+        "say always true false first; sleep 0.1; say always true false second",
+    );
+    project.says(
+        "run file.ron",
+        &[r#"model.ignored=["Always: first", "Always: second"]"#],
+        0,
+        &["ignored failures"],
+    );
+    for command in ["explore file.ron --seeds 2", "hunt file.ron --runs 8 --keep-settings --out found"] {
+        project.says(command, &[], 1, &[r#""first" fails"#, r#""second" fails"#]);
+    }
+    project.says("run found/always--second.capsule", &[], 0, &[r#""second" fails"#]);
+}

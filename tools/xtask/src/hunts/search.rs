@@ -1,0 +1,114 @@
+//! Searches one case until its first failure, or the end of the budget.
+
+use std::fmt;
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use anyhow::{Context, Result, ensure};
+use serde_json::Value;
+
+use super::Options;
+use super::cases::Case;
+use crate::meter;
+
+/// The limit of one hunt's runs, and so the distance to the seeds of the next.
+const RUNS_MAX: u64 = 100_000_000;
+
+pub struct Search<'a> {
+    pub squall: PathBuf,
+    pub built: PathBuf,
+    pub options: &'a Options,
+}
+
+pub struct Searched {
+    pub failure: Option<String>,
+    /// Up to the failure. An async test does not say.
+    pub runs: Option<u64>,
+    pub cpu_seconds: f64,
+}
+
+impl Search<'_> {
+    pub fn run(&self, case: &Case, seed: u32) -> Result<Searched> {
+        // A hunt keeps its failures beside its scenario.
+        let copy = tempfile::tempdir()?;
+        ensure!(
+            Command::new("cp").arg("-r").arg(case.folder.join(".")).arg(copy.path()).status()?.success(),
+            "cp failed"
+        );
+        let seed = u64::from(seed - 1) * RUNS_MAX + 1;
+        match (case.kind.as_str(), self.options.by.as_deref()) {
+            ("async", None) => self.test(case, Some(seed), RUNS_MAX),
+            ("async", Some(by)) => {
+                ensure!(by == "seeds", "an async test has no strategy {by}");
+                // `Test::run` makes all its runs before it reports, and always from seed 1.
+                let mut runs = 200;
+                loop {
+                    let result = self.test(case, None, runs)?;
+                    if result.failure.is_some() || result.cpu_seconds >= self.options.budget {
+                        return Ok(result);
+                    }
+                    runs = (runs as f64 * (1.05 * self.options.budget / result.cpu_seconds).min(8.0)) as u64;
+                }
+            }
+            _ => self.hunt(case, seed, copy.path()),
+        }
+    }
+
+    fn hunt(&self, case: &Case, seed: u64, folder: &Path) -> Result<Searched> {
+        let is_machine = case.kind == "machine";
+        let mut command =
+            Command::new(if is_machine { self.built.join(&case.system) } else { self.squall.clone() });
+        command.args(["hunt", &case.scenario, "--first", "--json", "--jobs=1"]);
+        command.args([format!("--seed={seed}"), format!("--runs={RUNS_MAX}")]);
+        command.args((!is_machine).then_some("--allow-programs"));
+        command.args(case.set.iter().flat_map(|line| ["--set", line]));
+        command.args(self.options.by.iter().map(|by| format!("--by={by}")));
+        command.current_dir(folder).env("PATH", "/usr/bin:/bin").env("SQUALL_PROGRESS", "json");
+        let (stdout, stderr, cpu_seconds) = metered(&mut command, |seconds, stderr| {
+            let done = |line| serde_json::from_str::<Value>(line).ok()?["progress"]["done"].as_u64();
+            seconds >= self.options.budget && stderr.lines().rev().find_map(done) >= Some(self.options.runs)
+        })?;
+        let document: Value = serde_json::from_str(&stdout).unwrap_or_default();
+        let runs = document["runs"].as_u64().with_context(|| format!("the hunt has no result:\n{stderr}"))?;
+        let first = &document["failures"][0];
+        Ok(Searched {
+            failure: first["anomaly"].as_str().map(String::from),
+            runs: first["first"].as_u64().or(Some(runs)),
+            cpu_seconds,
+        })
+    }
+
+    /// Hunts from `seed`, or runs plain seeds without one. Commit 8519bfd7 shrinks a failure before it reports it.
+    fn test(&self, case: &Case, seed: Option<u64>, runs: u64) -> Result<Searched> {
+        let mut command = Command::new(self.built.join(&case.system));
+        command.args([if seed.is_some() { "hunt" } else { "run" }, &case.bug, &runs.to_string()]);
+        command.env("RAYON_NUM_THREADS", "1").envs(seed.map(|seed| ("SQUALL_SEED", seed.to_string())));
+        let failure =
+            |text: &str| text.lines().find_map(|line| line.trim().strip_prefix("panic: ")).map(String::from);
+        let (_, stderr, cpu_seconds) = metered(&mut command, |seconds, stderr| {
+            seed.is_some() && seconds >= self.options.budget || failure(stderr).is_some()
+        })?;
+        let failure = failure(&stderr);
+        ensure!(failure.is_some() || !stderr.contains("panicked"), "the test has no result:\n{stderr}");
+        Ok(Searched { failure, runs: None, cpu_seconds })
+    }
+}
+
+/// Runs a command until `is_enough` is true of its CPU seconds and its standard error. Returns both streams and the seconds.
+fn metered(command: &mut Command, is_enough: impl Fn(f64, &str) -> bool) -> Result<(String, String, f64)> {
+    let folder = tempfile::tempdir()?;
+    let [stdout, stderr] = ["stdout", "stderr"].map(|name| folder.path().join(name));
+    command.stdin(Stdio::null()).stdout(File::create(&stdout)?).stderr(File::create(&stderr)?);
+    let seconds = meter::run_until(command, |seconds| {
+        is_enough(seconds, &fs::read_to_string(&stderr).unwrap_or_default())
+    })?;
+    Ok((fs::read_to_string(stdout)?, fs::read_to_string(stderr)?, seconds))
+}
+
+impl fmt::Display for Searched {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let runs = self.runs.map_or(String::new(), |runs| format!(", {runs} runs"));
+        write!(f, "{:.1} s{runs}: {}", self.cpu_seconds, self.failure.as_deref().unwrap_or("no failure"))
+    }
+}
