@@ -52,7 +52,7 @@ fn wrong_names_and_arguments_have_hints() {
     assert_eq!(error_of(&["run", "raft/helthy"])["help"], "did you mean \"raft/healthy\"?");
     assert_eq!(error_of(&["run", "raft/healthy", "--sed", "1"])["help"], "did you mean \"--seed\"?");
     let strategy = error_of(&["hunt", "raft/healthy", "--by", "luck"]);
-    assert_eq!(strategy["expected"], "one of seeds, chaos, order, guided");
+    assert_eq!(strategy["expected"], "one of seeds, chaos, order, guided, checklist, rough, outages");
     assert!(error_of(&["run"])["message"].as_str().is_some_and(|message| message.ends_with("<SCENARIO>")));
     let shards = error_of(&["cluster", "--write", "hunt", "raft/healthy", "--by", "luck"]);
     assert_eq!(shards["expected"], strategy["expected"]);

@@ -166,7 +166,7 @@ pub(super) fn undisturbed(record: &Record) -> BTreeMap<Peer, Vec<Asked<'_>>> {
         let disturbs = |fault: &&Injection| {
             let is_between_nodes =
                 fault.fault == FaultKind::Partition && fault.targets.iter().all(|peer| !peer.is_client());
-            let end = fault.until.unwrap_or(record.healed.unwrap_or(record.ended));
+            let end = fault.end().unwrap_or(record.healed.unwrap_or(record.ended));
             !(kind == "echo" && is_between_nodes)
                 && fault.at <= entry.invoked + MUTE_AFTER
                 && entry.invoked < end + RECOVERY

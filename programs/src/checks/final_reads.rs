@@ -49,7 +49,7 @@ pub(super) fn recovered_from<'r>(
 ) -> Time {
     // A fault without an end is a single event, unless the run ended before the faults healed.
     let end = |at| if record.healed.is_some() { at } else { record.ended };
-    let faults = record.effective_faults().map(|fault| fault.until.unwrap_or(end(fault.at)));
+    let faults = record.effective_faults().map(|fault| fault.end().unwrap_or(end(fault.at)));
     Time(updates.map(|entry| entry.invoked).chain(faults).max().unwrap_or_default().0.saturating_add(after.0))
 }
 

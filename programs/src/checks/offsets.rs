@@ -166,7 +166,7 @@ pub(super) fn unshared_commit(record: &Record) -> Option<Witness> {
     let counts = |poll: &Entry, list: &Entry| {
         let mut faults = record.effective_faults().filter(|fault| fault.at < list.completed);
         poll.completed + APPLY_TIME.times(3.0) < list.invoked
-            && faults.all(|fault| fault.until.is_some_and(|end| end + RECOVERY < list.invoked))
+            && faults.all(|fault| fault.end().is_some_and(|end| end + RECOVERY < list.invoked))
     };
     listings(record).iter().find_map(|listed| listed.forgets(record, "unreplicated commit", counts))
 }

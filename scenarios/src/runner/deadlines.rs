@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::__private::{FaultParameters, Record};
+use sim_core::__private::Record;
 use sim_core::{SimDuration, Time};
 
 use crate::format::schema::{CheckSpec, Scenario};
@@ -47,10 +47,7 @@ fn deadline(check: &CheckSpec) -> Option<SimDuration> {
 /// Drops the reads that began between their key's last successful write and `after` past the last fault. Earlier reads
 /// stay, because they show which versions the writers had seen.
 fn without_early_reads(record: &Record, after: SimDuration) -> Record {
-    let ends = record.faults.iter().map(|fault| match fault.parameters {
-        Some(FaultParameters::Message(delay)) => fault.at + delay,
-        _ => fault.until.unwrap_or(record.ended),
-    });
+    let ends = record.faults.iter().map(|fault| fault.end().unwrap_or(record.ended));
     let due = ends.max().map_or(Time::ZERO, |healed| healed + after);
     let mut written = BTreeMap::new();
     for entry in record.history.entries.iter().filter(|entry| !entry.operation.call.is_read_only()) {

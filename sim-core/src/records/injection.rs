@@ -39,6 +39,15 @@ pub enum FaultParameters {
 }
 
 impl Injection {
+    /// Like `until`, but the delay of one message lasts until that arrives.
+    #[must_use]
+    pub fn end(&self) -> Option<Time> {
+        match self.parameters {
+            Some(FaultParameters::Message(delay)) => Some(self.at + delay),
+            _ => self.until,
+        }
+    }
+
     /// Creates an injection of the plan's first fault that has an effect and no details.
     #[must_use]
     pub fn new(fault: FaultKind, at: Time, until: Option<Time>, targets: Vec<Peer>) -> Injection {

@@ -30,7 +30,7 @@ fn table(Tried(rows): &Tried, all: bool) -> Option<String> {
     let has_gaps = cells().any(|(_, tries)| tries.judged < tries.fired);
     let mut table = Table::new(0, &[Column::Left(0), Column::Right(0)]);
     let corner = if has_gaps { "runs judged/fired" } else { "runs, all judged" };
-    table.row([corner].into_iter().chain(columns.iter().map(|fault| name(*fault))));
+    table.row([corner].into_iter().chain(columns.iter().map(|fault| name(*fault))).chain(["longest stop"]));
     let shown = if all { rows.len() } else { ROWS_MAX };
     for (group, row) in rows.iter().take(shown) {
         let cell = |fault| match row.get(fault) {
@@ -38,7 +38,10 @@ fn table(Tried(rows): &Tried, all: bool) -> Option<String> {
             Some(Tries { fired, judged, .. }) if judged < fired => format!("{judged}/{fired}"),
             Some(Tries { fired, .. }) => fired.to_string(),
         };
-        table.row([format!("  {group}")].into_iter().chain(columns.iter().map(cell)));
+        let longest =
+            row.range(..=TriedFault::TornWrite).map(|(_, tries)| tries.longest_ns).max().unwrap_or(0);
+        let longest = format!("{:.1} s", longest as f64 / 1e9);
+        table.row([format!("  {group}")].into_iter().chain(columns.iter().map(cell)).chain([longest]));
     }
     let more = rows.len().saturating_sub(shown);
     Some(table.render() + &if more > 0 { format!("  … and {more} more\n") } else { String::new() })

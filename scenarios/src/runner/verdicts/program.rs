@@ -23,7 +23,8 @@ pub(crate) fn broken(scenario: &Scenario, record: &Record) -> Option<CheckResult
 pub(crate) fn unfinished(scenario: &Scenario, record: &Record) -> Option<(SimDuration, CheckResult)> {
     let Unfinished { limit, violation, may_be_endless } = scenario.model.external()?.unfinished(record)?;
     let result = result_of(scenario, &violation)?;
-    (result.name != CHECK || !may_be_endless).then_some((limit, result))
+    let is_excused = result.name == CHECK && may_be_endless || has_damage(scenario, record);
+    (!is_excused).then_some((limit, result))
 }
 
 /// Returns the failure of a test command that has had enough time.
@@ -80,15 +81,10 @@ pub(crate) fn judge_readiness(
     caveats: &mut Vec<Caveat>,
 ) {
     let Some(Unready { node, limit, reason, log }) = record.unready.clone() else { return };
-    // To stay down is a sound response to damaged data.
-    let damages = |fault: &Injection| {
-        matches!(fault.fault, FaultKind::SyncFails | FaultKind::SyncLies)
-            || scenario.faults.get(fault.line).is_some_and(|planned| planned.fault.destroys_data())
-    };
-    if record.effective_faults().any(damages) {
+    if has_damage(scenario, record) {
         return;
     }
-    let ends = record.faults.iter().map(|fault| fault.until.unwrap_or(record.ended));
+    let ends = record.faults.iter().map(|fault| fault.end().unwrap_or(record.ended));
     let (node, quiet) = (record.name_of(node), record.ended.since(ends.max().unwrap_or(Time::ZERO)));
     if quiet < limit {
         return caveats.push(Caveat::NotReady { node, limit_ns: limit.0 });
@@ -131,4 +127,13 @@ pub(crate) fn lapses(record: &Record, checks: &[CheckResult]) -> impl Iterator<I
     };
     let new = programs::__private::lapses(record).into_iter().filter(move |(name, _)| !is_failed(name));
     new.map(|(name, finding)| Caveat::Lapse { name, finding })
+}
+
+/// To stay down is a sound response to damaged data.
+fn has_damage(scenario: &Scenario, record: &Record) -> bool {
+    let damages = |fault: &Injection| {
+        matches!(fault.fault, FaultKind::SyncFails | FaultKind::SyncLies)
+            || scenario.faults.get(fault.line).is_some_and(|planned| planned.fault.destroys_data())
+    };
+    record.effective_faults().any(damages)
 }

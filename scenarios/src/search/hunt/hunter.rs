@@ -66,6 +66,10 @@ pub(super) struct Hunter<'a> {
     ignored: BTreeSet<String>,
     /// The reason why the first run has ended without a verdict, before any fault.
     obstacle: Option<String>,
+    /// See [`patience::extend`].
+    test_ends: bool,
+    /// Whether a failure that the hunt ignores has ended the latest plain run.
+    needs_survey: bool,
 }
 
 impl<'a> Hunter<'a> {
@@ -85,12 +89,7 @@ impl<'a> Hunter<'a> {
         let mut watcher = Watcher::new(&base, SimDuration::ZERO, &[]);
         watcher.survey = Some(Survey::new(&base, seed));
         let first = run_observed(&ValidScenario::bare(base.clone()), seed, &mut watcher);
-        // Derive the event limit from the first run, unless it was cut short.
-        if !first.checks.iter().any(|check| check.name == panics::CHECK)
-            && ignorable(first.record.marks.keys()).next().is_none()
-        {
-            base.run.limits.events.get_or_insert(first.record.events.saturating_mul(4).max(50_000));
-        }
+        base.run.limits.events = base.run.limits.events.or_else(|| event_limit(&base, &first));
         let mut aims = Aims::default();
         aims.observe(&watcher);
         let record = &first.record;
@@ -99,6 +98,13 @@ impl<'a> Hunter<'a> {
         let permissions = Permissions::of(&base, record);
         let found = Hunt { tried: Tried::new(system, &permissions, &survey), ..Hunt::new(options) };
         let nodes = (0..record.node_count).filter(|_| system.has_sockets());
+        let test_ends = base
+            .model
+            .external()
+            .and_then(|model| model.unfinished(record))
+            .is_none_or(|rest| !rest.may_be_endless);
+        let mut checklist = Checklist::default();
+        checklist.extend(system, &permissions, &survey);
         let planner = Planner {
             system,
             fixed,
@@ -110,13 +116,22 @@ impl<'a> Hunter<'a> {
             } else {
                 record.events.min(EVENTS_MIN as u64)
             }),
-            checklist: Checklist::new(system, &permissions, &survey),
+            checklist,
             permissions,
             survey,
             base,
         };
         let groups = nodes.map(|node| content_hash(record.group_of(Peer::node(node)))).collect();
-        Ok(Hunter { found, loaded, planner, groups, ignored: BTreeSet::new(), obstacle: obstacle(&first) })
+        Ok(Hunter {
+            found,
+            loaded,
+            planner,
+            groups,
+            ignored: BTreeSet::new(),
+            obstacle: obstacle(&first),
+            test_ends,
+            needs_survey: false,
+        })
     }
 
     /// Prepares the next round, and returns its runs.
@@ -125,7 +140,12 @@ impl<'a> Hunter<'a> {
         corpus.reschedule(&self.found.seen);
         let Hunt { runs, seed, by, .. } = self.found;
         let task = |number: u64| {
-            let strategy = by.unwrap_or_else(|| Strategy::of_run(number, *system));
+            let mixed = if number == runs && self.needs_survey {
+                Strategy::Seeds
+            } else {
+                Strategy::of_run(number, *system)
+            };
+            let strategy = by.unwrap_or(mixed);
             // The first pass through the checklist takes every other run, and those that have nothing to continue yet.
             let is_spare = number.is_multiple_of(2) || strategy == Strategy::Guided && number < ROUND;
             let may_list =
@@ -161,7 +181,7 @@ impl<'a> Hunter<'a> {
         let longer = result
             .as_ref()
             .ok()
-            .and_then(|(outcome, _)| patience::extend(&self.planner.base, &trial, outcome));
+            .and_then(|(outcome, _)| patience::extend(&self.planner.base, self.test_ends, &trial, outcome));
         Finished { items: task.items.clone(), trial, result, longer }
     }
 
@@ -184,12 +204,13 @@ impl<'a> Hunter<'a> {
         if !has_ended && entries(&trial.scenario) < entries(base) + ADDED_MAX {
             corpus.add(trial, &outcome.record, &watcher.features);
         }
-        if let Some(latest) = watcher.survey.filter(|_| outcome.record.violation.is_none()) {
-            // A failure may have ended the first run before it showed all links.
-            if !latest.links().is_subset(&survey.links()) && !self.ignored.is_empty() {
-                *checklist = Checklist::new(*system, permissions, &latest);
+        if let Some(latest) = watcher.survey {
+            self.needs_survey =
+                ignorable(outcome.record.marks.keys()).any(|name| !self.ignored.contains(name));
+            if outcome.record.violation.is_none() {
+                checklist.extend(*system, permissions, &latest);
+                *survey = latest;
             }
-            *survey = latest;
         }
         // One item of a run may have hidden the others.
         if has_ended && items.len() > 1 {
@@ -197,6 +218,16 @@ impl<'a> Hunter<'a> {
         }
         self.ignored.extend(ignorable(judged.record.marks.keys()).map(String::from));
     }
+}
+
+/// Derives the limit of events from the first run, unless a panic has cut that short.
+fn event_limit(base: &Scenario, first: &Outcome) -> Option<u64> {
+    let record = &first.record;
+    // A run of processes ends early with its test, or at a failure that later runs ignore.
+    let whole =
+        base.model.external().map_or(1, |_| base.run.schedule().end_at.0.div_ceil(record.ended.0.max(1)));
+    let has_panicked = first.checks.iter().any(|check| check.name == panics::CHECK);
+    (!has_panicked).then(|| record.events.saturating_mul(whole).saturating_mul(4).max(50_000))
 }
 
 /// Returns the diagnosis of a process that has ended a run without a verdict, before any fault.

@@ -18,13 +18,20 @@ const IDLE_WAIT: SimDuration = SimDuration::secs(600);
 const BUSY_WAIT: SimDuration = SimDuration::secs(60);
 
 /// Repeats a run with a longer quiet period if it has no verdict yet, or is only late. Returns the longest run made.
-pub(super) fn extend(base: &Scenario, trial: &Trial, outcome: &Outcome) -> Option<(Trial, Outcome)> {
+/// `test_ends` is false if a test command runs for ever even without faults.
+pub(super) fn extend(
+    base: &Scenario,
+    test_ends: bool,
+    trial: &Trial,
+    outcome: &Outcome,
+) -> Option<(Trial, Outcome)> {
     let scenario = &trial.scenario;
     let not_ready = outcome.caveats.iter().find_map(|caveat| match caveat {
         Caveat::NotReady { limit_ns, .. } => Some(SimDuration(*limit_ns)),
         _ => None,
     });
-    let of_test = program::unfinished(scenario, &outcome.record).map(|(limit, _)| limit);
+    let of_test =
+        program::unfinished(scenario, &outcome.record).filter(|_| test_ends).map(|(limit, _)| limit);
     let results = scenario.all_checks().zip(&outcome.checks);
     let undecided = results.filter(|(_, result)| matches!(result.verdict, Verdict::Unknown(_)));
     let needed = undecided.filter_map(|(check, _)| deadline(check)).chain(not_ready).chain(of_test).max();
@@ -39,7 +46,8 @@ pub(super) fn extend(base: &Scenario, trial: &Trial, outcome: &Outcome) -> Optio
         let deadlines = scenario.all_checks().filter_map(deadline).max().unwrap_or_default();
         // Most late runs need only a little longer.
         for extra in [deadlines.times(2.0), wait.saturating_add(deadlines.times(2.0))] {
-            longer = with_more_time((trial, outcome), extra, keeps_load).or(longer);
+            longer = with_more_time((trial, outcome), extra.max(needed.unwrap_or_default()), keeps_load)
+                .or(longer);
             if longer.as_ref().is_some_and(|(_, outcome)| late_checks(outcome).is_empty()) {
                 break;
             }

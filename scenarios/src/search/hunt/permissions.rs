@@ -25,6 +25,8 @@ pub(super) struct Group {
     pub(super) nodes: Vec<String>,
     /// The number of [`STOPS`] that it survives.
     stops: usize,
+    /// The number of nodes that each of the scenario's kills in this group leaves running.
+    min_running: Option<u32>,
     /// Faults of the disk, and commands. Their triggers mean nothing.
     pub(super) others: Vec<PlannedFault>,
 }
@@ -33,13 +35,21 @@ pub(super) struct Group {
 pub(super) struct Permissions {
     system: System,
     pub(super) groups: Vec<Group>,
-    /// The number of nodes that every kill of the scenario leaves running.
-    min_running: u32,
 }
 
 impl Group {
     pub(super) fn survives(&self, stop: &Fault) -> bool {
         STOPS[..self.stops].contains(stop)
+    }
+
+    /// Returns whether a target may choose a node of this group.
+    pub(super) fn may_be(&self, target: &Target) -> bool {
+        match target {
+            Target::Nodes(nodes) => nodes.iter().any(|node| self.nodes.contains(node)),
+            Target::Group(name) => *name == self.name,
+            Target::OneOf(names) => names.contains(&self.name),
+            _ => true,
+        }
     }
 
     /// Permits a fault that the group lists.
@@ -59,6 +69,17 @@ impl Group {
 
     /// Permits a fault that the scenario aims at the group.
     fn imply(&mut self, line: &PlannedFault, system: System) {
+        if matches!(line.fault, Fault::Crash(_) | Fault::Restart) {
+            self.min_running = Some(self.min_running.map_or(line.keep_up, |other| other.min(line.keep_up)));
+        }
+        let target = match &line.target {
+            Target::Nodes(nodes) => {
+                Target::Nodes(nodes.iter().filter(|node| self.nodes.contains(node)).cloned().collect())
+            }
+            Target::All | Target::Group(_) => Target::Group(self.name.clone()),
+            Target::Role(_) | Target::NotRole(_) | Target::Zone(_) => line.target.clone(),
+            _ => Target::OneOf(vec![self.name.clone()]),
+        };
         match &line.fault {
             // A program's files are real, so it loses none.
             Fault::Crash(Crash::LoseUnsynced | Crash::Torn) if system == System::Servers => {
@@ -67,12 +88,12 @@ impl Group {
             Fault::Crash(_) | Fault::Restart => self.list(&KILL),
             _ if system != System::Servers => {}
             Fault::SyncFails(_) | Fault::DiskFull | Fault::Run(_) if line.target != Target::Cause => {
-                self.others.push(line.clone())
+                self.others.push(PlannedFault { target, ..line.clone() })
             }
             Fault::BitFlips(_) | Fault::Truncate(_) | Fault::Misdirect(_)
                 if matches!(line.target, Target::Nodes(_)) && line.keep_up == 0 =>
             {
-                self.others.push(line.clone());
+                self.others.push(PlannedFault { target, ..line.clone() });
             }
             _ => {}
         }
@@ -91,6 +112,7 @@ impl Permissions {
                 name: record.group_of(members[0]).into(),
                 nodes: members.iter().map(|node| record.name_of(*node)).collect(),
                 stops: 0,
+                min_running: None,
                 others: Vec::new(),
             };
             match scenario.model.external().map(|model| model.survives(&group.name)) {
@@ -107,8 +129,7 @@ impl Permissions {
             }
             groups.push(group);
         }
-        let kills = scenario.faults.iter().filter(|line| rank(&line.fault).is_some());
-        Permissions { system, groups, min_running: kills.map(|line| line.keep_up).min().unwrap_or(0) }
+        Permissions { system, groups }
     }
 
     pub(super) fn has_kills(&self) -> bool {
@@ -134,7 +155,14 @@ impl Permissions {
             line.fault = Fault::Pause;
             return;
         };
-        (line.fault, line.target, line.keep_up) = (stop, target, self.min_running);
+        line.keep_up = self
+            .groups
+            .iter()
+            .filter(|group| group.may_be(&target))
+            .filter_map(|group| group.min_running)
+            .max()
+            .unwrap_or(0);
+        (line.fault, line.target) = (stop, target);
         match &mut line.when {
             Trigger::On { times, .. } if self.system == System::Programs => {
                 *times = (4 * RESTARTS_MAX).min(*times)
@@ -185,10 +213,10 @@ fn is_aimed_at(node: Peer, (index, target): (usize, &Target), record: &Record) -
             record.statuses.iter().any(|status| status.node == node && status.role == *role)
         }
         Target::Cause | Target::Latest => {
-            let hit = Vec::from_iter(
-                record.faults.iter().filter(|fault| fault.line == index).flat_map(|fault| &fault.targets),
-            );
-            hit.is_empty() || hit.contains(&&node)
+            let is_only_group =
+                (0..record.own_nodes()).all(|other| record.group_of(Peer::node(other)) == group);
+            is_only_group
+                || record.faults.iter().any(|fault| fault.line == index && fault.targets.contains(&node))
         }
         _ => true,
     }

@@ -8,9 +8,9 @@ use super::chaos::Chaos;
 use super::checklist::{Checklist, Item, Placer};
 use super::corpus::{Corpus, Entry};
 use super::draws::{duration, log_uniform, rounded};
-use super::load::{LoadCutter, has_deadline, move_end};
+use super::load::{LoadCutter, move_end};
 use super::permissions::Permissions;
-use super::settings::{Fixed, LATENCY, turned};
+use super::settings::{Fixed, turned};
 use super::stretch::stretch;
 use super::survey::Survey;
 use super::system::{System, ends_by_itself, faults_from};
@@ -58,6 +58,7 @@ impl Planner {
             }
             // A guided run without an earlier run to continue gets random faults.
             Strategy::Guided | Strategy::Chaos => self.chaotic(task, rng),
+            Strategy::Checklist if self.checklist.is_empty() => self.chaotic(task, rng),
             Strategy::Checklist => self.listed(task, rng),
             Strategy::Rough | Strategy::Outages => self.weathered(task, rng),
             Strategy::Order => {
@@ -69,9 +70,8 @@ impl Planner {
                 trial
             }
         };
-        if self.system.is_costly()
-            && matches!(task.strategy, Strategy::Chaos | Strategy::Guided | Strategy::Order)
-        {
+        let may_idle = !trial.has_added_faults || matches!(task.strategy, Strategy::Chaos | Strategy::Guided);
+        if self.system.is_costly() && may_idle {
             self.ensure_fault(&mut trial, rng);
         }
         let mut added = trial.scenario.faults.split_off(self.base.faults.len());
@@ -190,20 +190,10 @@ impl Planner {
         let chaos = self.chaos(&trial.scenario);
         let mut faults = Vec::new();
         if task.strategy == Strategy::Rough {
-            let Scenario { network, checks, .. } = &mut trial.scenario;
-            let latency = chaos.rough_latency(rng);
-            // Only with the link's own latency can a copy come long after its message. But that latency never heals.
-            let is_free =
-                network.topology.is_none() && !self.fixed.has(LATENCY) && !checks.iter().any(has_deadline);
-            if is_free && self.system == System::StateMachines {
-                network.link.latency = latency;
-                faults = chaos.rough_network(None, rng);
-            } else {
-                faults = chaos.rough_network(Some(latency), rng);
-            }
+            faults = chaos.rough_network(rng);
         }
         if task.strategy == Strategy::Outages || rng.chance(0.5) {
-            faults.extend(chaos.outages(self.system, rng));
+            faults.extend(chaos.outages(self.system, &self.permissions, rng));
         }
         faults.into_iter().for_each(|fault| trial.add_fault(fault));
         self.follow_test(&mut trial, rng);

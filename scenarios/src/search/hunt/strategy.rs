@@ -28,12 +28,12 @@ pub enum Strategy {
 impl Strategy {
     pub const ALL: [Strategy; 7] = [
         Strategy::Seeds,
-        Strategy::Checklist,
-        Strategy::Rough,
-        Strategy::Outages,
         Strategy::Chaos,
         Strategy::Order,
         Strategy::Guided,
+        Strategy::Checklist,
+        Strategy::Rough,
+        Strategy::Outages,
     ];
 
     /// Returns the strategy's command-line name and description.
@@ -62,7 +62,7 @@ impl Strategy {
         use Strategy::{Chaos, Checklist, Guided, Order, Outages, Rough};
         let mix = match system {
             System::StateMachines => [
-                Chaos, Rough, Chaos, Chaos, Checklist, Chaos, Order, Outages, Guided, Rough, Guided, Guided,
+                Chaos, Chaos, Chaos, Rough, Checklist, Chaos, Order, Outages, Guided, Rough, Guided, Guided,
                 Guided, Guided, Guided, Guided,
             ],
             System::Async => [

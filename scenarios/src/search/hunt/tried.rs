@@ -1,10 +1,10 @@
 //! Counts the runs in which each kind of fault has reached each group.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use sim_core::__private::{Fault, FaultKind, FaultParameters, Injection, PlannedFault, Record};
-use sim_core::{Crash, Target};
+use sim_core::Crash;
 
 use super::permissions::{Permissions, STOPS};
 use super::survey::Survey;
@@ -15,7 +15,7 @@ use super::system::System;
 #[serde(transparent)]
 pub struct Tried(pub BTreeMap<String, BTreeMap<TriedFault, Tries>>);
 
-/// A column of the table.
+/// A column of the table. Those that stop a node come first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum TriedFault {
@@ -44,6 +44,8 @@ pub struct Tries {
     /// The runs in which it had an effect, those of them with a verdict, and those that a failure ended early.
     pub fired: u64,
     pub judged: u64,
+    /// The length of its longest injection.
+    pub longest_ns: u64,
     #[serde(skip)]
     fatal: u64,
 }
@@ -121,18 +123,23 @@ impl Tried {
     }
 
     pub(super) fn add(&mut self, record: &Record, is_judged: bool) {
-        let mut fired = BTreeSet::new();
+        let mut fired = BTreeMap::new();
         for injection in record.effective_faults() {
             let Some(fault) = TriedFault::of_injection(injection) else { continue };
+            let length = injection.end().unwrap_or(record.ended).since(injection.at).0;
+            let implied = (fault == TriedFault::TornWrite).then_some(TriedFault::PowerLoss);
             for group in injection.targets.iter().map(|node| record.group_of(*node)) {
-                fired.insert((group, fault));
-                fired.extend((fault == TriedFault::TornWrite).then_some((group, TriedFault::PowerLoss)));
+                for fault in [fault].into_iter().chain(implied) {
+                    let longest = fired.entry((group, fault)).or_insert(0);
+                    *longest = length.max(*longest);
+                }
             }
         }
-        for (group, fault) in fired {
+        for ((group, fault), longest_ns) in fired {
             let Some(row) = self.0.get_mut(group) else { continue };
             let tries = row.entry(fault).or_insert(Tries { permitted: true, ..Tries::default() });
             tries.fired += 1;
+            tries.longest_ns = tries.longest_ns.max(longest_ns);
             tries.judged += u64::from(is_judged);
             tries.fatal += u64::from(is_judged && record.violation.is_some());
         }
@@ -145,18 +152,14 @@ impl Tried {
                 tries.permitted |= added.permitted;
                 tries.fired += added.fired;
                 tries.judged += added.judged;
+                tries.longest_ns = tries.longest_ns.max(added.longest_ns);
             }
         }
     }
 
     /// Returns whether most runs with such a fault have ended early in a failure, which would hide any later one.
     pub(super) fn is_fatal(&self, line: &PlannedFault, permissions: &Permissions) -> bool {
-        let mut groups = permissions.groups.iter().filter(|group| match &line.target {
-            Target::Nodes(nodes) => nodes.iter().any(|node| group.nodes.contains(node)),
-            Target::Group(name) => *name == group.name,
-            Target::OneOf(names) => names.contains(&group.name),
-            _ => true,
-        });
+        let mut groups = permissions.groups.iter().filter(|group| group.may_be(&line.target));
         let fault = TriedFault::of(&line.fault);
         groups.any(|group| {
             let tries = self.0.get(&group.name).and_then(|row| row.get(&fault));

@@ -5,7 +5,7 @@ use sim_core::{Distribution, PartitionShape, Ratio, Rng, SimDuration, Target};
 
 use super::chaos::Chaos;
 use super::draws::{duration, log_uniform, one_of, rounded};
-use super::permissions::{KILL, POWER_LOSS};
+use super::permissions::{KILL, POWER_LOSS, Permissions};
 use super::system::System;
 
 /// The spread of a rough latency. One message in sixteen takes ten times the median.
@@ -13,26 +13,31 @@ const SIGMA: f64 = 1.5;
 
 impl Chaos<'_> {
     /// Draws a latency whose tail reaches the system's timeouts.
-    pub(super) fn rough_latency(&self, rng: &mut Rng) -> Distribution {
+    fn rough_latency(&self, rng: &mut Rng) -> Distribution {
         let shortest = self.hop.max(SimDuration::ms(1));
         let timer = self.aims.timer(self.until, rng).unwrap_or_default().min(SimDuration::secs(1));
         let longest = timer.times(0.25).max(shortest.times(4.0)).max(SimDuration::ms(30));
         Distribution::LogNormal { median: duration(shortest, longest, rng), sigma: SIGMA }
     }
 
-    /// Makes all links lose and duplicate messages, and add `delay`.
-    pub(super) fn rough_network(&self, delay: Option<Distribution>, rng: &mut Rng) -> Vec<PlannedFault> {
+    /// Makes all links delay, lose and duplicate messages.
+    pub(super) fn rough_network(&self, rng: &mut Rng) -> Vec<PlannedFault> {
         let mut share = |shares: &[f64]| {
             one_of(shares, rng).filter(|share| **share > 0.0).and_then(|share| Ratio::new(*share))
         };
         let loss = share(&[0.0, 0.05, 0.1, 0.2, 0.2, 0.3]).map(Fault::Loss);
         let copies = share(&[0.1, 0.1, 0.3]).map(Fault::Duplicate);
-        let faults = [delay.map(Fault::Delay), loss, copies].into_iter().flatten();
+        let faults = [Some(Fault::Delay(self.rough_latency(rng))), loss, copies].into_iter().flatten();
         faults.map(|fault| PlannedFault::new(Trigger::At(self.from), Target::All, fault)).collect()
     }
 
     /// Generates one to three kinds of outage that recur.
-    pub(super) fn outages(&self, system: System, rng: &mut Rng) -> Vec<PlannedFault> {
+    pub(super) fn outages(
+        &self,
+        system: System,
+        permissions: &Permissions,
+        rng: &mut Rng,
+    ) -> Vec<PlannedFault> {
         let span = SimDuration(self.until.0.saturating_sub(self.from.0));
         let most = if system.is_costly() { 24.0 } else { 64.0 };
         let mut faults = vec![KILL, POWER_LOSS, POWER_LOSS, Fault::Pause];
@@ -43,11 +48,16 @@ impl Chaos<'_> {
             PartitionShape::Outbound,
         ];
         faults.extend(shapes.map(Fault::partition));
-        faults.extend(system.has_sockets().then_some(Fault::Reset { from: None }));
+        let hosts =
+            permissions.groups.iter().filter(|group| system == System::Servers || group.survives(&KILL));
+        let hosts = Vec::from_iter(hosts.map(|group| group.name.clone()));
+        faults.extend((system.has_sockets() && !hosts.is_empty()).then_some(Fault::Reset { from: None }));
         rng.shuffle(&mut faults);
         faults.truncate(1 + rng.below(3) as usize);
         let recurring = |fault| {
-            let period = rounded(span.times(1.0 / log_uniform(3.0, most, rng))).max(SimDuration::ms(1));
+            let period = rounded(span.times(1.0 / log_uniform(3.0, most, rng)))
+                .max(rounded(self.hop.times(8.0)))
+                .max(SimDuration::ms(1));
             let around = |mean: SimDuration| Distribution::Uniform {
                 min: rounded(mean.times(0.5)),
                 max: rounded(mean.times(1.5)),
@@ -55,6 +65,7 @@ impl Chaos<'_> {
             let shortest = if matches!(fault, Fault::Crash(_)) { 0.01 } else { 0.3 };
             let lasts = Some(around(period.times(log_uniform(shortest, 1.0, rng))));
             let target = match self.target(rng) {
+                _ if matches!(fault, Fault::Reset { .. }) => Target::OneOf(hosts.clone()),
                 Target::All if matches!(fault, Fault::Crash(_)) => Target::All,
                 Target::All | Target::Minority => Target::One,
                 other => other,

@@ -17,7 +17,7 @@ pub fn quiet_from(record: &Record) -> Time {
 
 /// Returns the time at which the last fault ended.
 pub(crate) fn healed(record: &Record) -> Time {
-    record.faults.iter().map(|fault| fault.until.unwrap_or(record.ended)).max().unwrap_or(Time::ZERO)
+    record.faults.iter().map(|fault| fault.end().unwrap_or(record.ended)).max().unwrap_or(Time::ZERO)
 }
 
 /// Returns an operation's completion time, or its invocation time if it never completed.

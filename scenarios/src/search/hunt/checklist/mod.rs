@@ -16,19 +16,19 @@ pub(super) use placing::Placer;
 /// Maximum number of items in one run.
 const ITEMS_MAX: usize = 4;
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 pub(super) struct Item {
     action: Action,
     length: Length,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 enum Action {
     Group(String, GroupAction),
     Link(Link, LinkAction),
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 enum GroupAction {
     One(Fault),
     All(Fault),
@@ -57,7 +57,7 @@ enum Length {
     Long,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Checklist {
     items: Vec<Item>,
     /// The items of each run that the first pass still needs.
@@ -71,15 +71,21 @@ impl Item {
 }
 
 impl Checklist {
-    pub(super) fn new(system: System, permissions: &Permissions, survey: &Survey) -> Checklist {
+    /// Adds the items that a survey shows for the first time.
+    pub(super) fn extend(&mut self, system: System, permissions: &Permissions, survey: &Survey) {
         let mut items = Vec::from_iter(permissions.groups.iter().flat_map(|group| of_group(group, survey)));
         items.extend(survey.links().into_iter().flat_map(|link| of_link(link, system, permissions)));
+        items.retain(|item| !self.items.contains(item));
         Rng::from_key(survey.seed).shuffle(&mut items);
         let (long, brief): (Vec<Item>, Vec<Item>) =
             items.iter().cloned().partition(|item| item.length == Length::Long);
         let together = if system.is_costly() { ITEMS_MAX } else { 1 };
-        let pending = brief.chunks(together).chain(long.chunks(1)).map(<[Item]>::to_vec).collect();
-        Checklist { items, pending }
+        self.pending.extend(brief.chunks(together).chain(long.chunks(1)).map(<[Item]>::to_vec));
+        self.items.extend(items);
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.items.is_empty()
     }
 
     /// Draws the items of a run after the first pass.
@@ -141,10 +147,13 @@ fn of_link(link: Link, system: System, permissions: &Permissions) -> Vec<Item> {
         System::Programs => ends.iter().all(|end| *end != CLIENTS),
         _ => ends.iter().any(|end| is_exposed(end)),
     };
+    // Two clients of an async test never crash, so they need not reconnect.
+    let may_break = system == System::Servers
+        || permissions.groups.iter().any(|group| ends.contains(&&group.name) && group.survives(&KILL));
     let actions = [
         (LinkAction::Hold, Length::Brief, is_open),
         (LinkAction::Hold, Length::Long, is_open),
-        (LinkAction::Break, Length::Brief, is_open && (!link.is_stream || is_exposed(&link.to))),
+        (LinkAction::Break, Length::Brief, is_open && (!link.is_stream || is_exposed(&link.to) && may_break)),
         (LinkAction::Repeat, Length::Middle, is_inner && !system.has_sockets()),
     ];
     let possible = actions.into_iter().filter(|(.., is_possible)| *is_possible);

@@ -1,7 +1,7 @@
 //! Gives the items of the checklist their moments and their lengths.
 
 use sim_core::__private::{Change, Fault, PlannedFault, Trigger};
-use sim_core::{Distribution, PartitionShape, Rng, SimDuration, Target};
+use sim_core::{Crash, Distribution, PartitionShape, Rng, SimDuration, Target};
 
 use super::{Action, GroupAction, Item, Length, LinkAction};
 use crate::search::hunt::aims::Aims;
@@ -92,7 +92,20 @@ impl Placer<'_> {
         if ends_by_itself(scenario) {
             stretch(scenario, self.fixed, at, wanted.times(2.0) + SimDuration::secs(1));
         } else if wanted > self.span.times(0.25) || at + wanted > scenario.run.duration {
-            stretch(scenario, self.fixed, at, wanted);
+            // After a silence, TCP waits up to as long again.
+            let is_silent = matches!(
+                item.action,
+                Action::Group(
+                    _,
+                    GroupAction::One(Fault::Partition { .. } | Fault::Crash(Crash::LoseUnsynced))
+                )
+            );
+            stretch(
+                scenario,
+                self.fixed,
+                at,
+                wanted.times(if is_silent && self.system.has_sockets() { 2.0 } else { 1.0 }),
+            );
         }
         let length = wanted.min(SimDuration(scenario.run.duration.0 - at.0));
         match (&item.action, occasion) {
@@ -107,7 +120,8 @@ impl Placer<'_> {
                 } else {
                     rounded(hop(scenario).times(2.0 * rng.unit()))
                 };
-                let at = (at + wait + SimDuration(1)).min(scenario.run.duration);
+                let at =
+                    (at + wait + SimDuration(1)).min(SimDuration(scenario.run.duration.0 - length.0).max(at));
                 self.on_group(action, target, (at, length), rng)
                     .into_iter()
                     .for_each(|line| trial.add_fault(line));
@@ -148,7 +162,14 @@ impl Placer<'_> {
                     ..once(line.fault.clone())
                 };
                 own.lasts = own.lasts.filter(|_| !line.fault.is_momentary());
-                vec![own]
+                // Only a new start shows what a failed sync or damage has done.
+                let is_latent = own.fault.destroys_data() || matches!(own.fault, Fault::SyncFails(_));
+                let crash = PlannedFault {
+                    when: Trigger::At(at + length),
+                    target: line.target.clone(),
+                    ..once(POWER_LOSS)
+                };
+                [own].into_iter().chain(is_latent.then_some(crash)).collect()
             }
         }
     }
