@@ -123,7 +123,7 @@ impl<'a> Chaos<'a> {
 
     /// Generates a fault that restarts a node right after it sends a message or reply, to catch state that was
     /// announced but not persisted.
-    fn restart_after_send(&self, rng: &mut Rng) -> PlannedFault {
+    pub(super) fn restart_after_send(&self, rng: &mut Rng) -> PlannedFault {
         let kind = self.aims.message_kind(rng).filter(|_| rng.chance(0.9));
         let event = kind.map_or(TriggerCondition::Answers, TriggerCondition::Sends);
         let skip = rng.below(3) as u32;

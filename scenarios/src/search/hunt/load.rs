@@ -18,6 +18,8 @@ use crate::runner::run_observed;
 pub(super) const EVENTS_MIN: f64 = 1000.0;
 /// The same for real servers, whose start costs as much as thousands of events.
 const SERVER_EVENTS_MIN: f64 = 16_000.0;
+/// Number of events up to which a run may get more load.
+const LIGHT_EVENTS: f64 = 20_000.0;
 /// Smallest share of the fault phase that a run keeps.
 const TIME_MIN: f64 = 0.125;
 /// Minimum length of the fault phase, as a multiple of the time until a run without clients has shown all its kinds of
@@ -105,7 +107,7 @@ impl LoadCutter {
             }
             let each = share * f64::from(count) / f64::from(group.count.max(1));
             if each < 0.9 && is_free("load") {
-                self.slow_down(&mut group.load, each);
+                self.scale(&mut group.load, each);
             }
             // Keep each key as busy as it was, or busier. A check with a deadline needs its keys: an overwrite would
             // hide a lost write, and a key can select what a final read returns.
@@ -113,6 +115,36 @@ impl LoadCutter {
                 group.mix.keys = (group.mix.keys as f64 * rate / contention).ceil() as u64;
             }
         }
+    }
+
+    /// Raises a light load, so that operations race with each other. Returns whether it has.
+    pub(super) fn crowd(&self, scenario: &mut Scenario, fixed: &Fixed, rng: &mut Rng) -> bool {
+        // More load may keep a sound system from meeting a deadline.
+        if self.events > LIGHT_EVENTS
+            || scenario.checks.iter().any(|check| has_deadline(check) || check.is_liveness())
+        {
+            return false;
+        }
+        let factor = log_uniform(2.0, 8.0, rng);
+        let mut is_raised = false;
+        for (index, group) in scenario.clients.iter_mut().enumerate() {
+            // A closed loop cannot overload the system.
+            if matches!(&group.load, Load::Closed { think } if think.mean() > Some(self.interval.times(0.5)))
+                && !fixed.has_client_field(index, "load")
+            {
+                self.scale(&mut group.load, factor);
+                is_raised = true;
+            }
+        }
+        let end = rounded(scenario.run.duration.times(1.0 / factor).max(self.shortest));
+        if is_raised
+            && !System::of(scenario).is_costly()
+            && end < scenario.run.duration
+            && move_end(scenario, fixed, SimDuration::ZERO, end)
+        {
+            shorten_tail(scenario, fixed, 0.25 / factor);
+        }
+        is_raised
     }
 
     /// Estimates the number of a group's operations.
@@ -129,8 +161,8 @@ impl LoadCutter {
         }
     }
 
-    /// Lowers a client's rate of operations to `share` of it.
-    fn slow_down(&self, load: &mut Load, share: f64) {
+    /// Multiplies a client's rate of operations by `share`.
+    fn scale(&self, load: &mut Load, share: f64) {
         let interval = rounded(self.interval_of(load).times(1.0 / share));
         match load {
             Load::Open { rate, .. } => {

@@ -178,12 +178,12 @@ impl Planner {
     }
 
     fn weathered(&self, task: &Task, rng: &mut Rng) -> Trial {
-        // These faults work by their number, and a start costs more than a longer run.
-        let mut trial = if self.system.is_costly() {
-            self.plain(task.strategy, task.seed)
-        } else {
-            self.cut(task.strategy, task, SimDuration::ZERO, rng)
-        };
+        let mut trial = self.plain(task.strategy, task.seed);
+        let is_crowded = rng.chance(0.5) && self.load.crowd(&mut trial.scenario, &self.fixed, rng);
+        // These faults work by their number, and the start of a process costs more than a longer run.
+        if !is_crowded && !self.system.is_costly() {
+            trial = self.cut(task.strategy, task, SimDuration::ZERO, rng);
+        }
         if rng.chance(0.5) {
             self.vary(&mut trial, rng);
         }

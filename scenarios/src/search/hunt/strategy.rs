@@ -59,15 +59,15 @@ impl Strategy {
 
     /// Returns the strategy of run `number`, from 0, in a hunt that mixes all.
     pub(super) fn of_run(number: u64, system: System) -> Strategy {
-        use Strategy::{Chaos, Checklist, Guided, Order, Outages, Rough};
+        use Strategy::{Chaos, Checklist, Guided, Outages, Rough};
         let mix = match system {
             System::StateMachines => [
-                Chaos, Chaos, Chaos, Rough, Checklist, Chaos, Order, Outages, Guided, Rough, Guided, Guided,
-                Guided, Guided, Guided, Guided,
+                Chaos, Chaos, Chaos, Rough, Checklist, Chaos, Outages, Outages, Guided, Rough, Guided,
+                Guided, Guided, Guided, Guided, Guided,
             ],
             System::Async => [
-                Chaos, Checklist, Outages, Chaos, Checklist, Chaos, Order, Guided, Checklist, Rough, Outages,
-                Guided, Checklist, Guided, Checklist, Guided,
+                Chaos, Checklist, Outages, Chaos, Checklist, Chaos, Outages, Guided, Checklist, Rough,
+                Outages, Guided, Checklist, Guided, Checklist, Guided,
             ],
             System::Programs => [
                 Outages, Rough, Checklist, Outages, Rough, Chaos, Guided, Rough, Outages, Checklist, Chaos,

@@ -38,41 +38,52 @@ impl Chaos<'_> {
         permissions: &Permissions,
         rng: &mut Rng,
     ) -> Vec<PlannedFault> {
-        let span = SimDuration(self.until.0.saturating_sub(self.from.0));
-        let most = if system.is_costly() { 24.0 } else { 64.0 };
+        use PartitionShape::{Bridge, Halves, Isolate, Outbound};
         let mut faults = vec![KILL, POWER_LOSS, POWER_LOSS, Fault::Pause];
-        let shapes = [
-            PartitionShape::Isolate,
-            PartitionShape::Isolate,
-            PartitionShape::Halves,
-            PartitionShape::Outbound,
-        ];
-        faults.extend(shapes.map(Fault::partition));
+        faults.extend([Isolate, Isolate, Halves, Outbound].map(Fault::partition));
+        faults.extend(permissions.nodes().nth(2).map(|_| Fault::partition(Bridge)));
+        // Clients that lose their node move to another, and may come back to one that is out of date.
+        let with_clients = Fault::Partition { shape: Isolate, clients: true, share: Ratio::ONE, only: None };
+        faults.extend((system == System::StateMachines).then_some(with_clients));
         let hosts =
             permissions.groups.iter().filter(|group| system == System::Servers || group.survives(&KILL));
         let hosts = Vec::from_iter(hosts.map(|group| group.name.clone()));
         faults.extend((system.has_sockets() && !hosts.is_empty()).then_some(Fault::Reset { from: None }));
         rng.shuffle(&mut faults);
-        faults.truncate(1 + rng.below(3) as usize);
-        let recurring = |fault| {
-            let period = rounded(span.times(1.0 / log_uniform(3.0, most, rng)))
-                .max(rounded(self.hop.times(8.0)))
-                .max(SimDuration::ms(1));
-            let around = |mean: SimDuration| Distribution::Uniform {
-                min: rounded(mean.times(0.5)),
-                max: rounded(mean.times(1.5)),
-            };
-            let shortest = if matches!(fault, Fault::Crash(_)) { 0.01 } else { 0.3 };
-            let lasts = Some(around(period.times(log_uniform(shortest, 1.0, rng))));
+        let mut plan = Vec::new();
+        for fault in faults.into_iter().take(1 + rng.below(3) as usize) {
             let target = match self.target(rng) {
                 _ if matches!(fault, Fault::Reset { .. }) => Target::OneOf(hosts.clone()),
                 Target::All if matches!(fault, Fault::Crash(_)) => Target::All,
+                Target::Minority if matches!(fault, Fault::Crash(_)) => Target::Majority,
                 Target::All | Target::Minority => Target::One,
                 other => other,
             };
-            let when = Trigger::Every { gap: around(period), from: self.from, until: None };
-            PlannedFault { lasts, ..PlannedFault::new(when, target, fault) }
+            plan.push(self.recurring(fault, target, system, rng));
+        }
+        if permissions.has_kills() && rng.chance(0.2) {
+            plan.push(self.restart_after_send(rng));
+        }
+        plan
+    }
+
+    /// Draws the period of a fault: from a few messages to a third of the run.
+    fn recurring(&self, fault: Fault, target: Target, system: System, rng: &mut Rng) -> PlannedFault {
+        let span = SimDuration(self.until.0.saturating_sub(self.from.0));
+        let is_crash = matches!(fault, Fault::Crash(_));
+        let most = match system {
+            System::Servers | System::Programs if is_crash => 16.0,
+            System::Servers | System::Programs => 48.0,
+            System::Async | System::StateMachines => 256.0,
         };
-        faults.into_iter().map(recurring).collect()
+        let shortest = self.hop.times(if system.has_sockets() { 8.0 } else { 2.0 }).max(SimDuration::ms(1));
+        let period = duration(span.times(1.0 / most).max(shortest), span.times(1.0 / 3.0).max(shortest), rng);
+        let around = |mean: SimDuration| Distribution::Uniform {
+            min: rounded(mean.times(0.25)),
+            max: rounded(mean.times(1.75)),
+        };
+        let share = if is_crash { log_uniform(0.01, 1.0, rng) } else { log_uniform(0.3, 1.5, rng) };
+        let when = Trigger::Every { gap: around(period), from: self.from, until: None };
+        PlannedFault { lasts: Some(around(period.times(share))), ..PlannedFault::new(when, target, fault) }
     }
 }

@@ -33,6 +33,8 @@ enum GroupAction {
     One(Fault),
     All(Fault),
     CrashAtSync,
+    /// The same, and a power loss soon after the recovery.
+    CrashTwice,
     /// Kills one node several times in a row.
     Flap,
     /// One of [`Group::others`].
@@ -125,6 +127,7 @@ fn of_group(group: &Group, survey: &Survey) -> Vec<Item> {
     }
     if group.survives(&KILL) && survey.syncs(&group.name) {
         add(GroupAction::CrashAtSync, Length::Brief);
+        add(GroupAction::CrashTwice, Length::Brief);
     }
     if group.survives(&Fault::Restart) && (group.nodes.len() > 1 || !group.survives(&KILL)) {
         add(GroupAction::All(POWER_LOSS), Length::Brief);

@@ -1,6 +1,6 @@
 //! Gives the items of the checklist their moments and their lengths.
 
-use sim_core::__private::{Change, Fault, PlannedFault, Trigger};
+use sim_core::__private::{Change, Fault, PlannedFault, Trigger, TriggerCondition};
 use sim_core::{Crash, Distribution, PartitionShape, Rng, SimDuration, Target};
 
 use super::{Action, GroupAction, Item, Length, LinkAction};
@@ -64,7 +64,7 @@ impl Placer<'_> {
 
     fn occasion(&self, item: &Item, rng: &mut Rng) -> Option<Occasion> {
         let is_wanted = |peer, activity| match &item.action {
-            Action::Group(group, GroupAction::CrashAtSync) => {
+            Action::Group(group, GroupAction::CrashAtSync | GroupAction::CrashTwice) => {
                 self.survey.group(peer) == group && activity == Activity::Syncs
             }
             Action::Group(group, _) => self.survey.group(peer) == group,
@@ -143,6 +143,15 @@ impl Placer<'_> {
         match action {
             GroupAction::One(fault) | GroupAction::All(fault) => vec![once(fault.clone())],
             GroupAction::CrashAtSync => vec![once(POWER_LOSS)],
+            GroupAction::CrashTwice => {
+                let life = self.length(if rng.chance(0.6) { Length::Brief } else { Length::Middle }, rng);
+                let when =
+                    Trigger::On { event: TriggerCondition::Boots, after: life, skip: 0, times: 1, from: at };
+                vec![
+                    once(if rng.chance(0.5) { KILL } else { POWER_LOSS }),
+                    PlannedFault { when, ..once(POWER_LOSS) },
+                ]
+            }
             GroupAction::Flap => {
                 let gap =
                     rounded(SimDuration(length.0 / (2 + rng.below(FLAPS_MAX - 1)))).max(SimDuration::ms(1));
