@@ -14,12 +14,12 @@ const ROWS_MAX: usize = 6;
 
 pub fn summary(tried: &Tried, scenario: &Scenario, all: bool) -> String {
     let permission = match scenario.model.external() {
-        Some(model) if model.has_servers() => "the group's `survives` or in `faults`",
+        Some(model) if model.has_servers() => "`survives` or `faults`",
         _ => "`faults`",
     };
     let missed = untried(tried, true).map(|list| format!("never had an effect: {list}\n"));
-    let forbidden = untried(tried, false)
-        .map(|list| format!("never tried, unless you list them in {permission}: {list}\n"));
+    let forbidden =
+        untried(tried, false).map(|list| format!("never tried, as not in {permission}: {list}\n"));
     [table(tried, all), missed, forbidden].into_iter().flatten().collect()
 }
 

@@ -101,8 +101,7 @@ impl LoadCutter {
             let is_free = |field| !fixed.has_client_field(index, field);
             let share = rate.max(OPERATIONS_MIN / self.operations(group, stop_at)).min(1.0);
             let count = group.count;
-            let is_placed = matches!(group.routing, Routing::Own | Routing::OwnFrom(_) | Routing::Near);
-            if may_remove && !is_placed && is_free("count") {
+            if may_remove && !is_placed(group) && is_free("count") {
                 group.count = ((f64::from(count) * share) as u32).max(CLIENTS_MIN).min(count);
             }
             let each = share * f64::from(count) / f64::from(group.count.max(1));
@@ -126,13 +125,24 @@ impl LoadCutter {
             return false;
         }
         let factor = log_uniform(2.0, 8.0, rng);
+        // Faults and changes can name clients.
+        let adds_clients = rng.chance(0.5) && scenario.faults.is_empty() && scenario.changes.is_empty();
         let mut is_raised = false;
         for (index, group) in scenario.clients.iter_mut().enumerate() {
             // A closed loop cannot overload the system.
             if matches!(&group.load, Load::Closed { think } if think.mean() > Some(self.interval.times(0.5)))
                 && !fixed.has_client_field(index, "load")
             {
-                self.scale(&mut group.load, factor);
+                // A single client may be the only writer that the system allows.
+                if adds_clients
+                    && group.count > 1
+                    && !is_placed(group)
+                    && !fixed.has_client_field(index, "count")
+                {
+                    group.count = (f64::from(group.count) * factor) as u32;
+                } else {
+                    self.scale(&mut group.load, factor);
+                }
                 is_raised = true;
             }
         }
@@ -142,7 +152,7 @@ impl LoadCutter {
             && end < scenario.run.duration
             && move_end(scenario, fixed, SimDuration::ZERO, end)
         {
-            shorten_tail(scenario, fixed, 0.25 / factor);
+            shorten_tail(scenario, fixed, 1.0 / factor);
         }
         is_raised
     }
@@ -217,6 +227,10 @@ fn shorten_tail(scenario: &mut Scenario, fixed: &Fixed, share: f64) {
     for (_, length) in phases.into_iter().filter(|(path, _)| !fixed.has(path)) {
         *length = rounded(length.times(share));
     }
+}
+
+fn is_placed(group: &ClientConfig) -> bool {
+    matches!(group.routing, Routing::Own | Routing::OwnFrom(_) | Routing::Near)
 }
 
 /// Returns whether the scenario states the time of each of a group's operations.
