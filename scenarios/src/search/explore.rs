@@ -230,7 +230,7 @@ impl Exploration {
         crate::runner::replay::command("replay", &self.scenario, &self.overrides, seed)
     }
 
-    pub(super) fn summaries(&self) -> impl Iterator<Item = (u64, &SeedSummary)> {
+    fn summaries(&self) -> impl Iterator<Item = (u64, &SeedSummary)> {
         self.runs.iter().filter_map(|run| run.result.as_ref().ok().map(|summary| (run.seed, summary)))
     }
 
@@ -380,7 +380,8 @@ impl Explored {
 
     /// Fills `hidden`, with further runs.
     pub fn look_behind(&mut self, loaded: &ValidScenario, jobs: usize, stop: &AtomicBool) {
-        self.hidden = hidden::behind(loaded, &self.found, jobs, stop);
+        self.hidden =
+            hidden::behind(loaded, self.found.summaries().map(|(seed, run)| (seed, &run.marks)), jobs, stop);
     }
 
     /// Returns the JSON document that `explore --json` prints.

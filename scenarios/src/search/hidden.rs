@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use checks::verdict::Verdict;
+use indexmap::IndexMap;
 use serde::Serialize;
 
-use super::explore::{Exploration, SeedSummary};
 use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;
 use crate::runner::interrupt;
@@ -36,17 +36,18 @@ pub(super) fn ignoring(scenario: &Scenario, failures: &BTreeSet<String>) -> Opti
     (all.len() > own.len()).then(|| format!("{path}={}", ron::to_string(&all).unwrap_or_default()))
 }
 
-/// Repeats the runs of `found` until none ends at a failure that it could ignore.
-pub(super) fn behind(
+/// Repeats the runs of `found` until none ends at a failure that it could ignore. Each has its seed and its marks.
+pub(super) fn behind<'a>(
     loaded: &ValidScenario,
-    found: &Exploration,
+    found: impl Iterator<Item = (u64, &'a IndexMap<String, u64>)>,
     jobs: usize,
     stop: &AtomicBool,
 ) -> Vec<HiddenFailure> {
     let Some(model) = loaded.scenario.model.external() else { return Vec::new() };
     let mut ignored = BTreeSet::from_iter(model.ignored().1.iter().cloned());
-    let names = |run: &SeedSummary| BTreeSet::from_iter(ignorable(run.marks.keys()).map(String::from));
-    let mut runs = Vec::from_iter(found.summaries().map(|(seed, run)| (seed, names(run))));
+    let names =
+        |marks: &IndexMap<String, u64>| BTreeSet::from_iter(ignorable(marks.keys()).map(String::from));
+    let mut runs = Vec::from_iter(found.map(|(seed, marks)| (seed, names(marks))));
     let mut hidden = Vec::new();
     for _ in 0..DEPTH_MAX {
         runs.retain(|(_, failed)| !failed.is_subset(&ignored));
@@ -57,7 +58,7 @@ pub(super) fn behind(
         let repeat = |(seed, _): &(u64, _)| {
             let outcome =
                 (!stop.load(Ordering::Relaxed)).then(|| interrupt::attempt(&patient, *seed, None))?;
-            Some((*seed, outcome.checks.clone(), names(&SeedSummary::new(outcome))))
+            Some((*seed, outcome.checks, names(&outcome.record.marks)))
         };
         let results = with_jobs(jobs, || par_map(&runs, repeat));
         runs.clear();

@@ -5,7 +5,6 @@
 mod animation;
 mod book;
 mod browser;
-mod bugs;
 mod ci;
 mod cluster;
 mod compat;
@@ -13,7 +12,6 @@ mod decisions;
 mod editor;
 mod engine;
 mod hunts;
-mod meter;
 mod mutants;
 mod nodes;
 mod old_paths;
@@ -275,6 +273,6 @@ fn main() -> Result<()> {
         Task::Mutants(options) => mutants::run(sh, &options),
         Task::Soak { binary, options } => soak::run(sh, &binary.path(sh)?, &options),
         Task::Decisions { binary, options } => decisions::run(sh, &binary.path(sh)?, &options),
-        Task::Bugs { limit } => bugs::run(sh, limit),
+        Task::Bugs { limit } => hunts::stateright::run(sh, limit),
     }
 }

@@ -231,7 +231,8 @@ fn event_order_hash(run: &Recording) -> u64 {
 fn perturbations(run: &Recording, names: &[String]) -> Vec<Perturbation> {
     let events = events(run);
     let name = |who: i64| match who {
-        0.. => names.get(who as usize - 1).cloned(),
+        0 => None,
+        1.. => names.get(who as usize - 1).cloned(),
         _ => Some(format!("c{}", -who - 1)),
     };
     let mut lines = Vec::new();

@@ -7,9 +7,9 @@ use models::__private::external;
 use sim_core::__private::content_hash;
 use sim_core::{Peer, SimDuration};
 
-use super::aims::Aims;
-use super::checklist::{Checklist, Item};
 use super::corpus::Corpus;
+use super::faults::aims::Aims;
+use super::faults::checklist::{Checklist, Item};
 use super::load::{EVENTS_MIN, LoadCutter};
 use super::permissions::Permissions;
 use super::planner::{Planner, Task};
@@ -103,8 +103,7 @@ impl<'a> Hunter<'a> {
             .external()
             .and_then(|model| model.unfinished(record))
             .is_none_or(|rest| !rest.may_be_endless);
-        let mut checklist = Checklist::default();
-        checklist.extend(system, &permissions, &survey);
+        let checklist = Checklist::new(system, &permissions, &survey, &aims);
         let planner = Planner {
             system,
             fixed,

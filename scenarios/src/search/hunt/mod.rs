@@ -5,35 +5,29 @@
 //! new run gets its `load`, a `variation` of the settings, and faults from the `checklist`, `weather` or `chaos`; a derived
 //! run continues one from the `corpus`. [`exhaustive`] instead enumerates all runs close to a base run.
 
-mod aims;
-mod chaos;
-mod checklist;
 mod corpus;
 pub(crate) mod coverage;
 mod draws;
 pub(crate) mod exhaustive;
+mod faults;
 mod hunter;
 mod listed_run;
 mod load;
 mod missing_checks;
 mod patience;
-mod pct;
 mod permissions;
 mod planner;
 mod recording;
-mod server_faults;
 mod settings;
 pub(crate) mod shard;
 mod states;
 pub(crate) mod strategy;
-mod stretch;
 mod survey;
 mod system;
 mod templates;
 mod trial;
 mod tried;
 mod variation;
-mod weather;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -49,11 +43,11 @@ use crate::runner::panics;
 use crate::runner::parallel::par_map;
 use coverage::Coverage;
 pub use coverage::mark_coverage;
+pub use faults::stretch::STRETCH_MAX;
 use hunter::{Finished, Hunter};
 pub use listed_run::ListedRun;
 pub use settings::Changed;
 pub use strategy::Strategy;
-pub use stretch::STRETCH_MAX;
 pub use tried::{Tried, TriedFault, Tries};
 
 /// Number of runs per round.

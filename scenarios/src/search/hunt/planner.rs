@@ -3,21 +3,22 @@
 use sim_core::__private::{Change, Entity, Trigger};
 use sim_core::{Rng, SimDuration, Target};
 
-use super::aims::Aims;
-use super::chaos::Chaos;
-use super::checklist::{Checklist, Item, Placer};
 use super::corpus::{Corpus, Entry};
 use super::draws::{duration, log_uniform, rounded};
+use super::faults::aims::Aims;
+use super::faults::chaos::Chaos;
+use super::faults::checklist::{Checklist, Item, Placer};
+use super::faults::pct;
+use super::faults::stretch::stretch;
 use super::load::{LoadCutter, move_end};
 use super::permissions::Permissions;
 use super::settings::{Fixed, turned};
-use super::stretch::stretch;
 use super::survey::Survey;
 use super::system::{System, ends_by_itself, faults_from};
 use super::trial::Trial;
 use super::tried::Tried;
 use super::variation::{turn_knobs, vary_clients, vary_environment, vary_task_delays};
-use super::{ROUND, Strategy, pct};
+use super::{ROUND, Strategy};
 use crate::format::schema::Scenario;
 use crate::runner::knobs::Knobs;
 

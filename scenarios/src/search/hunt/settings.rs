@@ -4,8 +4,8 @@ use serde::Serialize;
 use sim_core::__private::{PlannedFault, Trigger};
 use sim_core::{Describe, SimDuration};
 
+use super::faults::stretch::STRETCH_MAX;
 use super::load::is_timed;
-use super::stretch::STRETCH_MAX;
 use super::system::System;
 use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;

@@ -1,8 +1,10 @@
 //! Measures hunts on the planted bugs of `tools/hunts`. `cases` reads the bugs, `search` runs Squall, and `results` stores its times.
 
 mod cases;
+pub mod meter;
 mod results;
 mod search;
+pub mod stateright;
 
 use std::path::PathBuf;
 

@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::Options;
 use super::cases::Case;
-use crate::meter;
+use super::meter;
 
 /// The limit of one hunt's runs, and so the distance to the seeds of the next.
 const RUNS_MAX: u64 = 100_000_000;

@@ -11,7 +11,7 @@ use tempfile::TempDir;
 
 use super::catalog::{Bug, scenario_text};
 use super::{Options, page};
-use crate::meter;
+use crate::hunts::meter;
 
 /// Number of seeds in which a scenario must show its bug.
 const AIMED_SEEDS: u32 = 40;

@@ -7,17 +7,20 @@ use std::collections::VecDeque;
 use sim_core::__private::{Fault, PlannedFault};
 use sim_core::{PartitionShape, Rng};
 
-use super::draws::one_of;
-use super::permissions::{Group, KILL, POWER_LOSS, Permissions};
-use super::survey::{CLIENTS, Link, Survey};
-use super::system::System;
-pub(super) use placing::Placer;
+use super::aims::Aims;
+use crate::search::hunt::draws::one_of;
+use crate::search::hunt::permissions::{Group, KILL, POWER_LOSS, Permissions};
+use crate::search::hunt::survey::{CLIENTS, Link, Survey};
+use crate::search::hunt::system::System;
+pub(in crate::search::hunt) use placing::Placer;
 
 /// Maximum number of items in one run.
 const ITEMS_MAX: usize = 4;
+/// Maximum number of lines of the logs with an item.
+const LINES_MAX: usize = 4;
 
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct Item {
+pub(in crate::search::hunt) struct Item {
     action: Action,
     length: Length,
 }
@@ -26,6 +29,8 @@ pub(super) struct Item {
 enum Action {
     Group(String, GroupAction),
     Link(Link, LinkAction),
+    /// Kills the server that logs a line with this template.
+    KillAtLine(String),
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -59,22 +64,43 @@ enum Length {
     Long,
 }
 
-#[derive(Debug, Default)]
-pub(super) struct Checklist {
+#[derive(Debug)]
+pub(in crate::search::hunt) struct Checklist {
     items: Vec<Item>,
     /// The items of each run that the first pass still needs.
-    pub(super) pending: VecDeque<Vec<Item>>,
+    pub(in crate::search::hunt) pending: VecDeque<Vec<Item>>,
 }
 
 impl Item {
-    pub(super) fn brief(self) -> Item {
+    pub(in crate::search::hunt) fn brief(self) -> Item {
         Item { length: Length::Brief, ..self }
     }
 }
 
 impl Checklist {
+    pub(in crate::search::hunt) fn new(
+        system: System,
+        permissions: &Permissions,
+        survey: &Survey,
+        aims: &Aims,
+    ) -> Checklist {
+        let lines = aims.lines().take(if permissions.has_kills() { LINES_MAX } else { 0 });
+        let items = Vec::from_iter(
+            lines.map(|line| Item { action: Action::KillAtLine(line.clone()), length: Length::Brief }),
+        );
+        let mut checklist =
+            Checklist { pending: items.chunks(ITEMS_MAX).map(<[Item]>::to_vec).collect(), items };
+        checklist.extend(system, permissions, survey);
+        checklist
+    }
+
     /// Adds the items that a survey shows for the first time.
-    pub(super) fn extend(&mut self, system: System, permissions: &Permissions, survey: &Survey) {
+    pub(in crate::search::hunt) fn extend(
+        &mut self,
+        system: System,
+        permissions: &Permissions,
+        survey: &Survey,
+    ) {
         let mut items = Vec::from_iter(permissions.groups.iter().flat_map(|group| of_group(group, survey)));
         items.extend(survey.links().into_iter().flat_map(|link| of_link(link, system, permissions)));
         items.retain(|item| !self.items.contains(item));
@@ -86,20 +112,26 @@ impl Checklist {
         self.items.extend(items);
     }
 
-    pub(super) fn is_empty(&self) -> bool {
+    pub(in crate::search::hunt) fn is_empty(&self) -> bool {
         self.items.is_empty()
     }
 
     /// Draws the items of a run after the first pass.
-    pub(super) fn draw(&self, rng: &mut Rng) -> Vec<Item> {
+    pub(in crate::search::hunt) fn draw(&self, rng: &mut Rng) -> Vec<Item> {
         (0..=rng.below(ITEMS_MAX as u64)).filter_map(|_| self.draw_one(&|_| true, rng)).collect()
     }
 
     /// Draws an item for a group that `is_wanted` accepts, or for one of its links, with a new length.
-    pub(super) fn draw_one(&self, is_wanted: &dyn Fn(&str) -> bool, rng: &mut Rng) -> Option<Item> {
+    pub(in crate::search::hunt) fn draw_one(
+        &self,
+        is_wanted: &dyn Fn(&str) -> bool,
+        rng: &mut Rng,
+    ) -> Option<Item> {
         let wanted = Vec::from_iter(self.items.iter().filter(|item| match &item.action {
             Action::Group(group, _) => is_wanted(group),
             Action::Link(link, _) => is_wanted(&link.from) || is_wanted(&link.to),
+            // `chaos` goes on with these.
+            Action::KillAtLine(_) => false,
         }));
         let item = *one_of(&wanted, rng)?;
         // A long fault makes its run expensive.

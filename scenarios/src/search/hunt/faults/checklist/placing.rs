@@ -4,11 +4,11 @@ use sim_core::__private::{Change, Fault, PlannedFault, Trigger, TriggerCondition
 use sim_core::{Crash, Distribution, PartitionShape, Rng, SimDuration, Target};
 
 use super::{Action, GroupAction, Item, Length, LinkAction};
-use crate::search::hunt::aims::Aims;
 use crate::search::hunt::draws::{duration, rounded};
+use crate::search::hunt::faults::aims::Aims;
+use crate::search::hunt::faults::stretch::stretch;
 use crate::search::hunt::permissions::{KILL, POWER_LOSS, Permissions};
 use crate::search::hunt::settings::Fixed;
-use crate::search::hunt::stretch::stretch;
 use crate::search::hunt::survey::{Activity, Occasion, Survey};
 use crate::search::hunt::system::{System, ends_by_itself, faults_from, hop};
 use crate::search::hunt::trial::Trial;
@@ -69,6 +69,7 @@ impl Placer<'_> {
             }
             Action::Group(group, _) => self.survey.group(peer) == group,
             Action::Link(link, _) => self.survey.link(peer, activity).as_ref() == Some(link),
+            Action::KillAtLine(_) => false,
         };
         self.survey.draw(&is_wanted, rng)
     }
@@ -128,6 +129,11 @@ impl Placer<'_> {
             }
             (Action::Link(_, action), Some(occasion)) => self.on_link(*action, occasion, (at, length), trial),
             (Action::Link(..), None) => {}
+            (Action::KillAtLine(line), _) => {
+                let (event, from) = (TriggerCondition::Logs(line.clone()), faults_from(scenario));
+                let when = Trigger::On { event, after: SimDuration::ZERO, skip: 0, times: 1, from };
+                trial.add_fault(PlannedFault::new(when, Target::Cause, KILL).lasting(length));
+            }
         }
         length
     }

@@ -8,7 +8,7 @@
 use sim_core::__private::{Fault, PlannedFault, Trigger};
 use sim_core::{Distribution, Rng, SimDuration, Target};
 
-use super::draws::duration;
+use crate::search::hunt::draws::duration;
 
 /// Maximum number of nodes that get a priority.
 const NODES_MAX: usize = 7;
@@ -16,7 +16,11 @@ const NODES_MAX: usize = 7;
 const POINTS_MAX: u64 = 3;
 
 /// Generates delay faults that give each node a random priority and lower some priorities before `until`.
-pub(super) fn plan(nodes: &[String], until: SimDuration, rng: &mut Rng) -> Vec<PlannedFault> {
+pub(in crate::search::hunt) fn plan(
+    nodes: &[String],
+    until: SimDuration,
+    rng: &mut Rng,
+) -> Vec<PlannedFault> {
     let step = duration(SimDuration::us(100), SimDuration::ms(50), rng);
     let mut nodes: Vec<&String> = nodes.iter().collect();
     for index in (1..nodes.len()).rev() {

@@ -5,13 +5,13 @@ use sim_core::__private::{Fault, PlannedFault, StallScope, Trigger, TriggerCondi
 use sim_core::{Distribution, PartitionShape, Rng, SimDuration, Target};
 
 use super::chaos::{ALWAYS, Chaos};
-use super::draws::{duration, log_uniform, one_of, rounded};
-use super::permissions::{POWER_LOSS, Permissions, RESTARTS_MAX};
-use super::states::Event;
+use crate::search::hunt::draws::{duration, log_uniform, one_of, rounded};
+use crate::search::hunt::permissions::{POWER_LOSS, Permissions, RESTARTS_MAX};
+use crate::search::hunt::states::Event;
 
 const HOLD: Fault = Fault::Hold { from: None, port: None };
 
-pub(super) fn stall_or_hold(rng: &mut Rng) -> Fault {
+pub(in crate::search::hunt) fn stall_or_hold(rng: &mut Rng) -> Fault {
     match rng.below(6) {
         0 | 1 => Fault::Stall(StallScope::Server),
         2 => Fault::Stall(StallScope::Process),
@@ -21,7 +21,11 @@ pub(super) fn stall_or_hold(rng: &mut Rng) -> Fault {
 }
 
 impl Chaos<'_> {
-    pub(super) fn server_fault(&self, permissions: &Permissions, rng: &mut Rng) -> PlannedFault {
+    pub(in crate::search::hunt) fn server_fault(
+        &self,
+        permissions: &Permissions,
+        rng: &mut Rng,
+    ) -> PlannedFault {
         let has_kills = permissions.has_kills();
         match rng.below(10) {
             0 | 1 if has_kills => self.crash_at_sync(rng),
@@ -32,7 +36,7 @@ impl Chaos<'_> {
     }
 
     /// Sometimes adds a freeze, or a crash at an acknowledgement. Damage to a disk gets a later crash, which shows it.
-    pub(super) fn complete_for_servers(
+    pub(in crate::search::hunt) fn complete_for_servers(
         &self,
         permissions: &Permissions,
         plan: &mut Vec<PlannedFault>,

@@ -4,9 +4,9 @@ use sim_core::__private::{Fault, PlannedFault, Trigger};
 use sim_core::{Distribution, PartitionShape, Ratio, Rng, SimDuration, Target};
 
 use super::chaos::Chaos;
-use super::draws::{duration, log_uniform, one_of, rounded};
-use super::permissions::{KILL, POWER_LOSS, Permissions};
-use super::system::System;
+use crate::search::hunt::draws::{duration, log_uniform, one_of, rounded};
+use crate::search::hunt::permissions::{KILL, POWER_LOSS, Permissions};
+use crate::search::hunt::system::System;
 
 /// The spread of a rough latency. One message in sixteen takes ten times the median.
 const SIGMA: f64 = 1.5;
@@ -21,7 +21,7 @@ impl Chaos<'_> {
     }
 
     /// Makes all links delay, lose and duplicate messages.
-    pub(super) fn rough_network(&self, rng: &mut Rng) -> Vec<PlannedFault> {
+    pub(in crate::search::hunt) fn rough_network(&self, rng: &mut Rng) -> Vec<PlannedFault> {
         let mut share = |shares: &[f64]| {
             one_of(shares, rng).filter(|share| **share > 0.0).and_then(|share| Ratio::new(*share))
         };
@@ -32,7 +32,7 @@ impl Chaos<'_> {
     }
 
     /// Generates one to three kinds of outage that recur.
-    pub(super) fn outages(
+    pub(in crate::search::hunt) fn outages(
         &self,
         system: System,
         permissions: &Permissions,

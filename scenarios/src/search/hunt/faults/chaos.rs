@@ -6,32 +6,32 @@ use sim_core::__private::{Fault, PlannedFault, Trigger, TriggerCondition};
 use sim_core::{Crash, Distribution, PartitionShape, Ratio, Rng, SimDuration, Target};
 
 use super::aims::Aims;
-use super::draws::{duration, log_uniform, one_of, rounded};
-use super::permissions::Permissions;
 use super::server_faults::stall_or_hold;
-use super::system::{System, hop};
 use crate::format::schema::Scenario;
+use crate::search::hunt::draws::{duration, log_uniform, one_of, rounded};
+use crate::search::hunt::permissions::Permissions;
+use crate::search::hunt::system::{System, hop};
 
 /// Maximum number of faults in a random plan.
 const FAULTS_MAX: u64 = 3;
 /// Number of injections of a fault that repeats for the whole run.
-pub(super) const ALWAYS: u32 = 1000;
+pub(in crate::search::hunt) const ALWAYS: u32 = 1000;
 
 /// Generates faults for one scenario.
-pub(super) struct Chaos<'a> {
-    pub(super) aims: &'a Aims,
+pub(in crate::search::hunt) struct Chaos<'a> {
+    pub(in crate::search::hunt) aims: &'a Aims,
     /// Set if the nodes are real servers.
-    pub(super) servers: Option<&'a Permissions>,
+    pub(in crate::search::hunt) servers: Option<&'a Permissions>,
     /// Time before which no fault is injected.
-    pub(super) from: SimDuration,
+    pub(in crate::search::hunt) from: SimDuration,
     /// End of the fault phase.
-    pub(super) until: SimDuration,
+    pub(in crate::search::hunt) until: SimDuration,
     /// Usual time in which a message travels and its receiver syncs.
-    pub(super) hop: SimDuration,
+    pub(in crate::search::hunt) hop: SimDuration,
 }
 
 impl<'a> Chaos<'a> {
-    pub(super) fn new(
+    pub(in crate::search::hunt) fn new(
         aims: &'a Aims,
         permissions: &'a Permissions,
         scenario: &Scenario,
@@ -42,7 +42,7 @@ impl<'a> Chaos<'a> {
     }
 
     /// Generates a few faults. Few at a time, so that one kind does not mask another (swarm testing).
-    pub(super) fn plan(&self, rng: &mut Rng) -> Vec<PlannedFault> {
+    pub(in crate::search::hunt) fn plan(&self, rng: &mut Rng) -> Vec<PlannedFault> {
         let mut plan: Vec<_> = (0..=rng.below(FAULTS_MAX)).map(|_| self.fault(rng)).collect();
         if let Some(permissions) = self.servers {
             self.complete_for_servers(permissions, &mut plan, rng);
@@ -53,7 +53,7 @@ impl<'a> Chaos<'a> {
     }
 
     /// Generates one fault with its trigger, target and duration.
-    pub(super) fn fault(&self, rng: &mut Rng) -> PlannedFault {
+    pub(in crate::search::hunt) fn fault(&self, rng: &mut Rng) -> PlannedFault {
         if let Some(permissions) = self.servers.filter(|_| rng.chance(0.6)) {
             return self.server_fault(permissions, rng);
         }
@@ -73,7 +73,7 @@ impl<'a> Chaos<'a> {
     }
 
     /// Generates one injection shortly after the step of `node` with which the generator's time begins.
-    pub(super) fn follow_up(&self, node: Option<&str>, rng: &mut Rng) -> PlannedFault {
+    pub(in crate::search::hunt) fn follow_up(&self, node: Option<&str>, rng: &mut Rng) -> PlannedFault {
         let when = Trigger::At(self.from.saturating_add(self.soon(rng)).min(self.until));
         let target = match node.filter(|_| rng.chance(0.5)) {
             Some(node) => Target::Nodes(vec![node.into()]),
@@ -109,7 +109,7 @@ impl<'a> Chaos<'a> {
     }
 
     /// Generates a fault that stops a node in the middle of its work, to catch what it does on stale knowledge.
-    pub(super) fn stall(&self, lasts: SimDuration, rng: &mut Rng) -> PlannedFault {
+    pub(in crate::search::hunt) fn stall(&self, lasts: SimDuration, rng: &mut Rng) -> PlannedFault {
         let sends = self.aims.message_kind(rng).filter(|_| rng.chance(0.6)).map(TriggerCondition::Sends);
         let (event, skip) = self.aims.event(rng);
         let from = rounded(self.until.times(0.25 * rng.unit())).max(self.from);
@@ -123,7 +123,7 @@ impl<'a> Chaos<'a> {
 
     /// Generates a fault that restarts a node right after it sends a message or reply, to catch state that was
     /// announced but not persisted.
-    pub(super) fn restart_after_send(&self, rng: &mut Rng) -> PlannedFault {
+    pub(in crate::search::hunt) fn restart_after_send(&self, rng: &mut Rng) -> PlannedFault {
         let kind = self.aims.message_kind(rng).filter(|_| rng.chance(0.9));
         let event = kind.map_or(TriggerCondition::Answers, TriggerCondition::Sends);
         let skip = rng.below(3) as u32;
@@ -159,7 +159,7 @@ impl<'a> Chaos<'a> {
     }
 
     /// Draws the delay of a fault that must come before the consequences of a step have spread.
-    pub(super) fn soon(&self, rng: &mut Rng) -> SimDuration {
+    pub(in crate::search::hunt) fn soon(&self, rng: &mut Rng) -> SimDuration {
         if rng.chance(0.5) { SimDuration::ZERO } else { self.hops(3.0, rng) }
     }
 
@@ -176,7 +176,7 @@ impl<'a> Chaos<'a> {
         }
     }
 
-    pub(super) fn target(&self, rng: &mut Rng) -> Target {
+    pub(in crate::search::hunt) fn target(&self, rng: &mut Rng) -> Target {
         match rng.below(14) {
             0 | 1 => self.aims.role(rng).map_or(Target::One, Target::NotRole),
             2..=5 => self.aims.role(rng).map_or(Target::One, Target::Role),

@@ -2,14 +2,19 @@
 
 use sim_core::SimDuration;
 
-use super::settings::Fixed;
 use crate::format::schema::Scenario;
+use crate::search::hunt::settings::Fixed;
 
 /// The most that a hunt adds to `run.duration`.
 pub const STRETCH_MAX: SimDuration = SimDuration::secs(150);
 
 /// Inserts up to `extra` at the time `at`. The run stays the same until then.
-pub(super) fn stretch(scenario: &mut Scenario, fixed: &Fixed, at: SimDuration, extra: SimDuration) {
+pub(in crate::search::hunt) fn stretch(
+    scenario: &mut Scenario,
+    fixed: &Fixed,
+    at: SimDuration,
+    extra: SimDuration,
+) {
     let run = &mut scenario.run;
     let extra = SimDuration(extra.0.min(fixed.longest.0.saturating_sub(run.duration.0)));
     let factor = 1.0 + extra.0 as f64 / run.duration.0.max(1) as f64;
