@@ -180,6 +180,7 @@ fn a_node_with_a_machine_applies_its_faults_and_triggers_them_by_logs_and_syncs(
         (logs("node 0"), Fault::Run("name".into())),
         (logs("node 0"), Fault::BitFlips(1)),
         (logs("up*node"), Fault::Pause),
+        (logs("node 0"), Fault::Reset { from: None }),
     ];
     for (step, (event, fault)) in (1..).zip(faults) {
         let when = Trigger::On {
@@ -199,8 +200,19 @@ fn a_node_with_a_machine_applies_its_faults_and_triggers_them_by_logs_and_syncs(
         Vec::from_iter(changes.iter().map(|(at, names)| format!("{} {}", at.0 / 1_000_000, names.join(" "))));
     assert_eq!(
         changes,
-        ["10 DiskFull", "15 ", "20 Stall", "25 ", "30 Hold", "35 ", "40 Run", "50 Run BitFlips"]
+        [
+            "10 DiskFull",
+            "15 ",
+            "20 Stall",
+            "25 ",
+            "30 Hold",
+            "35 ",
+            "40 Run",
+            "50 Run BitFlips",
+            "70 Run BitFlips Reset",
+            "75 Run BitFlips"
+        ]
     );
     let reasons = Vec::from_iter(world.into_record().faults.into_iter().map(|fault| fault.no_effect));
-    assert_eq!(reasons, [Some("no call needed space".into()), None, None, None, None]);
+    assert_eq!(reasons, [Some("no call needed space".into()), None, None, None, None, None]);
 }
