@@ -32,7 +32,7 @@ pub use crate::{
     },
     config::Program,
     diagnosis::shortened,
-    host::{SETUP_TIMEOUT, take_lines},
+    host::SETUP_TIMEOUT,
     message::intern,
     topology::BroadcastTopology,
     workload::MaelstromWorkload,

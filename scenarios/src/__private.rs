@@ -135,7 +135,7 @@ pub mod goal {
 }
 
 pub mod hunt {
-    pub use crate::search::hunt::{Cause, STRETCH_MAX, Tried, TriedFault, Tries};
+    pub use crate::search::hunt::{Cause, STRETCH_MAX, Tried};
 }
 
 pub mod input {

@@ -65,6 +65,11 @@ fn finish(merged: &Merged, args: &MergeArgs) -> Result<(), CliError> {
     let detail = Detail::of(args.json, args.all);
     match &merged.found {
         MergedResult::Exploration(loaded, found) => {
+            if found.may_hide_failures() {
+                say!(
+                    "squall: a failed assertion ends its run, and may hide others; explore those seeds without --shard to see them"
+                );
+            }
             explore::print(loaded, found, written, detail)?;
         }
         MergedResult::Comparison(plan, found, runs) => {

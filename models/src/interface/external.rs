@@ -19,6 +19,8 @@ pub struct Unfinished {
     pub violation: Violation,
     /// Whether they may run for ever in a scenario without the check of that violation.
     pub may_be_endless: bool,
+    /// The mark by which another run shows that the stuck one can finish. A test's last command needs none.
+    pub success_mark: Option<String>,
 }
 
 /// A model whose nodes are processes. Its runs cost about a thousand times more for each event, so searches make few

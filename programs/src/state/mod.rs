@@ -53,8 +53,9 @@ pub struct ReportedState {
 pub struct Reports {
     /// The failures that do not end the run.
     ignored: Vec<String>,
-    /// The marks of the failures after which the run could go on.
+    /// The marks of the ignored failures so far, and of the one that ends the run.
     failed: BTreeSet<&'static str>,
+    fatal: Option<&'static str>,
     names: BTreeSet<&'static str>,
     /// The first value of each key, and its node.
     agreed: BTreeMap<String, (Json, String)>,
@@ -211,8 +212,15 @@ impl Reports {
 
     /// Notes a failure after which the run could go on, and returns whether it does.
     pub fn ignores(&mut self, property: &str) -> bool {
-        self.failed.insert(intern(&format!("{FAILED}{property}")));
-        self.ignored.iter().any(|name| name == property)
+        let mark = intern(&format!("{FAILED}{property}"));
+        let is_ignored = self.ignored.iter().any(|name| name == property);
+        if is_ignored {
+            self.failed.insert(mark);
+        } else {
+            // Of two failures in one step, the run reports the later one.
+            self.fatal = Some(mark);
+        }
+        is_ignored
     }
 
     /// Returns the counts of what has been checked, and the failures, as marks.
@@ -228,7 +236,7 @@ impl Reports {
         counts
             .into_iter()
             .filter(|(_, count)| *count > 0)
-            .chain(self.failed.clone().into_iter().map(|mark| (mark, 1)))
+            .chain(self.failed.clone().into_iter().chain(self.fatal).map(|mark| (mark, 1)))
     }
 
     /// Returns a name and a sentence for each invariant that had nothing to check in a run.

@@ -21,6 +21,7 @@ use crate::format::schema::{CheckSpec, Expect};
 use crate::format::validated::ValidScenario;
 use crate::runner::Outcome;
 use crate::runner::caveats::Caveat;
+use crate::runner::verdicts::program::ignorable;
 
 /// The result of one seed in an exploration.
 #[derive(Clone, Debug)]
@@ -376,6 +377,14 @@ impl Explored {
         let runs = runs.into_iter().map(|(key, run)| run.into_seed_run(key.seed)).collect();
         let found = Exploration::of(loaded, runs, stopped);
         Explored { properties: found.properties(loaded), found, caveats, unbounded, hidden: Vec::new() }
+    }
+
+    /// Returns whether a run has had a failure behind which [`Explored::look_behind`] would search.
+    #[must_use]
+    pub fn may_hide_failures(&self) -> bool {
+        self.found
+            .summaries()
+            .any(|(_, run)| !run.failed.is_empty() && ignorable(run.marks.keys()).next().is_some())
     }
 
     /// Fills `hidden`, with further runs.

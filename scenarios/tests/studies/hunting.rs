@@ -229,7 +229,26 @@ fn an_exhaustive_search_loses_the_reply_to_a_client() {
 fn the_checklist_reaches_each_group_with_each_permitted_fault() {
     let found = rounds(&small(&[]), Some(Strategy::Checklist), false, 1);
     assert!(found.bugs.is_empty(), "{:?}", found.bugs);
-    for (fault, tries) in &found.tried.0["n"] {
-        assert_eq!(tries.permitted, tries.judged > 0, "{fault:?}");
+    for (fault, tries) in serde_json::json!(found.tried)["n"].as_object().expect("a row") {
+        assert_eq!(tries["permitted"], tries["judged"] != 0, "{fault}");
+    }
+}
+
+#[test]
+fn power_losses_tear_writes_only_if_the_scenario_does() {
+    for crash in ["LoseUnsynced", "Torn"] {
+        let never = format!("faults=[(when: On(event: Boots, skip: 1000000), fault: Crash({crash}))]");
+        let found = rounds(&small(&[&never]), Some(Strategy::Checklist), false, 1);
+        assert_eq!(serde_json::json!(found.tried)["n"]["torn_write"]["fired"] != 0, crash == "Torn");
+    }
+}
+
+#[test]
+fn a_long_fault_adds_no_jumps_of_a_clock() {
+    for (fault, is_stretched) in [(r#"Pause, duration: "1ms""#, true), (r#"ClockForward("1ms")"#, false)] {
+        let faults = format!(r#"faults=[(when: Every(gap: "100ms", from: "1ms"), fault: {fault})]"#);
+        let loaded = edited("raft/healthy", &["run.duration=1s", "clients[0].load.rate=1/s", &faults]);
+        let found = rounds(&loaded, Some(Strategy::Checklist), false, 1);
+        assert_eq!(found.changed.contains_key("run.duration"), is_stretched);
     }
 }

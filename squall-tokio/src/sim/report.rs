@@ -73,6 +73,7 @@ pub(super) fn hunt(test: Test) -> Result<(), String> {
             bug.first, loaded.name
         ));
     }
+    print!("{} runs without a failure\n{}", found.runs, found.tried.summary(&loaded.scenario, true));
     warn(&loaded, &found.caveats.clone().without_chaos());
     match found.unjudged.get(&private::hunt::Cause::Limit) {
         Some(cut) => Err(format!("{} of {} runs have no verdict: {}", cut.runs, found.runs, cut.detail)),

@@ -3,7 +3,6 @@
 mod budget;
 mod capsules;
 mod output;
-mod tried;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;

@@ -124,7 +124,7 @@ impl Report<'_> {
         };
         if found.runs > 0 {
             if self.all || found.bugs.is_empty() {
-                screen.evidence.push(super::tried::summary(&found.tried, &self.loaded.scenario, self.all));
+                screen.evidence.push(found.tried.summary(&self.loaded.scenario, self.all));
             }
             screen.evidence.push(self.changed_settings() + &self.scope() + &self.coverage());
             if !self.all {
@@ -267,12 +267,12 @@ impl Report<'_> {
                 let spared = if never_restarted.is_empty() {
                     String::new()
                 } else {
-                    format!(", restarts of {}", first_of(never_restarted))
+                    format!(",\n  restarts of {}", first_of(never_restarted))
                 };
                 format!(
                     "{whole} that differs from seed {} in at most {changes} messages or restarts, around {orders} orders of events\n  \
                      tried: a lost message, a copy between nodes, a delay past the receiver's next event, a restart after a send\n  \
-                     not tried: longer delays, other timing of the same order, other faults{spared}\n",
+                     not tried: longer delays, other timing of the same order, other faults, restarts outside the fault phase{spared}\n",
                     found.seed
                 )
             }
@@ -330,7 +330,7 @@ fn fault_name(fault: &Fault) -> String {
     standard(&format!("{PARENT}{}", fault.name())).replace(PARENT, "")
 }
 
-pub(super) fn first_of(names: &[String]) -> String {
+fn first_of(names: &[String]) -> String {
     match names.split_at_checked(SETTINGS_SHOWN) {
         Some((first, more @ [_, ..])) => format!("{} and {} more", first.join(", "), more.len()),
         _ => names.join(", "),

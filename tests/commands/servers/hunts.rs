@@ -91,4 +91,25 @@ fn a_failed_assertion_hides_no_later_one() {
         project.says(command, &[], 1, &[r#""first" fails"#, r#""second" fails"#]);
     }
     project.says("run found/always--second.capsule", &[], 0, &[r#""second" fails"#]);
+    project.says("explore file.ron --seeds 2 --shard 1/1 --out part", &[], 0, &[]);
+    project.says("merge part", &[], 1, &["may hide others"]);
+}
+
+#[test]
+fn a_failed_assertion_does_not_hide_the_exit_that_follows_it() {
+    let Some(project) = Project::new("hidden-exit") else { return };
+    project.write("main/parallel_driver_a", "say always true false first; exit 1");
+    project.says("explore file.ron --seeds 1", &[], 1, &[r#""first" fails"#, "later: commands"]);
+}
+
+#[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
+fn a_driver_that_never_finishes_is_not_stuck() {
+    let Some(project) = Project::new("endless") else { return };
+    project.write("main/singleton_driver_b", "say always true true holds; sleep 99999");
+    for seed in 1..=3 {
+        let hunt =
+            json(&project.squall(&format!("hunt file.ron --by seeds --runs 8 --seed {seed} --json"), &[]));
+        assert!(hunt["runs"] == 8 && hunt["failures"][0].is_null(), "{hunt}");
+    }
 }

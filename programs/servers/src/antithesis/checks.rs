@@ -70,8 +70,10 @@ pub(crate) fn doubts(record: &Record) -> Vec<(&'static str, String)> {
 /// Describes the commands that are still unfinished at the end of a run.
 pub(crate) fn stall(record: &Record) -> Option<Unfinished> {
     let names = Vec::from_iter(after(record, UNFINISHED));
-    // A `finally_` command may only be waiting for another.
-    let name = names.iter().min_by_key(|name| Phase::of(name) == Some(Phase::Finally))?;
+    // A `finally_` command may only be waiting for another, and an `anytime_` command may be a monitor.
+    let name = names
+        .iter()
+        .min_by_key(|name| [Phase::Finally, Phase::Anytime].map(|phase| Phase::of(name) == Some(phase)))?;
     let started = record.mark_spans.iter().find(|span| span.mark.strip_prefix(STARTED) == Some(name));
     let waited = record.ended.since(record.healed?);
     let violation = Violation {
@@ -80,8 +82,9 @@ pub(crate) fn stall(record: &Record) -> Option<Unfinished> {
         property: Kind::Command.name(&format!("{name} is stuck")),
         detail: format!("{name} is stuck: it has not finished {waited} after the faults have ended"),
     };
-    let has_last = names.iter().any(|name| Phase::of(name).is_some_and(Phase::is_last));
-    Some(Unfinished { limit: TIME_MAX, violation, may_be_endless: !has_last })
+    let is_last = |name: &&str| Phase::of(name).is_some_and(Phase::is_last);
+    let success_mark = (!is_last(name)).then(|| Kind::Command.name(name));
+    Some(Unfinished { limit: TIME_MAX, violation, may_be_endless: !names.iter().any(is_last), success_mark })
 }
 
 fn unfinished(record: &Record) -> Option<String> {

@@ -4,7 +4,7 @@ use checks::__private::NO_RECOVERY;
 use checks::verdict::{Verdict, Witness};
 use models::__private::external::{CHECK, FAILED, Unfinished};
 use sim_core::__private::{FaultKind, Injection, Record, Unready};
-use sim_core::{SimDuration, Time, Violation};
+use sim_core::{Time, Violation};
 
 use crate::format::schema::Scenario;
 use crate::runner::caveats::Caveat;
@@ -19,18 +19,20 @@ pub(crate) fn broken(scenario: &Scenario, record: &Record) -> Option<CheckResult
     result_of(scenario, record.violation.as_ref()?)
 }
 
-/// Returns the time after which a run's unfinished test commands count as stuck, and their result then.
-pub(crate) fn unfinished(scenario: &Scenario, record: &Record) -> Option<(SimDuration, CheckResult)> {
-    let Unfinished { limit, violation, may_be_endless } = scenario.model.external()?.unfinished(record)?;
-    let result = result_of(scenario, &violation)?;
-    let is_excused = result.name == CHECK && may_be_endless || has_damage(scenario, record);
-    (!is_excused).then_some((limit, result))
+/// Returns a run's unfinished test commands, and their result once they count as stuck.
+pub(crate) fn unfinished(scenario: &Scenario, record: &Record) -> Option<(Unfinished, CheckResult)> {
+    let model = scenario.model.external()?;
+    let rest =
+        model.unfinished(record).filter(|rest| !model.ignored().1.contains(&rest.violation.property))?;
+    let result = result_of(scenario, &rest.violation)?;
+    let is_excused = result.name == CHECK && rest.may_be_endless || has_damage(scenario, record);
+    (!is_excused).then_some((rest, result))
 }
 
 /// Returns the failure of a test command that has had enough time.
 pub(crate) fn stuck(scenario: &Scenario, record: &Record) -> Option<CheckResult> {
-    let (limit, result) = unfinished(scenario, record)?;
-    (record.ended.since(record.healed?) >= limit).then_some(result)
+    let (rest, result) = unfinished(scenario, record)?;
+    (record.ended.since(record.healed?) >= rest.limit).then_some(result)
 }
 
 /// Replaces the result of a listed check, or adds that of another.
@@ -67,7 +69,7 @@ pub(crate) fn doubts(scenario: &Scenario, record: &Record) -> impl Iterator<Item
     if let Some(model) = scenario.model.external() {
         doubts = model.doubts(record);
         let failed = Vec::from_iter(ignorable(record.marks.keys())).join("; ");
-        doubts.extend((!failed.is_empty()).then(|| (IGNORED, failed)));
+        doubts.extend((!failed.is_empty()).then_some((IGNORED, failed)));
     }
     doubts.into_iter().map(|(name, finding)| Caveat::Lapse { name: name.into(), finding })
 }

@@ -67,7 +67,7 @@ pub(super) struct Hunter<'a> {
     /// The reason why the first run has ended without a verdict, before any fault.
     obstacle: Option<String>,
     /// See [`patience::extend`].
-    test_ends: bool,
+    marks: BTreeSet<String>,
     /// Whether a failure that the hunt ignores has ended the latest plain run.
     needs_survey: bool,
 }
@@ -98,11 +98,6 @@ impl<'a> Hunter<'a> {
         let permissions = Permissions::of(&base, record);
         let found = Hunt { tried: Tried::new(system, &permissions, &survey), ..Hunt::new(options) };
         let nodes = (0..record.node_count).filter(|_| system.has_sockets());
-        let test_ends = base
-            .model
-            .external()
-            .and_then(|model| model.unfinished(record))
-            .is_none_or(|rest| !rest.may_be_endless);
         let checklist = Checklist::new(system, &permissions, &survey, &aims);
         let planner = Planner {
             system,
@@ -128,7 +123,7 @@ impl<'a> Hunter<'a> {
             groups,
             ignored: BTreeSet::new(),
             obstacle: obstacle(&first),
-            test_ends,
+            marks: record.marks.keys().cloned().collect(),
             needs_survey: false,
         })
     }
@@ -180,7 +175,7 @@ impl<'a> Hunter<'a> {
         let longer = result
             .as_ref()
             .ok()
-            .and_then(|(outcome, _)| patience::extend(&self.planner.base, self.test_ends, &trial, outcome));
+            .and_then(|(outcome, _)| patience::extend(&self.planner.base, &self.marks, &trial, outcome));
         Finished { items: task.items.clone(), trial, result, longer }
     }
 
@@ -215,6 +210,7 @@ impl<'a> Hunter<'a> {
         if has_ended && items.len() > 1 {
             checklist.pending.extend(items.into_iter().map(|item| vec![item]));
         }
+        self.marks.extend(judged.record.marks.keys().filter(|_| system.is_costly()).cloned());
         self.ignored.extend(ignorable(judged.record.marks.keys()).map(String::from));
     }
 }

@@ -48,7 +48,7 @@ use hunter::{Finished, Hunter};
 pub use listed_run::ListedRun;
 pub use settings::Changed;
 pub use strategy::Strategy;
-pub use tried::{Tried, TriedFault, Tries};
+pub use tried::Tried;
 
 /// Number of runs per round.
 pub const ROUND: u64 = 48;

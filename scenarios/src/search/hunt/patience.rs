@@ -1,6 +1,8 @@
 //! Gives a run more time before a hunt judges it. Random faults may delay a sound system for longer than the scenario
 //! planned, and may last until its final reads.
 
+use std::collections::BTreeSet;
+
 use checks::__private::is_lateness;
 use checks::verdict::Verdict;
 use sim_core::__private::ClientConfig;
@@ -18,10 +20,10 @@ const IDLE_WAIT: SimDuration = SimDuration::secs(600);
 const BUSY_WAIT: SimDuration = SimDuration::secs(60);
 
 /// Repeats a run with a longer quiet period if it has no verdict yet, or is only late. Returns the longest run made.
-/// `test_ends` is false if a test command runs for ever even without faults.
+/// `marks` are those of earlier runs. A test command that none of them has finished may be endless by design.
 pub(super) fn extend(
     base: &Scenario,
-    test_ends: bool,
+    marks: &BTreeSet<String>,
     trial: &Trial,
     outcome: &Outcome,
 ) -> Option<(Trial, Outcome)> {
@@ -30,8 +32,9 @@ pub(super) fn extend(
         Caveat::NotReady { limit_ns, .. } => Some(SimDuration(*limit_ns)),
         _ => None,
     });
-    let of_test =
-        program::unfinished(scenario, &outcome.record).filter(|_| test_ends).map(|(limit, _)| limit);
+    let of_test = program::unfinished(scenario, &outcome.record)
+        .filter(|(rest, _)| rest.success_mark.as_ref().is_none_or(|mark| marks.contains(mark)))
+        .map(|(rest, _)| rest.limit);
     let results = scenario.all_checks().zip(&outcome.checks);
     let undecided = results.filter(|(_, result)| matches!(result.verdict, Verdict::Unknown(_)));
     let needed = undecided.filter_map(|(check, _)| deadline(check)).chain(not_ready).chain(of_test).max();

@@ -1,9 +1,9 @@
 //! The groups of a system, and the faults that each must survive.
 //!
 //! Most programs keep their data in memory, and many servers in the operating system's cache. So a process must survive a
-//! kill or a power loss only if its scenario says so. A model must survive both.
+//! kill or a power loss only if its scenario says so. A model must survive both, and torn writes if its scenario has them.
 
-use sim_core::__private::{Fault, PlannedFault, Record, Trigger};
+use sim_core::__private::{Fault, PlannedFault, Record, Trigger, TriggerCondition};
 use sim_core::{Crash, Distribution, Peer, SimDuration, Target};
 
 use super::system::System;
@@ -15,8 +15,9 @@ const RESTART_GAP_MIN: SimDuration = SimDuration::secs(3);
 
 pub(super) const KILL: Fault = Fault::Crash(Crash::KeepAll);
 pub(super) const POWER_LOSS: Fault = Fault::Crash(Crash::LoseUnsynced);
+const TORN_WRITE: Fault = Fault::Crash(Crash::Torn);
 /// The ways to stop a node, from the mildest. A group that survives one survives those before it.
-pub(super) const STOPS: [Fault; 4] = [Fault::Restart, KILL, POWER_LOSS, Fault::Crash(Crash::Torn)];
+pub(super) const STOPS: [Fault; 4] = [Fault::Restart, KILL, POWER_LOSS, TORN_WRITE];
 
 /// A group that faults can reach.
 #[derive(Debug)]
@@ -69,9 +70,6 @@ impl Group {
 
     /// Permits a fault that the scenario aims at the group.
     fn imply(&mut self, line: &PlannedFault, system: System) {
-        if matches!(line.fault, Fault::Crash(_) | Fault::Restart) {
-            self.min_running = Some(self.min_running.map_or(line.keep_up, |other| other.min(line.keep_up)));
-        }
         let target = match &line.target {
             Target::Nodes(nodes) => {
                 Target::Nodes(nodes.iter().filter(|node| self.nodes.contains(node)).cloned().collect())
@@ -115,16 +113,18 @@ impl Permissions {
                 min_running: None,
                 others: Vec::new(),
             };
+            let lines = scenario.faults.iter().enumerate();
+            let mut aimed = lines.filter(|(index, line)| {
+                members.iter().any(|node| is_aimed_at(*node, (*index, line), record))
+            });
+            let kills =
+                aimed.clone().filter(|(_, line)| matches!(line.fault, Fault::Crash(_) | Fault::Restart));
+            group.min_running = kills.map(|(_, line)| line.keep_up).min();
             match scenario.model.external().map(|model| model.survives(&group.name)) {
                 Some(Some(listed)) => listed.iter().for_each(|fault| group.list(fault)),
-                Some(None) => {
-                    for (index, line) in scenario.faults.iter().enumerate() {
-                        if members.iter().any(|node| is_aimed_at(*node, (index, &line.target), record)) {
-                            group.imply(line, system);
-                        }
-                    }
-                }
+                Some(None) => aimed.for_each(|(_, line)| group.imply(line, system)),
                 None if members[0].index() as u32 + record.lasting_nodes >= record.own_nodes() => {}
+                None if aimed.any(|(_, line)| line.fault == TORN_WRITE) => group.list(&TORN_WRITE),
                 None => group.list(&POWER_LOSS),
             }
             groups.push(group);
@@ -145,9 +145,18 @@ impl Permissions {
     }
 
     /// Makes a stop of processes milder, or aims it at fewer nodes, until it is permitted. At last it is a pause.
+    /// A power loss also tears writes where it may.
     pub(super) fn fit(&self, line: &mut PlannedFault) {
-        let Some(rank) = rank(&line.fault).filter(|_| self.system.is_costly()) else { return };
-        // A power loss also tears writes where it may.
+        let Some(rank) = rank(&line.fault) else { return };
+        if !self.system.is_costly() {
+            let crashed = self.groups.iter().filter(|group| group.may_be(&line.target) && group.stops > 0);
+            if line.fault == POWER_LOSS
+                && crashed.map(|group| group.survives(&TORN_WRITE)).min() == Some(true)
+            {
+                line.fault = TORN_WRITE;
+            }
+            return;
+        }
         let stops = if line.fault == POWER_LOSS { &STOPS[..] } else { &STOPS[..rank] };
         let permitted =
             stops.iter().rev().find_map(|stop| Some((stop.clone(), self.narrowed(&line.target, stop)?)));
@@ -198,10 +207,10 @@ fn rank(fault: &Fault) -> Option<usize> {
 }
 
 /// Returns whether the scenario's fault at `index` is meant for `node`.
-fn is_aimed_at(node: Peer, (index, target): (usize, &Target), record: &Record) -> bool {
+fn is_aimed_at(node: Peer, (index, line): (usize, &PlannedFault), record: &Record) -> bool {
     let group = record.group_of(node);
     let place = record.nodes[node.index()].place.as_str();
-    match target {
+    match &line.target {
         Target::Nodes(names) => names.contains(&record.name_of(node)),
         Target::Group(name) => name == group,
         Target::OneOf(names) => names.iter().any(|name| name == group),
@@ -215,8 +224,21 @@ fn is_aimed_at(node: Peer, (index, target): (usize, &Target), record: &Record) -
         Target::Cause | Target::Latest => {
             let is_only_group =
                 (0..record.own_nodes()).all(|other| record.group_of(Peer::node(other)) == group);
+            let mut injections = record.faults.iter().filter(|fault| fault.line == index).peekable();
+            // Such an event belongs to one program. Any node may have the others.
+            let is_particular = matches!(
+                line.when,
+                Trigger::InOrder { .. }
+                    | Trigger::On {
+                        event: TriggerCondition::Logs(_)
+                            | TriggerCondition::Mark(_)
+                            | TriggerCondition::Becomes(_),
+                        ..
+                    }
+            );
             is_only_group
-                || record.faults.iter().any(|fault| fault.line == index && fault.targets.contains(&node))
+                || !is_particular && injections.peek().is_none()
+                || injections.any(|fault| fault.targets.contains(&node))
         }
         _ => true,
     }

@@ -191,7 +191,7 @@ impl Planner {
         let chaos = self.chaos(&trial.scenario);
         let mut faults = Vec::new();
         if task.strategy == Strategy::Rough {
-            faults = chaos.rough_network(rng);
+            faults = chaos.rough_network(self.system, rng);
         }
         if task.strategy == Strategy::Outages || rng.chance(0.5) {
             faults.extend(chaos.outages(self.system, &self.permissions, rng));

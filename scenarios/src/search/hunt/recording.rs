@@ -9,7 +9,7 @@ use super::{Bug, Cause, Hunt, ListedRun, Unjudged, patience, settings};
 use crate::format::limits;
 use crate::format::validated::ValidScenario;
 use crate::runner::caveats::Caveat;
-use crate::runner::verdicts::program::{IGNORED, ignorable};
+use crate::runner::verdicts::program::{IGNORED, ignorable, unfinished};
 use crate::runner::{CheckResult, Outcome};
 
 impl Hunt {
@@ -62,7 +62,9 @@ impl Hunt {
         // If the run hit a limit, the result that reports the limit is last, after the scenario's checks.
         let is_reason = |check: &&CheckResult| is_unknown(check) && decides_nothing;
         let reason = outcome.checks.iter().rfind(is_reason);
-        self.tried.add(&outcome.record, reason.is_none());
+        let is_unfinished = unfinished(&trial.scenario, &outcome.record).is_some()
+            && !outcome.checks.iter().any(|check| check.verdict.is_fail());
+        self.tried.add(&outcome.record, reason.is_none() && !is_unfinished);
         if let Some(last) = reason {
             match last.name.as_str() {
                 limits::CHECK => self.count_unjudged(Cause::Limit, &last.detail),

@@ -7,6 +7,7 @@ use sim_core::{Describe, SimDuration};
 use super::faults::stretch::STRETCH_MAX;
 use super::load::is_timed;
 use super::system::System;
+use super::tried::is_routine;
 use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;
 use crate::runner::knobs::{Knobs, interned, is_set};
@@ -53,12 +54,14 @@ impl Fixed {
             has_event_limit: run.limits.events.is_some(),
         };
         let is_set = |group| fixed.has_client_field(group, "start") || fixed.has_client_field(group, "stop");
-        let is_rigid = fixed.has(DURATION) || (0..clients.len()).any(is_set) || clients.iter().any(is_timed);
-        if !is_rigid {
+        let has_set_times = fixed.has(DURATION) || (0..clients.len()).any(is_set);
+        let has_script = clients.iter().any(|group| is_timed(group) && group.start < run.duration);
+        if !has_set_times && !has_script && !faults.iter().any(adds_up) {
             fixed.longest = run.duration.saturating_add(STRETCH_MAX);
         }
         // A test that makes its own load keeps its own times.
-        fixed.has_times = is_rigid
+        fixed.has_times = has_set_times
+            || clients.iter().any(is_timed)
             || clients.is_empty() && System::of(&loaded.scenario).has_sockets()
             || faults.iter().any(starts_later)
             || !(changes.is_empty() && cluster.versions.is_empty());
@@ -78,6 +81,18 @@ impl Fixed {
     pub(super) fn has_times(&self) -> bool {
         self.has_times
     }
+}
+
+/// Returns whether a longer run would get more of a fault that a correct system tolerates only up to a bound.
+fn adds_up(line: &PlannedFault) -> bool {
+    let recurs = match line.when {
+        Trigger::At(_) => false,
+        Trigger::Every { until, .. } | Trigger::Randomly { until, .. } | Trigger::Chance { until, .. } => {
+            until.is_none()
+        }
+        Trigger::On { times, .. } | Trigger::InOrder { times, .. } => times > 1,
+    };
+    !is_routine(&line.fault) && (recurs || line.lasts.is_none() && !line.fault.is_momentary())
 }
 
 fn starts_later(fault: &PlannedFault) -> bool {

@@ -43,7 +43,7 @@ impl Strategy {
         match self {
             Strategy::Seeds => ("seeds", "the scenario as it is, with another seed"),
             Strategy::Checklist => {
-                ("checklist", "pause, stop and restart each group; hold and reset each connection")
+                ("checklist", "pause, stop and restart each group; hold and reset each link")
             }
             Strategy::Rough => ("rough", "late, lost and duplicated messages on all links"),
             Strategy::Outages => ("outages", "crashes, pauses and partitions, one after another"),
@@ -74,8 +74,8 @@ impl Strategy {
                 Outages, Rough, Checklist, Chaos, Guided,
             ],
             System::Servers => [
-                Chaos, Checklist, Outages, Chaos, Checklist, Chaos, Guided, Rough, Checklist, Chaos,
-                Checklist, Outages, Checklist, Chaos, Checklist, Guided,
+                Chaos, Checklist, Outages, Chaos, Checklist, Chaos, Guided, Rough, Checklist, Chaos, Rough,
+                Outages, Checklist, Chaos, Outages, Guided,
             ],
         };
         // Only once per round, because it has the scenario's whole load.

@@ -59,6 +59,7 @@ pub fn formatting(sh: &Shell) -> Result<()> {
 pub fn clippy(sh: &Shell) -> Result<()> {
     cmd!(sh, "cargo clippy --workspace --all-targets --features devtools/bins --locked -- -D warnings")
         .run()?;
+    cmd!(sh, "cargo clippy --manifest-path tools/hunts/rust/Cargo.toml --locked -- -D warnings").run()?;
     let _folder = sh.push_dir("tools/bench");
     Ok(cmd!(sh, "cargo clippy --all-targets --locked -- -D warnings").run()?)
 }

@@ -36,7 +36,7 @@ mod linux {
         while !reap().contains(&child) {
             let own = seconds_so_far(child)?;
             if !is_interrupted && is_enough(own + cpu_seconds_of_children()? - before) {
-                kill(child, Signal::SIGINT)?;
+                kill(child, Signal::SIGTERM)?;
                 is_interrupted = true;
             }
             thread::sleep(Duration::from_millis(100));

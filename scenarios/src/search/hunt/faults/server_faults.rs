@@ -9,7 +9,7 @@ use crate::search::hunt::draws::{duration, log_uniform, one_of, rounded};
 use crate::search::hunt::permissions::{POWER_LOSS, Permissions, RESTARTS_MAX};
 use crate::search::hunt::states::Event;
 
-const HOLD: Fault = Fault::Hold { from: None, port: None };
+pub(super) const HOLD: Fault = Fault::Hold { from: None, port: None };
 
 pub(in crate::search::hunt) fn stall_or_hold(rng: &mut Rng) -> Fault {
     match rng.below(6) {

@@ -4,6 +4,7 @@ use sim_core::__private::{Fault, PlannedFault, Trigger};
 use sim_core::{Distribution, PartitionShape, Ratio, Rng, SimDuration, Target};
 
 use super::chaos::Chaos;
+use super::server_faults::{HOLD, stall_or_hold};
 use crate::search::hunt::draws::{duration, log_uniform, one_of, rounded};
 use crate::search::hunt::permissions::{KILL, POWER_LOSS, Permissions};
 use crate::search::hunt::system::System;
@@ -13,21 +14,24 @@ const SIGMA: f64 = 1.5;
 
 impl Chaos<'_> {
     /// Draws a latency whose tail reaches the system's timeouts.
-    fn rough_latency(&self, rng: &mut Rng) -> Distribution {
-        let shortest = self.hop.max(SimDuration::ms(1));
+    fn rough_latency(&self, system: System, rng: &mut Rng) -> Distribution {
+        // The timeouts of an application are longer than those of a protocol.
+        let scale = SimDuration::ms(if system.has_sockets() { 10 } else { 1 });
+        let shortest = self.hop.max(scale);
         let timer = self.aims.timer(self.until, rng).unwrap_or_default().min(SimDuration::secs(1));
-        let longest = timer.times(0.25).max(shortest.times(4.0)).max(SimDuration::ms(30));
+        let longest = timer.times(0.25).max(shortest.times(4.0)).max(scale.times(30.0));
         Distribution::LogNormal { median: duration(shortest, longest, rng), sigma: SIGMA }
     }
 
     /// Makes all links delay, lose and duplicate messages.
-    pub(in crate::search::hunt) fn rough_network(&self, rng: &mut Rng) -> Vec<PlannedFault> {
+    pub(in crate::search::hunt) fn rough_network(&self, system: System, rng: &mut Rng) -> Vec<PlannedFault> {
         let mut share = |shares: &[f64]| {
             one_of(shares, rng).filter(|share| **share > 0.0).and_then(|share| Ratio::new(*share))
         };
         let loss = share(&[0.0, 0.05, 0.1, 0.2, 0.2, 0.3]).map(Fault::Loss);
         let copies = share(&[0.1, 0.1, 0.3]).map(Fault::Duplicate);
-        let faults = [Some(Fault::Delay(self.rough_latency(rng))), loss, copies].into_iter().flatten();
+        let faults =
+            [Some(Fault::Delay(self.rough_latency(system, rng))), loss, copies].into_iter().flatten();
         faults.map(|fault| PlannedFault::new(Trigger::At(self.from), Target::All, fault)).collect()
     }
 
@@ -49,6 +53,9 @@ impl Chaos<'_> {
             permissions.groups.iter().filter(|group| system == System::Servers || group.survives(&KILL));
         let hosts = Vec::from_iter(hosts.map(|group| group.name.clone()));
         faults.extend((system.has_sockets() && !hosts.is_empty()).then_some(Fault::Reset { from: None }));
+        if system == System::Servers {
+            faults.extend([HOLD, HOLD, stall_or_hold(rng)]);
+        }
         rng.shuffle(&mut faults);
         let mut plan = Vec::new();
         for fault in faults.into_iter().take(1 + rng.below(3) as usize) {
@@ -72,8 +79,8 @@ impl Chaos<'_> {
         let span = SimDuration(self.until.0.saturating_sub(self.from.0));
         let is_crash = matches!(fault, Fault::Crash(_));
         let most = match system {
-            System::Servers | System::Programs if is_crash => 16.0,
-            System::Servers | System::Programs => 48.0,
+            System::Programs if !is_crash => 32.0,
+            System::Servers | System::Programs => 16.0,
             System::Async | System::StateMachines => 256.0,
         };
         let shortest = self.hop.times(if system.has_sockets() { 8.0 } else { 2.0 }).max(SimDuration::ms(1));

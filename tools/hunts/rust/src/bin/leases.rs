@@ -170,5 +170,6 @@ fn main() {
             }
             sim.client("producer", producer());
         })
+        .set(r#"faults=[(when: At("1s"), target: Nodes(["broker"]), fault: Crash(Torn), duration: "10ms")]"#)
     });
 }

@@ -42,6 +42,8 @@ enum GroupAction {
     CrashTwice,
     /// Kills one node several times in a row.
     Flap,
+    /// Delays the messages of one node for the rest of the fault phase.
+    Slow,
     /// One of [`Group::others`].
     Other(Box<PlannedFault>),
 }
@@ -49,6 +51,8 @@ enum GroupAction {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum LinkAction {
     Hold,
+    /// Holds one connection of a server after another, so that retries and later requests overtake them.
+    HoldEach,
     /// Resets a connection, or drops a message.
     Break,
     /// Delivers a message again later.
@@ -153,8 +157,10 @@ fn of_group(group: &Group, survey: &Survey) -> Vec<Item> {
         add(GroupAction::One(fault.clone()), Length::Brief);
         add(GroupAction::One(fault), Length::Long);
     }
+    add(GroupAction::Slow, Length::Brief);
     if group.survives(&Fault::Restart) {
         add(GroupAction::One(Fault::Restart), Length::Brief);
+        add(GroupAction::One(Fault::Restart), Length::Long);
         add(GroupAction::Flap, Length::Brief);
     }
     if group.survives(&KILL) && survey.syncs(&group.name) {
@@ -188,6 +194,11 @@ fn of_link(link: Link, system: System, permissions: &Permissions) -> Vec<Item> {
     let actions = [
         (LinkAction::Hold, Length::Brief, is_open),
         (LinkAction::Hold, Length::Long, is_open),
+        (
+            LinkAction::HoldEach,
+            Length::Middle,
+            is_open && system == System::Servers && link.is_stream && is_exposed(&link.to),
+        ),
         (LinkAction::Break, Length::Brief, is_open && (!link.is_stream || is_exposed(&link.to) && may_break)),
         (LinkAction::Repeat, Length::Middle, is_inner && !system.has_sockets()),
     ];

@@ -148,6 +148,9 @@ impl Placer<'_> {
         let once = |fault: Fault| PlannedFault::new(Trigger::At(at), target.clone(), fault).lasting(length);
         match action {
             GroupAction::One(fault) | GroupAction::All(fault) => vec![once(fault.clone())],
+            GroupAction::Slow => {
+                vec![PlannedFault { lasts: None, ..once(Fault::Delay(Distribution::Fixed(length))) }]
+            }
             GroupAction::CrashAtSync => vec![once(POWER_LOSS)],
             GroupAction::CrashTwice => {
                 let life = self.length(if rng.chance(0.6) { Length::Brief } else { Length::Middle }, rng);
@@ -206,7 +209,9 @@ impl Placer<'_> {
         if !is_stream && may_overtake && occasion.number > 0 {
             let (kind, number) = (kind.into(), occasion.number);
             return trial.add_change(match action {
-                LinkAction::Hold => Change::Delay { from, to, kind, number, by: length },
+                LinkAction::Hold | LinkAction::HoldEach => {
+                    Change::Delay { from, to, kind, number, by: length }
+                }
                 LinkAction::Break => Change::Drop { from, to, kind, number },
                 LinkAction::Repeat => Change::Duplicate { from, to, kind, number, after: length },
             });
@@ -223,11 +228,14 @@ impl Placer<'_> {
             _ => (if has_sender { from } else { to }, Fault::Delay(Distribution::Fixed(length))),
         };
         let is_reset = matches!(fault, Fault::Reset { .. });
-        let line = PlannedFault::new(
-            Trigger::At(SimDuration(at.0.saturating_sub(1))),
-            Target::Nodes(vec![node]),
-            fault,
-        );
+        let at = SimDuration(at.0.saturating_sub(1));
+        let mut line = PlannedFault::new(Trigger::At(at), Target::Nodes(vec![node]), fault);
+        if action == LinkAction::HoldEach {
+            let gap =
+                Distribution::Exponential { mean: rounded(length.times(0.5)).max(SimDuration::ms(100)) };
+            line.when =
+                Trigger::Every { gap, from: trial.repeats.max(faults_from(&trial.scenario)), until: None };
+        }
         // A reset waits for its data.
         trial.add_fault(if is_reset { line } else { line.lasting(length) });
     }

@@ -3,35 +3,37 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::IndexMap;
-use scenarios::__private::hunt::{Tried, TriedFault, Tries};
-use scenarios::__private::{Scenario, visible};
 
-use super::output::first_of;
-use crate::terminal::table::{Column, Table};
+use super::{Tried, TriedFault, Tries};
+use crate::format::escape::visible;
+use crate::format::schema::Scenario;
+use crate::search::hunt::system::System;
 
 /// Most groups that a summary shows.
 const ROWS_MAX: usize = 6;
 
-pub fn summary(tried: &Tried, scenario: &Scenario, all: bool) -> String {
-    let permission = match scenario.model.external() {
-        Some(model) if model.has_servers() => "`survives` or `faults`",
-        _ => "`faults`",
-    };
-    let missed = untried(tried, true).map(|list| format!("never had an effect: {list}\n"));
-    let forbidden =
-        untried(tried, false).map(|list| format!("never tried, as not in {permission}: {list}\n"));
-    [table(tried, all), missed, forbidden].into_iter().flatten().collect()
+impl Tried {
+    /// Returns the lines with which the command and `cargo test` end a hunt of `scenario`.
+    #[must_use]
+    pub fn summary(&self, scenario: &Scenario, all: bool) -> String {
+        let shown = if all { usize::MAX } else { ROWS_MAX };
+        let permission =
+            if System::of(scenario) == System::Servers { "`survives` or `faults`" } else { "`faults`" };
+        let missed = untried(self, true, shown).map(|list| format!("permitted, but never fired: {list}\n"));
+        let forbidden =
+            untried(self, false, shown).map(|list| format!("never tried, as not in {permission}: {list}\n"));
+        [table(self, shown), missed, forbidden].into_iter().flatten().collect()
+    }
 }
 
-fn table(Tried(rows): &Tried, all: bool) -> Option<String> {
+fn table(Tried(rows): &Tried, shown: usize) -> Option<String> {
     let cells = || rows.values().flatten();
     let columns = BTreeSet::from_iter(cells().filter(|(_, tries)| tries.fired > 0).map(|(fault, _)| *fault));
     columns.first()?;
     let has_gaps = cells().any(|(_, tries)| tries.judged < tries.fired);
-    let mut table = Table::new(0, &[Column::Left(0), Column::Right(0)]);
     let corner = if has_gaps { "runs judged/fired" } else { "runs, all judged" };
-    table.row([corner].into_iter().chain(columns.iter().map(|fault| name(*fault))).chain(["longest stop"]));
-    let shown = if all { rows.len() } else { ROWS_MAX };
+    let header = [corner].into_iter().chain(columns.iter().map(|fault| name(*fault))).chain(["longest stop"]);
+    let mut table = vec![Vec::from_iter(header.map(String::from))];
     for (group, row) in rows.iter().take(shown) {
         let cell = |fault| match row.get(fault) {
             None | Some(Tries { fired: 0, .. }) => "-".into(),
@@ -41,14 +43,25 @@ fn table(Tried(rows): &Tried, all: bool) -> Option<String> {
         let longest =
             row.range(..=TriedFault::TornWrite).map(|(_, tries)| tries.longest_ns).max().unwrap_or(0);
         let longest = format!("{:.1} s", longest as f64 / 1e9);
-        table.row([format!("  {group}")].into_iter().chain(columns.iter().map(cell)).chain([longest]));
+        let title = format!("  {}", visible(group));
+        table.push([title].into_iter().chain(columns.iter().map(cell)).chain([longest]).collect());
     }
     let more = rows.len().saturating_sub(shown);
-    Some(table.render() + &if more > 0 { format!("  … and {more} more\n") } else { String::new() })
+    Some(aligned(&table) + &if more > 0 { format!("  … and {more} more\n") } else { String::new() })
+}
+
+/// Aligns the first column to the left, and the others to the right.
+fn aligned(rows: &[Vec<String>]) -> String {
+    let padded = |(column, cell): (usize, &String)| {
+        let width =
+            rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0).min(u16::MAX.into());
+        if column == 0 { format!("{cell:<width$}") } else { format!("  {cell:>width$}") }
+    };
+    rows.iter().map(|row| String::from_iter(row.iter().enumerate().map(padded)) + "\n").collect()
 }
 
 /// Lists the faults that never fired, with their groups unless those are all.
-fn untried(Tried(rows): &Tried, is_permitted: bool) -> Option<String> {
+fn untried(Tried(rows): &Tried, is_permitted: bool, shown: usize) -> Option<String> {
     let mut groups: BTreeMap<TriedFault, Vec<String>> = BTreeMap::new();
     for (group, row) in rows {
         for (fault, _) in row.iter().filter(|(_, tries)| tries.fired == 0 && tries.permitted == is_permitted)
@@ -61,8 +74,11 @@ fn untried(Tried(rows): &Tried, is_permitted: bool) -> Option<String> {
         faults.entry(groups).or_default().push(name(fault));
     }
     let parts = Vec::from_iter(faults.iter().map(|(groups, faults)| {
-        let place =
-            if groups.len() == rows.len() { String::new() } else { format!(" on {}", first_of(groups)) };
+        let place = match groups.len() {
+            count if count == rows.len() => String::new(),
+            count if count > shown => format!(" on {count} groups"),
+            _ => format!(" on {}", groups.join(", ")),
+        };
         faults.join(", ") + &place
     }));
     (!parts.is_empty()).then(|| parts.join("; "))
@@ -82,7 +98,9 @@ fn name(fault: TriedFault) -> &'static str {
         TriedFault::Duplicate => "duplicate",
         TriedFault::Hold => "hold",
         TriedFault::Reset => "reset",
-        TriedFault::Disk => "bad disk",
+        TriedFault::FailedSync => "failed sync",
+        TriedFault::FullDisk => "full disk",
+        TriedFault::Damage => "damage",
         TriedFault::Clock => "bad clock",
         TriedFault::Other => "other",
     }

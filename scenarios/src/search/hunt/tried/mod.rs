@@ -1,5 +1,7 @@
 //! Counts the runs in which each kind of fault has reached each group.
 
+mod text;
+
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -13,12 +15,12 @@ use super::system::System;
 /// The faults of a hunt, by group.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct Tried(pub BTreeMap<String, BTreeMap<TriedFault, Tries>>);
+pub struct Tried(BTreeMap<String, BTreeMap<TriedFault, Tries>>);
 
-/// A column of the table. Those that stop a node come first.
+/// A column of the table. Those that stop a node come first, and those that a hunt never adds by itself come last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum TriedFault {
+enum TriedFault {
     Pause,
     Stall,
     Restart,
@@ -31,21 +33,24 @@ pub enum TriedFault {
     Duplicate,
     Hold,
     Reset,
-    Disk,
+    FailedSync,
+    FullDisk,
+    Damage,
     Clock,
     Other,
 }
 
 /// The runs with one kind of fault on one group.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
-pub struct Tries {
+struct Tries {
     /// Whether the hunt may add this fault.
-    pub permitted: bool,
-    /// The runs in which it had an effect, those of them with a verdict, and those that a failure ended early.
-    pub fired: u64,
-    pub judged: u64,
+    permitted: bool,
+    /// The runs in which it had an effect, and those of them with a verdict.
+    fired: u64,
+    judged: u64,
     /// The length of its longest injection.
-    pub longest_ns: u64,
+    longest_ns: u64,
+    /// The runs that a failure has ended early.
     #[serde(skip)]
     fatal: u64,
 }
@@ -55,7 +60,7 @@ impl TriedFault {
         match fault {
             Fault::Crash(Crash::KeepAll) => TriedFault::Kill,
             Fault::Crash(Crash::Torn) => TriedFault::TornWrite,
-            _ if fault.destroys_data() => TriedFault::Disk,
+            _ if fault.destroys_data() => TriedFault::Damage,
             _ => TriedFault::of_kind(&fault.kind()),
         }
     }
@@ -79,11 +84,17 @@ impl TriedFault {
             FaultKind::Duplicate => TriedFault::Duplicate,
             FaultKind::Hold => TriedFault::Hold,
             FaultKind::Reset => TriedFault::Reset,
-            FaultKind::SyncFails | FaultKind::SyncLies | FaultKind::DiskFull => TriedFault::Disk,
+            FaultKind::SyncFails | FaultKind::SyncLies => TriedFault::FailedSync,
+            FaultKind::DiskFull => TriedFault::FullDisk,
             FaultKind::ClockForward | FaultKind::ClockBack | FaultKind::ClockDrift => TriedFault::Clock,
             _ => TriedFault::Other,
         }
     }
+}
+
+/// Returns whether a hunt adds any number of such faults, where it may add one.
+pub(super) fn is_routine(fault: &Fault) -> bool {
+    TriedFault::of(fault) <= TriedFault::Reset
 }
 
 impl Tried {
@@ -112,7 +123,10 @@ impl Tried {
                 _ => &STOPS[..],
             };
             row.extend(stops.iter().map(|stop| (F::of(stop), group.survives(stop))));
-            row.extend((stops == STOPS).then_some((F::Disk, false)));
+            if stops == STOPS {
+                row.extend([(F::FailedSync, false), (F::Damage, false)]);
+                row.extend((system == System::Servers).then_some((F::FullDisk, false)));
+            }
             row.insert(F::Clock, false);
             row.extend(group.others.iter().map(|line| (F::of(&line.fault), true)));
             let row =
