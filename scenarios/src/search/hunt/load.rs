@@ -20,6 +20,8 @@ pub(super) const EVENTS_MIN: f64 = 1000.0;
 const SERVER_EVENTS_MIN: f64 = 16_000.0;
 /// Number of events up to which a run may get more load.
 const LIGHT_EVENTS: f64 = 20_000.0;
+/// Number of events that cost about as much as the start of a few programs.
+const TINY_EVENTS: f64 = 4000.0;
 /// Smallest share of the fault phase that a run keeps.
 const TIME_MIN: f64 = 0.125;
 /// Minimum length of the fault phase, as a multiple of the time until a run without clients has shown all its kinds of
@@ -114,6 +116,10 @@ impl LoadCutter {
                 group.mix.keys = (group.mix.keys as f64 * rate / contention).ceil() as u64;
             }
         }
+    }
+
+    pub(super) fn is_tiny(&self) -> bool {
+        self.events <= TINY_EVENTS
     }
 
     /// Raises a light load, so that operations race with each other. Returns whether it has.

@@ -129,17 +129,15 @@ impl Planner {
         }
     }
 
-    /// Faults slow a test down, so they go on beyond the time that it takes without them.
-    fn follow_test(&self, trial: &mut Trial, rng: &mut Rng) {
+    /// Lets recurring faults go on: for a test, which they slow down, and for programs whose start is much of a run's cost.
+    fn prolong(&self, trial: &mut Trial, rng: &mut Rng) {
         let scenario = &mut trial.scenario;
+        let end = scenario.run.duration.max(SimDuration::ms(1));
         if ends_by_itself(scenario) {
-            let end = scenario.run.duration.max(SimDuration::ms(1));
-            stretch(
-                scenario,
-                &self.fixed,
-                end,
-                duration(end.times(0.25), end.max(SimDuration::secs(30)), rng),
-            );
+            let extra = duration(end.times(0.25), end.max(SimDuration::secs(30)), rng);
+            stretch(scenario, &self.fixed, end, extra);
+        } else if self.system == System::Programs && self.load.is_tiny() && rng.chance(0.5) {
+            stretch(scenario, &self.fixed, end.times(0.5), duration(end, end.times(3.0), rng));
         }
     }
 
@@ -155,7 +153,7 @@ impl Planner {
             None => chaos.plan(rng),
         };
         faults.into_iter().for_each(|fault| trial.add_fault(fault));
-        self.follow_test(&mut trial, rng);
+        self.prolong(&mut trial, rng);
         trial
     }
 
@@ -197,7 +195,7 @@ impl Planner {
             faults.extend(chaos.outages(self.system, &self.permissions, rng));
         }
         faults.into_iter().for_each(|fault| trial.add_fault(fault));
-        self.follow_test(&mut trial, rng);
+        self.prolong(&mut trial, rng);
         trial
     }
 
