@@ -97,7 +97,6 @@ impl<'a> Hunter<'a> {
         survey.finish(record);
         let permissions = Permissions::of(&base, record);
         let found = Hunt { tried: Tried::new(system, &permissions, &survey), ..Hunt::new(options) };
-        let nodes = (0..record.node_count).filter(|_| system.has_sockets());
         let checklist = Checklist::new(system, &permissions, &survey, &aims);
         let planner = Planner {
             system,
@@ -115,7 +114,10 @@ impl<'a> Hunter<'a> {
             survey,
             base,
         };
-        let groups = nodes.map(|node| content_hash(record.group_of(Peer::node(node)))).collect();
+        let mut groups = Vec::new();
+        if system.has_sockets() {
+            groups.extend((0..record.node_count).map(|node| content_hash(record.group_of(Peer::node(node)))));
+        }
         Ok(Hunter {
             found,
             loaded,
@@ -186,7 +188,9 @@ impl<'a> Hunter<'a> {
             None => self.found.record_run(self.loaded, &trial, result.as_ref().map(|(outcome, _)| outcome)),
         }
         let Planner { base, aims, corpus, checklist, survey, permissions, system, .. } = &mut self.planner;
-        trial.origin.inspect(|feature| corpus.count_derived(*feature));
+        if let Some(feature) = trial.origin {
+            corpus.count_derived(feature);
+        }
         let Ok((outcome, watcher)) = result else { return };
         aims.observe(&watcher);
         self.found.seen.add(watcher.features.keys().copied());
@@ -210,7 +214,9 @@ impl<'a> Hunter<'a> {
         if has_ended && items.len() > 1 {
             checklist.pending.extend(items.into_iter().map(|item| vec![item]));
         }
-        self.marks.extend(judged.record.marks.keys().filter(|_| system.is_costly()).cloned());
+        if system.is_costly() {
+            self.marks.extend(judged.record.marks.keys().cloned());
+        }
         self.ignored.extend(ignorable(judged.record.marks.keys()).map(String::from));
     }
 }

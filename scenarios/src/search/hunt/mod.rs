@@ -1,9 +1,9 @@
-//! Coverage-guided search for rare failures, using random fault plans.
+//! Searches for rare failures: first with the obvious faults, and then with random ones.
 //!
 //! A hunt proceeds in rounds. Each round depends only on earlier rounds, so the result is the same for any number of
 //! threads. A first run gives the `survey` and the `permissions`. `planner` then generates each run by a [`Strategy`]: a
-//! new run gets its `load`, a `variation` of the settings, and faults from the `checklist`, `weather` or `chaos`; a derived
-//! run continues one from the `corpus`. [`exhaustive`] instead enumerates all runs close to a base run.
+//! new run gets its `load`, a `variation` of the settings, and its `faults`. A derived run continues one from the
+//! `corpus`. [`exhaustive`] instead enumerates all runs close to a base run.
 
 mod corpus;
 pub(crate) mod coverage;

@@ -1,6 +1,6 @@
 //! Generates each run of a hunt from what the earlier rounds have shown.
 
-use sim_core::__private::{Change, Entity, Trigger};
+use sim_core::__private::{Change, Entity, PlannedFault, Trigger};
 use sim_core::{Rng, SimDuration, Target};
 
 use super::corpus::{Corpus, Entry};
@@ -76,18 +76,23 @@ impl Planner {
             self.ensure_fault(&mut trial, rng);
         }
         let mut added = trial.scenario.faults.split_off(self.base.faults.len());
-        for line in &mut added {
-            self.permissions.fit(line);
-            if let (Trigger::At(at), Some((_, from))) = (&mut line.when, self.base.model.faults_from()) {
-                *at = from.max(*at);
-            }
-        }
+        added.iter_mut().for_each(|line| self.make_permitted(line));
+        // A fault that ends most of its runs would hide the others. The first pass and a continued run keep theirs.
+        let is_free = task.items.is_empty() && trial.origin.is_none();
         let is_mild = |line: &_| !tried.is_fatal(line, &self.permissions);
-        if task.items.is_empty() && trial.origin.is_none() && added.iter().any(is_mild) && rng.chance(0.75) {
+        if is_free && added.iter().any(is_mild) && rng.chance(0.75) {
             added.retain(is_mild);
         }
         added.into_iter().for_each(|fault| trial.add_fault(fault));
         trial
+    }
+
+    /// Fits a fault to the permissions, and to the time before which the model allows none.
+    fn make_permitted(&self, line: &mut PlannedFault) {
+        self.permissions.fit(line);
+        if let (Trigger::At(at), Some((_, from))) = (&mut line.when, self.base.model.faults_from()) {
+            *at = from.max(*at);
+        }
     }
 
     fn plain(&self, strategy: Strategy, seed: u64) -> Trial {

@@ -25,6 +25,9 @@ pub struct Options {
     /// Hunt the fixed twins instead, and fail if one does
     #[arg(long)]
     twins: bool,
+    /// Only check that each bug fails its recorded run, and that the fixed twin passes it
+    #[arg(long, conflicts_with_all = ["twins", "column"])]
+    witnesses: bool,
     /// The only strategy, such as seeds. Async tests have no other
     #[arg(long, value_name = "STRATEGY")]
     by: Option<String>,
@@ -61,6 +64,9 @@ pub fn run(sh: &Shell, options: &Options) -> Result<()> {
     let mut cases = cases::read(&project::root().join(&options.systems), options.twins)?;
     cases.retain(|case| case.path().contains(&options.bug));
     ensure!(!cases.is_empty(), "no bug has {:?} in its name", options.bug);
+    if options.witnesses {
+        return cases.iter().try_for_each(|case| search.check_witness(case));
+    }
     let mut failures = 0;
     for &seed in &options.seeds {
         for case in &cases {

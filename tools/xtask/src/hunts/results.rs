@@ -1,7 +1,8 @@
-//! Stores each measured hunt, and writes the book's table from all of them.
+//! Stores each measured hunt, and writes the book's tables from all of them.
 
 use std::collections::BTreeMap;
-use std::fs;
+use std::fs::{self, File};
+use std::io;
 
 use anyhow::Result;
 use serde_json::{Value, json};
@@ -12,17 +13,22 @@ use crate::project;
 
 const ROWS: &str = "book/src/measured/hunts.jsonl";
 const TABLE: &str = "book/src/measured/hunts.txt";
-/// The CPU seconds at which the table counts the finds.
-const TIMES: [f64; 3] = [1.0, 10.0, 30.0];
+const HELD_OUT_TABLE: &str = "book/src/measured/hunts-held-out.txt";
+/// The CPU seconds at which the tables count the finds.
+const TIMES: [f64; 4] = [1.0, 10.0, 30.0, 120.0];
 
 pub fn add(case: &Case, column: &str, seed: u32, result: &Searched) -> Result<()> {
     let path = project::root().join(ROWS);
-    let stored = if path.exists() { fs::read_to_string(&path)? } else { String::new() };
+    // Two measurements may run at once.
+    let mut file = File::options().read(true).append(true).create(true).open(&path)?;
+    file.lock()?;
+    let stored = io::read_to_string(&mut file)?;
     let mut rows: Vec<Value> = stored.lines().map(serde_json::from_str).collect::<Result<_, _>>()?;
     let new = json!({
         "bug": case.path(),
         "column": column,
         "seed": seed,
+        "held_out": case.is_held_out,
         "found": result.failure.is_some(),
         "runs": result.runs,
         "cpu_seconds": (result.cpu_seconds * 100.0).ceil() / 100.0,
@@ -32,35 +38,51 @@ pub fn add(case: &Case, column: &str, seed: u32, result: &Searched) -> Result<()
     rows.push(new);
     rows.sort_by_key(key);
     fs::write(path, String::from_iter(rows.iter().map(|row| format!("{row}\n"))))?;
-    Ok(fs::write(project::root().join(TABLE), table(&rows))?)
+    for (path, is_held_out) in [(TABLE, false), (HELD_OUT_TABLE, true)] {
+        fs::write(
+            project::root().join(path),
+            table(rows.iter().filter(|row| row["held_out"] == is_held_out)),
+        )?;
+    }
+    Ok(())
 }
 
-fn table(rows: &[Value]) -> String {
+/// Lists the share of hunts that have found their bug by each time. A cell is empty if a hunt has ended before it.
+fn table<'a>(rows: impl Iterator<Item = &'a Value>) -> String {
     let mut groups: BTreeMap<(&str, &str), Vec<&Value>> = BTreeMap::new();
     for row in rows {
         let kind = row["bug"].as_str().and_then(|path| path.split('/').next());
-        groups
-            .entry((kind.unwrap_or_default(), row["column"].as_str().unwrap_or_default()))
-            .or_default()
-            .push(row);
+        let column = row["column"].as_str();
+        groups.entry((kind.unwrap_or_default(), column.unwrap_or_default())).or_default().push(row);
     }
-    let times = TIMES.map(|time| format!("found in {time} s | ")).concat();
-    let mut text = format!(
-        "| kind | search | hunts | {times}found in all | shortest miss |\n|---|---|{}\n",
-        "---:|".repeat(TIMES.len() + 3)
-    );
+    let times = TIMES.map(|time| format!(" found in {time} s |")).concat();
+    let mut text =
+        format!("| kind | search | hunts |{times}\n|---|---|---:|{}\n", "---:|".repeat(TIMES.len()));
     for ((kind, column), rows) in groups {
-        let seconds = |is_found: bool| {
-            rows.iter()
-                .filter(move |row| row["found"] == is_found)
-                .filter_map(|row| row["cpu_seconds"].as_f64())
-        };
-        let finds =
-            TIMES.map(|time| format!("{} | ", seconds(true).filter(|own| *own <= time).count())).concat();
-        let miss =
-            seconds(false).min_by(f64::total_cmp).map_or(String::new(), |least| format!("{least:.0} s"));
-        text +=
-            &format!("| {kind} | {column} | {} | {finds}{} | {miss} |\n", rows.len(), seconds(true).count());
+        let shares = TIMES.map(|time| share(&rows, time).map_or(" |".into(), |share| format!(" {share}% |")));
+        text += &format!("| {kind} | {column} | {} |{}\n", rows.len(), shares.concat());
     }
     text
+}
+
+/// Returns the percentage of hunts with a find within `time`, unless a miss has had less time.
+fn share(rows: &[&Value], time: f64) -> Option<usize> {
+    let seconds = |row: &Value| row["cpu_seconds"].as_f64().unwrap_or_default();
+    if rows.iter().any(|row| row["found"] == false && seconds(row) < time) {
+        return None;
+    }
+    let finds = rows.iter().filter(|row| row["found"] == true && seconds(row) <= time).count();
+    Some((100 * finds + rows.len() / 2) / rows.len())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    #[test]
+    fn a_miss_says_nothing_about_the_time_after_its_end() {
+        let row = |found, seconds| json!({ "bug": "async/a/b", "column": "c", "found": found, "cpu_seconds": seconds });
+        let table = super::table([row(true, 0.5), row(true, 5.0), row(false, 30.0)].iter());
+        assert_eq!(table.lines().last(), Some("| async | c | 3 | 33% | 67% | 67% | |"));
+    }
 }

@@ -5,11 +5,11 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 
 use super::Options;
-use super::cases::Case;
+use super::cases::{Case, Witness};
 use super::meter;
 
 /// The limit of one hunt's runs, and so the distance to the seeds of the next.
@@ -55,16 +55,49 @@ impl Search<'_> {
         }
     }
 
-    fn hunt(&self, case: &Case, seed: u64, folder: &Path) -> Result<Searched> {
+    pub fn check_witness(&self, case: &Case) -> Result<()> {
+        let witness = case.witness.as_ref().context("a fixed twin has no witness")?;
+        ensure!(self.fails(case, witness)?, "{} passes its witness", case.path());
+        ensure!(!self.fails(&case.twin(), witness)?, "the twin of {} fails its witness", case.path());
+        println!("{:<60} fails, and its twin passes", case.path());
+        Ok(())
+    }
+
+    fn fails(&self, case: &Case, witness: &Witness) -> Result<bool> {
+        if case.kind == "async" {
+            let mut command = Command::new(self.built.join(&case.system));
+            command.args(["run", &case.bug, "1"]).args(&witness.set);
+            command.env("SQUALL_SEED", witness.seed.to_string());
+            let (_, stderr, _) = metered(&mut command, |_, stderr| panic_in(stderr).is_some())?;
+            return Ok(failure_of_test(&stderr)?.is_some());
+        }
+        let mut command = self.command("run", case, witness.seed);
+        command.arg("--json").args(witness.set.iter().flat_map(|line| ["--set", line]));
+        let output = command.current_dir(&case.folder).output()?;
+        let document: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
+        match document["verdict"].as_str() {
+            Some("fail") => Ok(true),
+            Some("pass") => Ok(false),
+            _ => bail!("{} has no verdict: {document}", case.path()),
+        }
+    }
+
+    /// Returns a command of Squall for a case with a scenario.
+    fn command(&self, verb: &str, case: &Case, seed: u64) -> Command {
         let is_machine = case.kind == "machine";
         let mut command =
             Command::new(if is_machine { self.built.join(&case.system) } else { self.squall.clone() });
-        command.args(["hunt", &case.scenario, "--first", "--json", "--jobs=1"]);
-        command.args([format!("--seed={seed}"), format!("--runs={RUNS_MAX}")]);
+        command.args([verb, &case.scenario, &format!("--seed={seed}")]).env("PATH", "/usr/bin:/bin");
         command.args((!is_machine).then_some("--allow-programs"));
         command.args(case.set.iter().flat_map(|line| ["--set", line]));
+        command
+    }
+
+    fn hunt(&self, case: &Case, seed: u64, folder: &Path) -> Result<Searched> {
+        let mut command = self.command("hunt", case, seed);
+        command.args(["--first", "--json", "--jobs=1", &format!("--runs={RUNS_MAX}")]);
         command.args(self.options.by.iter().map(|by| format!("--by={by}")));
-        command.current_dir(folder).env("PATH", "/usr/bin:/bin").env("SQUALL_PROGRESS", "json");
+        command.current_dir(folder).env("SQUALL_PROGRESS", "json");
         let (stdout, stderr, cpu_seconds) = metered(&mut command, |seconds, stderr| {
             let done = |line| serde_json::from_str::<Value>(line).ok()?["progress"]["done"].as_u64();
             seconds >= self.options.budget && stderr.lines().rev().find_map(done) >= Some(self.options.runs)
@@ -79,20 +112,27 @@ impl Search<'_> {
         })
     }
 
-    /// Hunts from `seed`, or runs plain seeds without one. Commit 8519bfd7 shrinks a failure before it reports it.
+    /// Hunts from `seed`, or runs plain seeds without one. Stops before the test shrinks its failure.
     fn test(&self, case: &Case, seed: Option<u64>, runs: u64) -> Result<Searched> {
         let mut command = Command::new(self.built.join(&case.system));
         command.args([if seed.is_some() { "hunt" } else { "run" }, &case.bug, &runs.to_string()]);
         command.env("RAYON_NUM_THREADS", "1").envs(seed.map(|seed| ("SQUALL_SEED", seed.to_string())));
-        let failure =
-            |text: &str| text.lines().find_map(|line| line.trim().strip_prefix("panic: ")).map(String::from);
         let (_, stderr, cpu_seconds) = metered(&mut command, |seconds, stderr| {
-            seed.is_some() && seconds >= self.options.budget || failure(stderr).is_some()
+            seed.is_some() && seconds >= self.options.budget || panic_in(stderr).is_some()
         })?;
-        let failure = failure(&stderr);
-        ensure!(failure.is_some() || !stderr.contains("panicked"), "the test has no result:\n{stderr}");
-        Ok(Searched { failure, runs: None, cpu_seconds })
+        Ok(Searched { failure: failure_of_test(&stderr)?, runs: None, cpu_seconds })
     }
+}
+
+fn panic_in(stderr: &str) -> Option<&str> {
+    stderr.lines().find_map(|line| line.trim().strip_prefix("panic: "))
+}
+
+/// Returns the panic of a simulated task. Any other panic is an error.
+fn failure_of_test(stderr: &str) -> Result<Option<String>> {
+    let failure = panic_in(stderr).map(String::from);
+    ensure!(failure.is_some() || !stderr.contains("panicked"), "the test has no result:\n{stderr}");
+    Ok(failure)
 }
 
 /// Runs a command until `is_enough` is true of its CPU seconds and its standard error. Returns both streams and the seconds.

@@ -4,6 +4,7 @@ use sim_core::__private::{Change, Fault, PlannedFault, Trigger, TriggerCondition
 use sim_core::{Crash, Distribution, PartitionShape, Rng, SimDuration, Target};
 
 use super::{Action, GroupAction, Item, Length, LinkAction};
+use crate::format::schema::Scenario;
 use crate::search::hunt::draws::{duration, rounded};
 use crate::search::hunt::faults::aims::Aims;
 use crate::search::hunt::faults::stretch::stretch;
@@ -89,25 +90,7 @@ impl Placer<'_> {
         };
         let scenario = &mut trial.scenario;
         let at = at.min(SimDuration(scenario.run.duration.0.saturating_sub(1)));
-        // The load must go on after the fault.
-        if ends_by_itself(scenario) {
-            stretch(scenario, self.fixed, at, wanted.times(2.0) + SimDuration::secs(1));
-        } else if wanted > self.span.times(0.25) || at + wanted > scenario.run.duration {
-            // After a silence, TCP waits up to as long again.
-            let is_silent = matches!(
-                item.action,
-                Action::Group(
-                    _,
-                    GroupAction::One(Fault::Partition { .. } | Fault::Crash(Crash::LoseUnsynced))
-                )
-            );
-            stretch(
-                scenario,
-                self.fixed,
-                at,
-                wanted.times(if is_silent && self.system.has_sockets() { 2.0 } else { 1.0 }),
-            );
-        }
+        self.make_time(&item.action, (at, wanted), scenario);
         let length = wanted.min(SimDuration(scenario.run.duration.0 - at.0));
         match (&item.action, occasion) {
             (Action::Group(group, action), _) => {
@@ -136,6 +119,24 @@ impl Placer<'_> {
             }
         }
         length
+    }
+
+    /// Lengthens the fault phase, so that the load goes on after a fault.
+    fn make_time(&self, action: &Action, (at, length): (SimDuration, SimDuration), scenario: &mut Scenario) {
+        if ends_by_itself(scenario) {
+            stretch(scenario, self.fixed, at, length.times(2.0) + SimDuration::secs(1));
+        } else if length > self.span.times(0.25) || at + length > scenario.run.duration {
+            // After a silence, TCP waits up to as long again.
+            let is_silent = matches!(
+                action,
+                Action::Group(
+                    _,
+                    GroupAction::One(Fault::Partition { .. } | Fault::Crash(Crash::LoseUnsynced))
+                )
+            );
+            let factor = if is_silent && self.system.has_sockets() { 2.0 } else { 1.0 };
+            stretch(scenario, self.fixed, at, length.times(factor));
+        }
     }
 
     fn on_group(
