@@ -210,16 +210,21 @@ impl<'a> Story<'a> {
     /// The node reports a lower epoch after the restart than the one in which it had sent a message.
     fn older_epoch(&self, Lives { before, after, .. }: &Lives<'a>) -> Option<Sign<'a>> {
         let run = self.run;
-        let sent = *before.iter().rfind(|line| line.is_send() && run.arrival(line).is_some())?;
-        let (shown, back) =
-            (run.status_line(run.cause(sent)?)?, *after.iter().find(|line| line.status().is_some())?);
+        let back = *after.iter().find(|line| line.status().is_some())?;
+        let sends = || before.iter().copied().filter(|line| line.is_send());
+        // A message that is still on its way also shows what its sender knew.
+        let latest = [sends().rfind(|line| run.arrival(line).is_some()), sends().next_back()];
+        let (sent, shown) = latest.into_iter().flatten().find_map(|sent| {
+            let shown = run.status_line(run.cause(sent)?)?;
+            (back.status()?.epoch < shown.status()?.epoch).then_some((sent, shown))
+        })?;
         let (boot_at, now, then) = (at(after[0].at), run.role(back), run.role(shown));
         let text = format!(
             "{} comes back from a crash at {boot_at} with an older state than it had shown: as {now}. \
              As {then}, it had sent {sent} to {}",
             sent.who, sent.peer
         );
-        (back.status()?.epoch < shown.status()?.epoch).then(|| (text, vec![sent, shown, after[0], back]))
+        Some((text, vec![sent, shown, after[0], back]))
     }
 
     /// Returns the latest fault that changed a node's disk since its previous boot.
