@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use xshell::{Shell, cmd};
 
 use crate::project;
@@ -59,9 +59,33 @@ pub fn formatting(sh: &Shell) -> Result<()> {
 pub fn clippy(sh: &Shell) -> Result<()> {
     cmd!(sh, "cargo clippy --workspace --all-targets --features devtools/bins --locked -- -D warnings")
         .run()?;
-    cmd!(sh, "cargo clippy --manifest-path tools/hunts/rust/Cargo.toml --locked -- -D warnings").run()?;
+    clippy_of_hunted_systems(sh)?;
     let _folder = sh.push_dir("tools/bench");
     Ok(cmd!(sh, "cargo clippy --all-targets --locked -- -D warnings").run()?)
+}
+
+/// Uses the libraries of the tests. In its own workspace, Cargo would check all of Squall again.
+fn clippy_of_hunted_systems(sh: &Shell) -> Result<()> {
+    let built = project::artifacts(cmd!(sh, "cargo test --workspace --locked --no-run"))?;
+    let mut flags = Vec::new();
+    for name in ["serde", "squall", "squall_tokio", "tokio"] {
+        let library = built.iter().find(|artifact| artifact.name == name && artifact.program.is_none());
+        let library = library.with_context(|| format!("the tests do not use {name}"))?;
+        flags.push(format!("--extern={name}={}", library.file.display()));
+    }
+    let dependencies = project::target_dir(sh, "target").join("debug/deps");
+    let work = tempfile::tempdir()?;
+    let work = work.path();
+    let clippy = || {
+        cmd!(sh, "clippy-driver --edition 2024 --emit metadata -D warnings --out-dir {work} -L {work} -L dependency={dependencies}")
+            .args(&flags)
+            .quiet()
+    };
+    clippy().args(["tools/hunts/rust/src/lib.rs", "--crate-type=lib", "--crate-name=hunted"]).run()?;
+    for file in sh.read_dir("tools/hunts/rust/src/bin")?.iter().filter(|path| path.is_file()) {
+        clippy().arg(file).arg("--extern=hunted").run()?;
+    }
+    Ok(())
 }
 
 pub fn documentation(sh: &Shell) -> Result<()> {
