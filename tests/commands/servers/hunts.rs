@@ -91,7 +91,7 @@ fn a_failed_assertion_hides_no_later_one() {
         project.says(command, &[], 1, &[r#""first" fails"#, r#""second" fails"#]);
     }
     project.says("run found/always--second.capsule", &[], 0, &[r#""second" fails"#]);
-    project.says("explore file.ron --seeds 2 --shard 1/1 --out part", &[], 0, &[]);
+    project.says("explore file.ron --seeds 2 --shard 0/1 --out part", &[], 0, &[]);
     project.says("merge part", &[], 1, &["may hide others"]);
 }
 
