@@ -91,8 +91,10 @@ fn a_failed_assertion_hides_no_later_one() {
         project.says(command, &[], 1, &[r#""first" fails"#, r#""second" fails"#]);
     }
     project.says("run found/always--second.capsule", &[], 0, &[r#""second" fails"#]);
-    project.says("explore file.ron --seeds 2 --shard 0/1 --out part", &[], 0, &[]);
-    project.says("merge part", &[], 1, &["may hide others"]);
+    for part in 0..2 {
+        project.says(&format!("explore file.ron --seeds 2 --shard {part}/2 --out part{part}"), &[], 0, &[]);
+    }
+    project.says("merge part0 part1", &[], 1, &["may hide others"]);
 }
 
 #[test]
