@@ -22,6 +22,9 @@ pub struct Options {
     /// Run only the bugs whose KIND/SYSTEM/NAME contains this text
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     bug: String,
+    /// Run the systems that are held out. Do not tune the search on them
+    #[arg(long)]
+    held_out: bool,
     /// Hunt the fixed twins instead, and fail if one does
     #[arg(long)]
     twins: bool,
@@ -62,7 +65,7 @@ pub fn run(sh: &Shell, options: &Options) -> Result<()> {
     };
     let search = Search { squall: project::given_or_built_binary(sh)?, built, options };
     let mut cases = cases::read(&project::root().join(&options.systems), options.twins)?;
-    cases.retain(|case| case.path().contains(&options.bug));
+    cases.retain(|case| case.is_held_out == options.held_out && case.path().contains(&options.bug));
     ensure!(!cases.is_empty(), "no bug has {:?} in its name", options.bug);
     if options.witnesses {
         return cases.iter().try_for_each(|case| search.check_witness(case));
