@@ -60,9 +60,8 @@ fn a_reset_breaks_one_connection_from_either_side() {
                 let mut stream = TcpStream::connect("server:80").await?;
                 assert_eq!(call(&mut stream, 1).await?, 1);
                 sleep(TIMEOUT).await;
-                // If the other end closes its socket at once, only a retransmission gets the reset.
                 let error =
-                    timeout(Duration::from_secs(1), call(&mut stream, 2)).await?.expect_err("a reset");
+                    timeout(Duration::from_millis(50), call(&mut stream, 2)).await?.expect_err("a reset");
                 assert_eq!(error.kind(), std::io::ErrorKind::ConnectionReset);
                 assert_eq!(call(&mut TcpStream::connect("server:80").await?, 3).await?, 3);
                 Ok(())

@@ -126,7 +126,7 @@ impl Connection {
     pub(crate) fn close(&mut self, options: &Options) {
         (self.is_orphan, self.sender.is_shut) = (true, true);
         if self.resets_on_close(options) {
-            self.owes_reset = matches!(self.phase, Phase::Open | Phase::Accepting(_));
+            self.owes_reset |= matches!(self.phase, Phase::Open | Phase::Accepting(_));
             self.fail(Error::Reset);
         }
     }

@@ -208,6 +208,19 @@ fn closing_with_unread_data_resets() {
 }
 
 #[test]
+fn closing_a_connection_that_was_reset_still_answers_the_peer() {
+    let (mut link, client, server) = Link::connected();
+    link.hosts[0].send(client, b"x", None).unwrap();
+    link.hosts[0].send_packets(&mut link.in_flight);
+    let data = link.in_flight.pop().unwrap();
+    link.hosts[1].receive(&data.as_reset().unwrap());
+    link.hosts[1].receive(&data);
+    link.hosts[1].close(server);
+    link.run(0.02);
+    assert_eq!(link.read(0, client), Err(Error::Reset));
+}
+
+#[test]
 fn datagrams_keep_their_bounds_and_a_closed_port_refuses_them() {
     let mut link = Link::new();
     let (client, server) = (link.hosts[0].socket(Protocol::Udp), link.hosts[1].socket(Protocol::Udp));
