@@ -1,8 +1,9 @@
-//! Hunts of closure tests: faults that outlast a timeout, and connections that break.
+//! Hunts of closure tests: faults that outlast a timeout, connections that break, and crashes at syncs.
 
 use std::panic::catch_unwind;
 use std::time::Duration;
 
+use squall_tokio::fs::{self, File, OpenOptions};
 use squall_tokio::net::{TcpListener, TcpStream};
 use squall_tokio::sim::{self, Test};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -73,4 +74,40 @@ fn a_reset_breaks_one_connection_from_either_side() {
         .seeds(3)
         .run();
     }
+}
+
+/// Appends records, and does not start with more than three torn ones.
+async fn journal() -> sim::Result {
+    const RECORD: [u8; 2048] = [1; 2048];
+    let mut file = OpenOptions::new().create(true).append(true).open("/log").await?;
+    File::open("/").await?.sync_all().await?;
+    let torn = fs::read("/log").await?.chunks(RECORD.len()).filter(|record| **record != RECORD).count();
+    assert!(torn <= 3, "many torn records");
+    loop {
+        file.write_all(&RECORD).await?;
+        file.flush().await?;
+        file.sync_data().await?;
+        sleep(Duration::from_millis(100)).await;
+    }
+}
+
+#[test]
+fn a_hunt_tears_one_write_after_another_in_the_group_that_permits_it() {
+    let test = |torn: &str| {
+        let test = Test::new(|sim| {
+            sim.host("journal", journal);
+            sim.host("other", echo);
+            sim.client("client", async {
+                sleep(Duration::from_secs(1)).await;
+                Ok(())
+            });
+        });
+        test.set(format!(
+            r#"faults=[(when: At("50ms"), target: Nodes(["{torn}"]), fault: Crash(Torn), duration: "1ms")]"#
+        ))
+        .seeds(96)
+    };
+    test("other").hunt();
+    let failure = catch_unwind(|| test("journal").hunt()).expect_err("the hunt finds the bug");
+    assert!(failure.downcast_ref::<String>().is_some_and(|text| text.contains("many torn records")));
 }

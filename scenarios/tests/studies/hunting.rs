@@ -125,7 +125,7 @@ fn the_changed_settings_repeat_a_failure() {
     assert!(find(&loaded, 1, 96, &mut repeats).expect("a hunt").is_none());
     let (of_model, others): (Vec<&str>, Vec<&str>) = seen.iter().partition(|path| path.starts_with("model."));
     assert!(!of_model.is_empty());
-    let expected = "changes clients[0].count clients[0].load clients[0].workload.keys clients[0].workload.operations \
+    let expected = "changes clients clients[0].count clients[0].load clients[0].workload.keys clients[0].workload.operations \
                     cluster.disk.sync cluster.nodes faults network.link.latency run.drain run.duration \
                     run.quiet_period run.recovery";
     assert_eq!(others.join(" "), expected);
@@ -171,6 +171,7 @@ fn a_setting_that_the_user_gave_stays() {
     let lines = set.map(|(path, value)| format!("{path}={value}"));
     let changed = rounds(&light(&lines.each_ref().map(String::as_str)), None, false, 2).changed;
     assert!(set.iter().all(|(path, _)| !changed.contains_key(*path)), "{changed:?}");
+    assert!(!changed.contains_key("clients"), "the user has set their number");
     assert!(["clients[0].load", "model.Raft.pre_vote"].iter().all(|path| changed.contains_key(*path)));
 }
 
@@ -240,6 +241,23 @@ fn power_losses_tear_writes_only_if_the_scenario_does() {
         let never = format!("faults=[(when: On(event: Boots, skip: 1000000), fault: Crash({crash}))]");
         let found = rounds(&small(&[&never]), Some(Strategy::Checklist), false, 1);
         assert_eq!(serde_json::json!(found.tried)["n"]["torn_write"]["fired"] != 0, crash == "Torn");
+    }
+}
+
+#[test]
+fn a_failed_sync_of_the_scenario_is_tried_at_other_moments() {
+    let never = r#"faults=[(when: On(event: Boots, skip: 1000000), fault: SyncFails("100%"))]"#;
+    let found = rounds(&small(&[never]), Some(Strategy::Checklist), false, 1);
+    assert_ne!(serde_json::json!(found.tried)["n"]["failed_sync"]["fired"], 0);
+    assert!(found.bugs.is_empty(), "{:?}", found.bugs);
+}
+
+#[test]
+fn readers_are_added_unless_a_check_has_a_deadline() {
+    for (checks, has_readers) in [("[Linearizable]", true), (r#"[Linearizable, Recovers("1s")]"#, false)] {
+        let set = ["run.duration=1100ms", "clients[0].load.rate=1/s", &format!("checks={checks}")];
+        let found = rounds(&edited("raft/healthy", &set), Some(Strategy::Rough), false, 1);
+        assert_eq!(found.changed.contains_key("clients"), has_readers);
     }
 }
 

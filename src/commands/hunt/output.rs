@@ -185,6 +185,9 @@ impl Report<'_> {
             let _ =
                 writeln!(text, "    dropped, delayed or duplicated {}", counted(messages as u64, "message"));
         }
+        if bug.capsule.loaded.scenario.clients.len() > self.loaded.scenario.clients.len() {
+            text.push_str("    added clients that only read\n");
+        }
         let brief = |own: &Changed| {
             if own.to.contains('(') { own.setting.into() } else { format!("{}={}", own.setting, own.to) }
         };

@@ -124,10 +124,7 @@ impl LoadCutter {
 
     /// Raises a light load, so that operations race with each other. Returns whether it has.
     pub(super) fn crowd(&self, scenario: &mut Scenario, fixed: &Fixed, rng: &mut Rng) -> bool {
-        // More load may keep a sound system from meeting a deadline.
-        if self.events > LIGHT_EVENTS
-            || scenario.checks.iter().any(|check| has_deadline(check) || check.is_liveness())
-        {
+        if self.events > LIGHT_EVENTS || minds_load(scenario) {
             return false;
         }
         let factor = log_uniform(2.0, 8.0, rng);
@@ -242,6 +239,11 @@ fn is_placed(group: &ClientConfig) -> bool {
 /// Returns whether the scenario states the time of each of a group's operations.
 pub(super) fn is_timed(group: &ClientConfig) -> bool {
     matches!(group.load, Load::Replay(_) | Load::ReplayCsv(_) | Load::Script(_))
+}
+
+/// Returns whether more load may keep a sound system from passing a check.
+pub(super) fn minds_load(scenario: &Scenario) -> bool {
+    scenario.checks.iter().any(|check| has_deadline(check) || check.is_liveness())
 }
 
 /// Returns whether a check may allow the system some time, and then expect a result in the data.

@@ -1,7 +1,8 @@
 //! The groups of a system, and the faults that each must survive.
 //!
 //! Most programs keep their data in memory, and many servers in the operating system's cache. So a process must survive a
-//! kill or a power loss only if its scenario says so. A model must survive both, and torn writes if its scenario has them.
+//! kill or a power loss only if its scenario says so. A model must survive both. Torn writes, failed syncs and full disks are
+//! permitted where the scenario has them.
 
 use sim_core::__private::{Fault, PlannedFault, Record, Trigger, TriggerCondition};
 use sim_core::{Crash, Distribution, Peer, SimDuration, Target};
@@ -80,14 +81,15 @@ impl Group {
         };
         match &line.fault {
             // A program's files are real, so it loses none.
-            Fault::Crash(Crash::LoseUnsynced | Crash::Torn) if system == System::Servers => {
+            Fault::Crash(Crash::LoseUnsynced | Crash::Torn) if system != System::Programs => {
                 self.list(&line.fault)
             }
             Fault::Crash(_) | Fault::Restart => self.list(&KILL),
-            _ if system != System::Servers => {}
+            _ if system == System::Programs => {}
             Fault::SyncFails(_) | Fault::DiskFull | Fault::Run(_) if line.target != Target::Cause => {
                 self.others.push(PlannedFault { target, ..line.clone() })
             }
+            _ if system != System::Servers => {}
             Fault::BitFlips(_) | Fault::Truncate(_) | Fault::Misdirect(_)
                 if matches!(line.target, Target::Nodes(_)) && line.keep_up == 0 =>
             {
@@ -114,7 +116,7 @@ impl Permissions {
                 others: Vec::new(),
             };
             let lines = scenario.faults.iter().enumerate();
-            let mut aimed = lines.filter(|(index, line)| {
+            let aimed = lines.filter(|(index, line)| {
                 members.iter().any(|node| is_aimed_at(*node, (*index, line), record))
             });
             let kills =
@@ -124,8 +126,10 @@ impl Permissions {
                 Some(Some(listed)) => listed.iter().for_each(|fault| group.list(fault)),
                 Some(None) => aimed.for_each(|(_, line)| group.imply(line, system)),
                 None if members[0].index() as u32 + record.lasting_nodes >= record.own_nodes() => {}
-                None if aimed.any(|(_, line)| line.fault == TORN_WRITE) => group.list(&TORN_WRITE),
-                None => group.list(&POWER_LOSS),
+                None => {
+                    group.list(&POWER_LOSS);
+                    aimed.for_each(|(_, line)| group.imply(line, system));
+                }
             }
             groups.push(group);
         }

@@ -17,7 +17,7 @@ use super::survey::Survey;
 use super::system::{System, ends_by_itself, faults_from};
 use super::trial::Trial;
 use super::tried::Tried;
-use super::variation::{turn_knobs, vary_clients, vary_environment, vary_task_delays};
+use super::variation::{add_readers, roam, turn_knobs, vary_clients, vary_environment, vary_task_delays};
 use super::{ROUND, Strategy};
 use crate::format::schema::Scenario;
 use crate::runner::knobs::Knobs;
@@ -71,6 +71,11 @@ impl Planner {
                 trial
             }
         };
+        // The client of a server is a process of its own.
+        let is_random = matches!(trial.strategy, Some(Strategy::Chaos | Strategy::Rough | Strategy::Outages));
+        if is_random && self.system != System::Servers && rng.chance(0.3) {
+            add_readers(&mut trial.scenario, &self.fixed);
+        }
         let may_idle = !trial.has_added_faults || matches!(task.strategy, Strategy::Chaos | Strategy::Guided);
         if self.system.is_costly() && may_idle {
             self.ensure_fault(&mut trial, rng);
@@ -141,7 +146,7 @@ impl Planner {
         if ends_by_itself(scenario) {
             let extra = duration(end.times(0.25), end.max(SimDuration::secs(30)), rng);
             stretch(scenario, &self.fixed, end, extra);
-        } else if self.system == System::Programs && self.load.is_tiny() && rng.chance(0.5) {
+        } else if self.system == System::Programs && self.load.is_tiny() && rng.chance(0.75) {
             stretch(scenario, &self.fixed, end.times(0.5), duration(end, end.times(3.0), rng));
         }
     }
@@ -195,8 +200,13 @@ impl Planner {
         let mut faults = Vec::new();
         if task.strategy == Strategy::Rough {
             faults = chaos.rough_network(self.system, rng);
+        } else if self.system != System::Servers && rng.chance(0.2) {
+            faults.extend(chaos.exiles(self.system, rng));
+            roam(&mut trial.scenario, &self.fixed);
+        } else if rng.chance(0.3) {
+            faults = chaos.crashes_at_syncs(&self.survey, &self.permissions, rng);
         }
-        if task.strategy == Strategy::Outages || rng.chance(0.5) {
+        if faults.is_empty() || rng.chance(0.5) {
             faults.extend(chaos.outages(self.system, &self.permissions, rng));
         }
         faults.into_iter().for_each(|fault| trial.add_fault(fault));

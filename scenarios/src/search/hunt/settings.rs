@@ -18,6 +18,7 @@ pub(super) const LATENCY: &str = "network.link.latency";
 pub(super) const SYNC: &str = "cluster.disk.sync";
 pub(super) const MAX_DELAY: &str = "runtime.max_delay";
 const DURATION: &str = "run.duration";
+const CLIENTS: &str = "clients";
 const FAULTS: &str = "faults";
 const CHANGES: &str = "changes";
 
@@ -155,8 +156,11 @@ fn differences<'a>(
 
 /// Returns the paths of the settings that [`changed`] lists, apart from the model's.
 pub(super) fn changed_paths(base: &Scenario, run: &Scenario) -> Vec<&'static str> {
-    let lists =
-        [(FAULTS, run.faults.len() > base.faults.len()), (CHANGES, run.changes.len() > base.changes.len())];
+    let lists = [
+        (CLIENTS, run.clients.len() > base.clients.len()),
+        (FAULTS, run.faults.len() > base.faults.len()),
+        (CHANGES, run.changes.len() > base.changes.len()),
+    ];
     let lists = lists.into_iter().filter_map(|(path, has_grown)| has_grown.then_some(path));
     differences(base, run).into_iter().map(|(path, ..)| path).chain(lists).collect()
 }
@@ -167,8 +171,8 @@ pub(super) fn turned(knobs: &Knobs, run: &Scenario) -> impl Iterator<Item = Chan
     of_model.map(|(setting, from, to)| Changed { setting, from: Some(from), to })
 }
 
-/// Returns the settings that differ between `base` and `run`. Assumes that strategies only append to `faults` and
-/// `changes`.
+/// Returns the settings that differ between `base` and `run`. Assumes that strategies only append to `clients`,
+/// `faults` and `changes`.
 pub(super) fn changed(base: &Scenario, run: &Scenario) -> Vec<Changed> {
     let mut all: Vec<_> = turned(&Knobs::of(base, &[]).unwrap_or_default(), run).collect();
     for (setting, from, to) in differences(base, run) {
@@ -179,6 +183,7 @@ pub(super) fn changed(base: &Scenario, run: &Scenario) -> Vec<Changed> {
         let (path, ignored) = later.ignored();
         all.extend(ignored.iter().skip(own.ignored().1.len()).map(|name| added(path, name.text())));
     }
+    all.extend(run.clients.iter().skip(base.clients.len()).map(|group| added(CLIENTS, group.text())));
     all.extend(run.faults.iter().skip(base.faults.len()).map(|fault| added(FAULTS, fault.text())));
     all.extend(run.changes.iter().skip(base.changes.len()).map(|change| added(CHANGES, change.text())));
     all

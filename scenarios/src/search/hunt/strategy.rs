@@ -66,12 +66,12 @@ impl Strategy {
                 Guided, Guided, Guided, Guided, Guided,
             ],
             System::Async => [
-                Chaos, Checklist, Outages, Chaos, Checklist, Chaos, Outages, Guided, Checklist, Rough,
-                Outages, Guided, Checklist, Guided, Checklist, Guided,
+                Chaos, Checklist, Outages, Chaos, Checklist, Chaos, Outages, Guided, Outages, Rough, Outages,
+                Guided, Checklist, Guided, Rough, Outages,
             ],
             System::Programs => [
-                Outages, Rough, Checklist, Outages, Rough, Chaos, Guided, Rough, Outages, Checklist, Chaos,
-                Outages, Rough, Checklist, Chaos, Guided,
+                Outages, Rough, Checklist, Outages, Outages, Chaos, Outages, Rough, Outages, Outages, Chaos,
+                Outages, Rough, Checklist, Outages, Guided,
             ],
             System::Servers => [
                 Chaos, Checklist, Outages, Chaos, Checklist, Chaos, Guided, Rough, Checklist, Chaos, Rough,

@@ -3,13 +3,17 @@
 //!
 //! Each run changes a random subset of them (swarm testing), so some runs stay close to the scenario.
 
+use sim_core::__private::OperationKind;
 use sim_core::{Distribution, Rng, Routing, SimDuration};
 
 use super::draws::{duration, rounded};
-use super::load::{has_deadline, is_timed};
+use super::load::{has_deadline, is_timed, minds_load};
 use super::settings::{Fixed, LATENCY, MAX_DELAY, NODES, SYNC};
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::runner::knobs::Knobs;
+
+/// Maximum number of added readers.
+const READERS_MAX: u32 = 4;
 
 /// Gives some of the model's knobs another of their values.
 pub(super) fn turn_knobs(scenario: &mut Scenario, knobs: &Knobs, rng: &mut Rng) {
@@ -52,24 +56,50 @@ pub(super) fn vary_task_delays(scenario: &mut Scenario, fixed: &Fixed, rng: &mut
     }
 }
 
-/// Lets one kind of operation dominate, and sends requests to random nodes. Otherwise a client that waits for a write
-/// would leave a node that is cut off before it reads there.
+/// Lets one kind of operation dominate, and the clients roam.
 pub(super) fn vary_clients(scenario: &mut Scenario, fixed: &Fixed, rng: &mut Rng) {
     if scenario.checks.iter().any(has_deadline) {
         return;
     }
-    // A system may keep the guarantees of a session only while the session stays with its node.
-    let is_global = |check: &CheckSpec| matches!(check, CheckSpec::Invariants | CheckSpec::Linearizable);
-    let roams = rng.chance(0.3) && scenario.checks.iter().all(is_global);
+    if rng.chance(0.3) {
+        roam(scenario, fixed);
+    }
     for (index, group) in scenario.clients.iter_mut().enumerate().filter(|(_, group)| !is_timed(group)) {
-        if roams && group.routing == Routing::Sticky && !fixed.has_client_field(index, "routing") {
-            group.routing = Routing::Random;
-        }
         let operations = &mut group.mix.operations;
         if operations.len() > 1 && rng.chance(0.4) && !fixed.has_client_field(index, "workload.operations") {
             let favored = rng.below(operations.len() as u64) as usize;
             operations[favored].1 *= 8.0;
         }
+    }
+}
+
+/// Sends requests to random nodes, so that clients come back to one that is out of date.
+pub(super) fn roam(scenario: &mut Scenario, fixed: &Fixed) {
+    // A system may keep the guarantees of a session only while the session stays with its node.
+    let is_global = |check: &CheckSpec| matches!(check, CheckSpec::Invariants | CheckSpec::Linearizable);
+    if !scenario.checks.iter().all(is_global) {
+        return;
+    }
+    for (index, group) in scenario.clients.iter_mut().enumerate().filter(|(_, group)| !is_timed(group)) {
+        if group.routing == Routing::Sticky && !fixed.has_client_field(index, "routing") {
+            group.routing = Routing::Random;
+        }
+    }
+}
+
+/// Adds clients that only read. A client that waits for a write leaves a node that is cut off before it reads there.
+pub(super) fn add_readers(scenario: &mut Scenario, fixed: &Fixed) {
+    let is_read = |(kind, weight): &(OperationKind, f64)| *kind == OperationKind::Read && *weight > 0.0;
+    let [group] = scenario.clients.as_slice() else { return };
+    let is_mixed = group.mix.operations.iter().any(is_read) && !group.mix.operations.iter().all(is_read);
+    let is_set =
+        ["count", "load", "workload.operations"].iter().any(|field| fixed.has_client_field(0, field));
+    // A single client may be the only one that the system allows.
+    if is_mixed && group.count > 1 && !is_set && !is_timed(group) && !minds_load(scenario) {
+        let mut readers = group.clone();
+        readers.count = group.count.min(READERS_MAX);
+        readers.mix.operations.retain(is_read);
+        scenario.clients.push(readers);
     }
 }
 

@@ -1,16 +1,22 @@
-//! Generates faults that last for a whole run, and aim at nothing: a rough network, and outages one after another.
+//! Generates faults that go on for a whole run: a rough network, and outages one after another.
 
-use sim_core::__private::{Fault, PlannedFault, Trigger};
+use sim_core::__private::{Fault, PlannedFault, Trigger, TriggerCondition};
 use sim_core::{Distribution, PartitionShape, Ratio, Rng, SimDuration, Target};
 
 use super::chaos::Chaos;
 use super::server_faults::{HOLD, stall_or_hold};
 use crate::search::hunt::draws::{duration, log_uniform, one_of, rounded};
 use crate::search::hunt::permissions::{KILL, POWER_LOSS, Permissions};
+use crate::search::hunt::survey::Survey;
 use crate::search::hunt::system::System;
 
 /// The spread of a rough latency. One message in sixteen takes ten times the median.
 const SIGMA: f64 = 1.5;
+/// Maximum number of crashes at syncs in one run.
+const CRASHES_MAX: u64 = 8;
+/// Cuts a node off from its clients too. They move to another, and may come back to one that is out of date.
+const DISCONNECT: Fault =
+    Fault::Partition { shape: PartitionShape::Isolate, clients: true, share: Ratio::ONE, only: None };
 
 impl Chaos<'_> {
     /// Draws a latency whose tail reaches the system's timeouts.
@@ -46,9 +52,8 @@ impl Chaos<'_> {
         let mut faults = vec![KILL, POWER_LOSS, POWER_LOSS, Fault::Pause];
         faults.extend([Isolate, Isolate, Halves, Outbound].map(Fault::partition));
         faults.extend(permissions.nodes().nth(2).map(|_| Fault::partition(Bridge)));
-        // Clients that lose their node move to another, and may come back to one that is out of date.
-        let with_clients = Fault::Partition { shape: Isolate, clients: true, share: Ratio::ONE, only: None };
-        faults.extend((system == System::StateMachines).then_some(with_clients));
+        faults.extend((system == System::StateMachines).then_some(DISCONNECT));
+        faults.extend((system == System::Programs).then_some(Fault::partition(Isolate)));
         let hosts =
             permissions.groups.iter().filter(|group| system == System::Servers || group.survives(&KILL));
         let hosts = Vec::from_iter(hosts.map(|group| group.name.clone()));
@@ -61,6 +66,10 @@ impl Chaos<'_> {
         for fault in faults.into_iter().take(1 + rng.below(3) as usize) {
             let target = match self.target(rng) {
                 _ if matches!(fault, Fault::Reset { .. }) => Target::OneOf(hosts.clone()),
+                Target::One if permissions.groups.len() > 1 && rng.chance(0.5) => {
+                    let group = one_of(&permissions.groups, rng).expect("there are several groups");
+                    Target::OneOf(vec![group.name.clone()])
+                }
                 Target::All if matches!(fault, Fault::Crash(_)) => Target::All,
                 Target::Minority if matches!(fault, Fault::Crash(_)) => Target::Majority,
                 Target::All | Target::Minority => Target::One,
@@ -74,9 +83,54 @@ impl Chaos<'_> {
         plan
     }
 
+    /// Cuts one node after another off from its peers. At first it hears no client either, and so keeps what it knew.
+    pub(in crate::search::hunt) fn exiles(&self, system: System, rng: &mut Rng) -> [PlannedFault; 2] {
+        let cut = duration(self.span().times(1.0 / 24.0), self.span().times(1.0 / 3.0), rng);
+        let alone = rounded(cut.times(0.2 + 0.6 * rng.unit()));
+        let gap = Distribution::Fixed(rounded(cut.times(1.1 + 0.5 * rng.unit())));
+        let when = Trigger::Every { gap, from: self.from, until: None };
+        // Both faults must choose the same node.
+        let target = self.aims.role(rng).filter(|_| rng.chance(0.7)).map_or(Target::InTurn, Target::Role);
+        let silence = if system == System::StateMachines { DISCONNECT } else { Fault::Pause };
+        [(Fault::partition(PartitionShape::Isolate), cut), (silence, alone)]
+            .map(|(fault, lasts)| PlannedFault::new(when.clone(), target.clone(), fault).lasting(lasts))
+    }
+
+    /// Crashes a group at one sync after another, so that it must recover from what an earlier recovery has left.
+    pub(in crate::search::hunt) fn crashes_at_syncs(
+        &self,
+        survey: &Survey,
+        permissions: &Permissions,
+        rng: &mut Rng,
+    ) -> Vec<PlannedFault> {
+        let groups =
+            permissions.groups.iter().filter(|group| group.survives(&KILL) && survey.syncs(&group.name));
+        let Some(group) = one_of(&Vec::from_iter(groups), rng).copied() else { return Vec::new() };
+        let target = if permissions.groups.len() == 1 {
+            Target::Cause
+        } else {
+            Target::OneOf(vec![group.name.clone()])
+        };
+        let period = duration(self.span().times(1.0 / 32.0), self.span().times(1.0 / 8.0), rng);
+        let down = rounded(period.times(log_uniform(0.01, 0.3, rng)));
+        let start = self.from + self.span().times(0.25 * rng.unit());
+        let crash = |index: u64| {
+            let from = rounded(start + period.times(index as f64 + rng.unit())).max(self.from);
+            let (event, after) = (TriggerCondition::Syncs, SimDuration::ZERO);
+            let when = Trigger::On { event, after, skip: 0, times: 1, from };
+            let fault = if rng.chance(0.25) { KILL } else { POWER_LOSS };
+            PlannedFault::new(when, target.clone(), fault).lasting(down)
+        };
+        (0..CRASHES_MAX).map(crash).collect()
+    }
+
+    fn span(&self) -> SimDuration {
+        SimDuration(self.until.0.saturating_sub(self.from.0)).max(SimDuration::ms(1))
+    }
+
     /// Draws the period of a fault: from a few messages to a third of the run.
     fn recurring(&self, fault: Fault, target: Target, system: System, rng: &mut Rng) -> PlannedFault {
-        let span = SimDuration(self.until.0.saturating_sub(self.from.0));
+        let span = self.span();
         let is_crash = matches!(fault, Fault::Crash(_));
         let most = match system {
             System::Programs if !is_crash => 32.0,
@@ -92,5 +146,31 @@ impl Chaos<'_> {
         let share = if is_crash { log_uniform(0.01, 1.0, rng) } else { log_uniform(0.3, 1.5, rng) };
         let when = Trigger::Every { gap: around(period), from: self.from, until: None };
         PlannedFault { lasts: Some(around(period.times(share))), ..PlannedFault::new(when, target, fault) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use sim_core::{Rng, SimDuration};
+
+    use super::{Chaos, System};
+    use crate::search::hunt::faults::aims::Aims;
+    use crate::search::hunt::trial::Trial;
+
+    #[test]
+    fn an_exiled_node_hears_its_clients_again_before_its_peers() {
+        let scenario = crate::resolve::load("raft/two-operations", &[]).expect("a scenario").scenario;
+        let (from, until) = (SimDuration::ZERO, scenario.run.duration);
+        let chaos = Chaos { aims: &Aims::default(), servers: None, from, until, hop: SimDuration::ms(1) };
+        for seed in 0..8 {
+            let mut trial = Trial::new(scenario.clone(), seed);
+            let plan = chaos.exiles(System::StateMachines, &mut Rng::from_key(seed));
+            plan.into_iter().for_each(|fault| trial.add_fault(fault));
+            let faults = trial.run().expect("a valid scenario").record.faults;
+            let of_line = |line| faults.iter().filter(move |fault| fault.line == line);
+            let pairs = Vec::from_iter(of_line(0).zip(of_line(1)));
+            assert!(!pairs.is_empty() && pairs[0].1.end() < pairs[0].0.end());
+            assert!(pairs.iter().all(|(cut, alone)| (cut.at, &cut.targets) == (alone.at, &alone.targets)));
+        }
     }
 }
