@@ -11,15 +11,15 @@ pub const CHECK: &str = "program";
 /// Begins the mark of a failure after which its run could go on. The name for [`External::ignored`] follows.
 pub const FAILED: &str = "failed: ";
 
-/// The commands of a test that had not finished at the end of their run.
+/// A command of a test that had not finished at the end of its run.
 pub struct Unfinished {
-    /// The time after the last fault from which they count as stuck.
+    /// The time after the last fault from which it counts as stuck.
     pub limit: SimDuration,
-    /// The failure if they are.
+    /// The failure if it is.
     pub violation: Violation,
-    /// Whether they may run for ever in a scenario without the check of that violation.
+    /// Whether it may run for ever in a scenario without the check of that violation.
     pub may_be_endless: bool,
-    /// The mark by which another run shows that the stuck one can finish. A test's last command needs none.
+    /// The mark by which another run shows that it can finish. A test's last command needs none.
     pub success_mark: Option<String>,
 }
 
@@ -62,9 +62,9 @@ pub trait External {
         None
     }
 
-    /// Returns the test commands that a run has not waited for.
-    fn unfinished(&self, _record: &Record) -> Option<Unfinished> {
-        None
+    /// Returns the test commands that a run has not waited for, from the one that is likeliest to be stuck.
+    fn unfinished(&self, _record: &Record) -> Vec<Unfinished> {
+        Vec::new()
     }
 
     /// Returns the faults that a group must survive, if it lists them.

@@ -241,7 +241,7 @@ impl External for Servers {
         self.has_template().then_some(antithesis::FINISHED)
     }
 
-    fn unfinished(&self, record: &Record) -> Option<Unfinished> {
+    fn unfinished(&self, record: &Record) -> Vec<Unfinished> {
         antithesis::stall(record)
     }
 

@@ -44,6 +44,18 @@ fn a_replica_that_a_hunt_cuts_off_for_longer_than_the_deadline_is_no_failure() {
 
 #[test]
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
+fn messages_that_a_hunt_has_delayed_on_an_ordered_link_get_their_time() {
+    let loaded = eventual(&[
+        "network.link.in_order=true",
+        "checks+=Agrees(1s)",
+        "run.duration=1500ms",
+        "clients[0].stop=1500ms",
+    ]);
+    assert_eq!(failed_checks(&loaded), [""; 0]);
+}
+
+#[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_replica_that_stays_behind_after_the_faults_is_a_failure() {
     assert!(failed_checks(&eventual(&["model.anti_entropy=None"])).contains(&"converges".to_string()));
 }

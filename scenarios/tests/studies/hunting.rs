@@ -263,8 +263,15 @@ fn readers_are_added_unless_a_check_has_a_deadline() {
 
 #[test]
 fn a_long_fault_adds_no_jumps_of_a_clock() {
-    for (fault, is_stretched) in [(r#"Pause, duration: "1ms""#, true), (r#"ClockForward("1ms")"#, false)] {
-        let faults = format!(r#"faults=[(when: Every(gap: "100ms", from: "1ms"), fault: {fault})]"#);
+    let every = r#"Every(gap: "100ms", from: "1ms")"#;
+    let cases = [
+        (every, r#"Pause, duration: "1ms""#, true),
+        (every, r#"ClockForward("1ms")"#, false),
+        (r#"At("1ms")"#, r#"ClockDrift(ppm: 100), duration: "100ms""#, true),
+        (r#"At("1ms")"#, r#"ClockDrift(ppm: 100), duration: "100s""#, false),
+    ];
+    for (when, fault, is_stretched) in cases {
+        let faults = format!("faults=[(when: {when}, fault: {fault})]");
         let loaded = edited("raft/healthy", &["run.duration=1s", "clients[0].load.rate=1/s", &faults]);
         let found = rounds(&loaded, Some(Strategy::Checklist), false, 1);
         assert_eq!(found.changed.contains_key("run.duration"), is_stretched);

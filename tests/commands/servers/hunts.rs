@@ -68,6 +68,25 @@ fn a_worker_that_a_long_outage_stops_for_good_fails_and_a_slow_one_passes() {
 }
 
 #[test]
+fn a_fault_that_has_not_fired_permits_no_kill_of_another_group() {
+    let Some(project) = application("unfired", "echo up; sleep 9999") else { return };
+    let waits = r#"faults=[(when: On(event: Syncs, skip: 20), target: Cause, fault: Crash(KeepAll))]"#;
+    let hunt = json(&project.squall("hunt file.ron --runs 4 --json", &[TWO_SERVERS, waits]));
+    assert_eq!(hunt["tried"]["worker"]["kill"]["permitted"], false, "{hunt}");
+}
+
+#[test]
+fn an_endless_driver_hides_no_stuck_one() {
+    let Some(project) = Project::new("endless") else { return };
+    project.write("main/parallel_driver_a", "say always true true holds; sleep 9999");
+    project.write("main/parallel_driver_b", "[ -e /tmp/again ] && sleep 9999; : > /tmp/again");
+    let sets = ["run.recovery=301s", "model.antithesis.parallel=64"];
+    project.says("run file.ron", &sets, 1, &["parallel_driver_b is stuck"]);
+    let ignores = r#"model.ignored=["Command: main/parallel_driver_b is stuck"]"#;
+    project.says("run file.ron", &[sets[0], sets[1], ignores], 1, &["parallel_driver_a is stuck"]);
+}
+
+#[test]
 fn a_server_that_cannot_start_ends_the_hunt() {
     let Some(project) = Project::new("no-start") else { return };
     project.write("server.sh", "echo no library >&2; exit 127");

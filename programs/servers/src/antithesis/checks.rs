@@ -68,23 +68,33 @@ pub(crate) fn doubts(record: &Record) -> Vec<(&'static str, String)> {
 }
 
 /// Describes the commands that are still unfinished at the end of a run.
-pub(crate) fn stall(record: &Record) -> Option<Unfinished> {
-    let names = Vec::from_iter(after(record, UNFINISHED));
-    // A `finally_` command may only be waiting for another, and an `anytime_` command may be a monitor.
-    let name = names
-        .iter()
-        .min_by_key(|name| [Phase::Finally, Phase::Anytime].map(|phase| Phase::of(name) == Some(phase)))?;
-    let started = record.mark_spans.iter().find(|span| span.mark.strip_prefix(STARTED) == Some(name));
-    let waited = record.ended.since(record.healed?);
-    let violation = Violation {
-        at: record.ended,
-        node: started.map_or(Peer::node(0), |span| span.last.1),
-        property: Kind::Command.name(&format!("{name} is stuck")),
-        detail: format!("{name} is stuck: it has not finished {waited} after the faults have ended"),
-    };
+pub(crate) fn stall(record: &Record) -> Vec<Unfinished> {
+    let Some(healed) = record.healed else { return Vec::new() };
+    let mut names = Vec::from_iter(after(record, UNFINISHED));
+    // A `finally_` command may only be waiting for another, and an `anytime_` command may be a monitor. A command that
+    // has never finished may be endless.
+    let is_new = |name: &str| !record.marks.contains_key(&Kind::Command.name(name));
+    names.sort_by_key(|name| {
+        [Phase::of(name) == Some(Phase::Finally), Phase::of(name) == Some(Phase::Anytime), is_new(name)]
+    });
     let is_last = |name: &&str| Phase::of(name).is_some_and(Phase::is_last);
-    let success_mark = (!is_last(name)).then(|| Kind::Command.name(name));
-    Some(Unfinished { limit: TIME_MAX, violation, may_be_endless: !names.iter().any(is_last), success_mark })
+    let (may_be_endless, waited) = (!names.iter().any(is_last), record.ended.since(healed));
+    let describe = |name: &&str| {
+        let started = record.mark_spans.iter().find(|span| span.mark.strip_prefix(STARTED) == Some(name));
+        // A last command that still waits for the others is not stuck itself.
+        if is_last(name) && started.is_none() && names.len() > 1 {
+            return None;
+        }
+        let violation = Violation {
+            at: record.ended,
+            node: started.map_or(Peer::node(0), |span| span.last.1),
+            property: Kind::Command.name(&format!("{name} is stuck")),
+            detail: format!("{name} is stuck: it has not finished {waited} after the faults have ended"),
+        };
+        let success_mark = (!is_last(name)).then(|| Kind::Command.name(name));
+        Some(Unfinished { limit: TIME_MAX, violation, may_be_endless, success_mark })
+    };
+    names.iter().filter_map(describe).collect()
 }
 
 fn unfinished(record: &Record) -> Option<String> {

@@ -19,11 +19,11 @@ pub(crate) fn broken(scenario: &Scenario, record: &Record) -> Option<CheckResult
     result_of(scenario, record.violation.as_ref()?)
 }
 
-/// Returns a run's unfinished test commands, and their result once they count as stuck.
+/// Returns a run's first unfinished test command, and its result once it counts as stuck.
 pub(crate) fn unfinished(scenario: &Scenario, record: &Record) -> Option<(Unfinished, CheckResult)> {
     let model = scenario.model.external()?;
-    let rest =
-        model.unfinished(record).filter(|rest| !model.ignored().1.contains(&rest.violation.property))?;
+    let mut commands = model.unfinished(record).into_iter();
+    let rest = commands.find(|rest| !model.ignored().1.contains(&rest.violation.property))?;
     let result = result_of(scenario, &rest.violation)?;
     let is_excused = result.name == CHECK && rest.may_be_endless || has_damage(scenario, record);
     (!is_excused).then_some((rest, result))

@@ -11,6 +11,7 @@ use sim_core::{SimDuration, Time, Value};
 use super::trial::{Trial, without_bulk};
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::runner::caveats::Caveat;
+use crate::runner::deadlines::longest_delay;
 use crate::runner::verdicts::program;
 use crate::runner::{CheckResult, Outcome};
 
@@ -37,7 +38,10 @@ pub(super) fn extend(
         .map(|(rest, _)| rest.limit);
     let results = scenario.all_checks().zip(&outcome.checks);
     let undecided = results.filter(|(_, result)| matches!(result.verdict, Verdict::Unknown(_)));
-    let needed = undecided.filter_map(|(check, _)| deadline(check)).chain(not_ready).chain(of_test).max();
+    let held = if trial.has_added_faults { longest_delay(&outcome.record) } else { SimDuration::ZERO };
+    let deadlines =
+        undecided.filter_map(|(check, _)| deadline(check)).map(|after| after.saturating_add(held));
+    let needed = deadlines.chain(not_ready).chain(of_test).max();
     let has_ended = outcome.record.violation.is_some();
     let mut longer =
         needed.filter(|_| !has_ended).and_then(|needed| with_more_time((trial, outcome), needed, true));
@@ -79,7 +83,11 @@ fn confirm_liveness(base: &Scenario, (trial, outcome): &mut (Trial, Outcome)) {
     }
     let mut own = Trial { turned: Vec::new(), ..trial.clone() };
     let Scenario { model, cluster, network, clients, .. } = &mut own.scenario;
-    (*model, *cluster, *network) = (base.model.clone(), base.cluster.clone(), base.network.clone());
+    (*cluster, *network) = (base.cluster.clone(), base.network.clone());
+    // A model of processes must go on ignoring the failures that would end its run.
+    if !trial.turned.is_empty() {
+        *model = base.model.clone();
+    }
     for (group, original) in clients.iter_mut().zip(&base.clients) {
         (group.mix, group.routing) = (original.mix.clone(), original.routing);
     }

@@ -13,6 +13,8 @@ use crate::format::schema::Scenario;
 /// Number of times that one trigger restarts a server, and the mean time between two. A program starts faster.
 pub(super) const RESTARTS_MAX: u32 = 3;
 const RESTART_GAP_MIN: SimDuration = SimDuration::secs(3);
+/// A fault that skips this many events is meant only as a permission.
+const SKIP_ALL: u32 = 100_000;
 
 pub(super) const KILL: Fault = Fault::Crash(Crash::KeepAll);
 pub(super) const POWER_LOSS: Fault = Fault::Crash(Crash::LoseUnsynced);
@@ -212,6 +214,7 @@ fn rank(fault: &Fault) -> Option<usize> {
 
 /// Returns whether the scenario's fault at `index` is meant for `node`.
 fn is_aimed_at(node: Peer, (index, line): (usize, &PlannedFault), record: &Record) -> bool {
+    use TriggerCondition::{Becomes, Logs, Mark};
     let group = record.group_of(node);
     let place = record.nodes[node.index()].place.as_str();
     match &line.target {
@@ -229,19 +232,15 @@ fn is_aimed_at(node: Peer, (index, line): (usize, &PlannedFault), record: &Recor
             let is_only_group =
                 (0..record.own_nodes()).all(|other| record.group_of(Peer::node(other)) == group);
             let mut injections = record.faults.iter().filter(|fault| fault.line == index).peekable();
-            // Such an event belongs to one program. Any node may have the others.
-            let is_particular = matches!(
-                line.when,
-                Trigger::InOrder { .. }
-                    | Trigger::On {
-                        event: TriggerCondition::Logs(_)
-                            | TriggerCondition::Mark(_)
-                            | TriggerCondition::Becomes(_),
-                        ..
-                    }
-            );
+            // A fault that has not fired says nothing about a group, unless it waits for an event that any node has.
+            let is_general = match &line.when {
+                Trigger::On { event: TriggerCondition::Boots | TriggerCondition::Crashes, .. } => true,
+                Trigger::On { event: Logs(_) | Mark(_) | Becomes(_), .. } | Trigger::InOrder { .. } => false,
+                Trigger::On { skip, .. } => *skip >= SKIP_ALL,
+                _ => true,
+            };
             is_only_group
-                || !is_particular && injections.peek().is_none()
+                || is_general && injections.peek().is_none()
                 || injections.any(|fault| fault.targets.contains(&node))
         }
         _ => true,

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 use sim_core::__private::{PlannedFault, Trigger};
-use sim_core::{Describe, SimDuration};
+use sim_core::{Describe, Distribution, SimDuration};
 
 use super::faults::stretch::STRETCH_MAX;
 use super::load::is_timed;
@@ -57,7 +57,7 @@ impl Fixed {
         let is_set = |group| fixed.has_client_field(group, "start") || fixed.has_client_field(group, "stop");
         let has_set_times = fixed.has(DURATION) || (0..clients.len()).any(is_set);
         let has_script = clients.iter().any(|group| is_timed(group) && group.start < run.duration);
-        if !has_set_times && !has_script && !faults.iter().any(adds_up) {
+        if !has_set_times && !has_script && !faults.iter().any(|line| adds_up(line, run.duration)) {
             fixed.longest = run.duration.saturating_add(STRETCH_MAX);
         }
         // A test that makes its own load keeps its own times.
@@ -85,15 +85,19 @@ impl Fixed {
 }
 
 /// Returns whether a longer run would get more of a fault that a correct system tolerates only up to a bound.
-fn adds_up(line: &PlannedFault) -> bool {
+fn adds_up(line: &PlannedFault, end: SimDuration) -> bool {
     let recurs = match line.when {
-        Trigger::At(_) => false,
+        Trigger::At(at) => at >= end,
         Trigger::Every { until, .. } | Trigger::Randomly { until, .. } | Trigger::Chance { until, .. } => {
-            until.is_none()
+            until.is_none_or(|until| until >= end)
         }
         Trigger::On { times, .. } | Trigger::InOrder { times, .. } => times > 1,
     };
-    !is_routine(&line.fault) && (recurs || line.lasts.is_none() && !line.fault.is_momentary())
+    let ends_in_time = match (&line.when, &line.lasts) {
+        (Trigger::At(at), Some(Distribution::Fixed(lasts))) => at.saturating_add(*lasts) <= end,
+        (_, lasts) => lasts.as_ref().and_then(Distribution::mean).is_some_and(|mean| mean < end),
+    };
+    !is_routine(&line.fault) && (recurs || !ends_in_time && !line.fault.is_momentary())
 }
 
 fn starts_later(fault: &PlannedFault) -> bool {

@@ -56,6 +56,7 @@ impl Hunt {
             merged.tried.merge(part.tried);
             merged.seen.merge(part.seen);
         }
+        merged.broken = merged.broken.take().filter(|_| merged.has_judged_nothing());
         merged.bugs.sort_by_key(|bug| bug.first);
         (merged.behaviours, merged.chance_of_new) = (merged.seen.count(), merged.seen.chance_of_new());
         merged

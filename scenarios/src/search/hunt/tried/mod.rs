@@ -112,6 +112,7 @@ impl Tried {
                 (F::Partition, has_links && permissions.nodes().nth(1).is_some()),
                 (F::Delay, has_links),
                 (F::Loss, has_links),
+                (F::Duplicate, has_links),
                 (F::Hold, has_streams && system == System::Servers),
                 (F::Reset, has_streams),
             ];

@@ -175,8 +175,10 @@ impl Placer<'_> {
                 vec![first.clone(), PlannedFault { when, ..first }]
             }
             GroupAction::Other(line) => {
+                // The crash must hit the same node.
+                let target = if matches!(line.target, Target::OneOf(_)) { &target } else { &line.target };
                 let mut own = PlannedFault {
-                    target: line.target.clone(),
+                    target: target.clone(),
                     keep_up: line.keep_up,
                     ..once(line.fault.clone())
                 };
@@ -185,7 +187,7 @@ impl Placer<'_> {
                 let is_latent = own.fault.destroys_data() || matches!(own.fault, Fault::SyncFails(_));
                 let crash = PlannedFault {
                     when: Trigger::At(at + length),
-                    target: line.target.clone(),
+                    target: target.clone(),
                     ..once(POWER_LOSS)
                 };
                 [own].into_iter().chain(is_latent.then_some(crash)).collect()
