@@ -2,7 +2,7 @@
 //!
 //! `Converges(2s)` compares all reads from 2 s after that write. A replica that is down or cut off for longer fails it
 //! without any bug. Where a search chooses the faults, the deadline therefore also counts from the end of the last fault.
-//! A `Delay` ends only when the messages that it has held have arrived.
+//! A fault that delays messages or syncs ends only when the last of them is through.
 
 use std::collections::BTreeMap;
 
@@ -28,13 +28,13 @@ pub(crate) fn count_from_last_fault(scenario: &Scenario, outcome: &mut Outcome) 
         };
         let waits_for_faults = matches!(check, CheckSpec::Agrees(_) | CheckSpec::Own(_));
         let again = match deadline(check) {
-            Some(after) => judge(&without_early_reads(until_arrival(record), after)),
+            Some(after) => judge(&without_early_reads(until_arrival(scenario, record), after)),
             // A process, too, can fail a check of its model.
             None if waits_for_faults
-                && longest_delay(record) > SimDuration::ZERO
+                && longest_delay(scenario, record) > SimDuration::ZERO
                 && judge(record).is_some_and(|own| own.verdict.is_fail()) =>
             {
-                judge(&until_arrival(record))
+                judge(&until_arrival(scenario, record))
             }
             None => None,
         };
@@ -44,24 +44,28 @@ pub(crate) fn count_from_last_fault(scenario: &Scenario, outcome: &mut Outcome) 
     }
 }
 
-/// Returns the time for which a run's faults may hold messages after their own end.
-pub(crate) fn longest_delay(record: &Record) -> SimDuration {
-    record.faults.iter().map(delay_of).max().unwrap_or_default()
+/// Returns the time for which a run's faults may hold messages and syncs after their own end.
+pub(crate) fn longest_delay(scenario: &Scenario, record: &Record) -> SimDuration {
+    record.faults.iter().map(|fault| delay_of(scenario, fault)).max().unwrap_or_default()
 }
 
-fn delay_of(fault: &Injection) -> SimDuration {
-    match &fault.parameters {
-        Some(FaultParameters::Planned(Fault::Delay(Distribution::Fixed(delay)))) => *delay,
+fn delay_of(scenario: &Scenario, fault: &Injection) -> SimDuration {
+    let Some(FaultParameters::Planned(fault)) = &fault.parameters else { return SimDuration::ZERO };
+    let mean = |delay: &Distribution| delay.mean().unwrap_or_default();
+    match fault {
+        Fault::Delay(Distribution::Fixed(by)) | Fault::Reorder { by, .. } => *by,
         // This covers 99% of the messages on a hunt's rough network.
-        Some(FaultParameters::Planned(Fault::Delay(delay))) => delay.mean().unwrap_or_default().times(10.0),
+        Fault::Delay(delay) => mean(delay).times(10.0),
+        // One sync may wait for another.
+        Fault::SlowDisk { factor } => mean(&scenario.cluster.disk.sync).times(4.0 * factor),
         _ => SimDuration::ZERO,
     }
 }
 
-fn until_arrival(record: &Record) -> Record {
+fn until_arrival(scenario: &Scenario, record: &Record) -> Record {
     let mut record = record.clone();
     for fault in &mut record.faults {
-        fault.until = fault.until.map(|until| until + delay_of(fault));
+        fault.until = fault.until.map(|until| until + delay_of(scenario, fault));
     }
     record
 }

@@ -253,6 +253,13 @@ fn a_failed_sync_of_the_scenario_is_tried_at_other_moments() {
 }
 
 #[test]
+fn outages_come_with_slow_disks() {
+    let found = rounds(&small(&[]), Some(Strategy::Outages), true, 1);
+    assert!(found.bugs.is_empty(), "{:?}", found.bugs);
+    assert!(serde_json::json!(found.tried)["n"]["slow_disk"]["judged"].as_u64() > Some(0));
+}
+
+#[test]
 fn readers_are_added_unless_a_check_has_a_deadline() {
     for (checks, has_readers) in [("[Linearizable]", true), (r#"[Linearizable, Recovers("1s")]"#, false)] {
         let set = ["run.duration=1100ms", "clients[0].load.rate=1/s", &format!("checks={checks}")];

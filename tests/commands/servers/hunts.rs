@@ -68,6 +68,17 @@ fn a_worker_that_a_long_outage_stops_for_good_fails_and_a_slow_one_passes() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
+fn a_second_fault_hits_the_recovery_from_a_long_outage() {
+    let worker = "[ -e catching-up ] && say reachability false true interrupted
+        [ -e beat ] && read last < beat && [ $(date +%s) -gt $((last + 2)) ] && { : > catching-up; sleep 0.02; rm catching-up; }
+        echo up; while :; do date +%s > next; mv next beat; sleep 0.5; done";
+    let Some(project) = application("recovery", worker) else { return };
+    let sets = [TWO_SERVERS, "model.groups[1].survives=[Crash(KeepAll)]", "model.antithesis.gap=5s"];
+    project.says("hunt file.ron --by checklist --runs 200 --first", &sets, 1, &["interrupted"]);
+}
+
+#[test]
 fn a_fault_that_has_not_fired_permits_no_kill_of_another_group() {
     let Some(project) = application("unfired", "echo up; sleep 9999") else { return };
     let waits = r#"faults=[(when: On(event: Syncs, skip: 20), target: Cause, fault: Crash(KeepAll))]"#;

@@ -38,7 +38,8 @@ pub(super) fn extend(
         .map(|(rest, _)| rest.limit);
     let results = scenario.all_checks().zip(&outcome.checks);
     let undecided = results.filter(|(_, result)| matches!(result.verdict, Verdict::Unknown(_)));
-    let held = if trial.has_added_faults { longest_delay(&outcome.record) } else { SimDuration::ZERO };
+    let held =
+        if trial.has_added_faults { longest_delay(scenario, &outcome.record) } else { SimDuration::ZERO };
     let deadlines =
         undecided.filter_map(|(check, _)| deadline(check)).map(|after| after.saturating_add(held));
     let needed = deadlines.chain(not_ready).chain(of_test).max();

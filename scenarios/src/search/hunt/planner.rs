@@ -199,15 +199,21 @@ impl Planner {
         let chaos = self.chaos(&trial.scenario);
         let mut faults = Vec::new();
         if task.strategy == Strategy::Rough {
-            faults = chaos.rough_network(self.system, rng);
+            faults = chaos.rough_network(self.system, self.permissions.has_kills(), rng);
         } else if self.system != System::Servers && rng.chance(0.2) {
             faults.extend(chaos.exiles(self.system, rng));
             roam(&mut trial.scenario, &self.fixed);
+        } else if !self.system.has_sockets() && rng.chance(0.2) {
+            faults = chaos.lost_kinds(rng);
         } else if rng.chance(0.3) {
             faults = chaos.crashes_at_syncs(&self.survey, &self.permissions, rng);
         }
         if faults.is_empty() || rng.chance(0.5) {
             faults.extend(chaos.outages(self.system, &self.permissions, rng));
+        }
+        if rng.chance(0.25) {
+            let sync = trial.scenario.cluster.disk.sync.mean().unwrap_or_default();
+            faults.extend(chaos.slow_disks((self.system, sync), &self.survey, &self.permissions, rng));
         }
         faults.into_iter().for_each(|fault| trial.add_fault(fault));
         self.prolong(&mut trial, rng);

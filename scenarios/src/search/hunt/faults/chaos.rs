@@ -41,6 +41,11 @@ impl<'a> Chaos<'a> {
         Chaos { aims, servers, from, until: scenario.run.duration, hop: hop(scenario) }
     }
 
+    /// Returns the length of the time for faults.
+    pub(super) fn span(&self) -> SimDuration {
+        SimDuration(self.until.0.saturating_sub(self.from.0)).max(SimDuration::ms(1))
+    }
+
     /// Generates a few faults. Few at a time, so that one kind does not mask another (swarm testing).
     pub(in crate::search::hunt) fn plan(&self, rng: &mut Rng) -> Vec<PlannedFault> {
         let mut plan: Vec<_> = (0..=rng.below(FAULTS_MAX)).map(|_| self.fault(rng)).collect();
@@ -84,8 +89,7 @@ impl<'a> Chaos<'a> {
 
     /// Generates a few long outages of one node or role. They follow an event, or leave the system time to settle.
     fn outage(&self, rng: &mut Rng) -> PlannedFault {
-        let span = SimDuration(self.until.0.saturating_sub(self.from.0));
-        let lasts = rounded(span.times(log_uniform(0.1, 0.4, rng))).max(SimDuration::ms(1));
+        let lasts = rounded(self.span().times(log_uniform(0.1, 0.4, rng))).max(SimDuration::ms(1));
         let when = if rng.chance(0.6) {
             let (event, skip) = self.aims.event(rng);
             Trigger::On {

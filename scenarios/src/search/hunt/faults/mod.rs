@@ -3,6 +3,7 @@
 pub(super) mod aims;
 pub(super) mod chaos;
 pub(super) mod checklist;
+mod outages;
 pub(super) mod pct;
 mod server_faults;
 pub(super) mod stretch;

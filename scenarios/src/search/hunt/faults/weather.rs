@@ -1,176 +1,81 @@
-//! Generates faults that go on for a whole run: a rough network, and outages one after another.
+//! Generates faults that last for a whole run, and aim at nothing: a rough network, and slow disks.
 
-use sim_core::__private::{Fault, PlannedFault, Trigger, TriggerCondition};
-use sim_core::{Distribution, PartitionShape, Ratio, Rng, SimDuration, Target};
+use sim_core::__private::{Fault, PlannedFault, Trigger};
+use sim_core::{Distribution, Ratio, Rng, SimDuration, Target};
 
 use super::chaos::Chaos;
-use super::server_faults::{HOLD, stall_or_hold};
-use crate::search::hunt::draws::{duration, log_uniform, one_of, rounded};
-use crate::search::hunt::permissions::{KILL, POWER_LOSS, Permissions};
+use crate::search::hunt::draws::{duration, log_uniform, one_of};
+use crate::search::hunt::permissions::Permissions;
 use crate::search::hunt::survey::Survey;
 use crate::search::hunt::system::System;
 
 /// The spread of a rough latency. One message in sixteen takes ten times the median.
 const SIGMA: f64 = 1.5;
-/// Maximum number of crashes at syncs in one run.
-const CRASHES_MAX: u64 = 8;
-/// Cuts a node off from its clients too. They move to another, and may come back to one that is out of date.
-const DISCONNECT: Fault =
-    Fault::Partition { shape: PartitionShape::Isolate, clients: true, share: Ratio::ONE, only: None };
 
 impl Chaos<'_> {
-    /// Draws a latency whose tail reaches the system's timeouts.
-    fn rough_latency(&self, system: System, rng: &mut Rng) -> Distribution {
-        // The timeouts of an application are longer than those of a protocol.
-        let scale = SimDuration::ms(if system.has_sockets() { 10 } else { 1 });
-        let shortest = self.hop.max(scale);
-        let timer = self.aims.timer(self.until, rng).unwrap_or_default().min(SimDuration::secs(1));
-        let longest = timer.times(0.25).max(shortest.times(4.0)).max(scale.times(30.0));
-        Distribution::LogNormal { median: duration(shortest, longest, rng), sigma: SIGMA }
-    }
-
-    /// Makes all links delay, lose and duplicate messages.
-    pub(in crate::search::hunt) fn rough_network(&self, system: System, rng: &mut Rng) -> Vec<PlannedFault> {
+    /// Makes the links delay, lose and duplicate messages.
+    pub(in crate::search::hunt) fn rough_network(
+        &self,
+        system: System,
+        may_kill: bool,
+        rng: &mut Rng,
+    ) -> Vec<PlannedFault> {
         let mut share = |shares: &[f64]| {
             one_of(shares, rng).filter(|share| **share > 0.0).and_then(|share| Ratio::new(*share))
         };
         let loss = share(&[0.0, 0.05, 0.1, 0.2, 0.2, 0.3]).map(Fault::Loss);
         let copies = share(&[0.1, 0.1, 0.3]).map(Fault::Duplicate);
-        let faults =
-            [Some(Fault::Delay(self.rough_latency(system, rng))), loss, copies].into_iter().flatten();
-        faults.map(|fault| PlannedFault::new(Trigger::At(self.from), Target::All, fault)).collect()
-    }
-
-    /// Generates one to three kinds of outage that recur.
-    pub(in crate::search::hunt) fn outages(
-        &self,
-        system: System,
-        permissions: &Permissions,
-        rng: &mut Rng,
-    ) -> Vec<PlannedFault> {
-        use PartitionShape::{Bridge, Halves, Isolate, Outbound};
-        let mut faults = vec![KILL, POWER_LOSS, POWER_LOSS, Fault::Pause];
-        faults.extend([Isolate, Isolate, Halves, Outbound].map(Fault::partition));
-        faults.extend(permissions.nodes().nth(2).map(|_| Fault::partition(Bridge)));
-        faults.extend((system == System::StateMachines).then_some(DISCONNECT));
-        faults.extend((system == System::Programs).then_some(Fault::partition(Isolate)));
-        let hosts =
-            permissions.groups.iter().filter(|group| system == System::Servers || group.survives(&KILL));
-        let hosts = Vec::from_iter(hosts.map(|group| group.name.clone()));
-        faults.extend((system.has_sockets() && !hosts.is_empty()).then_some(Fault::Reset { from: None }));
-        if system == System::Servers {
-            faults.extend([HOLD, HOLD, stall_or_hold(rng)]);
+        if rng.chance(0.5) {
+            let faults = [Some(Fault::Delay(self.rough_latency(system, rng))), loss, copies];
+            return faults.into_iter().flatten().map(|fault| self.throughout(Target::All, fault)).collect();
         }
-        rng.shuffle(&mut faults);
-        let mut plan = Vec::new();
-        for fault in faults.into_iter().take(1 + rng.below(3) as usize) {
-            let target = match self.target(rng) {
-                _ if matches!(fault, Fault::Reset { .. }) => Target::OneOf(hosts.clone()),
-                Target::One if permissions.groups.len() > 1 && rng.chance(0.5) => {
-                    let group = one_of(&permissions.groups, rng).expect("there are several groups");
-                    Target::OneOf(vec![group.name.clone()])
-                }
-                Target::All if matches!(fault, Fault::Crash(_)) => Target::All,
-                Target::Minority if matches!(fault, Fault::Crash(_)) => Target::Majority,
-                Target::All | Target::Minority => Target::One,
-                other => other,
-            };
-            plan.push(self.recurring(fault, target, system, rng));
-        }
-        if permissions.has_kills() && rng.chance(0.2) {
-            plan.push(self.restart_after_send(rng));
+        // Some messages are late while the others are on time. They can then outlive a timeout, or a restart.
+        let shortest = self.hop.times(8.0).max(scale(system).times(20.0));
+        let by = duration(shortest, self.timeout(rng).times(4.0).max(shortest.times(25.0)), rng);
+        let share = Ratio::new(log_uniform(5.0, 50.0, rng).round() / 100.0).unwrap_or(Ratio::ONE);
+        let target = if rng.chance(0.6) { Target::All } else { Target::One };
+        let faults = [Some(Fault::Reorder { share, by }), loss.filter(|_| rng.chance(0.25)), copies];
+        let mut plan =
+            Vec::from_iter(faults.into_iter().flatten().map(|fault| self.throughout(target.clone(), fault)));
+        // A restart ends a stream, and with it its late packets.
+        if !system.has_sockets() && may_kill && rng.chance(0.5) {
+            plan.push(self.quick_restarts(by, system, rng));
         }
         plan
     }
 
-    /// Cuts one node after another off from its peers. At first it hears no client either, and so keeps what it knew.
-    pub(in crate::search::hunt) fn exiles(&self, system: System, rng: &mut Rng) -> [PlannedFault; 2] {
-        let cut = duration(self.span().times(1.0 / 24.0), self.span().times(1.0 / 3.0), rng);
-        let alone = rounded(cut.times(0.2 + 0.6 * rng.unit()));
-        let gap = Distribution::Fixed(rounded(cut.times(1.1 + 0.5 * rng.unit())));
-        let when = Trigger::Every { gap, from: self.from, until: None };
-        // Both faults must choose the same node.
-        let target = self.aims.role(rng).filter(|_| rng.chance(0.7)).map_or(Target::InTurn, Target::Role);
-        let silence = if system == System::StateMachines { DISCONNECT } else { Fault::Pause };
-        [(Fault::partition(PartitionShape::Isolate), cut), (silence, alone)]
-            .map(|(fault, lasts)| PlannedFault::new(when.clone(), target.clone(), fault).lasting(lasts))
+    /// Draws a latency whose tail reaches the system's timeouts.
+    fn rough_latency(&self, system: System, rng: &mut Rng) -> Distribution {
+        let shortest = self.hop.max(scale(system));
+        let longest = self.timeout(rng).times(0.25).max(shortest.times(4.0)).max(scale(system).times(30.0));
+        Distribution::LogNormal { median: duration(shortest, longest, rng), sigma: SIGMA }
     }
 
-    /// Crashes a group at one sync after another, so that it must recover from what an earlier recovery has left.
-    pub(in crate::search::hunt) fn crashes_at_syncs(
+    /// Makes the syncs of one group so slow that retries and crashes fall into them. `sync` is their usual time.
+    pub(in crate::search::hunt) fn slow_disks(
         &self,
+        (system, sync): (System, SimDuration),
         survey: &Survey,
         permissions: &Permissions,
         rng: &mut Rng,
-    ) -> Vec<PlannedFault> {
-        let groups =
-            permissions.groups.iter().filter(|group| group.survives(&KILL) && survey.syncs(&group.name));
-        let Some(group) = one_of(&Vec::from_iter(groups), rng).copied() else { return Vec::new() };
-        let target = if permissions.groups.len() == 1 {
-            Target::Cause
-        } else {
-            Target::OneOf(vec![group.name.clone()])
-        };
-        let period = duration(self.span().times(1.0 / 32.0), self.span().times(1.0 / 8.0), rng);
-        let down = rounded(period.times(log_uniform(0.01, 0.3, rng)));
-        let start = self.from + self.span().times(0.25 * rng.unit());
-        let crash = |index: u64| {
-            let from = rounded(start + period.times(index as f64 + rng.unit())).max(self.from);
-            let (event, after) = (TriggerCondition::Syncs, SimDuration::ZERO);
-            let when = Trigger::On { event, after, skip: 0, times: 1, from };
-            let fault = if rng.chance(0.25) { KILL } else { POWER_LOSS };
-            PlannedFault::new(when, target.clone(), fault).lasting(down)
-        };
-        (0..CRASHES_MAX).map(crash).collect()
+    ) -> Option<PlannedFault> {
+        let groups = Vec::from_iter(permissions.groups.iter().filter(|group| survey.syncs(&group.name)));
+        let name = one_of(&groups, rng).filter(|_| sync > SimDuration::ZERO)?.name.clone();
+        let target = if rng.chance(0.5) { Target::Group(name) } else { Target::OneOf(vec![name]) };
+        let slow = duration(scale(system).times(10.0), scale(system).times(200.0), rng);
+        Some(self.throughout(target, Fault::SlowDisk { factor: (slow.0 / sync.0).max(2) as f64 }))
     }
 
-    fn span(&self) -> SimDuration {
-        SimDuration(self.until.0.saturating_sub(self.from.0)).max(SimDuration::ms(1))
+    fn timeout(&self, rng: &mut Rng) -> SimDuration {
+        self.aims.timer(self.until, rng).unwrap_or_default().min(SimDuration::secs(1))
     }
 
-    /// Draws the period of a fault: from a few messages to a third of the run.
-    fn recurring(&self, fault: Fault, target: Target, system: System, rng: &mut Rng) -> PlannedFault {
-        let span = self.span();
-        let is_crash = matches!(fault, Fault::Crash(_));
-        let most = match system {
-            System::Programs if !is_crash => 32.0,
-            System::Servers | System::Programs => 16.0,
-            System::Async | System::StateMachines => 256.0,
-        };
-        let shortest = self.hop.times(if system.has_sockets() { 8.0 } else { 2.0 }).max(SimDuration::ms(1));
-        let period = duration(span.times(1.0 / most).max(shortest), span.times(1.0 / 3.0).max(shortest), rng);
-        let around = |mean: SimDuration| Distribution::Uniform {
-            min: rounded(mean.times(0.25)),
-            max: rounded(mean.times(1.75)),
-        };
-        let share = if is_crash { log_uniform(0.01, 1.0, rng) } else { log_uniform(0.3, 1.5, rng) };
-        let when = Trigger::Every { gap: around(period), from: self.from, until: None };
-        PlannedFault { lasts: Some(around(period.times(share))), ..PlannedFault::new(when, target, fault) }
+    fn throughout(&self, target: Target, fault: Fault) -> PlannedFault {
+        PlannedFault::new(Trigger::At(self.from), target, fault)
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use sim_core::{Rng, SimDuration};
-
-    use super::{Chaos, System};
-    use crate::search::hunt::faults::aims::Aims;
-    use crate::search::hunt::trial::Trial;
-
-    #[test]
-    fn an_exiled_node_hears_its_clients_again_before_its_peers() {
-        let scenario = crate::resolve::load("raft/two-operations", &[]).expect("a scenario").scenario;
-        let (from, until) = (SimDuration::ZERO, scenario.run.duration);
-        let chaos = Chaos { aims: &Aims::default(), servers: None, from, until, hop: SimDuration::ms(1) };
-        for seed in 0..8 {
-            let mut trial = Trial::new(scenario.clone(), seed);
-            let plan = chaos.exiles(System::StateMachines, &mut Rng::from_key(seed));
-            plan.into_iter().for_each(|fault| trial.add_fault(fault));
-            let faults = trial.run().expect("a valid scenario").record.faults;
-            let of_line = |line| faults.iter().filter(move |fault| fault.line == line);
-            let pairs = Vec::from_iter(of_line(0).zip(of_line(1)));
-            assert!(!pairs.is_empty() && pairs[0].1.end() < pairs[0].0.end());
-            assert!(pairs.iter().all(|(cut, alone)| (cut.at, &cut.targets) == (alone.at, &alone.targets)));
-        }
-    }
+/// The timeouts of an application are longer than those of a protocol.
+fn scale(system: System) -> SimDuration {
+    SimDuration::ms(if system.has_sockets() { 10 } else { 1 })
 }

@@ -96,6 +96,7 @@ fn name(fault: TriedFault) -> &'static str {
         TriedFault::Delay => "delay",
         TriedFault::Loss => "loss",
         TriedFault::Duplicate => "duplicate",
+        TriedFault::SlowDisk => "slow disk",
         TriedFault::Hold => "hold",
         TriedFault::Reset => "reset",
         TriedFault::FailedSync => "failed sync",

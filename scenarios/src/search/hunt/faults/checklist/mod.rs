@@ -40,6 +40,8 @@ enum GroupAction {
     CrashAtSync,
     /// The same, and a power loss soon after the recovery.
     CrashTwice,
+    /// Stops one node, and disturbs it or another while it catches up.
+    Interrupted,
     /// Kills one node several times in a row.
     Flap,
     /// Delays the messages of one node for the rest of the fault phase.
@@ -122,6 +124,13 @@ impl Checklist {
 
     /// Draws the items of a run after the first pass.
     pub(in crate::search::hunt) fn draw(&self, rng: &mut Rng) -> Vec<Item> {
+        // A recovery is short, so it takes many tries to hit one.
+        if rng.chance(0.4) {
+            let is_recovery =
+                |item: &&Item| matches!(item.action, Action::Group(_, GroupAction::Interrupted));
+            let recoveries = Vec::from_iter(self.items.iter().filter(is_recovery));
+            return (1..ITEMS_MAX).filter_map(|_| one_of(&recoveries, rng).copied().cloned()).collect();
+        }
         (0..=rng.below(ITEMS_MAX as u64)).filter_map(|_| self.draw_one(&|_| true, rng)).collect()
     }
 
@@ -158,6 +167,7 @@ fn of_group(group: &Group, survey: &Survey) -> Vec<Item> {
         add(GroupAction::One(fault), Length::Long);
     }
     add(GroupAction::Slow, Length::Brief);
+    add(GroupAction::Interrupted, Length::Middle);
     if group.survives(&Fault::Restart) {
         add(GroupAction::One(Fault::Restart), Length::Brief);
         add(GroupAction::One(Fault::Restart), Length::Long);

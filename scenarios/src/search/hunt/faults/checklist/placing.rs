@@ -106,9 +106,10 @@ impl Placer<'_> {
                 };
                 let at =
                     (at + wait + SimDuration(1)).min(SimDuration(scenario.run.duration.0 - length.0).max(at));
-                self.on_group(action, target, (at, length), rng)
-                    .into_iter()
-                    .for_each(|line| trial.add_fault(line));
+                let end = scenario.run.duration;
+                let mut lines = self.on_group(action, target, (at, length), hop(scenario), rng);
+                lines.retain(|line| !matches!(line.when, Trigger::At(at) if at > end));
+                lines.into_iter().for_each(|line| trial.add_fault(line));
             }
             (Action::Link(_, action), Some(occasion)) => self.on_link(*action, occasion, (at, length), trial),
             (Action::Link(..), None) => {}
@@ -144,6 +145,7 @@ impl Placer<'_> {
         action: &GroupAction,
         target: Target,
         (at, length): (SimDuration, SimDuration),
+        hop: SimDuration,
         rng: &mut Rng,
     ) -> Vec<PlannedFault> {
         let once = |fault: Fault| PlannedFault::new(Trigger::At(at), target.clone(), fault).lasting(length);
@@ -161,6 +163,12 @@ impl Placer<'_> {
                     once(if rng.chance(0.5) { KILL } else { POWER_LOSS }),
                     PlannedFault { when, ..once(POWER_LOSS) },
                 ]
+            }
+            GroupAction::Interrupted => {
+                let mut groups = self.permissions.groups.iter().filter(|group| group.may_be(&target));
+                let may_stop = groups.all(|group| group.survives(&Fault::Restart));
+                let stop = if may_stop && rng.chance(0.75) { POWER_LOSS } else { Fault::Pause };
+                vec![once(stop), self.interruption(at + length, hop, rng)]
             }
             GroupAction::Flap => {
                 let gap =
@@ -193,6 +201,14 @@ impl Placer<'_> {
                 [own].into_iter().chain(is_latent.then_some(crash)).collect()
             }
         }
+    }
+
+    /// Generates a fault that comes a few messages after a node is back.
+    fn interruption(&self, back: SimDuration, hop: SimDuration, rng: &mut Rng) -> PlannedFault {
+        let hop = hop.max(SimDuration::us(100));
+        let when = Trigger::At(back + duration(hop.times(0.5), hop.times(32.0), rng));
+        let fault = if rng.chance(0.75) { POWER_LOSS } else { Fault::partition(PartitionShape::Isolate) };
+        PlannedFault::new(when, Target::One, fault).lasting(self.length(Length::Brief, rng).times(4.0))
     }
 
     fn on_link(
