@@ -87,7 +87,7 @@ async fn journal() -> sim::Result {
         file.write_all(&RECORD).await?;
         file.flush().await?;
         file.sync_data().await?;
-        sleep(Duration::from_millis(100)).await;
+        sleep(Duration::from_millis(40)).await;
     }
 }
 
@@ -105,7 +105,7 @@ fn a_hunt_tears_one_write_after_another_in_the_group_that_permits_it() {
         test.set(format!(
             r#"faults=[(when: At("50ms"), target: Nodes(["{torn}"]), fault: Crash(Torn), duration: "1ms")]"#
         ))
-        .seeds(96)
+        .seeds(144)
     };
     test("other").hunt();
     let failure = catch_unwind(|| test("journal").hunt()).expect_err("the hunt finds the bug");

@@ -149,6 +149,9 @@ fn a_panic_is_a_failure_of_a_hunt_and_its_capsule_works_everywhere() {
     let story = project.squall(0, &["diagnose", "small.capsule"]).0;
     assert_has(&story, &[&format!("panic: {line}: "), "n0 restarts", "n0 panics: ", ": needed"]);
 
+    let story = project.json(0, &["diagnose", "faulty.ron", "--set", "model.Faulty.mistake=Boot"]);
+    assert_has(&story["causes"].to_string(), &["Without an injected fault, n0 panics: no boot"]);
+
     let text = small["capsule"].as_str().expect("a capsule");
     assert_has(&failure(|| check_capsule::<Faulty>(text)), &[&line, "is broken"]);
     check_capsule::<Faulty>(&text.replace("mistake: Restart", "mistake: Sound"));

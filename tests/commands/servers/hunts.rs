@@ -89,9 +89,10 @@ fn a_fault_that_has_not_fired_permits_no_kill_of_another_group() {
 #[test]
 fn an_endless_driver_hides_no_stuck_one() {
     let Some(project) = Project::new("endless") else { return };
+    project.write("server.sh", "set_up; sleep 9999");
     project.write("main/parallel_driver_a", "say always true true holds; sleep 9999");
     project.write("main/parallel_driver_b", "[ -e /tmp/again ] && sleep 9999; : > /tmp/again");
-    let sets = ["run.recovery=301s", "model.antithesis.parallel=64"];
+    let sets = ["run.recovery=301s", "model.antithesis=(start: 1s, gap: 50ms, parallel: 64)"];
     project.says("run file.ron", &sets, 1, &["parallel_driver_b is stuck"]);
     let ignores = r#"model.ignored=["Command: main/parallel_driver_b is stuck"]"#;
     project.says("run file.ron", &[sets[0], sets[1], ignores], 1, &["parallel_driver_a is stuck"]);

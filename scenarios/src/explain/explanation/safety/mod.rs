@@ -118,12 +118,14 @@ impl<'a> Story<'a> {
         }
         if self.subject.symptom == Symptom::Panic {
             let node = self.record.name_of(violation.node);
-            self.add(
-                Rank::Key,
-                Kind::Violation,
-                format!("{node} panics: {}", violation.detail),
-                &[run.last()],
-            );
+            let mut text = format!("{node} panics: {}", violation.detail);
+            // Nothing has led to it but the node's ordinary work.
+            let is_alone = self.record.effective_faults().next().is_none()
+                && self.drafts.iter().all(|draft| draft.rank != Rank::Cause);
+            if is_alone {
+                text.insert_str(0, "Without an injected fault, ");
+            }
+            self.add(if is_alone { Rank::Cause } else { Rank::Key }, Kind::Violation, text, &[run.last()]);
             let down = run.lines.iter().rfind(|line| line.is_down() && line.who.id == violation.node)?;
             self.add(Rank::Event, Kind::Heal, format!("{node} restarts"), &[self.restart_after(down)?]);
         }

@@ -83,6 +83,15 @@ impl Item {
     }
 }
 
+impl GroupAction {
+    fn needs_sync(&self) -> bool {
+        match self {
+            GroupAction::Other(line) => matches!(line.fault, Fault::SyncFails(_) | Fault::DiskFull),
+            _ => matches!(self, GroupAction::CrashAtSync | GroupAction::CrashTwice),
+        }
+    }
+}
+
 impl Checklist {
     pub(in crate::search::hunt) fn new(
         system: System,

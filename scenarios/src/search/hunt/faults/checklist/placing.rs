@@ -65,7 +65,7 @@ impl Placer<'_> {
 
     fn occasion(&self, item: &Item, rng: &mut Rng) -> Option<Occasion> {
         let is_wanted = |peer, activity| match &item.action {
-            Action::Group(group, GroupAction::CrashAtSync | GroupAction::CrashTwice) => {
+            Action::Group(group, action) if action.needs_sync() && self.survey.syncs(group) => {
                 self.survey.group(peer) == group && activity == Activity::Syncs
             }
             Action::Group(group, _) => self.survey.group(peer) == group,
@@ -104,8 +104,12 @@ impl Placer<'_> {
                 } else {
                     rounded(hop(scenario).times(2.0 * rng.unit()))
                 };
-                let at =
-                    (at + wait + SimDuration(1)).min(SimDuration(scenario.run.duration.0 - length.0).max(at));
+                let at = match action {
+                    // It must be in force when the sync begins.
+                    GroupAction::Other(_) if action.needs_sync() => SimDuration(at.0.saturating_sub(1)),
+                    _ => (at + wait + SimDuration(1))
+                        .min(SimDuration(scenario.run.duration.0 - length.0).max(at)),
+                };
                 let end = scenario.run.duration;
                 let mut lines = self.on_group(action, target, (at, length), hop(scenario), rng);
                 lines.retain(|line| !matches!(line.when, Trigger::At(at) if at > end));
