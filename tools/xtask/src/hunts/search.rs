@@ -65,10 +65,8 @@ impl Search<'_> {
 
     fn fails(&self, case: &Case, witness: &Witness) -> Result<bool> {
         if case.kind == "async" {
-            let mut command = Command::new(self.built.join(&case.system));
-            command.args(["run", &case.bug, "1"]).args(&witness.set);
-            command.env("SQUALL_SEED", witness.seed.to_string());
-            let (_, stderr, _) = metered(&mut command, |_, stderr| panic_in(stderr).is_some())?;
+            let mut command = self.test_command("run", case, Some(witness.seed), 1);
+            let (_, stderr, _) = metered(command.args(&witness.set), |_, stderr| panic_in(stderr).is_some())?;
             return Ok(failure_of_test(&stderr)?.is_some());
         }
         let mut command = self.command("run", case, witness.seed);
@@ -93,6 +91,13 @@ impl Search<'_> {
         command
     }
 
+    fn test_command(&self, verb: &str, case: &Case, seed: Option<u64>, runs: u64) -> Command {
+        let mut command = Command::new(self.built.join(&case.system));
+        command.args([verb, &case.bug, &runs.to_string()]);
+        command.env("RAYON_NUM_THREADS", "1").envs(seed.map(|seed| ("SQUALL_SEED", seed.to_string())));
+        command
+    }
+
     fn hunt(&self, case: &Case, seed: u64, folder: &Path) -> Result<Searched> {
         let mut command = self.command("hunt", case, seed);
         command.args(["--first", "--json", "--jobs=1", &format!("--runs={RUNS_MAX}")]);
@@ -114,9 +119,7 @@ impl Search<'_> {
 
     /// Hunts from `seed`, or runs plain seeds without one. Stops before the test shrinks its failure.
     fn test(&self, case: &Case, seed: Option<u64>, runs: u64) -> Result<Searched> {
-        let mut command = Command::new(self.built.join(&case.system));
-        command.args([if seed.is_some() { "hunt" } else { "run" }, &case.bug, &runs.to_string()]);
-        command.env("RAYON_NUM_THREADS", "1").envs(seed.map(|seed| ("SQUALL_SEED", seed.to_string())));
+        let mut command = self.test_command(if seed.is_some() { "hunt" } else { "run" }, case, seed, runs);
         let (_, stderr, cpu_seconds) = metered(&mut command, |seconds, stderr| {
             seed.is_some() && seconds >= self.options.budget || panic_in(stderr).is_some()
         })?;
