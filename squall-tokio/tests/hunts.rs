@@ -81,6 +81,7 @@ async fn journal() -> sim::Result {
     const RECORD: [u8; 2048] = [1; 2048];
     let mut file = OpenOptions::new().create(true).append(true).open("/log").await?;
     File::open("/").await?.sync_all().await?;
+    file.set_len(file.metadata().await?.len().next_multiple_of(RECORD.len() as u64)).await?;
     let torn = fs::read("/log").await?.chunks(RECORD.len()).filter(|record| **record != RECORD).count();
     assert!(torn <= 3, "many torn records");
     loop {
