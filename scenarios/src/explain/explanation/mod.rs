@@ -151,5 +151,6 @@ pub fn narrate(
     story.add_races();
     story.add_actions();
     story.add_settings();
+    story.add_plain_panic();
     story.finish()
 }

@@ -118,18 +118,30 @@ impl<'a> Story<'a> {
         }
         if self.subject.symptom == Symptom::Panic {
             let node = self.record.name_of(violation.node);
-            let mut text = format!("{node} panics: {}", violation.detail);
-            // Nothing has led to it but the node's ordinary work.
-            let is_alone = self.record.effective_faults().next().is_none()
-                && self.drafts.iter().all(|draft| draft.rank != Rank::Cause);
-            if is_alone {
-                text.insert_str(0, "Without an injected fault, ");
-            }
-            self.add(if is_alone { Rank::Cause } else { Rank::Key }, Kind::Violation, text, &[run.last()]);
+            self.add(
+                Rank::Key,
+                Kind::Violation,
+                format!("{node} panics: {}", violation.detail),
+                &[run.last()],
+            );
             let down = run.lines.iter().rfind(|line| line.is_down() && line.who.id == violation.node)?;
             self.add(Rank::Event, Kind::Heal, format!("{node} restarts"), &[self.restart_after(down)?]);
         }
         Some(())
+    }
+
+    /// Says so if the clients' ordinary load was enough for a panic, and nothing else explains it.
+    pub fn add_plain_panic(&mut self) {
+        let is_plain =
+            !self.run.scenario.clients.is_empty() && self.record.effective_faults().next().is_none();
+        if self.subject.symptom == Symptom::Panic
+            && is_plain
+            && self.below(1) == Rank::Cause
+            && let Some(panic) = self.drafts.iter_mut().find(|draft| draft.finding.kind == Kind::Violation)
+        {
+            panic.rank = Rank::Cause;
+            panic.finding.text.insert_str(0, "Without an injected fault, ");
+        }
     }
 
     /// Adds the rare marks of the anomaly's time. For a violated invariant, these are the marks of its node.
