@@ -53,8 +53,12 @@ fn delay_of(scenario: &Scenario, fault: &Injection) -> SimDuration {
     let Some(FaultParameters::Planned(fault)) = &fault.parameters else { return SimDuration::ZERO };
     let mean = |delay: &Distribution| delay.mean().unwrap_or_default();
     match fault {
-        Fault::Delay(Distribution::Fixed(by)) | Fault::Reorder { by, .. } => *by,
-        // This covers 99% of the messages on a hunt's rough network.
+        Fault::Delay(Distribution::Fixed(by) | Distribution::Uniform { max: by, .. })
+        | Fault::Reorder { by, .. } => *by,
+        Fault::Delay(Distribution::Quantiles(points)) => {
+            points.last().map_or(SimDuration::ZERO, |last| last.1)
+        }
+        // Only the scenario's own faults have a delay without a bound.
         Fault::Delay(delay) => mean(delay).times(10.0),
         // One sync may wait for another.
         Fault::SlowDisk { factor } => mean(&scenario.cluster.disk.sync).times(4.0 * factor),

@@ -46,6 +46,11 @@ impl<'a> Chaos<'a> {
         SimDuration(self.until.0.saturating_sub(self.from.0)).max(SimDuration::ms(1))
     }
 
+    pub(super) fn sometime(&self, rng: &mut Rng) -> SimDuration {
+        let span = self.until.0.saturating_sub(self.from.0).max(1);
+        rounded(self.from + SimDuration(rng.below(span))).max(self.from)
+    }
+
     /// Generates a few faults. Few at a time, so that one kind does not mask another (swarm testing).
     pub(in crate::search::hunt) fn plan(&self, rng: &mut Rng) -> Vec<PlannedFault> {
         let mut plan: Vec<_> = (0..=rng.below(FAULTS_MAX)).map(|_| self.fault(rng)).collect();
@@ -139,8 +144,7 @@ impl<'a> Chaos<'a> {
     }
 
     fn trigger(&self, rng: &mut Rng) -> Trigger {
-        let span = self.until.0.saturating_sub(self.from.0);
-        let sometime = rounded(SimDuration(self.from.0 + rng.below(span.max(1)))).max(self.from);
+        let sometime = self.sometime(rng);
         match rng.below(20) {
             0 => Trigger::At(sometime),
             1 | 2 => {

@@ -154,11 +154,6 @@ impl Chaos<'_> {
         let gap = Distribution::Uniform { min: rounded(lasts.times(1.1)), max: rounded(lasts.times(2.0)) };
         Trigger::Every { gap, from: self.from, until: None }
     }
-
-    fn sometime(&self, rng: &mut Rng) -> SimDuration {
-        let span = self.until.0.saturating_sub(self.from.0).max(1);
-        rounded(self.from + SimDuration(rng.below(span))).max(self.from)
-    }
 }
 
 fn downtime(rng: &mut Rng) -> SimDuration {
