@@ -115,6 +115,7 @@ impl Tried {
                 (F::Delay, has_links),
                 (F::Loss, has_links),
                 (F::Duplicate, has_links),
+                (F::SlowDisk, survey.syncs(&group.name)),
                 (F::Hold, has_streams && system == System::Servers),
                 (F::Reset, has_streams),
             ];
