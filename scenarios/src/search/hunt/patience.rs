@@ -40,8 +40,10 @@ pub(super) fn extend(
     let undecided = results.filter(|(_, result)| matches!(result.verdict, Verdict::Unknown(_)));
     let held =
         if trial.has_added_faults { longest_delay(scenario, &outcome.record) } else { SimDuration::ZERO };
-    let deadlines =
-        undecided.filter_map(|(check, _)| deadline(check)).map(|after| after.saturating_add(held));
+    // A custom check keeps its deadline to itself, so it gets back the time that delayed messages took from it.
+    let custom = |check| (matches!(check, &CheckSpec::Own(_)) && held > SimDuration::ZERO).then_some(held);
+    let deadlines = undecided
+        .filter_map(|(check, _)| deadline(check).map(|after| after.saturating_add(held)).or(custom(check)));
     let needed = deadlines.chain(not_ready).chain(of_test).max();
     let has_ended = outcome.record.violation.is_some();
     let mut longer =
