@@ -59,8 +59,8 @@ pub fn run(sh: &Shell, options: &Options) -> Result<()> {
         Some(folder) => std::path::absolute(folder)?,
         None => {
             let _folder = sh.push_dir(CRATE);
-            cmd!(sh, "cargo build --locked --target-dir target").run()?;
-            project::root().join(CRATE).join("target/debug")
+            cmd!(sh, "cargo build --release --locked --target-dir target").run()?;
+            project::root().join(CRATE).join("target/release")
         }
     };
     let search = Search { squall: project::given_or_built_binary(sh)?, built, options };

@@ -25,6 +25,8 @@ pub struct Searched {
     pub failure: Option<String>,
     /// Up to the failure. An async test does not say.
     pub runs: Option<u64>,
+    /// That of the failing run. An async test does not say.
+    pub strategy: Option<String>,
     pub cpu_seconds: f64,
 }
 
@@ -101,6 +103,8 @@ impl Search<'_> {
     fn hunt(&self, case: &Case, seed: u64, folder: &Path) -> Result<Searched> {
         let mut command = self.command("hunt", case, seed);
         command.args(["--first", "--json", "--jobs=1", &format!("--runs={RUNS_MAX}")]);
+        let out = tempfile::tempdir()?;
+        command.arg("--out").arg(out.path());
         command.args(self.options.by.iter().map(|by| format!("--by={by}")));
         command.current_dir(folder).env("SQUALL_PROGRESS", "json");
         let (stdout, stderr, cpu_seconds) = metered(&mut command, |seconds, stderr| {
@@ -113,6 +117,7 @@ impl Search<'_> {
         Ok(Searched {
             failure: first["anomaly"].as_str().map(String::from),
             runs: first["first"].as_u64().or(Some(runs)),
+            strategy: failing_strategy(&fs::read_to_string(out.path().join("runs.csv"))?),
             cpu_seconds,
         })
     }
@@ -123,8 +128,17 @@ impl Search<'_> {
         let (_, stderr, cpu_seconds) = metered(&mut command, |seconds, stderr| {
             seed.is_some() && seconds >= self.options.budget || panic_in(stderr).is_some()
         })?;
-        Ok(Searched { failure: failure_of_test(&stderr)?, runs: None, cpu_seconds })
+        Ok(Searched { failure: failure_of_test(&stderr)?, runs: None, strategy: None, cpu_seconds })
     }
+}
+
+/// Returns the strategy of the first failing run in a hunt's `runs.csv`. No cell before it has a comma.
+fn failing_strategy(table: &str) -> Option<String> {
+    let mut rows = table.lines().map(|line| Vec::from_iter(line.split(',')));
+    let header = rows.next()?;
+    let column = |name| header.iter().position(|cell| *cell == name);
+    let (verdict, strategy) = (column("verdict")?, column("strategy")?);
+    Some(rows.find(|row| row.get(verdict) == Some(&"fail"))?.get(strategy)?.to_string())
 }
 
 fn panic_in(stderr: &str) -> Option<&str> {
@@ -152,6 +166,17 @@ fn metered(command: &mut Command, is_enough: impl Fn(f64, &str) -> bool) -> Resu
 impl fmt::Display for Searched {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let runs = self.runs.map_or(String::new(), |runs| format!(", {runs} runs"));
-        write!(f, "{:.1} s{runs}: {}", self.cpu_seconds, self.failure.as_deref().unwrap_or("no failure"))
+        let by = self.strategy.as_ref().map_or(String::new(), |strategy| format!(", by {strategy}"));
+        write!(f, "{:.1} s{runs}{by}: {}", self.cpu_seconds, self.failure.as_deref().unwrap_or("no failure"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_first_failing_run_names_the_strategy() {
+        let table = "verdict,run,strategy\npass,1,seeds\nfail,2,rough\nfail,3,chaos\n";
+        assert_eq!(super::failing_strategy(table).as_deref(), Some("rough"));
+        assert_eq!(super::failing_strategy("verdict,run,strategy\npass,1,seeds\n"), None);
     }
 }
