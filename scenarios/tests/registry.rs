@@ -5,8 +5,6 @@
 mod knobs;
 #[path = "registry/own_loop.rs"]
 mod own_loop;
-#[path = "registry/patience.rs"]
-mod patience;
 #[path = "registry/workloads.rs"]
 mod workloads;
 

@@ -44,7 +44,7 @@ fn a_replica_that_a_hunt_cuts_off_for_longer_than_the_deadline_is_no_failure() {
 
 #[test]
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
-fn messages_that_a_hunt_has_delayed_on_an_ordered_link_get_their_time() {
+fn messages_that_a_hunt_has_delayed_on_an_ordered_link_miss_no_deadline() {
     let loaded = eventual(&[
         "network.link.in_order=true",
         "checks+=Agrees(1s)",

@@ -11,7 +11,6 @@ use sim_core::{SimDuration, Time, Value};
 use super::trial::{Trial, without_bulk};
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::runner::caveats::Caveat;
-use crate::runner::deadlines::longest_delay;
 use crate::runner::verdicts::program;
 use crate::runner::{CheckResult, Outcome};
 
@@ -38,13 +37,7 @@ pub(super) fn extend(
         .map(|(rest, _)| rest.limit);
     let results = scenario.all_checks().zip(&outcome.checks);
     let undecided = results.filter(|(_, result)| matches!(result.verdict, Verdict::Unknown(_)));
-    let held =
-        if trial.has_added_faults { longest_delay(scenario, &outcome.record) } else { SimDuration::ZERO };
-    // A custom check keeps its deadline to itself, so it gets back the time that delayed messages took from it.
-    let custom = |check| (matches!(check, &CheckSpec::Own(_)) && held > SimDuration::ZERO).then_some(held);
-    let deadlines = undecided
-        .filter_map(|(check, _)| deadline(check).map(|after| after.saturating_add(held)).or(custom(check)));
-    let needed = deadlines.chain(not_ready).chain(of_test).max();
+    let needed = undecided.filter_map(|(check, _)| deadline(check)).chain(not_ready).chain(of_test).max();
     let has_ended = outcome.record.violation.is_some();
     let mut longer =
         needed.filter(|_| !has_ended).and_then(|needed| with_more_time((trial, outcome), needed, true));

@@ -4,15 +4,13 @@ use sim_core::__private::{Fault, PlannedFault, Trigger};
 use sim_core::{Distribution, Ratio, Rng, SimDuration, Target};
 
 use super::chaos::Chaos;
-use crate::search::hunt::draws::{duration, log_uniform, one_of, rounded};
+use crate::search::hunt::draws::{duration, log_uniform, one_of};
 use crate::search::hunt::permissions::Permissions;
 use crate::search::hunt::survey::Survey;
 use crate::search::hunt::system::System;
 
-/// Quantiles of a rough latency, in medians. They follow a log-normal with sigma 1.5, but end, so that a check's deadline
-/// can wait for the last message.
-const SPREAD: [(f64, f64); 6] =
-    [(0.0, 0.0), (0.5, 1.0), (0.75, 2.75), (0.9, 7.0), (0.97, 17.0), (0.995, 40.0)];
+/// The spread of a rough latency. One message in sixteen takes ten times the median.
+const SIGMA: f64 = 1.5;
 
 impl Chaos<'_> {
     /// Makes the links delay, lose and duplicate messages.
@@ -50,10 +48,7 @@ impl Chaos<'_> {
     fn rough_latency(&self, system: System, rng: &mut Rng) -> Distribution {
         let shortest = self.hop.max(scale(system));
         let longest = self.timeout(rng).times(0.25).max(shortest.times(4.0)).max(scale(system).times(30.0));
-        let median = duration(shortest, longest, rng);
-        let point =
-            |(share, factor): &(f64, f64)| Some((Ratio::new(*share)?, rounded(median.times(*factor))));
-        Distribution::Quantiles(SPREAD.iter().filter_map(point).collect())
+        Distribution::LogNormal { median: duration(shortest, longest, rng), sigma: SIGMA }
     }
 
     /// Makes the syncs of one group so slow that retries and crashes fall into them. `sync` is their usual time.
