@@ -99,6 +99,19 @@ fn an_endless_driver_hides_no_stuck_one() {
 }
 
 #[test]
+fn the_time_that_a_hunt_gives_a_slow_driver_fails_no_endless_one() {
+    let Some(project) = Project::new("endless-hunt") else { return };
+    project.write("server.sh", "set_up; sleep 9999");
+    project.write("main/parallel_driver_a", "say always true true holds; sleep 9999");
+    let sets = ["model.antithesis=(start: 1s, gap: 50ms, parallel: 64)"];
+    for (rest, status, text) in [(100, 0, "4 runs"), (9999, 1, "parallel_driver_b is stuck")] {
+        project
+            .write("main/parallel_driver_b", &format!("[ -e /tmp/again ] && sleep {rest}; : > /tmp/again"));
+        project.says("hunt file.ron --by seeds --runs 4 --out found", &sets, status, &[text]);
+    }
+}
+
+#[test]
 fn a_server_that_cannot_start_ends_the_hunt() {
     let Some(project) = Project::new("no-start") else { return };
     project.write("server.sh", "echo no library >&2; exit 127");

@@ -19,19 +19,25 @@ pub(crate) fn broken(scenario: &Scenario, record: &Record) -> Option<CheckResult
     result_of(scenario, record.violation.as_ref()?)
 }
 
-/// Returns a run's first unfinished test command, and its result once it counts as stuck.
-pub(crate) fn unfinished(scenario: &Scenario, record: &Record) -> Option<(Unfinished, CheckResult)> {
-    let model = scenario.model.external()?;
-    let mut commands = model.unfinished(record).into_iter();
-    let rest = commands.find(|rest| !model.ignored().1.contains(&rest.violation.property))?;
-    let result = result_of(scenario, &rest.violation)?;
-    let is_excused = result.name == CHECK && rest.may_be_endless || has_damage(scenario, record);
-    (!is_excused).then_some((rest, result))
+/// Returns a run's unfinished test commands, each with its result once it counts as stuck.
+pub(crate) fn unfinished<'r>(
+    scenario: &'r Scenario,
+    record: &'r Record,
+) -> impl Iterator<Item = (Unfinished, CheckResult)> + 'r {
+    let commands = scenario.model.external().into_iter().flat_map(|model| {
+        let is_judged = move |rest: &Unfinished| !model.ignored().1.contains(&rest.violation.property);
+        model.unfinished(record).into_iter().filter(is_judged)
+    });
+    commands.filter_map(|rest| {
+        let result = result_of(scenario, &rest.violation)?;
+        let is_excused = result.name == CHECK && rest.may_be_endless || has_damage(scenario, record);
+        (!is_excused).then_some((rest, result))
+    })
 }
 
 /// Returns the failure of a test command that has had enough time.
 pub(crate) fn stuck(scenario: &Scenario, record: &Record) -> Option<CheckResult> {
-    let (rest, result) = unfinished(scenario, record)?;
+    let (rest, result) = unfinished(scenario, record).next()?;
     (record.ended.since(record.healed?) >= rest.limit).then_some(result)
 }
 

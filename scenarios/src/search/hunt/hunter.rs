@@ -26,7 +26,6 @@ use crate::format::validated::ValidScenario;
 use crate::runner::knobs::Knobs;
 use crate::runner::verdicts::program::ignorable;
 use crate::runner::{Outcome, panics, run_observed};
-use crate::search::hidden::ignoring;
 
 /// Number of added faults and changes from which a run is not continued.
 const ADDED_MAX: usize = 12;
@@ -163,12 +162,7 @@ impl<'a> Hunter<'a> {
     /// Generates a run of the current round.
     pub(super) fn trial(&self, task: &Task) -> Trial {
         let mut trial = self.planner.trial(task, &self.found.tried);
-        if let Some(line) = ignoring(&trial.scenario, &self.ignored)
-            && let Ok(patient) =
-                ValidScenario::embedded(&self.loaded.name, &trial.scenario.to_text(), &[line])
-        {
-            trial.scenario.model = patient.scenario.model;
-        }
+        trial.ignore(&self.ignored);
         trial
     }
 

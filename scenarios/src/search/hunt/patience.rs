@@ -1,6 +1,7 @@
 //! Gives a run more time before a hunt judges it. Random faults may delay a sound system for longer than the scenario
 //! planned, and may last until its final reads.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use checks::__private::is_lateness;
@@ -20,21 +21,19 @@ const IDLE_WAIT: SimDuration = SimDuration::secs(600);
 const BUSY_WAIT: SimDuration = SimDuration::secs(60);
 
 /// Repeats a run with a longer quiet period if it has no verdict yet, or is only late. Returns the longest run made.
-/// `marks` are those of earlier runs. A test command that none of them has finished may be endless by design.
+/// `marks` are those of earlier runs.
 pub(super) fn extend(
     base: &Scenario,
     marks: &BTreeSet<String>,
     trial: &Trial,
     outcome: &Outcome,
 ) -> Option<(Trial, Outcome)> {
-    let scenario = &trial.scenario;
+    let (trial, of_test) = without_endless_commands(marks, trial, outcome);
+    let (trial, scenario) = (trial.as_ref(), &trial.scenario);
     let not_ready = outcome.caveats.iter().find_map(|caveat| match caveat {
         Caveat::NotReady { limit_ns, .. } => Some(SimDuration(*limit_ns)),
         _ => None,
     });
-    let of_test = program::unfinished(scenario, &outcome.record)
-        .filter(|(rest, _)| rest.success_mark.as_ref().is_none_or(|mark| marks.contains(mark)))
-        .map(|(rest, _)| rest.limit);
     let results = scenario.all_checks().zip(&outcome.checks);
     let undecided = results.filter(|(_, result)| matches!(result.verdict, Verdict::Unknown(_)));
     let needed = undecided.filter_map(|(check, _)| deadline(check)).chain(not_ready).chain(of_test).max();
@@ -58,6 +57,24 @@ pub(super) fn extend(
         longer.iter_mut().for_each(|run| confirm_liveness(base, run));
     }
     longer
+}
+
+/// Returns the run to lengthen, and the time that its unfinished test commands need. A command that no run has finished
+/// may be endless by design, so more time must not make it fail.
+fn without_endless_commands<'t>(
+    marks: &BTreeSet<String>,
+    trial: &'t Trial,
+    Outcome { record, .. }: &Outcome,
+) -> (Cow<'t, Trial>, Option<SimDuration>) {
+    let has_finished = |mark: &String| marks.contains(mark) || record.marks.contains_key(mark);
+    let (finite, endless): (Vec<_>, Vec<_>) = program::unfinished(&trial.scenario, record)
+        .map(|(command, _)| command)
+        .partition(|command| command.success_mark.as_ref().is_none_or(has_finished));
+    let mut trial = Cow::Borrowed(trial);
+    if !endless.is_empty() && program::stuck(&trial.scenario, record).is_none() {
+        trial.to_mut().ignore(&endless.into_iter().map(|command| command.violation.property).collect());
+    }
+    (trial, finite.iter().map(|command| command.limit).max())
 }
 
 /// Returns whether `result` belongs to one of the scenario's liveness checks.
@@ -131,8 +148,8 @@ fn with_more_time(
     keeps_load: bool,
 ) -> Option<(Trial, Outcome)> {
     let mut longer = trial.clone();
-    let is_starting =
-        first.record.unready.is_some() && program::unfinished(&trial.scenario, &first.record).is_none();
+    let is_starting = first.record.unready.is_some()
+        && program::unfinished(&trial.scenario, &first.record).next().is_none();
     if is_starting
         || trial.has_added_faults && trial.scenario.all_checks().any(|check| check.promise().is_some())
     {

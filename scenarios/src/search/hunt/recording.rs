@@ -62,7 +62,7 @@ impl Hunt {
         // If the run hit a limit, the result that reports the limit is last, after the scenario's checks.
         let is_reason = |check: &&CheckResult| is_unknown(check) && decides_nothing;
         let reason = outcome.checks.iter().rfind(is_reason);
-        let is_unfinished = unfinished(&trial.scenario, &outcome.record).is_some()
+        let is_unfinished = unfinished(&trial.scenario, &outcome.record).next().is_some()
             && !outcome.checks.iter().any(|check| check.verdict.is_fail());
         self.tried.add(&outcome.record, reason.is_none() && !is_unfinished);
         if let Some(last) = reason {

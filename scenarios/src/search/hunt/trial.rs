@@ -1,5 +1,7 @@
 //! One run of a hunt.
 
+use std::collections::BTreeSet;
+
 use sim_core::__private::{Change, PlannedFault};
 use sim_core::{Ratio, SimDuration};
 
@@ -14,6 +16,7 @@ use crate::runner::deadlines::count_from_last_fault;
 use crate::runner::failure_predicate::{failure_title, validation_error};
 use crate::runner::runtime::warmed;
 use crate::runner::{CheckResult, Outcome, interrupt, panics};
+use crate::search::hidden::ignoring;
 
 /// A scenario and seed to run.
 #[derive(Clone, Debug)]
@@ -60,6 +63,15 @@ impl Trial {
             self.scenario.changes.push(change);
         }
         self.has_added_faults = true;
+    }
+
+    /// Lets the run go past these failures of its processes.
+    pub(super) fn ignore(&mut self, failures: &BTreeSet<String>) {
+        if let Some(line) = ignoring(&self.scenario, failures)
+            && let Ok(patient) = ValidScenario::embedded("hunt", &self.scenario.to_text(), &[line])
+        {
+            self.scenario.model = patient.scenario.model;
+        }
     }
 
     /// Runs the trial. Returns an error if its scenario is invalid.
