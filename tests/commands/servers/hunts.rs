@@ -104,10 +104,11 @@ fn the_time_that_a_hunt_gives_a_slow_driver_fails_no_endless_one() {
     project.write("server.sh", "set_up; sleep 9999");
     project.write("main/parallel_driver_a", "say always true true holds; sleep 9999");
     let sets = ["model.antithesis=(start: 1s, gap: 50ms, parallel: 64)"];
-    for (rest, status, text) in [(100, 0, "4 runs"), (9999, 1, "parallel_driver_b is stuck")] {
+    // The exit code is 1 in both cases, because no run finishes the endless driver.
+    for (rest, text) in [(100, "0 kinds of failure"), (9999, "parallel_driver_b is stuck")] {
         project
             .write("main/parallel_driver_b", &format!("[ -e /tmp/again ] && sleep {rest}; : > /tmp/again"));
-        project.says("hunt file.ron --by seeds --runs 4 --out found", &sets, status, &[text]);
+        project.says("hunt file.ron --by seeds --runs 4 --out found", &sets, 1, &[text]);
     }
 }
 
