@@ -38,9 +38,7 @@ const TIMES: &str = "
 
 Some of those scenarios aim their faults, which requires knowing the bug. The hunts below start without any fault. Each
 cell has the CPU time until the hunt reported the bug, and the first run that showed it, with one entry for each seed.
-
-`default` mixes all strategies, and over half of its runs continue earlier ones from rare states and lines of the logs.
-`chaos` has only random faults, with the same triggers. One seed cannot show a small difference between the two.
+`default` mixes [all strategies](hunt.md#how-it-searches).
 ";
 
 const METHOD: &str = "
