@@ -230,7 +230,10 @@ fn an_exhaustive_search_loses_the_reply_to_a_client() {
 fn the_checklist_reaches_each_group_with_each_permitted_fault() {
     let found = rounds(&small(&[]), Some(Strategy::Checklist), false, 1);
     assert!(found.bugs.is_empty(), "{:?}", found.bugs);
-    for (fault, tries) in serde_json::json!(found.tried)["n"].as_object().expect("a row") {
+    let mut row = serde_json::json!(found.tried)["n"].as_object().expect("a row").clone();
+    let slow_disk = row.remove("slow_disk").expect("the nodes sync");
+    assert!(slow_disk["permitted"] == true && slow_disk["fired"] == 0, "only other strategies slow a disk");
+    for (fault, tries) in row {
         assert_eq!(tries["permitted"], tries["judged"] != 0, "{fault}");
     }
 }
