@@ -87,6 +87,17 @@ fn a_fault_that_has_not_fired_permits_no_kill_of_another_group() {
 }
 
 #[test]
+fn the_checklist_cuts_off_no_group_that_talks_to_nobody() {
+    let Some(project) = application("lone", "echo up; sleep 9999") else { return };
+    let hunt = json(&project.squall("hunt file.ron --by checklist --runs 12 --json", &[TWO_SERVERS]));
+    for group in ["db", "worker"] {
+        let tried = &hunt["tried"][group];
+        assert!(tried["pause"]["fired"].as_u64() > Some(0), "{hunt}");
+        assert!(tried["partition"].is_null() && tried["delay"].is_null(), "{hunt}");
+    }
+}
+
+#[test]
 fn an_endless_driver_hides_no_stuck_one() {
     let Some(project) = Project::new("endless") else { return };
     project.write("server.sh", "set_up; sleep 9999");

@@ -1,7 +1,6 @@
 //! Gives a run more time before a hunt judges it. Random faults may delay a sound system for longer than the scenario
 //! planned, and may last until its final reads.
 
-use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use checks::__private::is_lateness;
@@ -28,8 +27,13 @@ pub(super) fn extend(
     trial: &Trial,
     outcome: &Outcome,
 ) -> Option<(Trial, Outcome)> {
-    let (trial, of_test) = without_endless_commands(marks, trial, outcome);
-    let (trial, scenario) = (trial.as_ref(), &trial.scenario);
+    let scenario = &trial.scenario;
+    let (endless, of_test) = unfinished_commands(marks, scenario, outcome);
+    let repeat = |extra, keeps_load| {
+        let mut longer = trial.clone();
+        longer.ignore(&endless);
+        with_more_time(longer, outcome, extra, keeps_load)
+    };
     let not_ready = outcome.caveats.iter().find_map(|caveat| match caveat {
         Caveat::NotReady { limit_ns, .. } => Some(SimDuration(*limit_ns)),
         _ => None,
@@ -38,8 +42,7 @@ pub(super) fn extend(
     let undecided = results.filter(|(_, result)| matches!(result.verdict, Verdict::Unknown(_)));
     let needed = undecided.filter_map(|(check, _)| deadline(check)).chain(not_ready).chain(of_test).max();
     let has_ended = outcome.record.violation.is_some();
-    let mut longer =
-        needed.filter(|_| !has_ended).and_then(|needed| with_more_time((trial, outcome), needed, true));
+    let mut longer = needed.filter(|_| !has_ended).and_then(|needed| repeat(needed, true));
     // With only the scenario's own faults, its deadlines hold as they are.
     let late = late_checks(longer.as_ref().map_or(outcome, |(_, outcome)| outcome));
     if trial.has_added_faults && !late.is_empty() {
@@ -48,8 +51,7 @@ pub(super) fn extend(
         let deadlines = scenario.all_checks().filter_map(deadline).max().unwrap_or_default();
         // Most late runs need only a little longer.
         for extra in [deadlines.times(2.0), wait.saturating_add(deadlines.times(2.0))] {
-            longer = with_more_time((trial, outcome), extra.max(needed.unwrap_or_default()), keeps_load)
-                .or(longer);
+            longer = repeat(extra.max(needed.unwrap_or_default()), keeps_load).or(longer);
             if longer.as_ref().is_some_and(|(_, outcome)| late_checks(outcome).is_empty()) {
                 break;
             }
@@ -59,22 +61,22 @@ pub(super) fn extend(
     longer
 }
 
-/// Returns the run to lengthen, and the time that its unfinished test commands need. A command that no run has finished
-/// may be endless by design, so more time must not make it fail.
-fn without_endless_commands<'t>(
+/// Returns the failures that a longer run must ignore, and the time that the other unfinished test commands need. A
+/// command that no run has finished may be endless by design, so more time must not make it fail.
+fn unfinished_commands(
     marks: &BTreeSet<String>,
-    trial: &'t Trial,
+    scenario: &Scenario,
     Outcome { record, .. }: &Outcome,
-) -> (Cow<'t, Trial>, Option<SimDuration>) {
+) -> (BTreeSet<String>, Option<SimDuration>) {
     let has_finished = |mark: &String| marks.contains(mark) || record.marks.contains_key(mark);
-    let (finite, endless): (Vec<_>, Vec<_>) = program::unfinished(&trial.scenario, record)
+    let (finite, mut endless): (Vec<_>, Vec<_>) = program::unfinished(scenario, record)
         .map(|(command, _)| command)
         .partition(|command| command.success_mark.as_ref().is_none_or(has_finished));
-    let mut trial = Cow::Borrowed(trial);
-    if !endless.is_empty() && program::stuck(&trial.scenario, record).is_none() {
-        trial.to_mut().ignore(&endless.into_iter().map(|command| command.violation.property).collect());
+    if program::stuck(scenario, record).is_some() {
+        endless.clear();
     }
-    (trial, finite.iter().map(|command| command.limit).max())
+    let ignored = endless.into_iter().map(|command| command.violation.property).collect();
+    (ignored, finite.iter().map(|command| command.limit).max())
 }
 
 /// Returns whether `result` belongs to one of the scenario's liveness checks.
@@ -143,21 +145,21 @@ fn deadline(check: &CheckSpec) -> Option<SimDuration> {
 }
 
 fn with_more_time(
-    (trial, first): (&Trial, &Outcome),
+    mut trial: Trial,
+    first: &Outcome,
     extra: SimDuration,
     keeps_load: bool,
 ) -> Option<(Trial, Outcome)> {
-    let mut longer = trial.clone();
     let is_starting = first.record.unready.is_some()
         && program::unfinished(&trial.scenario, &first.record).next().is_none();
     if is_starting
         || trial.has_added_faults && trial.scenario.all_checks().any(|check| check.promise().is_some())
     {
-        run_to_the_end(&mut longer.scenario, first.record.ended);
+        run_to_the_end(&mut trial.scenario, first.record.ended);
     }
-    lengthen(&mut longer.scenario, extra, keeps_load, trial.has_added_faults);
-    let outcome = without_bulk(longer.run_judged().ok()?);
-    Some((longer, outcome))
+    lengthen(&mut trial.scenario, extra, keeps_load, trial.has_added_faults);
+    let outcome = without_bulk(trial.run_judged().ok()?);
+    Some((trial, outcome))
 }
 
 /// Removes the event that has stopped a run at `ended`. Restarted nodes repeat their marks, so it may come too early.

@@ -103,6 +103,16 @@ impl Survey {
         self.activities.keys().filter_map(|(peer, activity)| self.link(*peer, *activity)).collect()
     }
 
+    pub(super) fn has_links(&self, group: &str) -> bool {
+        self.links().iter().any(|link| link.from == group || link.to == group)
+    }
+
+    /// Returns whether a partition would stop a message of the group. It stops none of the clients.
+    pub(super) fn has_peers(&self, group: &str) -> bool {
+        let mut ends = self.links().into_iter().map(|link| [link.from, link.to]);
+        ends.any(|ends| ends.iter().any(|end| end == group) && ends.iter().all(|end| end != CLIENTS))
+    }
+
     pub(super) fn syncs(&self, group: &str) -> bool {
         self.activities
             .keys()

@@ -107,11 +107,11 @@ impl Tried {
         let mut tried = Tried::default();
         for group in &permissions.groups {
             let has_streams = links.iter().any(|link| link.is_stream && link.to == group.name);
-            let has_links = links.iter().any(|link| link.from == group.name || link.to == group.name);
+            let has_links = survey.has_links(&group.name);
             let possible = [
                 (F::Pause, true),
                 (F::Stall, system == System::Servers),
-                (F::Partition, has_links && permissions.nodes().nth(1).is_some()),
+                (F::Partition, survey.has_peers(&group.name)),
                 (F::Delay, has_links),
                 (F::Loss, has_links),
                 (F::Duplicate, has_links),

@@ -112,7 +112,12 @@ impl<'a> Bench<'a> {
             |anomaly: &&str| out.join(format!("{}.capsule", anomaly.to_lowercase().replace(' ', "-")));
         let has_find = || self.bug.anomalies.iter().map(capsule).any(|path| path.exists());
         let seconds = meter::run_until(&mut command, |seconds| seconds >= budget || has_find())?;
-        let document = document(&fs::read(stdout)?, &fs::read(stderr)?)?;
+        let stdout = fs::read(stdout)?;
+        // A hunt that is stopped within a long round has no result.
+        if stdout.is_empty() && seconds >= budget && !has_find() {
+            return Ok((json!({"runs": 0}), seconds));
+        }
+        let document = document(&stdout, &fs::read(stderr)?)?;
         let unjudged = document["unjudged"].as_object().into_iter().flatten();
         let unjudged: u64 = unjudged.filter_map(|(_, cause)| cause["runs"].as_u64()).sum();
         ensure!(

@@ -38,8 +38,7 @@ const TIMES: &str = "
 
 Some of those scenarios aim their faults, which requires knowing the bug. The hunts below start without any fault. Each
 cell has the CPU time until the hunt reported the bug, and the first run that showed it, with one entry for each seed.
-`default` mixes [all strategies](hunt.md#how-it-searches). Its long faults keep the whole load, so a round can take minutes.
-MariaDB's hunt was stopped in its first round.
+`default` mixes [all strategies](hunt.md#how-it-searches).
 ";
 
 const METHOD: &str = "

@@ -171,11 +171,14 @@ fn of_group(group: &Group, survey: &Survey) -> Vec<Item> {
     let mut add =
         |action, length| items.push(Item { action: Action::Group(group.name.clone(), action), length });
     let stops = [KILL, POWER_LOSS].into_iter().filter(|stop| group.survives(stop));
-    for fault in [Fault::Pause, Fault::partition(PartitionShape::Isolate)].into_iter().chain(stops) {
+    let partition = survey.has_peers(&group.name).then(|| Fault::partition(PartitionShape::Isolate));
+    for fault in [Fault::Pause].into_iter().chain(partition).chain(stops) {
         add(GroupAction::One(fault.clone()), Length::Brief);
         add(GroupAction::One(fault), Length::Long);
     }
-    add(GroupAction::Slow, Length::Brief);
+    if survey.has_links(&group.name) {
+        add(GroupAction::Slow, Length::Brief);
+    }
     add(GroupAction::Interrupted, Length::Middle);
     if group.survives(&Fault::Restart) {
         add(GroupAction::One(Fault::Restart), Length::Brief);

@@ -211,7 +211,12 @@ impl Placer<'_> {
     fn interruption(&self, back: SimDuration, hop: SimDuration, rng: &mut Rng) -> PlannedFault {
         let hop = hop.max(SimDuration::us(100));
         let when = Trigger::At(back + duration(hop.times(0.5), hop.times(32.0), rng));
-        let fault = if rng.chance(0.75) { POWER_LOSS } else { Fault::partition(PartitionShape::Isolate) };
+        let has_network = self.permissions.groups.iter().any(|group| self.survey.has_peers(&group.name));
+        let fault = if rng.chance(0.75) || !has_network {
+            POWER_LOSS
+        } else {
+            Fault::partition(PartitionShape::Isolate)
+        };
         PlannedFault::new(when, Target::One, fault).lasting(self.length(Length::Brief, rng).times(4.0))
     }
 
