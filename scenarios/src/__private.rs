@@ -40,7 +40,8 @@ pub use crate::explain::diagnose::{
     CERTAIN_FAILURE_RATE, FUTURES, FUTURES_PER_ENTITY, FailingRun, FaultLine, FaultRole, diagnose,
 };
 pub use crate::explain::explanation::{
-    Budget, Narrative, STEPS_MAX, Trial, TrialResult, narrate, story, story_for_player,
+    Budget, DecidingStep, Narrative, STEPS_MAX, Statement, Trial, TrialResult, narrate, story,
+    story_for_player,
 };
 pub use crate::explain::inspect::inspect;
 pub use crate::explain::message_labels::label_messages;

@@ -9,7 +9,7 @@ use clap::Args;
 use scenarios::__private::replay::command;
 use scenarios::__private::{
     Budget, CERTAIN_FAILURE_RATE, Capsule, Caveat, FUTURES, FUTURES_PER_ENTITY, FailingRun, FaultLine,
-    FaultRole, Narrative, TrialResult, label_messages, numbered,
+    FaultRole, Narrative, TrialResult, ValidScenario, label_messages, numbered,
 };
 use scenarios::{CheckResult, Diagnosis};
 use sim_core::__private::{Change, Entity};
@@ -35,13 +35,16 @@ pub struct DiagnoseArgs {
     /// Check to diagnose, or `panic` [default: the first check that fails]
     #[arg(long, value_name = "NAME")]
     pub check: Option<String>,
-    /// Print only the verdict and the story, without the runs on other seeds
+    /// Print the witness, all findings and trials, a diagram, and the part of chance and of each fault
+    #[arg(long)]
+    pub full: bool,
+    /// With --full or --json, omit the runs on other seeds
     #[arg(long)]
     pub brief: bool,
-    /// Maximum number of runs that test the story's claims [default: 200]
+    /// Maximum number of runs that test the story's claims [default: 1000]
     #[arg(long, value_name = "N")]
     pub trials: Option<u64>,
-    /// Maximum number of events in all these runs [default: 2000000, or 100000 for programs and servers]
+    /// Maximum number of events in all these runs [default: 5000000, or 250000 for programs and servers]
     #[arg(long, value_name = "N")]
     pub trial_events: Option<u64>,
     /// Print one JSON document
@@ -66,7 +69,7 @@ pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, CliError> {
         Err(reason) => return determinism_guard::no_failure(&args.scenario, seed, &reason),
     };
     let print = |text: &str| if args.json { Ok(()) } else { terminal::print(text) };
-    print(&verdict(&run.failed))?;
+    print(&verdict(&run.failed, args.full))?;
     let (check, fingerprint, build) = (Some(run.failed.name.clone()), None, None);
     if let Some(code) =
         determinism_guard::confirm([&Capsule { loaded: loaded.clone(), seed, fingerprint, check, build }])
@@ -81,16 +84,16 @@ pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, CliError> {
         if args.json { story::document(&told, &run.failed, seed) } else { serde_json::json!({}) },
         told.explanation(),
     );
-    if !args.json {
+    if args.full && !args.json {
         label_messages(&loaded, seed, &mut told.lines);
     }
-    print(&story::text(&told))?;
+    print(&if args.full { story::full_text(&told) } else { story::short_text(&told) })?;
     if told.findings().len() < 3 {
         let again = command("replay", &args.scenario.scenario, &args.scenario.set, seed);
         let has_start = run.outcome.blamed().is_some() || run.outcome.record.violation.is_some();
         print(&format!("\nevent by event\n  {again}{}\n", if has_start { " --why" } else { "" }))?;
     }
-    let rest = (!args.brief).then(|| {
+    let rest = ((args.full || args.json) && !args.brief).then(|| {
         say!("squall: trying other seeds and random draws; --brief omits that");
         run.diagnose(&loaded, explanation)
     });
@@ -102,17 +105,34 @@ pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, CliError> {
         print(&summary(&diagnosis, &lines, &told))?;
         add_to(&mut document, &diagnosis, &lines);
     }
-    let mut end =
-        Screen { caveats: run.outcome.caveats.iter().map(Caveat::to_string).collect(), ..Screen::default() };
-    for (purpose, verb) in [("smaller", "shrink"), ("step by step", "play")] {
-        end.suggest(purpose, command(verb, &args.scenario.scenario, &args.scenario.set, seed));
-    }
-    print(&format!("\n{end}"))?;
+    let caveats = run.outcome.caveats.iter().map(Caveat::to_string).collect();
+    print(&format!("\n{}", ending(args, &loaded, seed, &told, caveats)))?;
     document["caveats"] = run.outcome.caveats.iter().map(Caveat::to_json).collect();
     if args.json {
         terminal::print_json(&document)?;
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Returns the caveats and the next commands.
+fn ending(
+    args: &DiagnoseArgs,
+    loaded: &ValidScenario,
+    seed: u64,
+    told: &Narrative,
+    caveats: Vec<String>,
+) -> Screen {
+    let command = |verb: &str| command(verb, &args.scenario.scenario, &args.scenario.set, seed);
+    let mut end = Screen { caveats, ..Screen::default() };
+    if !args.full {
+        end.suggest("in full", command("diagnose") + " --full");
+    }
+    end.suggest("smaller", command("shrink"));
+    end.suggest("step by step", command("play"));
+    if let Some(line) = story::deciding(told, loaded, &command) {
+        end.suggest("look inside", line);
+    }
+    end
 }
 
 fn entity(entity: &Entity) -> String {
@@ -138,10 +158,10 @@ const MIN_RATE_JUMP: f64 = 0.25;
 /// of the runs still fail.
 const DECISIVE_MAX_RATE: f64 = 0.75;
 
-/// Formats a failed check with the argument of its witness.
-fn verdict(failed: &CheckResult) -> String {
+/// Formats a failed check, perhaps with the argument of its witness.
+fn verdict(failed: &CheckResult, has_witness: bool) -> String {
     let mut text = format!("{}: {}\n", failed.name, failed.detail);
-    if let Verdict::Fail(witness) = &failed.verdict {
+    if has_witness && let Verdict::Fail(witness) = &failed.verdict {
         witness.story.iter().for_each(|line| _ = writeln!(text, "  {line}"));
     }
     text

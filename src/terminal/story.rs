@@ -4,8 +4,9 @@ use std::cell::Cell;
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use checks::__private::findings::Finding;
-use scenarios::__private::{Budget, Narrative, Outcome, Trial, TrialResult, ValidScenario, narrate, visible};
+use scenarios::__private::{
+    Budget, DecidingStep, Narrative, Outcome, Statement, Trial, TrialResult, ValidScenario, narrate, visible,
+};
 use scenarios::CheckResult;
 use serde_json::{Value, json};
 use sim_core::__private::{counted, whole};
@@ -19,8 +20,17 @@ use crate::cli::signals;
 
 /// Maximum number of trials in the text, beside those that findings cite.
 const TRIED_MAX: usize = 6;
+/// The lines that the causes and events may fill in the short form, and the width at which they wrap. With the verdict and
+/// the next commands, that is a screen of 40 lines.
+const SCREEN_LINES: usize = 26;
+const SCREEN_COLUMNS: usize = 120;
+/// The characters before the text of a cause, and of an event.
+const CAUSE_INDENT: usize = 4;
+const EVENT_INDENT: usize = 20;
 /// Time between two lines of progress in a log.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
+const EXHAUSTED: &str =
+    "The budget allows no further trial. Shrink the run, or raise --trials and --trial-events of `diagnose`.";
 
 pub fn tell(loaded: &ValidScenario, outcome: &Outcome, failed: &CheckResult, budget: Budget) -> Narrative {
     let (trials, events) = (counted(budget.trials, "trial"), counted(budget.events, "event"));
@@ -45,20 +55,52 @@ pub fn seconds(at: Time) -> String {
     format!("{:.6} s", at.as_secs_f64())
 }
 
-/// Formats the causes, the events, the other trials, and the messages as a diagram.
-pub fn text(story: &Narrative) -> String {
+/// Formats the most important causes and events that fit on a screen.
+pub fn short_text(story: &Narrative) -> String {
+    let causes = story.causes.iter().map(|cause| (cause, CAUSE_INDENT));
+    let mut all = Vec::from_iter(causes.chain(story.events.iter().map(|event| (event, EVENT_INDENT))));
+    all.sort_by_key(|(statement, _)| statement.place);
+    let mut used = 0;
+    let mut shown = Vec::new();
+    for (statement, indent) in all {
+        let lines = (indent + visible(&statement.text).chars().count()).div_ceil(SCREEN_COLUMNS);
+        if shown.is_empty() || used + lines <= SCREEN_LINES {
+            used += lines;
+            shown.push(statement.place);
+        }
+    }
+    let mut text = statements(story, &|statement| shown.contains(&statement.place));
+    if story.is_exhausted {
+        _ = writeln!(text, "  {EXHAUSTED}");
+    }
+    text
+}
+
+/// Formats all causes and events, the other trials, and the messages as a diagram.
+pub fn full_text(story: &Narrative) -> String {
+    let mut text = statements(story, &|_| true) + &tried(story);
+    text.extend(diagram(&story.lines).map(|diagram| format!("\nmessages among these steps\n{diagram}")));
+    text
+}
+
+fn statements(story: &Narrative, is_shown: &dyn Fn(&Statement) -> bool) -> String {
     let mut text = String::from("\nwhy it fails\n");
-    story.causes.iter().for_each(|cause| _ = writeln!(text, "  - {}", visible(&cause.text)));
+    for cause in story.causes.iter().filter(|cause| is_shown(cause)) {
+        _ = writeln!(text, "  - {}", visible(&cause.text));
+    }
     if story.causes.is_empty() {
-        text.push_str("  Squall has found no cause. The rest is what it saw and what it tried.\n");
+        text.push_str("  Squall has found no cause. The rest is what it saw.\n");
     } else if story.causes.iter().all(|cause| cause.trials.is_empty()) {
         text.push_str("  These are observations. No trial has confirmed a cause.\n");
     }
+    let events = Vec::from_iter(story.events.iter().filter(|event| is_shown(event)));
     let mut table = Table::new(0, &[Right(5), Right(11), Left(0)]);
-    for (index, event) in story.events.iter().enumerate() {
+    for (index, event) in events.iter().enumerate() {
         table.row([&format!("{}.", index + 1), &seconds(event.at), &visible(&event.text).into_owned()]);
     }
-    text.extend(story.events.first().map(|_| format!("\nhow it came about\n{}", table.render())));
+    if !events.is_empty() {
+        _ = write!(text, "\nhow it came about\n{}", table.render());
+    }
     if let Some((from, until)) = story.traced {
         _ = writeln!(
             text,
@@ -67,28 +109,49 @@ pub fn text(story: &Narrative) -> String {
             seconds(until)
         );
     }
-    text += &tried(story);
-    text.extend(diagram(&story.lines).map(|diagram| format!("\nmessages among these steps\n{diagram}")));
     text
 }
 
 fn tried(story: &Narrative) -> String {
     let cited: Vec<&usize> = story.findings().into_iter().flat_map(|finding| &finding.trials).collect();
-    let doubt = |trial: &Trial| {
-        if trial.result == TrialResult::Gone { " That may be an effect of timing." } else { "" }
-    };
     let others = story.trials.iter().enumerate().filter(|(index, _)| !cited.contains(&index));
-    let mut lines = Vec::from_iter(others.map(|(_, trial)| sentence(story, trial) + doubt(trial)));
+    let mut lines = Vec::from_iter(others.map(|(_, trial)| sentence(story, trial) + &control(trial)));
     if lines.len() > TRIED_MAX {
         let more = lines.split_off(TRIED_MAX - 1).len();
         lines.push(format!("`diagnose --json` lists {more} more."));
     }
     if story.is_exhausted {
-        lines.push("The budget allows no further trial. Shrink the run, or raise --trials and --trial-events of `diagnose`.".into());
+        lines.push(EXHAUSTED.into());
     }
-    let (trials, events) = (counted(story.spent.trials, "trial"), counted(story.spent.events, "event"));
+    let (trials, events) = (counted(story.spent.trials, "run"), counted(story.spent.events, "event"));
     let heading = lines.first().map(|_| format!("\nalso tried ({trials} and {events} in all)\n"));
     heading.into_iter().chain(lines.iter().map(|line| format!("  {}\n", visible(line)))).collect()
+}
+
+/// Says how seldom the failure survives other timing, if that has left a trial open.
+fn control(trial: &Trial) -> String {
+    let control = trial.control.filter(|_| trial.result == TrialResult::Timing);
+    control.map_or_else(String::new, |control| {
+        format!(
+            " With other random draws, {} of {} runs fail.",
+            control.unchanged_failures, control.unchanged_runs
+        )
+    })
+}
+
+/// Returns the command that stops a process before the deciding step, or that shows the state of a model after it.
+/// `command` gives the command line of a verb.
+pub fn deciding(
+    story: &Narrative,
+    loaded: &ValidScenario,
+    command: &dyn Fn(&str) -> String,
+) -> Option<String> {
+    let DecidingStep { node, from, until } = story.deciding.as_ref()?;
+    Some(if loaded.scenario.model.external().is_some() {
+        format!("{} --node {node} --at {}", command("debug"), from.since(Time::ZERO))
+    } else {
+        format!("{} --at {}", command("replay"), until.since(Time::ZERO))
+    })
 }
 
 fn sentence(story: &Narrative, trial: &Trial) -> String {
@@ -96,10 +159,10 @@ fn sentence(story: &Narrative, trial: &Trial) -> String {
 }
 
 pub fn document(story: &Narrative, failed: &CheckResult, seed: u64) -> Value {
-    let finding = |Finding { kind, at, text, events, trials, .. }: &Finding| json!({ "at": at, "line": events[0], "text": text, "kind": kind, "events": events, "trials": trials });
+    let finding = |Statement { kind, at, text, events, trials, .. }: &Statement| json!({ "at": at, "line": events[0], "text": text, "kind": kind, "events": events, "trials": trials });
     let trial = |trial: &Trial| {
         let [base, scenario] = [&trial.base, &trial.scenario].map(|scenario| scenario.to_brief_text());
-        json!({ "text": sentence(story, trial), "result": trial.result, "base": base, "scenario": scenario })
+        json!({ "text": sentence(story, trial), "result": trial.result, "control": trial.control, "base": base, "scenario": scenario })
     };
     let (failure, Budget { trials, events }) = (&story.failure, story.spent);
     let element = failure.element.as_ref().and_then(sim_core::Value::as_int);
@@ -111,6 +174,7 @@ pub fn document(story: &Narrative, failed: &CheckResult, seed: u64) -> Value {
         "failure": { "anomaly": failure.anomaly, "key": failure.key.map(|key| key.0), "element": element },
         "causes": Value::from_iter(story.causes.iter().map(finding)),
         "story": Value::from_iter(story.findings().into_iter().map(finding)),
+        "deciding_step": story.deciding.as_ref().map(|step| json!({ "node": step.node, "at": step.from })),
         "past": story.lines,
         "traced_ns": story.traced,
         "trials": Value::from_iter(story.trials.iter().map(trial)),

@@ -141,7 +141,8 @@ fn explain(test: &Test, loaded: &ValidScenario, seed: u64) -> Result<String, Str
         &|_| true,
     );
     let mut causes = Vec::new();
-    for cause in &story.causes {
+    // The report ends with the panic itself.
+    for cause in story.causes.iter().filter(|cause| cause.kind != private::findings::Kind::Violation) {
         if !cause.trials.is_empty() {
             causes.push(cause.text.clone());
         } else if cause.kind != private::findings::Kind::UnsyncedWrite {

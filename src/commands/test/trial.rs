@@ -336,13 +336,14 @@ fn story(loaded: &ValidScenario, outcome: &Outcome) -> String {
         return String::new();
     };
     let seed = outcome.record.seed;
-    let next = |verb| command(verb, &loaded.name, &[], seed);
-    let story =
-        terminal::story::text(&terminal::story::tell(loaded, outcome, failed, Budget::of(&loaded.scenario)));
+    let next = |verb: &str| command(verb, &loaded.name, &[], seed);
+    let story = terminal::story::tell(loaded, outcome, failed, Budget::of(&loaded.scenario));
     format!(
-        "{story}\nsmaller      {}\nin a browser {}\nin gdb       {}\n",
+        "{}\nin full      {} --full\nsmaller      {}\nin a browser {}\nin gdb       {}\n",
+        terminal::story::short_text(&story),
+        next("diagnose"),
         next("shrink"),
         next("play"),
-        next("debug")
+        terminal::story::deciding(&story, loaded, &next).unwrap_or_else(|| next("debug"))
     )
 }

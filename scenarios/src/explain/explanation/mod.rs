@@ -1,44 +1,40 @@
 //! Explains a failure as a short list of findings. Each cites the events that show it, or the trial that tested it.
 //!
-//! `subject` says what the failure is about, `index` indexes the run's trace, and `trail` follows one operation through
-//! it. `trials` repeats the run with one change, and `failure` decides whether this very failure is gone. The folders
-//! `safety`, `values` and `outages` add their findings to the `story`, as do `faults`, `settings`,
-//! `exchanges`, `lost_changes`, `races` and `reports`.
+//! The `case` holds what is known: the `subject` of the failure, the `index` of the run's trace, and the `trail` of each
+//! operation in the witness. `detectors` are functions from the case to a `candidate`: one of the `findings`, which are
+//! data, with the experiment that would confirm it. `plans` say which detectors a symptom needs, and in which order. The
+//! `story` has the one loop that takes a candidate through its `trials`, ranks it, and gets its `wording`.
 
-mod exchanges;
-mod failure;
-mod faults;
+mod candidate;
+mod case;
+mod detectors;
+mod findings;
 mod index;
-mod lost_changes;
-mod outages;
-mod phrases;
-mod races;
-mod reports;
-mod safety;
-mod settings;
+mod plans;
 mod story;
 mod subject;
 mod trail;
 mod trials;
-mod values;
+mod wording;
 
-use checks::__private::findings::Finding;
+use checks::__private::findings::Kind;
 use serde::Serialize;
 use serde_json::{Value, json};
 use sim_core::__private::TraceLine;
 use sim_core::Time;
 
+use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;
 use crate::runner::Outcome;
 use crate::runner::verdicts::CheckResult;
-pub use failure::{Failure, TrialResult};
+use case::Case;
 use index::Index;
 use story::Story;
-use subject::{Subject, Symptom};
+use subject::Subject;
 use trail::Trail;
 use trials::Trials;
 pub(crate) use trials::remove_line;
-pub use trials::{Budget, Trial};
+pub use trials::{Budget, Control, Failure, TrialResult};
 
 /// Maximum number of steps in an explanation, to keep it readable.
 pub const STEPS_MAX: usize = 12;
@@ -68,11 +64,12 @@ pub struct Step {
 pub struct Narrative {
     pub failure: Failure,
     /// The most important comes first. Each is complete without the others.
-    pub causes: Vec<Finding>,
+    pub causes: Vec<Statement>,
     /// The earliest comes first.
-    pub events: Vec<Finding>,
+    pub events: Vec<Statement>,
     /// The trace lines for a diagram of the findings.
     pub lines: Vec<TraceLine>,
+    pub deciding: Option<DecidingStep>,
     /// The traced part of a long run. Counts cover only this.
     pub traced: Option<(Time, Time)>,
     pub trials: Vec<Trial>,
@@ -81,18 +78,53 @@ pub struct Narrative {
     pub is_exhausted: bool,
 }
 
+/// A finding in words.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Statement {
+    pub kind: Kind,
+    pub at: Time,
+    pub text: String,
+    /// Ids of trace lines. There is at least one.
+    pub events: Vec<u64>,
+    /// Indexes of the story's trials.
+    pub trials: Vec<usize>,
+    /// Its place among the causes and events in the order of importance, from 0.
+    pub place: usize,
+}
+
+/// The step in which a node goes wrong, from its input until its effect.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DecidingStep {
+    pub node: String,
+    pub from: Time,
+    pub until: Time,
+}
+
+/// The failing run with one change.
+#[derive(Clone, Debug)]
+pub struct Trial {
+    /// The change as a condition: "Without the fault at 2.000 s (n0 is paused)".
+    pub change: String,
+    /// The scenario before the change. It has the same failure.
+    pub base: Scenario,
+    pub scenario: Scenario,
+    pub result: TrialResult,
+    /// `None` if the failure has survived the change itself.
+    pub control: Option<Control>,
+}
+
 impl Narrative {
     /// Returns the causes and events in the order of time.
     #[must_use]
-    pub fn findings(&self) -> Vec<&Finding> {
-        let mut all: Vec<&Finding> = self.events.iter().chain(&self.causes).collect();
+    pub fn findings(&self) -> Vec<&Statement> {
+        let mut all: Vec<&Statement> = self.events.iter().chain(&self.causes).collect();
         all.sort_by_key(|finding| (finding.at, finding.events[0]));
         all
     }
 
     #[must_use]
     pub fn explanation(&self) -> Explanation {
-        let step = |found: &Finding| Step { at: found.at, line: found.events[0], text: found.text.clone() };
+        let step = |found: &Statement| Step { at: found.at, line: found.events[0], text: found.text.clone() };
         Explanation { steps: self.findings().into_iter().map(step).collect(), lines: self.lines.clone() }
     }
 }
@@ -111,7 +143,7 @@ pub fn story_for_player(loaded: &ValidScenario, outcome: &Outcome) -> Value {
     };
     let story = narrate(loaded, outcome, failed, Budget::of(&loaded.scenario), &|_| true);
     let list =
-        |all: &[Finding]| Value::from_iter(all.iter().map(|one| json!({ "at": one.at, "text": one.text })));
+        |all: &[Statement]| Value::from_iter(all.iter().map(|one| json!({ "at": one.at, "text": one.text })));
     json!({ "causes": list(&story.causes), "events": list(&story.events) })
 }
 
@@ -124,33 +156,13 @@ pub fn narrate(
     budget: Budget,
     goes_on: &dyn Fn(Budget) -> bool,
 ) -> Narrative {
-    let (scenario, record) = (&loaded.scenario, &outcome.record);
+    let record = &outcome.record;
     let subject = &Subject::of(loaded, outcome, failed);
-    let run = &Index::of(scenario, record, subject);
-    let trials = &Trials::new(scenario, record, Failure::of(scenario, record, failed), budget, goes_on);
+    let run = &Index::of(&loaded.scenario, record, subject);
     let witnesses = &Trail::sample(run, &subject.operations);
-    let mut story =
-        Story { run, record, subject, trials, witnesses, drafts: Vec::new(), told_faults: Vec::new() };
-    let unhealthy = run.during(subject.since, Time::NEVER);
-    story.add_lost_changes();
-    match &subject.symptom {
-        _ if run.lines.is_empty() => {}
-        Symptom::Replies | Symptom::Invariant | Symptom::Panic => story.add_safety(),
-        Symptom::Value => story.add_journey(),
-        Symptom::Audit => story.add_requests(),
-        Symptom::SlowWork => story.add_slow_work(),
-        Symptom::Failed => story.add_failures(),
-        Symptom::Slow => story.add_slowness(),
-        Symptom::Elections => story.add_depositions(unhealthy),
-        Symptom::Accusations => story.add_accusations(unhealthy),
-        Symptom::Divergence(node) => story.add_divergence(*node),
-        Symptom::Mark(mark) => story.add_frequent_mark(mark, unhealthy),
-        Symptom::Metric(sample) => story.add_metric(sample.as_ref(), unhealthy),
-    }
-    story.add_faults();
-    story.add_races();
-    story.add_actions();
-    story.add_settings();
-    story.add_plain_panic();
+    let case = Case { run, record, subject, witnesses };
+    let failure = Failure::of(&loaded.scenario, record, failed);
+    let mut story = Story::new(case, Trials::new(run, failure, budget, goes_on));
+    plans::follow(&case, &mut story);
     story.finish()
 }

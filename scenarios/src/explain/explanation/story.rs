@@ -1,188 +1,202 @@
-//! Collects the findings of a story, and chooses among them.
+//! Tries, ranks and words the candidates of a story, and chooses among them.
 
 use std::collections::BTreeSet;
 
-use checks::__private::findings::{self, Finding, Kind};
-use sim_core::__private::Record;
-use sim_core::{Time, Value};
+use checks::__private::findings::Kind;
+use sim_core::__private::TraceLine;
 
-use super::index::{Event, Index, Line};
-use super::phrases::at;
-use super::subject::Subject;
-use super::trail::Trail;
+use super::candidate::{Candidate, Rank};
+use super::case::Case;
+use super::index::{Event, Index, Line, Party};
 use super::trials::{Tested, Trials};
-use super::{Narrative, STEPS_MAX};
+use super::wording::{self, Sentence};
+use super::{DecidingStep, Narrative, STEPS_MAX, Statement};
 
 /// Maximum number of causes. Further ones become events.
 const CAUSES_MAX: usize = 5;
-/// Of a longer series of events, a finding cites this many and the last.
-const CITED_MAX: usize = 32;
 /// Of a finding with more events, a diagram shows only the first.
 const DRAWN_MAX: usize = 8;
 
-/// The importance of a finding, highest first. Within a rank, the first to be added is the most important.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Rank {
-    Cause,
-    /// An event that is part of the failure.
-    Key,
-    /// An event that led to it.
-    Event,
-    Detail,
-}
-
-pub struct Draft {
-    pub rank: Rank,
-    pub finding: Finding,
-    is_dated: bool,
-}
-
-/// A story in the making. Each module that answers a question adds its methods.
+/// A story in the making.
 pub struct Story<'a> {
-    pub run: &'a Index<'a>,
-    pub record: &'a Record,
-    pub subject: &'a Subject,
-    pub trials: &'a Trials<'a>,
-    /// The subject's operations, or a sample of them.
-    pub witnesses: &'a [Trail<'a>],
-    pub drafts: Vec<Draft>,
-    /// The record's faults that a finding rests on.
-    pub told_faults: Vec<usize>,
+    case: Case<'a>,
+    trials: Trials<'a>,
+    drafts: Vec<Draft<'a>>,
+    /// The injections that the findings so far rest on.
+    faults: Vec<usize>,
+    /// The deciding step, unless a finding has one.
+    deciding: Option<&'a Line>,
 }
 
-impl Draft {
-    /// Adds the events that show the finding.
-    pub fn citing(&mut self, lines: &[&Line]) -> &mut Draft {
-        for line in lines.iter().take(CITED_MAX).chain(lines.last()) {
-            if !self.finding.events.contains(&line.id) {
-                self.finding.events.push(line.id);
-            }
-        }
-        self
-    }
-
-    /// Continues the text, and cites the events of the new part.
-    pub fn and(&mut self, text: String, lines: &[&Line]) -> &mut Draft {
-        self.finding.text += &text;
-        self.citing(lines)
-    }
-
-    /// Begins a cause with its time. An event has its time beside it.
-    pub fn dated(&mut self) -> &mut Draft {
-        self.is_dated = true;
-        self
-    }
-
-    /// Adds the sentence about a trial, if the failure went in it.
-    pub fn proven(&mut self, tested: &Tested) -> &mut Draft {
-        if tested.cures() { self.tried(tested) } else { self }
-    }
-
-    /// Adds the sentence about a trial, whatever its result.
-    pub fn tried(&mut self, tested: &Tested) -> &mut Draft {
-        if let Some((trial, sentence)) = &tested.claim {
-            self.finding.trials.push(*trial);
-            self.finding.text += &format!(". {sentence}");
-        }
-        self
-    }
+/// A candidate that stands.
+struct Draft<'a> {
+    rank: Rank,
+    sentence: Sentence,
+    deciding: Option<&'a Line>,
 }
 
 impl<'a> Story<'a> {
-    /// Adds a finding about the first of `lines`, which all show it.
-    pub fn add(&mut self, rank: Rank, kind: Kind, text: String, lines: &[&Line]) -> &mut Draft {
-        let (who, events, trials) = (vec![lines[0].who.id], Vec::new(), Vec::new());
-        self.push(rank, Finding { kind, at: lines[0].at, who, text, events, trials }).citing(lines)
+    pub fn new(case: Case<'a>, trials: Trials<'a>) -> Story<'a> {
+        Story { case, trials, drafts: Vec::new(), faults: Vec::new(), deciding: None }
     }
 
-    pub fn cause(&mut self, kind: Kind, text: String, lines: &[&Line]) -> &mut Draft {
-        self.add(Rank::Cause, kind, text, lines)
+    /// Adds each candidate that stands. Returns whether there is any.
+    pub fn consider(&mut self, candidates: impl IntoIterator<Item = Candidate<'a>>) -> bool {
+        self.take(usize::MAX, candidates)
     }
 
-    pub fn push(&mut self, rank: Rank, finding: Finding) -> &mut Draft {
-        // A cause precedes its effect.
-        let rank = if finding.at > self.subject.until { rank.max(Rank::Event) } else { rank };
-        self.drafts.push_mut(Draft { rank, finding, is_dated: false })
+    /// Adds the first candidate that stands. Returns whether there is one.
+    pub fn choose(&mut self, candidates: impl IntoIterator<Item = Candidate<'a>>) -> bool {
+        self.take(1, candidates)
     }
 
-    /// Adds how an operation ends. Of a long list, it says only whether it contains `sought`.
-    pub fn add_outcome(&mut self, rank: Rank, trail: &Trail<'_>, sought: Option<&Value>) -> &mut Draft {
-        let text = findings::operation(self.record, trail.operation, sought).text;
-        let line = trail.reply.filter(|_| trail.entry.is_ok()).or(trail.completion).unwrap_or(trail.lines[0]);
-        self.add(rank, Kind::Operation, text, &[line, trail.lines[0]])
-            .citing(trail.request.as_slice())
-            .citing(trail.completion.as_slice())
+    /// Tries the candidates in turn, until `count` of them stand. Returns whether any does.
+    pub fn take(&mut self, count: usize, candidates: impl IntoIterator<Item = Candidate<'a>>) -> bool {
+        let mut added = 0;
+        for candidate in candidates {
+            let tested = match &candidate.experiment {
+                Some(experiment) => self.trials.make(experiment),
+                None => Tested::default(),
+            };
+            let Some(rank) = candidate.rank(tested.verdict) else { continue };
+            let sentence = wording::sentence(&self.case, &candidate.finding, &tested, &self.trials);
+            // A cause precedes its effect.
+            let rank = if sentence.at > self.case.subject.until { rank.max(Rank::Event) } else { rank };
+            self.drafts.push(Draft { rank, sentence, deciding: candidate.deciding });
+            self.faults.extend(candidate.faults);
+            added += 1;
+            if added == count {
+                break;
+            }
+        }
+        added > 0
+    }
+
+    pub fn decide_in(&mut self, effect: Option<&'a Line>) {
+        self.deciding = effect;
+    }
+
+    pub fn faults(&self) -> &[usize] {
+        &self.faults
     }
 
     /// Returns the rank of a finding that is a cause only if the story has fewer than `count`.
     pub fn below(&self, count: usize) -> Rank {
-        let causes = self.drafts.iter().filter(|draft| draft.rank == Rank::Cause);
-        if causes.count() < count { Rank::Cause } else { Rank::Detail }
+        Rank::Detail.or_cause(self.causes().count() < count)
+    }
+
+    pub fn has_cause(&self) -> bool {
+        self.causes().next().is_some()
     }
 
     /// Returns whether a cause is of one of these kinds.
     pub fn has(&self, kinds: &[Kind]) -> bool {
-        self.drafts.iter().any(|draft| draft.rank == Rank::Cause && kinds.contains(&draft.finding.kind))
+        self.count(kinds) > 0
     }
 
-    /// Returns whether a cause cites one of these lines.
-    pub fn cites(&self, lines: &[&Line]) -> bool {
-        let causes = self.drafts.iter().filter(|draft| draft.rank == Rank::Cause);
-        let cited = BTreeSet::from_iter(causes.flat_map(|draft| &draft.finding.events));
-        lines.iter().any(|line| cited.contains(&line.id))
+    /// Returns the number of causes of these kinds.
+    pub fn count(&self, kinds: &[Kind]) -> usize {
+        self.causes().filter(|cause| kinds.contains(&cause.kind)).count()
     }
 
-    pub fn witness(&self, operation: Option<usize>) -> Option<&'a Trail<'a>> {
-        self.witnesses.iter().find(|trail| Some(trail.operation) == operation)
+    /// Returns whether a trial has confirmed a cause.
+    pub fn has_proof(&self) -> bool {
+        self.causes().any(|cause| !cause.trials.is_empty())
     }
 
-    /// Returns the lines up to the failure.
-    pub fn past(&self) -> &'a [Line] {
-        self.run.during(Time::ZERO, self.subject.until)
+    /// Returns the ids of the lines that the causes cite.
+    pub fn cited(&self) -> BTreeSet<u64> {
+        self.causes().flat_map(|cause| cause.events.iter().copied()).collect()
     }
 
-    pub fn finish(mut self) -> Narrative {
-        let (run, mut seen) = (self.run, BTreeSet::new());
-        // A tested cause never gives way to an observed one.
-        let is_observed = |draft: &&mut Draft| draft.rank == Rank::Cause && draft.finding.trials.is_empty();
-        let excess =
-            self.drafts.iter().filter(|draft| draft.rank == Rank::Cause).count().saturating_sub(CAUSES_MAX);
-        self.drafts
-            .iter_mut()
-            .rev()
-            .filter(is_observed)
-            .take(excess)
-            .for_each(|draft| draft.rank = Rank::Key);
-        self.drafts.sort_by_key(|draft| draft.rank);
-        self.drafts.retain(|draft| seen.insert((draft.finding.at, draft.finding.text.clone())));
-        let (mut causes, mut events, mut drawn) = (Vec::new(), Vec::new(), BTreeSet::new());
-        // The trace shows each status with an epoch, even if the model reports none.
-        let has_epochs = self.record.statuses.iter().any(|change| change.epoch > 0);
-        let is_drawn = |line: &&Line| has_epochs || line.status().is_none();
-        for Draft { rank, mut finding, is_dated } in self.drafts.into_iter().take(STEPS_MAX) {
-            let count = if finding.events.len() > DRAWN_MAX { 1 } else { DRAWN_MAX };
-            for line in finding.events.iter().take(count).filter_map(|id| run.line(*id)).filter(is_drawn) {
-                // A diagram draws a message where it ends, and finds a client by its reply.
-                let other = if line.event == Event::Completed { run.cause(line) } else { run.fate(line) };
-                drawn.extend([line].into_iter().chain(other).map(|line| line.id));
-            }
-            if is_dated && rank == Rank::Cause {
-                finding.text.insert_str(0, &format!("At {}, ", at(finding.at)));
-            }
-            finding.text.extend((rank == Rank::Cause).then_some('.'));
-            if rank == Rank::Cause { causes.push(finding) } else { events.push(finding) }
+    /// Returns the lines that the findings of one kind cite.
+    pub fn lines_of(&self, kind: Kind) -> Vec<&'a Line> {
+        let sentences = self.drafts.iter().map(|draft| &draft.sentence).filter(|own| own.kind == kind);
+        sentences.flat_map(|own| &own.events).filter_map(|id| self.case.run.line(*id)).collect()
+    }
+
+    /// Returns the nodes that the findings are about, the most important first.
+    pub fn nodes(&self) -> Vec<&'a Party> {
+        let mut drafts = Vec::from_iter(&self.drafts);
+        drafts.sort_by_key(|draft| draft.rank);
+        let peers = drafts.into_iter().flat_map(|draft| &draft.sentence.who);
+        peers.filter_map(|peer| Some(&**self.case.run.nodes.get(peer.index())?)).collect()
+    }
+
+    fn causes(&self) -> impl Iterator<Item = &Sentence> {
+        self.drafts.iter().filter(|draft| draft.rank.is_cause()).map(|draft| &draft.sentence)
+    }
+
+    pub fn finish(self) -> Narrative {
+        let run = self.case.run;
+        let drafts = most_important(self.drafts);
+        let lines = drawn_lines(run, &drafts);
+        let deciding = drafts
+            .iter()
+            .find_map(|draft| draft.deciding)
+            .or(self.deciding)
+            .map(|effect| deciding_step(run, effect));
+        let mut causes = Vec::new();
+        let mut events = Vec::new();
+        for (place, Draft { rank, sentence, .. }) in drafts.into_iter().enumerate() {
+            let text = if rank.is_cause() { sentence.as_cause() } else { sentence.text };
+            let Sentence { kind, at, events: cited, trials, .. } = sentence;
+            let statement = Statement { kind, at, text, events: cited, trials, place };
+            if rank.is_cause() { causes.push(statement) } else { events.push(statement) }
         }
-        events.sort_by_key(|finding| (finding.at, finding.events[0]));
+        events.sort_by_key(|statement| (statement.at, statement.events[0]));
         let is_part = |first: &&Line| first.id > 1 || run.is_cut;
         Narrative {
-            failure: self.trials.failure.clone(),
+            failure: self.trials.failure().clone(),
             causes,
             events,
-            lines: drawn.into_iter().filter_map(|id| Some(run.trace_line(run.line(id)?))).collect(),
+            lines,
+            deciding,
             traced: run.lines.first().filter(is_part).map(|first| (first.at, run.last().at)),
-            trials: self.trials.log.take(),
-            spent: self.trials.spent.get(),
-            is_exhausted: self.trials.is_exhausted.get(),
+            trials: wording::trials(&self.case, &self.trials),
+            spent: self.trials.spent(),
+            is_exhausted: self.trials.is_exhausted(),
         }
     }
+}
+
+/// Returns the drafts that the story keeps, the most important first.
+fn most_important(mut drafts: Vec<Draft<'_>>) -> Vec<Draft<'_>> {
+    drafts.sort_by_key(|draft| draft.rank);
+    let mut seen = BTreeSet::new();
+    drafts.retain(|draft| seen.insert((draft.sentence.at, draft.sentence.text.clone())));
+    let mut causes = Vec::from_iter(drafts.iter_mut().filter(|draft| draft.rank.is_cause()));
+    // A tested cause never gives way to an observed one.
+    causes.sort_by_key(|draft| draft.sentence.trials.is_empty());
+    for draft in causes.into_iter().skip(CAUSES_MAX).filter(|draft| draft.sentence.trials.is_empty()) {
+        draft.rank = Rank::Key;
+    }
+    drafts.sort_by_key(|draft| draft.rank);
+    drafts.truncate(STEPS_MAX);
+    drafts
+}
+
+/// Returns the lines for a diagram of the drafts.
+fn drawn_lines(run: &Index<'_>, drafts: &[Draft<'_>]) -> Vec<TraceLine> {
+    // The trace shows each status with an epoch, even if the model reports none.
+    let has_epochs = run.record.statuses.iter().any(|change| change.epoch > 0);
+    let mut drawn = BTreeSet::new();
+    for events in drafts.iter().map(|draft| &draft.sentence.events) {
+        let count = if events.len() > DRAWN_MAX { 1 } else { DRAWN_MAX };
+        let lines = events.iter().take(count).filter_map(|id| run.line(*id));
+        for line in lines.filter(|line| has_epochs || line.status().is_none()) {
+            // A diagram draws a message where it ends, and finds a client by its reply.
+            let other = if line.event == Event::Completed { run.cause(line) } else { run.fate(line) };
+            drawn.insert(line.id);
+            drawn.extend(other.map(|other| other.id));
+        }
+    }
+    drawn.into_iter().filter_map(|id| Some(run.trace_line(run.line(id)?))).collect()
+}
+
+/// Returns the step that a line is, or that has it as an effect.
+fn deciding_step(run: &Index<'_>, line: &Line) -> DecidingStep {
+    let is_effect = !line.is_arrival() && !line.is_request() && !line.is_timer();
+    let handler = run.cause(line).filter(|handler| is_effect && handler.who == line.who).unwrap_or(line);
+    DecidingStep { node: line.who.name.clone(), from: handler.at, until: line.at }
 }

@@ -6,27 +6,29 @@ use checks::__private::call_value;
 use sim_core::__private::request_id;
 use sim_core::{Entry, Value};
 
-use super::index::{Event, Index, Line, Party, first_to_each};
-use super::phrases::quoted;
+use super::index::{Event, Index, Line, Party, Service, first_to_each};
 
 /// Maximum number of operations in a sample, and of the lines that one operation causes.
 const SAMPLE_MAX: usize = 100;
 const LINES_MAX: usize = 2_000;
+/// Maximum number of nodes that pass one request on.
+const RELAYS_MAX: usize = 3;
 
 pub struct Trail<'a> {
     /// The operation's index in the history.
     pub operation: usize,
     pub entry: &'a Entry,
-    /// The operation's text, in quotes.
-    pub call: String,
     /// The value by which messages refer to the operation, and those messages.
     pub value: Option<Value>,
     pub carriers: Vec<&'a Line>,
     /// Each request that a node handled and did not refuse, with its reply.
     pub accepted: Vec<(&'a Line, Option<&'a Line>)>,
-    /// The request that the client got its answer to, or else the first that a node accepted.
+    /// The request that the client got its answer to, or else the first that a node accepted. With a relay, these are the
+    /// lines of the node that decides the result.
     pub request: Option<&'a Line>,
     pub reply: Option<&'a Line>,
+    /// The client's request and its reply, if their node only passes the request on.
+    pub relay: Option<Service<'a>>,
     pub completion: Option<&'a Line>,
     /// The completion, or else the last line of the index.
     pub end: &'a Line,
@@ -48,25 +50,29 @@ impl<'a> Trail<'a> {
 
     /// Returns `None` for an operation that begins outside the index.
     pub fn of(run: &'a Index<'a>, operation: usize) -> Option<Trail<'a>> {
-        let (entry, own) = (&run.record.history.entries[operation], run.of_operation(operation));
+        let entry = &run.record.history.entries[operation];
+        let own = run.of_operation(operation);
         let begin = *own.first().filter(|first| first.event == Event::Invoke)?;
         let completion = own.iter().copied().find(|line| line.event == Event::Completed);
-        let (end, value) = (completion.unwrap_or(run.last()), value_of(run, operation));
+        let end = completion.unwrap_or(run.last());
+        let value = value_of(run, operation);
         let mut carriers = value.as_ref().map_or_else(Vec::new, |value| run.carriers(value));
         carriers.retain(|sent| *sent > begin);
-        let mut accepted: Vec<(&Line, Option<&Line>)> = Vec::new();
-        for line in &own {
-            accepted.extend(line.is_request().then_some((*line, None)));
-            let Event::Reply { attempt, is_done } = line.event else { continue };
-            let is_for = |request: &Line| matches!(request.event, Event::Request { attempt: own, .. } if own == attempt);
-            let Some(index) = accepted.iter().rposition(|(request, _)| is_for(request)) else { continue };
-            if is_done { accepted[index].1 = Some(line) } else { _ = accepted.remove(index) }
-        }
+        let accepted = accepted(&own);
         let answered = accepted.iter().find(|(_, reply)| reply.is_some() && *reply == run.cause(end));
-        let (request, reply) =
-            answered.or(accepted.first()).map_or((None, None), |(request, reply)| (Some(*request), *reply));
+        let served = answered.or(accepted.first());
+        let mut request = served.map(|(request, _)| *request);
+        let mut reply = served.and_then(|(_, reply)| *reply);
+        let first = request.zip(reply).map(|(request, reply)| Service { request, reply });
+        let services = std::iter::successors(first, |own| run.relayed(*own, entry));
+        let decider = services.skip(1).take(RELAYS_MAX).last();
+        if let Some(decider) = decider {
+            request = Some(decider.request);
+            reply = Some(decider.reply);
+        }
+        let relay = decider.and(first);
         // A handler may also serve other operations. The numbers in a program's message need not be values of clients.
-        let is_exact = !carriers.is_empty() && run.scenario.model.external().is_none();
+        let is_exact = !carriers.is_empty() && !run.has_processes();
         let is_own = |line: &Line| match line.operation {
             Some(other) => other as usize == operation,
             None => {
@@ -83,16 +89,15 @@ impl<'a> Trail<'a> {
         lines.sort_by_key(|line| line.id);
         lines.dedup();
         let effects = descendants(run, request.as_slice(), &|line| line.operation.is_none() || is_own(line));
-        let call = quoted(&run.record.methods.describe(&entry.operation));
         Some(Trail {
             operation,
             entry,
-            call,
             value,
             carriers,
             accepted,
             request,
             reply,
+            relay,
             completion,
             end,
             chain,
@@ -132,7 +137,9 @@ impl<'a> Trail<'a> {
     /// Returns the last message from each other node that the request caused and the server handled before it replied.
     pub fn answers(&self) -> Vec<&'a Line> {
         let is_answer = |line: &&Line| {
-            line.is_arrival() && self.reply.is_some_and(|reply| line.who == reply.who && *line < reply)
+            line.is_arrival()
+                && Some(*line) != self.request
+                && self.reply.is_some_and(|reply| line.who == reply.who && *line < reply)
         };
         first_to_each(self.chain.iter().chain(self.effects.iter().rev()).copied().filter(is_answer))
     }
@@ -141,7 +148,8 @@ impl<'a> Trail<'a> {
     /// sent last before it replied.
     pub fn onward(&self, run: &Index<'_>) -> Vec<&'a Line> {
         let sends = || {
-            self.effects.iter().copied().filter(|line| line.is_send() && Some(&*line.who) == self.server())
+            let own = self.effects.iter().copied().filter(|line| Some(&*line.who) == self.server());
+            own.filter(|line| line.is_send() && Some(*line) != self.reply)
         };
         let replying = self.reply.and_then(|reply| run.cause(reply));
         let kind = sends().rfind(|line| Some(*line) < replying).or(sends().next()).map(|line| line.name);
@@ -158,10 +166,30 @@ impl<'a> Trail<'a> {
     }
 }
 
+/// Returns each request among an operation's lines that a node handled and did not refuse, with its reply.
+fn accepted<'a>(lines: &[&'a Line]) -> Vec<(&'a Line, Option<&'a Line>)> {
+    let mut accepted: Vec<(&Line, Option<&Line>)> = Vec::new();
+    for line in lines {
+        if line.is_request() {
+            accepted.push((line, None));
+        }
+        let Event::Reply { attempt, is_done } = line.event else { continue };
+        let is_for =
+            |request: &Line| matches!(request.event, Event::Request { attempt: own, .. } if own == attempt);
+        let Some(index) = accepted.iter().rposition(|(request, _)| is_for(request)) else { continue };
+        if is_done {
+            accepted[index].1 = Some(line);
+        } else {
+            accepted.remove(index);
+        }
+    }
+    accepted
+}
+
 /// Returns the value that only this operation writes, or its request's ID in a model that stores no values of clients.
 fn value_of(run: &Index<'_>, index: usize) -> Option<Value> {
     let entries = &run.record.history.entries;
-    if run.scenario.model.get().constants().values {
+    if run.has_values() {
         let own = call_value(&entries[index].operation.call)?;
         let writers = entries.iter().filter(|entry| call_value(&entry.operation.call) == Some(own));
         return (writers.count() == 1).then(|| own.clone());

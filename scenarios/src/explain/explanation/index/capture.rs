@@ -1,6 +1,6 @@
 //! Repeats a run once to build its [`Index`].
 
-use std::cell::RefCell;
+use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::rc::Rc;
@@ -93,6 +93,7 @@ impl<'r> Index<'r> {
             operations: vec![Vec::new(); record.history.entries.len()],
             replies: BTreeMap::new(),
             inputs: BTreeMap::new(),
+            relay_kinds: OnceCell::new(),
         };
         let (emitted, exchanges) = (&RefCell::new(Vec::new()), model.capabilities().exchanges);
         let trace = named_trace(scenario, Time(from), |line| emitted.borrow_mut().push(line));

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 use std::hash::Hash;
+use std::mem::{Discriminant, discriminant};
 use std::rc::Rc;
 
 use sim_core::__private::{DropReason, FxIndexMap, ProcessEvent, Status};
@@ -17,6 +18,7 @@ pub struct Party {
     pub name: String,
 }
 
+pub type Lines<'a> = Vec<&'a Line>;
 pub type Parties<'a> = BTreeSet<&'a Party>;
 /// The groups of a message's sender and receiver, and its kind.
 pub type Hop = (Option<Peer>, Option<Peer>, &'static str);
@@ -146,6 +148,20 @@ impl Line {
 
     pub fn is_lost(&self) -> bool {
         matches!(self.event, Event::Lost(_))
+    }
+
+    /// Returns why a message is lost, or `None` if its receiver is down. A drop by an intervention is a loss like any other.
+    pub fn loss_reason(&self) -> Option<Discriminant<DropReason>> {
+        let Event::Lost(Some(reason)) = self.event else { return None };
+        Some(discriminant(&if reason == DropReason::ByChange { DropReason::Lost } else { reason }))
+    }
+
+    /// Returns whether a node begins to act on an input here.
+    pub fn is_handler(&self) -> bool {
+        matches!(
+            self.event,
+            Event::Message { .. } | Event::Timer { .. } | Event::Request { .. } | Event::Boot
+        )
     }
 
     pub fn is_mark(&self) -> bool {

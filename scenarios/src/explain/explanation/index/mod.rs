@@ -1,19 +1,25 @@
 //! The index of a run's trace: its lines, their causes and fates, and the values that its messages carry.
 
 mod capture;
+mod faults;
 mod line;
+mod relays;
 mod states;
 
-use std::collections::BTreeMap;
+use std::cell::OnceCell;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::rc::Rc;
 
+use checks::__private::select_percentile;
 use sim_core::__private::{FxIndexMap, ProcessEvent, Record, Status, TaskEvent, TaskName, TraceLine};
-use sim_core::{Terminology, Time, Value};
+use sim_core::{SimDuration, Terminology, Time, Value};
 
 use crate::format::schema::Scenario;
-pub use line::{Event, Hop, Line, Parties, Party, ends, first_to_each, grouped, largest, peers, whos};
-pub use states::{StateChange, States, is_nothing, view};
+pub use faults::is_crash;
+pub use line::{Event, Hop, Line, Lines, Parties, Party, ends, first_to_each, grouped, largest, peers, whos};
+pub use relays::Service;
+pub use states::{Belief, Probe, StateChange, States, is_nothing, view};
 
 /// The trace of a run, or of the part of a long run around its failure. Numbers of type `u64` are ids of lines.
 pub struct Index<'a> {
@@ -44,9 +50,46 @@ pub struct Index<'a> {
     replies: BTreeMap<u64, u64>,
     /// For each [`Event::Input`] that acts on a single line, that line.
     inputs: BTreeMap<u64, u64>,
+    /// The kinds of message in which programs pass a client's request on.
+    relay_kinds: OnceCell<BTreeSet<&'static str>>,
+}
+
+/// A line about an async task.
+#[derive(Clone, Copy)]
+pub struct TaskLine<'a> {
+    pub line: &'a Line,
+    pub task: TaskName,
+    pub event: &'a TaskEvent,
+}
+
+pub fn median(mut numbers: Vec<u64>) -> u64 {
+    select_percentile(&mut numbers, 0.5).unwrap_or(0)
 }
 
 impl Index<'_> {
+    /// Returns whether the nodes are processes: programs or servers.
+    pub fn has_processes(&self) -> bool {
+        self.scenario.model.external().is_some()
+    }
+
+    pub fn has_servers(&self) -> bool {
+        self.scenario.model.external().is_some_and(|model| model.has_servers())
+    }
+
+    pub fn has_programs(&self) -> bool {
+        self.has_processes() && !self.has_servers()
+    }
+
+    /// Returns whether the model declares its calls and their replies.
+    pub fn has_calls(&self) -> bool {
+        self.scenario.model.get().capabilities().exchanges.is_some()
+    }
+
+    /// Returns whether the clients' operations have values that the nodes store.
+    pub fn has_values(&self) -> bool {
+        self.scenario.model.get().constants().values
+    }
+
     pub fn line(&self, id: u64) -> Option<&Line> {
         self.lines.get(usize::try_from(id.checked_sub(self.lines.first()?.id)?).ok()?)
     }
@@ -88,12 +131,34 @@ impl Index<'_> {
         ids.filter_map(|id| self.line(*id)).filter(|line| line.is_send()).collect()
     }
 
+    pub fn task_lines(&self) -> impl DoubleEndedIterator<Item = TaskLine<'_>> {
+        self.tasks
+            .iter()
+            .filter_map(|(id, task, event)| Some(TaskLine { line: self.line(*id)?, task: *task, event }))
+    }
+
     pub fn carries_a_value(&self, sent: &Line) -> bool {
         self.loaded.binary_search(&sent.id).is_ok()
     }
 
     pub fn cause(&self, line: &Line) -> Option<&Line> {
         self.line(*self.inputs.get(&line.cause).unwrap_or(&line.cause))
+    }
+
+    /// Returns the lines that the handler of an effect acts on. A program may handle several at once.
+    pub fn inputs_of<'a>(&'a self, effect: &'a Line) -> Lines<'a> {
+        /// No program gathers more lines than this for one handler.
+        const GATHERED_MAX: usize = 1_000;
+        match self.cause(effect) {
+            Some(handler) if handler.event == Event::Input => {
+                let recent = self.before(handler).iter().rev().take(GATHERED_MAX);
+                let mut inputs = Vec::from_iter(recent.filter(|line| line.fate == handler.id));
+                inputs.retain(|line| line.is_arrival() || line.is_request());
+                inputs.reverse();
+                inputs
+            }
+            handler => Vec::from_iter(handler),
+        }
     }
 
     /// Iterates over a line and its chain of causes, latest first.
@@ -134,17 +199,43 @@ impl Index<'_> {
         self.effects(handler).filter(|line| line.is_mark()).collect()
     }
 
-    /// Returns the reply to a message. Unless the model declares its calls, that is the first message that the receiver
-    /// sends back: at once, or after a sync or a timer that the message has started.
+    /// Returns the reply to a message. Unless the model declares it, that is the first message that the receiver sends
+    /// back: at once, or after a sync or a timer that the message has started.
     pub fn answer(&self, sent: &Line) -> Option<&Line> {
-        if sent.is_call() {
-            return self.line(*self.replies.get(&sent.id)?).filter(|_| self.loss(sent).is_none());
+        if let Some(reply) = self.replies.get(&sent.id) {
+            return self.line(*reply).filter(|_| self.loss(sent).is_none());
         }
-        let arrival = self.arrival(sent)?;
+        // A program need not declare its replies. Its timer serves all of its work.
+        if self.has_programs() {
+            let arrival = self.arrival(sent)?;
+            let is_only =
+                |back: &&Line| self.inputs_of(back).iter().filter(|own| own.peer == sent.who).count() == 1;
+            return self
+                .effects(arrival)
+                .find(|line| line.is_send() && line.peer == sent.who)
+                .filter(is_only);
+        }
+        let arrival = self.arrival(sent).filter(|_| !sent.is_call())?;
         let waits =
             self.effects(arrival).filter(|line| matches!(line.event, Event::Sync | Event::Arm { .. }));
         let handlers = [arrival].into_iter().chain(waits.filter_map(|wait| self.fate(wait)));
         handlers.flat_map(|step| self.effects(step)).find(|line| line.is_send() && line.peer == sent.who)
+    }
+
+    /// Returns whether the model declares that one message is the reply to another.
+    pub fn is_declared_reply(&self, call: &Line, reply: &Line) -> bool {
+        self.replies.get(&call.id) == Some(&reply.id)
+    }
+
+    /// Returns whether the trace shows that a call which has arrived gets no reply.
+    pub fn is_unanswered(&self, call: &Line) -> bool {
+        let Some(arrival) = self.arrival(call).filter(|_| call.is_call() && self.answer(call).is_none())
+        else {
+            return false;
+        };
+        // Any later message of a program may be its reply.
+        let goes_back = |line: &Line| line.is_send() && line.link() == arrival.link();
+        !self.has_programs() || !self.after(arrival).iter().any(goes_back)
     }
 
     /// Returns the first delivery of a message, if `arrival` is a further one.
@@ -177,6 +268,37 @@ impl Index<'_> {
     /// Returns the next end of the process in which a line happens.
     pub fn next_down(&self, line: &Line) -> Option<&Line> {
         self.after(line).iter().find(|other| other.is_down() && other.who == line.who)
+    }
+
+    pub fn restart_after(&self, down: &Line) -> Option<&Line> {
+        self.after(down).iter().find(|line| line.event == Event::Boot && line.who == down.who)
+    }
+
+    /// Returns the nodes whose messages reach `node` among `lines`, of those that are also sent there.
+    pub fn heard_by<'a>(&self, node: &Party, lines: &'a [Line]) -> Parties<'a> {
+        let arrivals = lines.iter().filter(|line| line.who.id == node.id && line.is_arrival());
+        arrivals.filter(|line| self.cause(line) >= lines.first()).map(|line| &*line.peer).collect()
+    }
+
+    /// Returns whether a line is a mark, and neither a step of an election nor an action of the platform.
+    pub fn is_plain(&self, line: &Line) -> bool {
+        line.is_mark() && !self.terminology.is_election_mark(line.name) && !self.is_action(line)
+    }
+
+    pub fn is_action(&self, line: &Line) -> bool {
+        line.is_mark() && self.terminology.action_of(line.name).is_some()
+    }
+
+    /// Returns whether a plain mark occurs for fewer than a tenth of the operations.
+    pub fn is_rare(&self, line: &Line) -> bool {
+        let is_few = |count: &u64| *count <= (self.record.history.entries.len() as u64 / 10).max(5);
+        self.is_plain(line) && self.record.marks.get(line.name).is_none_or(is_few)
+    }
+
+    /// Returns the median latency of the successful operations.
+    pub fn usual_latency(&self) -> SimDuration {
+        let served = self.record.history.entries.iter().filter(|entry| entry.is_ok());
+        SimDuration(median(served.map(|entry| entry.completed.since(entry.invoked).0).collect()))
     }
 
     pub fn is_down(&self, node: &Party, at: Time) -> bool {

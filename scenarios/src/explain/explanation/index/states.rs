@@ -34,6 +34,13 @@ pub struct Belief {
     pub committed_term: Option<u64>,
 }
 
+/// The state of a node at one instant, and its work in progress.
+pub struct Probe<'a> {
+    pub node: &'a Party,
+    pub state: StateSnapshot,
+    pub waits: Vec<Wait>,
+}
+
 /// The changes that concern a subject, in the order of the trace.
 #[derive(Default)]
 pub struct States {
@@ -73,19 +80,14 @@ fn snapshot(scenario: &Scenario, subject: &Subject, node: &AnyNode) -> StateSnap
 
 impl Index<'_> {
     /// Repeats the run, and returns the state and the waiting requests of those `nodes` that are up at a time.
-    pub fn probe<'p>(
-        &self,
-        subject: &Subject,
-        at: Time,
-        nodes: &[&'p Party],
-    ) -> Vec<(&'p Party, StateSnapshot, Vec<Wait>)> {
+    pub fn probe<'p>(&self, subject: &Subject, at: Time, nodes: &[&'p Party]) -> Vec<Probe<'p>> {
         let model = self.scenario.model.get();
         let (world, _) =
             drive_to_panic(self.scenario, model, self.record.seed, at, (None, &mut Default::default()));
         let probe = |node: &&'p Party| {
             let state = world.states().get(node.id)?;
             let waits = model.capabilities().exchanges.map_or_else(Vec::new, |model| model.waits(state));
-            Some((*node, snapshot(self.scenario, subject, state), waits))
+            Some(Probe { node, state: snapshot(self.scenario, subject, state), waits })
         };
         nodes.iter().filter_map(probe).collect()
     }

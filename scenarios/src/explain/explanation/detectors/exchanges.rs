@@ -1,0 +1,253 @@
+//! Shows how a node serves an operation, message by message. A program has no other state that Squall could show.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use sim_core::__private::FxIndexMap;
+use sim_core::{Call, Entry, Time};
+
+use crate::explain::explanation::candidate::{Candidate, Rank};
+use crate::explain::explanation::case::Case;
+use crate::explain::explanation::findings::{Exchange, Served};
+use crate::explain::explanation::index::{Event, Index, Line, Lines, Parties, ends, grouped};
+use crate::explain::explanation::trail::Trail;
+use crate::explain::explanation::trials::Experiment;
+
+/// Maximum number of a server's log lines in the finding on one operation.
+const LOGS_MAX: usize = 2;
+/// Maximum number of the other updates that a story examines.
+const UPDATES_MAX: usize = 2_000;
+
+/// The way in which an update goes.
+#[derive(PartialEq, Eq, Hash)]
+struct Course {
+    loses_message: bool,
+    is_slow: bool,
+    is_negative: bool,
+    is_ok: bool,
+    /// The kinds of the answers to its last message, and to the others.
+    last_answer: Option<Option<&'static str>>,
+    answers: BTreeSet<Option<&'static str>>,
+    last_mark: Option<&'static str>,
+}
+
+/// The messages that a server sends after a request, their replies, and its own reply.
+pub fn served<'a>(case: &Case<'a>, rank: Rank, trail: &Trail<'a>) -> Option<Candidate<'a>> {
+    let run = case.run;
+    let request = trail.request?;
+    let own = trail.select(|line| line.who == request.who);
+    let reply = trail.relay.and(trail.reply).or(own.iter().copied().rfind(|line| line.is_reply()));
+    let sends = turns(run, trail);
+    let is_message = |line: &Line| line.is_send() && line.who == request.who && Some(line) != reply;
+    let is_silent = sends.is_empty() && !run.between(request, trail.end).iter().any(is_message);
+    // The line after a mark belongs to that mark.
+    let is_log =
+        |line: &&Line| line.event == Event::Log && !run.before(line).last().is_some_and(Line::is_mark);
+    let mut logs = Vec::from_iter(own.iter().copied().filter(is_log));
+    logs.drain(..logs.len().saturating_sub(LOGS_MAX));
+    let answers = trail.answers();
+    let turns = by_importance(run, &sends, &answers);
+    if turns.is_empty() && logs.is_empty() && reply.is_none() && !is_silent {
+        return None;
+    }
+    let served = Served {
+        operation: trail.operation,
+        request,
+        relay: trail.relay,
+        turns,
+        logs,
+        reply,
+        answers,
+        is_silent,
+    };
+    Some(Candidate::new(rank, Exchange::Served(served)))
+}
+
+/// Returns the messages that an operation's server sends for it, apart from its reply.
+fn turns<'a>(run: &'a Index<'a>, trail: &Trail<'a>) -> Lines<'a> {
+    let Some(request) = trail.request else { return Vec::new() };
+    let is_turn = |line: &&Line| {
+        line.is_send() && line.who == request.who && *line > request && Some(*line) != trail.reply
+    };
+    // A retry on a timer has no link to the request, but it has the kind of an earlier message.
+    let is_retry = |line: &&Line| {
+        run.chain(line).last().is_some_and(|root| root.is_timer())
+            && trail.effects.iter().any(|own| own.hop() == line.hop())
+    };
+    let retries = run.between(request, trail.end).iter().filter(is_turn).filter(is_retry);
+    let all = trail.lines.iter().chain(&trail.effects).copied().filter(is_turn).chain(retries);
+    BTreeMap::from_iter(all.map(|line| (line.id, line))).into_values().collect()
+}
+
+/// Groups the messages of one kind that leave together for different nodes. Of a long exchange, the first and the last
+/// message of each kind and reply say most. Within a group, one whose answer the server waits for does.
+fn by_importance<'a>(run: &'a Index<'a>, sends: &[&'a Line], answers: &[&Line]) -> Vec<Lines<'a>> {
+    let mut groups: Vec<Lines<'a>> = Vec::new();
+    for sent in sends {
+        let fits = |group: &&mut Lines<'a>| {
+            (group[0].at, group[0].name) == (sent.at, sent.name)
+                && group.iter().all(|own| own.peer != sent.peer)
+        };
+        match groups.last_mut().filter(fits) {
+            Some(group) => group.push(sent),
+            None => groups.push(vec![sent]),
+        }
+    }
+    for group in &mut groups {
+        group.sort_by_key(|sent| answers.iter().all(|answer| answer.peer != sent.peer));
+    }
+    let examples = Vec::from_iter(groups.iter().map(|group| group[0]));
+    let alike = grouped(&examples, &|sent| (sent.name, run.answer(sent).map(|answer| answer.name)));
+    groups.sort_by_key(|group| !alike.iter().any(|same| same[0] == group[0] || ends(same).1 == group[0]));
+    groups
+}
+
+/// How the subject's operations are served. `is_followed` says that the story already follows their element.
+pub fn of_witnesses<'a>(case: &Case<'a>, is_followed: bool) -> Vec<Candidate<'a>> {
+    let candidate = |trail: &Trail<'a>| {
+        let is_suspect = ignores_error(case.run, trail);
+        let loss = trail.select(Line::is_lost).first().copied();
+        let served = served(case, Rank::Key.or_cause(is_suspect), trail)?;
+        Some(served.blaming(case, loss).if_confirmed(Rank::Cause))
+    };
+    case.witnesses
+        .iter()
+        .filter(|trail| !is_followed || !trail.answers().is_empty())
+        .filter_map(candidate)
+        .collect()
+}
+
+/// Returns whether an update succeeds although its last call has failed.
+fn ignores_error(run: &Index<'_>, trail: &Trail<'_>) -> bool {
+    let last = trail.select(Line::is_call).pop().and_then(|call| run.answer(call));
+    let is_update =
+        !trail.is_read() && !matches!(trail.entry.operation.call, Call::Cas { .. } | Call::Invoke { .. });
+    is_update
+        && trail.entry.is_ok()
+        && last.is_some_and(|answer| matches!(answer.event, Event::Send { is_error: true, .. }))
+}
+
+/// The last time that the server of `last` asked another node about its key.
+pub fn earlier_question<'a>(case: &Case<'a>, last: &Trail<'a>) -> Option<Candidate<'a>> {
+    let entries = &case.record.history.entries;
+    let is_alike = |index: &usize| entries[*index].operation.key == last.entry.operation.key;
+    let mut earlier =
+        (0..last.operation).rev().filter(is_alike).filter_map(|index| Trail::of(case.run, index));
+    let asking = earlier.find(|trail| trail.server() == last.server() && !trail.answers().is_empty())?;
+    served(case, Rank::Key, &asking)
+}
+
+/// What another node reports as it answers a call of some operations. That is a cause only for an operation's last call,
+/// since a further call may repair it.
+pub fn remark<'a>(case: &Case<'a>, trails: &[Trail<'a>]) -> Option<(Rank, Exchange<'a>)> {
+    let run = case.run;
+    let calls =
+        trails.iter().rev().flat_map(|trail| trail.select(Line::is_call).into_iter().rev().enumerate());
+    let remarks = calls.filter_map(|(position, call)| {
+        let mark = run.marks(run.arrival(call)?).pop()?;
+        Some((Rank::Detail.or_cause(position == 0), Exchange::Remark { mark, answer: run.answer(call)? }))
+    });
+    remarks.min_by_key(|(rank, _)| *rank)
+}
+
+/// The other updates that may have a part in the failure: one for each course that they take, the rarest first. These are
+/// the updates around the witness, or all for a witness of reads alone, such as a wrong sum.
+pub fn other_updates<'a>(case: &Case<'a>) -> Vec<Candidate<'a>> {
+    let run = case.run;
+    let is_sum = case.witnesses.iter().all(Trail::is_read);
+    let updates = related_updates(case, if is_sum { Time::ZERO } else { case.witnesses[0].entry.invoked });
+    let usual_ns = run.usual_latency().0;
+    let mut courses: FxIndexMap<Course, Vec<&Trail<'a>>> = FxIndexMap::default();
+    for trail in &updates {
+        courses.entry(course(run, trail, usual_ns)).or_default().push(trail);
+    }
+    courses.sort_by_key(|course, same| (!course.loses_message, !course.is_slow, same.len()));
+    let mut found = Vec::new();
+    for same in courses.values().take(if is_sum { 5 } else { 3 }) {
+        let spread = same
+            .iter()
+            .rev()
+            .filter(|_| is_sum)
+            .filter_map(|trail| Some((*trail, gossip_sends(run, trail)?)));
+        let spread =
+            spread.max_by_key(|(_, sends)| sends[1..].iter().any(|later| later.text == sends[0].text));
+        let example = spread.as_ref().map_or(same[0], |(trail, _)| trail);
+        let loss = example.effects.iter().copied().find(|line| line.is_lost());
+        let served = served(case, Rank::Event.or_cause(ignores_error(run, example)), example);
+        found.extend(served.map(|served| served.blaming(case, loss).if_confirmed(Rank::Cause)));
+        found.extend(spread.map(|(_, sends)| gossip(run, &sends)));
+    }
+    found.extend(remark(case, &updates).map(|(rank, finding)| Candidate::new(rank, finding)));
+    if is_sum {
+        found.extend(repeated_call(case));
+    }
+    found
+}
+
+fn related_updates<'a>(case: &Case<'a>, since: Time) -> Vec<Trail<'a>> {
+    let subject = case.subject;
+    let is_other = |(index, entry): &(usize, &Entry)| {
+        let key = entry.operation.key;
+        let is_update = !entry.operation.call.is_read_only() && entry.operation.call != Call::Add(0);
+        let is_related = key.is_none() || subject.keys.contains(&None) || subject.keys.contains(&key);
+        is_update
+            && is_related
+            && entry.invoked < subject.until
+            && entry.completed > since
+            && !subject.operations.contains(index)
+    };
+    let others = case.record.history.entries.iter().enumerate().filter(is_other).take(UPDATES_MAX);
+    others.filter_map(|(index, _)| Trail::of(case.run, index)).collect()
+}
+
+fn course<'a>(run: &'a Index<'a>, trail: &Trail<'a>, usual_ns: u64) -> Course {
+    let answer = |sent: &Line| Some(run.arrival(run.answer(sent)?)?.name);
+    let mut answers = Vec::from_iter(turns(run, trail).into_iter().map(answer));
+    Course {
+        loses_message: trail.effects.iter().any(|line| line.is_lost()),
+        is_slow: trail.end.at.since(trail.entry.invoked).0 / 10 > usual_ns,
+        is_negative: matches!(trail.entry.operation.call, Call::Add(..0)),
+        is_ok: trail.entry.is_ok(),
+        last_answer: answers.pop(),
+        answers: answers.into_iter().collect(),
+        last_mark: trail.select(Line::is_mark).pop().map(|mark| mark.name),
+    }
+}
+
+/// A call that a witness's server handles, and that comes again after its reply is lost.
+fn repeated_call<'a>(case: &Case<'a>) -> Option<Candidate<'a>> {
+    let run = case.run;
+    let servers = Parties::from_iter(case.witnesses.iter().filter_map(Trail::server));
+    let mut calls = case.past().iter().filter(|line| line.is_call() && servers.contains(&*line.peer));
+    calls.find_map(|call| {
+        let first = run.arrival(call)?;
+        let answer = run.answer(call)?;
+        let loss = run.loss(answer)?;
+        let is_same =
+            |line: &&Line| line.is_arrival() && line.link() == first.link() && line.text == first.text;
+        let is_retry = |line: &&Line| run.chain(line).last().is_some_and(|root| root.is_timer());
+        let again = run.after(answer).iter().filter(is_same).find(is_retry)?;
+        let candidate = Candidate::cause(Exchange::RepeatedCall { first, answer, again });
+        Some(match case.faults_behind(loss).first() {
+            Some(fault) => candidate.tested(Experiment::WithoutAny(*fault)).if_refuted(Rank::Key),
+            None => candidate,
+        })
+    })
+}
+
+/// For an update that causes no message: returns its server's last message with values before it, and the next two to the
+/// same node.
+fn gossip_sends<'a>(run: &'a Index<'a>, trail: &Trail<'a>) -> Option<Lines<'a>> {
+    let reply = trail.reply.filter(|_| !trail.effects.iter().any(|line| line.is_send()))?;
+    let is_loaded = |line: &&Line| line.who == reply.who && line.is_send() && run.carries_a_value(line);
+    let last = run.before(reply).iter().rfind(is_loaded)?;
+    let is_next = |line: &&Line| line.is_send() && line.link() == last.link() && line.name == last.name;
+    let sends = Vec::from_iter([last].into_iter().chain(run.after(reply).iter().filter(is_next).take(2)));
+    (sends.len() > 1).then_some(sends)
+}
+
+fn gossip<'a>(run: &'a Index<'a>, sends: &[&'a Line]) -> Candidate<'a> {
+    let first = sends[0];
+    let is_input = |line: &&Line| line.is_arrival() && line.who == first.who && line.name == first.name;
+    let with_input = |pair: &[&'a Line]| (run.between(pair[0], pair[1]).iter().rfind(is_input), pair[1]);
+    Candidate::new(Rank::Key, Exchange::Gossip { first, later: sends.windows(2).map(with_input).collect() })
+}

@@ -1,0 +1,102 @@
+//! The findings on operations, messages, marks and logs that any story may have.
+
+use std::collections::BTreeSet;
+
+use sim_core::{Time, Value};
+
+use crate::explain::explanation::candidate::{Candidate, Rank};
+use crate::explain::explanation::case::Case;
+use crate::explain::explanation::findings::Report;
+use crate::explain::explanation::index::{Event, Line, Lines, Party, first_to_each, grouped};
+use crate::explain::explanation::trail::Trail;
+
+/// Maximum number of an example's messages that a story lists.
+const MESSAGES_MAX: usize = 4;
+
+/// How an operation ends, after its server has got `answers`.
+pub fn outcome_after<'a>(
+    rank: Rank,
+    trail: &Trail<'a>,
+    sought: Option<&'a Value>,
+    answers: Lines<'a>,
+) -> Candidate<'a> {
+    let request = trail.relay.map(|relay| relay.request).or(trail.request);
+    let reply = trail.relay.map(|relay| relay.reply).or(trail.reply);
+    let begin = trail.lines[0];
+    let end = reply.filter(|_| trail.entry.is_ok()).or(trail.completion).unwrap_or(begin);
+    let lines = [end, begin].into_iter().chain(request).chain(trail.completion).collect();
+    Candidate::new(rank, Report::Outcome { operation: trail.operation, lines, sought, answers })
+}
+
+pub fn outcome<'a>(trail: &Trail<'a>, sought: Option<&'a Value>) -> Candidate<'a> {
+    outcome_after(Rank::Key, trail, sought, Vec::new())
+}
+
+pub fn remark(rank: Rank, mark: &Line) -> Candidate<'_> {
+    Candidate::new(rank, Report::Remark(mark))
+}
+
+/// The first mark of each name among `marks`, for at most `count` names.
+pub fn remarks<'a>(rank: Rank, marks: &[&'a Line], count: usize) -> Vec<Candidate<'a>> {
+    grouped(marks, &|mark| mark.name).iter().take(count).map(|same| remark(rank, same[0])).collect()
+}
+
+/// At most `count` findings on messages. Those of one hop and fate share a finding.
+pub fn sends<'a>(case: &Case<'a>, rank: Rank, sends: &[&'a Line], count: usize) -> Vec<Candidate<'a>> {
+    let run = case.run;
+    let calls = sends.iter().filter(|sent| sent.is_call());
+    let replies = BTreeSet::from_iter(calls.filter_map(|call| Some(run.answer(call)?.id)));
+    let sends = Vec::from_iter(sends.iter().copied().filter(|sent| !replies.contains(&sent.id)));
+    let groups = grouped(&sends, &|sent| (sent.hop(), run.arrival(sent).is_some()));
+    groups.into_iter().take(count).map(|group| Candidate::new(rank, Report::Sends(group))).collect()
+}
+
+/// The last message with values that a node receives from each of a few others among `lines`.
+pub fn inputs<'a>(case: &Case<'a>, node: &Party, lines: &'a [Line]) -> Vec<Candidate<'a>> {
+    let run = case.run;
+    let arrivals = lines.iter().rev().filter(|line| line.is_arrival() && *line.who == *node);
+    let loaded = arrivals.filter(|line| run.cause(line).is_some_and(|sent| run.carries_a_value(sent)));
+    let receipt = |line| Candidate::new(Rank::Event, Report::Receipt(line));
+    first_to_each(loaded).into_iter().take(3).map(receipt).collect()
+}
+
+/// What the nodes log up to the end of an operation: a process's last restart, its first traceback or its remark on that
+/// operation, and the last line of any other node, such as an autoscaler. Omits a remark that is `cited`.
+pub fn logs<'a>(case: &Case<'a>, trail: &Trail<'a>, cited: &BTreeSet<u64>) -> Vec<Candidate<'a>> {
+    let run = case.run;
+    let is_log = |line: &&Line| line.event == Event::Log;
+    let log = |line, handler| Candidate::new(Rank::Key, Report::Log { line, handler });
+    let before = run.before(trail.end);
+    if !run.has_processes() {
+        let logs = Vec::from_iter(before.iter().rev().filter(is_log));
+        return grouped(&logs, &|line| line.who.id).iter().take(2).map(|own| log(own[0], None)).collect();
+    }
+    let mut found = Vec::new();
+    if let Some(boot) = before.iter().rfind(|line| line.event == Event::Boot && line.at > Time::ZERO) {
+        found.extend(run.effects(boot).filter(is_log).take(2).map(|line| log(line, Some(boot))));
+    }
+    let traceback = before.iter().filter(|line| line.is_mark()).find_map(|mark| {
+        let lines = Vec::from_iter(run.after(mark).iter().take_while(is_log));
+        let is_news = lines.len() > 1 || trail.lines.contains(&mark) && !cited.contains(&mark.id);
+        Some(Report::Traceback { mark, last: lines.last().filter(|_| is_news)? })
+    });
+    found.extend(traceback.map(|traceback| Candidate::new(Rank::Key, traceback)));
+    found
+}
+
+/// The attempts, the messages and the outcome of one operation.
+pub fn example<'a>(case: &Case<'a>, trail: &Trail<'a>) -> Vec<Candidate<'a>> {
+    let mut found = Vec::new();
+    let attempts = trail.select(|line| line.event == Event::Attempt);
+    if !attempts.is_empty() {
+        let finding = Report::Attempts { operation: trail.operation, attempts, begin: trail.lines[0] };
+        found.push(Candidate::new(Rank::Event, finding));
+    }
+    found.push(outcome(trail, None));
+    let messages = trail.select(Line::is_send);
+    found.extend(sends(case, Rank::Event, &messages, MESSAGES_MAX));
+    if let Some(reply) = trail.select(Line::is_reply).pop().filter(|_| messages.is_empty()) {
+        found.push(Candidate::new(Rank::Detail, Report::Reply(reply)));
+    }
+    found
+}

@@ -1,0 +1,129 @@
+//! The identity of a failure, which decides whether another run has this very failure.
+
+use checks::__private::call_value;
+use checks::verdict::Verdict;
+use serde::Serialize;
+use sim_core::__private::Record;
+use sim_core::{Answer, Call, Entry, Key, Reason, Time, Value};
+
+use crate::format::schema::Scenario;
+use crate::runner::Outcome;
+use crate::runner::verdicts::{CheckResult, run_checks};
+
+/// An anomaly that a check has found, on a key or an element if it concerns one.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Failure {
+    pub check: String,
+    pub anomaly: String,
+    pub key: Option<Key>,
+    pub element: Option<Value>,
+    /// The start of the witness and its end. A check of the whole run spans all of it.
+    interval: (Time, Time),
+}
+
+/// The fate of a failure in a changed run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum TrialResult {
+    /// The check passes.
+    Gone,
+    /// The check passes on the failure's key or element, and fails on another.
+    Elsewhere,
+    /// The check passes, but fails again with other random draws.
+    Shifted,
+    /// The check passes, but so it does in too many runs that lack the change and only shift the timing.
+    Timing,
+    /// The same anomaly begins only after the original had ended.
+    Later,
+    Remains,
+    /// The check fails in another way, which may hide this failure.
+    Hidden,
+    /// The check has no verdict.
+    Unknown,
+}
+
+impl TrialResult {
+    pub(crate) fn is_cure(self) -> bool {
+        matches!(self, TrialResult::Gone | TrialResult::Elsewhere)
+    }
+}
+
+impl Failure {
+    pub(crate) fn of(scenario: &Scenario, record: &Record, failed: &CheckResult) -> Failure {
+        let mut failure =
+            Failure { check: failed.name.clone(), interval: (Time::ZERO, Time::NEVER), ..Failure::default() };
+        let Verdict::Fail(witness) = &failed.verdict else { return failure };
+        failure.anomaly.clone_from(&witness.anomaly);
+        if scenario.all_checks().any(|check| check.name() == failed.name && check.is_aggregate()) {
+            return failure;
+        }
+        let entries: Vec<&Entry> =
+            witness.entries.iter().filter_map(|index| record.history.entries.get(*index)).collect();
+        let begin = entries.iter().map(|entry| entry.invoked).min();
+        let end =
+            entries.iter().map(|entry| if entry.is_ok() { entry.completed } else { entry.invoked }).max();
+        let violation = record.violation.as_ref().map(|violation| (violation.at, violation.at));
+        failure.interval = begin.zip(end).or(violation).unwrap_or(failure.interval);
+        failure.key = entries.first().and_then(|first| first.operation.key);
+        failure.key.take_if(|key| entries.iter().any(|entry| entry.operation.key != Some(*key)));
+        let mut calls =
+            entries.iter().map(|entry| &entry.operation.call).filter(|call| !matches!(call, Call::Write(_)));
+        failure.element = calls.find_map(call_value).filter(|value| value.as_int().is_some()).cloned();
+        failure
+    }
+
+    fn is(&self, other: &Failure) -> bool {
+        (&self.anomaly, self.key, &self.element) == (&other.anomaly, other.key, &other.element)
+    }
+
+    /// Looks for this failure in one run.
+    pub(crate) fn fate_in(&self, scenario: &Scenario, outcome: &Outcome) -> TrialResult {
+        let judge = |record: &Record, checks: &[CheckResult]| {
+            // A panic or a broken program has a check only if it happens.
+            match checks.iter().find(|check| check.name == self.check) {
+                Some(check) if check.verdict.is_fail() => match Failure::of(scenario, record, check) {
+                    other if !self.is(&other) => TrialResult::Hidden,
+                    other if other.interval.0 > self.interval.1 => TrialResult::Later,
+                    _ => TrialResult::Remains,
+                },
+                Some(CheckResult { verdict: Verdict::Unknown(_), .. }) => TrialResult::Unknown,
+                _ if record.violation.is_some() => TrialResult::Unknown,
+                _ => TrialResult::Gone,
+            }
+        };
+        let whole = judge(&outcome.record, &outcome.checks);
+        // A check reports one witness. Judging the key or the element alone shows whether that hides ours.
+        let Some(record) = (whole == TrialResult::Hidden).then(|| self.alone_in(&outcome.record)).flatten()
+        else {
+            return whole;
+        };
+        match judge(&record, &run_checks(scenario, &record, (&outcome.metrics, &outcome.upper_bounds))) {
+            TrialResult::Gone => TrialResult::Elsewhere,
+            TrialResult::Unknown => whole,
+            result => result,
+        }
+    }
+
+    /// Returns the record without the operations on other keys and elements, if those are independent of ours.
+    fn alone_in(&self, record: &Record) -> Option<Record> {
+        let (mut record, mut is_written) = (record.clone(), false);
+        for entry in &mut record.history.entries {
+            let is_own = match (&entry.operation.call, &self.element) {
+                (Call::Insert(value), Some(element)) => value == element,
+                (Call::Read, _) => true,
+                (Call::Write(_) | Call::Cas { .. } | Call::Delete, None) if self.key.is_some() => true,
+                _ => return None,
+            };
+            if !is_own || entry.operation.key != self.key {
+                entry.outcome = sim_core::Outcome::Failed(Reason::Unstated);
+            }
+            if let (sim_core::Outcome::Ok(Answer::Value(Value::List(items))), Some(element)) =
+                (&mut entry.outcome, &self.element)
+            {
+                items.retain(|item| item == element);
+            }
+            is_written |= entry.is_ok() && !entry.operation.call.is_read_only();
+        }
+        is_written.then_some(record)
+    }
+}

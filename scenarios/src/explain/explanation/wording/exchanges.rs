@@ -1,0 +1,129 @@
+//! Words the messages by which a node serves operations.
+
+use checks::__private::findings::Kind;
+use sim_core::SimDuration;
+
+use super::Sentence;
+use super::phrases::{at, call, counted, if_lost, names, outcome, replies, titled};
+use super::reports::remark;
+use crate::explain::explanation::case::Case;
+use crate::explain::explanation::findings::{Exchange, Served};
+use crate::explain::explanation::index::{Index, Line, Lines, peers};
+
+/// Maximum number of characters for the messages of one operation, unless the first alone has more.
+const TURNS_MAX: usize = 360;
+/// A part of an exchange has a time of its own after a longer gap.
+const GAP_MAX: SimDuration = SimDuration::ms(20);
+
+pub fn word(case: &Case<'_>, finding: &Exchange<'_>) -> Sentence {
+    let run = case.run;
+    match finding {
+        Exchange::Served(own) => served(run, own),
+        Exchange::Remark { mark, answer } => {
+            let mut sentence = remark(run, mark);
+            sentence.add(format!(", and replies {answer}"), &[answer]);
+            sentence
+        }
+        Exchange::RepeatedCall { first, answer, again } => {
+            let mut text = format!("{} receives {first} from {} at {}", first.who, first.peer, at(first.at));
+            text += &format!(", and sends {answer} to {}{}", answer.peer, if_lost(run, answer));
+            text +=
+                &format!(". {} receives {again} from {} at {} again", again.who, again.peer, at(again.at));
+            Sentence::new(Kind::Retry, text, &[first, answer, again])
+        }
+        Exchange::Gossip { first, later } => {
+            let text = format!("{} sends {first} to {}", first.who, first.peer);
+            let mut sentence = Sentence::new(Kind::Message, text, &[first]);
+            for (input, sent) in later {
+                if let Some(input) = input {
+                    sentence
+                        .add(format!("; receives {input} from {} at {}", input.peer, at(input.at)), &[input]);
+                }
+                sentence.add(format!("; sends {sent} to {} at {}", sent.peer, at(sent.at)), &[sent]);
+            }
+            sentence
+        }
+    }
+}
+
+/// One thing that a server does, with the lines that show it.
+struct Part<'a> {
+    line: &'a Line,
+    act: String,
+    /// What follows the act and its time.
+    rest: String,
+    cited: Lines<'a>,
+}
+
+fn served(run: &Index<'_>, served: &Served<'_>) -> Sentence {
+    let mut parts = Vec::new();
+    let mut length = 0;
+    let mut omitted = 0;
+    for group in &served.turns {
+        let part = turn(run, group);
+        length += part.act.len() + part.rest.len();
+        if length <= TURNS_MAX || parts.is_empty() {
+            parts.push(part);
+        } else {
+            omitted += group.len();
+        }
+    }
+    let log = |line| Part { line, act: format!("logs {line}"), rest: String::new(), cited: Vec::new() };
+    parts.extend(served.logs.iter().copied().map(log));
+    parts.extend(served.reply.map(|reply| reply_of(run, served, reply)));
+    parts.sort_by_key(|part| part.line.id);
+
+    let request = served.request;
+    let through = served.relay.map(|relay| format!(" through {}", relay.request.who)).unwrap_or_default();
+    let text = format!("{} gets {}{through}, and then", titled(run, request), call(run, served.operation));
+    let mut sentence = Sentence::new(Kind::Exchange, text, &[request]).dated();
+    let mut previous = request.at;
+    let mut separator = " ";
+    for Part { line, act, rest, cited } in parts {
+        let when =
+            if line.at.since(previous) > GAP_MAX { format!(" at {}", at(line.at)) } else { String::new() };
+        sentence.add(format!("{separator}{act}{when}{rest}"), &[line]);
+        sentence.add("", &cited);
+        previous = cited.first().map_or(line.at, |end| end.at);
+        separator = "; ";
+    }
+    if served.is_silent {
+        sentence.text += &format!("{separator}sends no message to another node meanwhile");
+    }
+    if omitted > 0 {
+        sentence.text += &format!("; {} omitted", counted(omitted, "message"));
+    }
+    sentence.citing(&Vec::from_iter(served.relay.iter().flat_map(|relay| [relay.request, relay.reply])))
+}
+
+/// Words the first of the messages that one handler sends to several nodes, and names the receivers of the others.
+fn turn<'a>(run: &'a Index<'_>, group: &[&'a Line]) -> Part<'a> {
+    let line = group[0];
+    let (mut rest, end) = outcome(run, line);
+    let (lost, others): (Lines<'_>, Lines<'_>) = group[1..].iter().partition(|sent| run.loss(sent).is_some());
+    if !others.is_empty() {
+        rest += &format!("; sends one to {} too", names(peers(&others)));
+    }
+    if !lost.is_empty() {
+        rest += &format!("; sends one to {} in vain", names(peers(&lost)));
+    }
+    Part { line, act: format!("sends {line} to {}", line.peer), rest, cited: [&[end], &group[1..]].concat() }
+}
+
+fn reply_of<'a>(run: &Index<'_>, served: &Served<'a>, line: &'a Line) -> Part<'a> {
+    let act = match served.relay.filter(|_| line.is_send()) {
+        Some(_) => format!("sends {line} to {}", line.peer),
+        None => format!("{} to {}", replies(run, line), line.peer),
+    };
+    let mut rest = if_lost(run, line);
+    // After a single message, the sentence already says who has answered.
+    let is_broadcast = served.turns.is_empty() || served.turns.iter().any(|group| group.len() > 1);
+    let answers = if is_broadcast { served.answers.clone() } else { Vec::new() };
+    if !answers.is_empty() {
+        rest += &format!(", after it has heard from {}", names(peers(&answers)));
+    }
+    if let Some(relay) = served.relay.filter(|_| line.is_send()) {
+        rest += &format!("; {} {} to {}", relay.reply.who, replies(run, relay.reply), relay.reply.peer);
+    }
+    Part { line, act, rest, cited: answers }
+}

@@ -1,0 +1,136 @@
+//! Words single events, and series of equal ones.
+
+use checks::__private::findings::{self, Kind};
+
+use super::Sentence;
+use super::phrases::{
+    at, call, counted, during, gap, glossed, if_lost, names, on, outcome, replies, they, titled, trigger,
+};
+use crate::explain::explanation::case::Case;
+use crate::explain::explanation::findings::Report;
+use crate::explain::explanation::index::{Index, Line, peers, whos};
+
+pub fn word(case: &Case<'_>, finding: &Report<'_>) -> Sentence {
+    let run = case.run;
+    let message = |text, line| Sentence::new(Kind::Message, text, &[line]);
+    match finding {
+        Report::Fault { injection, line, counts_series } => {
+            let mut sentence = fault(run, *injection, *line);
+            let count = run.series(*injection).len();
+            if *counts_series && count > 1 {
+                sentence.text += &format!("; this fault is injected {} in all", counted(count, "time"));
+            }
+            sentence
+        }
+        Report::Outcome { operation, lines, sought, answers } => {
+            let text = findings::operation(run.record, *operation, *sought).text;
+            let mut sentence = Sentence::new(Kind::Operation, text, lines);
+            if !answers.is_empty() {
+                sentence.add(format!(", after it has heard from {}", names(peers(answers))), answers);
+            }
+            sentence
+        }
+        Report::Attempts { operation, attempts, begin } => {
+            let first = attempts[0];
+            let fate =
+                if attempts.len() > 1 { format!(", {}", during(attempts)) } else { if_lost(run, first) };
+            let text =
+                format!("{} sends {} to {}{fate}", first.who, call(run, *operation), names(peers(attempts)));
+            Sentence::new(Kind::Message, text, attempts).citing(&[begin])
+        }
+        Report::Reply(reply) => {
+            message(format!("{} {} to {}", reply.who, replies(run, reply), reply.peer), reply)
+        }
+        Report::Marks(marks) => {
+            let text = format!("{} {} {}", they(&whos(marks), "report"), glossed(run, marks), during(marks));
+            Sentence::new(Kind::Mark, text, marks)
+        }
+        Report::Remark(mark) => remark(run, mark),
+        Report::Sends(group) => sends(run, group),
+        Report::Reaction(sent) => {
+            let sender = run.cause(sent).map_or_else(|| sent.who.to_string(), |step| titled(run, step));
+            message(format!("{sender} sends {sent} to {}{}", sent.peer, trigger(run, sent)), sent)
+        }
+        Report::Handler(step) => message(format!("{} acts{}", step.who, on(run, step)), step),
+        Report::Receipt(line) => message(format!("{} receives {line} from {}", line.who, line.peer), line),
+        Report::Log { line, handler } => {
+            let input = handler.map(|handler| on(run, handler)).unwrap_or_default();
+            Sentence::new(Kind::Mark, format!("{} logs {line}{input}", line.who), &[line])
+                .citing(handler.as_slice())
+        }
+        Report::Traceback { mark, last } => {
+            Sentence::new(Kind::Mark, format!("{} reports {mark}, and logs {last}", mark.who), &[mark, last])
+        }
+        Report::Actions(group) => actions(run, group),
+        Report::Restart(boot) => Sentence::new(Kind::Heal, format!("{} restarts", boot.who), &[boot]),
+        Report::Panic => {
+            let violation = run.record.violation.as_ref().expect("a panic is a violation");
+            let text = format!("{} panics: {}", run.record.name_of(violation.node), violation.detail);
+            Sentence::new(Kind::Violation, text, &[run.last()])
+        }
+        Report::Settings => {
+            Sentence::new(Kind::Setting, "The failure depends on these settings".into(), &[&run.lines[0]])
+        }
+    }
+}
+
+/// Words an injection with its end. `line` is the id of its line in the trace.
+pub fn fault(run: &Index<'_>, injection: usize, line: u64) -> Sentence {
+    let own = &run.record.faults[injection];
+    let mut text = findings::fault(run.record, injection).text;
+    if let Some(until) = own.until.filter(|until| *until > own.at) {
+        text += &format!(", until {}", at(until));
+    }
+    if let Some(sent) = run.message_of(injection) {
+        text += &format!(": {sent}");
+    }
+    let who = own.targets.clone();
+    Sentence {
+        kind: Kind::Fault,
+        at: own.at,
+        who,
+        text,
+        events: vec![line],
+        trials: Vec::new(),
+        is_dated: true,
+    }
+}
+
+/// Words the marks of the handler that reports `mark`, with its input.
+pub fn remark(run: &Index<'_>, mark: &Line) -> Sentence {
+    let handler = run.cause(mark).unwrap_or(mark);
+    let marks = [vec![mark], run.marks(handler)].concat();
+    let text = format!("{} reports {}{}", mark.who, glossed(run, &marks), on(run, handler));
+    let mut sentence = Sentence::new(Kind::Mark, text, &marks).citing(&[handler]).dated();
+    if let Some(arm) = run.cause(handler).filter(|_| handler.is_timer() && !handler.text.is_empty()) {
+        sentence.add(format!(", which it set {} earlier{}", gap(arm, handler), trigger(run, arm)), &[arm]);
+    }
+    sentence
+}
+
+fn sends(run: &Index<'_>, group: &[&Line]) -> Sentence {
+    let first = group[0];
+    let (fate, end) = outcome(run, first);
+    let text = format!("{} sends {first} to {}{fate}", first.who, first.peer);
+    let mut sentence = Sentence::new(Kind::Message, text, &[first, end]);
+    let marks = run.arrival(first).map_or_else(Vec::new, |arrival| run.marks(arrival));
+    if !marks.is_empty() {
+        sentence.add(format!("; {} reports {}", first.peer, glossed(run, &marks)), &marks);
+    }
+    if let [_, .., last] = group {
+        let more = &group[1..];
+        let fate = if run.arrival(first).is_some() { "" } else { " in vain" };
+        let sending = format!("{} {} more{fate}", they(&whos(more), "send"), more.len());
+        sentence.add(format!(". {sending} to {}, until {}", names(peers(more)), at(last.at)), more);
+    }
+    sentence
+}
+
+fn actions(run: &Index<'_>, group: &[&Line]) -> Sentence {
+    let first = group[0];
+    let mut text = format!("{} {}", first.who, run.terminology.action_of(first.name).unwrap_or_default());
+    if group.len() > 1 {
+        text += &format!(". That happens {}, on {}", during(group), names(whos(group)));
+    }
+    Sentence::new(Kind::Action, text, group).dated()
+}

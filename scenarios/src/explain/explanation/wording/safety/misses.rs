@@ -1,0 +1,128 @@
+//! Words why a read lacks the missed write.
+
+use checks::__private::findings::Kind;
+
+use crate::explain::explanation::case::Case;
+use crate::explain::explanation::findings::Miss;
+use crate::explain::explanation::index::{Index, Line, peers};
+use crate::explain::explanation::trail::Trail;
+use crate::explain::explanation::wording::Sentence;
+use crate::explain::explanation::wording::phrases::{
+    at, because, call, during, if_lost, kinds, names, quoted, shown,
+};
+
+/// Maximum number of answers to a read that a finding quotes.
+const QUOTED_MAX: usize = 2;
+
+pub fn word(case: &Case<'_>, finding: &Miss<'_>) -> Sentence {
+    let run = case.run;
+    let write = case.missed().expect("a miss has its write");
+    let missed = call(run, write.operation);
+    match *finding {
+        Miss::Lost { request, first, loss, ref row, reply } => {
+            let mut sentence = lost(run, &missed, request, first, loss);
+            if row.len() > 1 {
+                let them = names(peers(row));
+                sentence.text += &format!(
+                    ". Every {} that it sends to {them} is lost, {}",
+                    quoted(first.name),
+                    during(row)
+                );
+            }
+            if let Some(reply) = reply {
+                sentence.add(format!(". {} answers the read at {}", reply.who, at(reply.at)), &[reply]);
+            }
+            sentence.citing(row)
+        }
+        Miss::CutOff { request, reply, ref losses } => {
+            let mut text = format!("{} gets {missed} at {}", request.who, at(request.at));
+            text += &format!(". No later message from {} reaches {}", names(peers(losses)), reply.who);
+            text += &format!(" before it answers the read at {}: {}", at(reply.at), because(losses[0]));
+            Sentence::new(Kind::LostMessage, text, losses).citing(&[request, reply])
+        }
+        Miss::Late { reply, sent } => {
+            let arrives = match run.arrival(sent) {
+                Some(arrival) => format!("arrives only at {}", at(arrival.at)),
+                None => "has not arrived by then".into(),
+            };
+            let sending = format!("{} sends {sent} to {} at {}", sent.who, sent.peer, at(sent.at));
+            stale(
+                case,
+                reply,
+                &format!(" without {missed}. For that write, {sending}, which {arrives}"),
+                &[sent],
+            )
+        }
+        Miss::Skipped { reply, ref onward } => {
+            let sending =
+                format!("{} sends {} only to {}", onward[0].who, kinds(onward), names(peers(onward)));
+            stale(case, reply, &format!(". For {missed}, {sending}"), onward)
+        }
+        Miss::Ignored { reply, arrival } => {
+            let receipt = format!("{} received {arrival} for that write at {}", arrival.who, at(arrival.at));
+            stale(case, reply, &format!(" without {missed}, although {receipt}"), &[arrival])
+        }
+        Miss::OwnWrite { reply, acknowledgement } => {
+            let text = format!(
+                " without {missed}, although it acknowledged that write itself at {}",
+                at(acknowledgement.at)
+            );
+            stale(case, reply, &text, &[acknowledgement])
+        }
+        Miss::EarlyRead { read, reply } => {
+            let state = if write.entry.is_ok() {
+                "has no acknowledgement yet"
+            } else {
+                "never gets an acknowledgement"
+            };
+            let value = shown(&read.entry.value().map(ToString::to_string).unwrap_or_default());
+            let mut text = format!("{} already returns {value} to a read at {}", reply.who, at(reply.at));
+            text += &format!(", although the client of {missed} {state}");
+            Sentence::new(Kind::Operation, text, &[reply, write.lines[0]])
+        }
+        Miss::Alone { ref trails, has_asked } => alone(run, trails, has_asked),
+    }
+}
+
+fn lost(run: &Index<'_>, missed: &str, request: &Line, first: &Line, loss: &Line) -> Sentence {
+    let text = if first > request {
+        let sending = format!("{} sends {first} to {} at {}", first.who, first.peer, at(first.at));
+        format!("For {missed}, {sending}{}", if_lost(run, first))
+    } else {
+        let losing = format!("its last {} to {} is lost: {}", quoted(first.name), first.peer, because(loss));
+        format!("{} gets {missed} at {}, and {losing}", request.who, at(request.at))
+    };
+    Sentence::new(Kind::LostMessage, text, &[loss, first, request])
+}
+
+/// Words the wrong reply, then `why`, and then the answers on which the read rests.
+fn stale(case: &Case<'_>, reply: &Line, why: &str, lines: &[&Line]) -> Sentence {
+    let read = case.read().expect("a stale reply has its read");
+    let text = format!("{} answers {} at {}{why}", reply.who, call(case.run, read.operation), at(reply.at));
+    let requests = Vec::from_iter(case.missed().into_iter().chain([read]).filter_map(|trail| trail.request));
+    let mut sentence = Sentence::new(Kind::MissedWrite, text, &[reply]).citing(lines).citing(&requests);
+    let answers = read.answers();
+    let (quoted, others) = answers.split_at(answers.len().min(QUOTED_MAX));
+    if !quoted.is_empty() {
+        let mut each = Vec::from_iter(quoted.iter().map(|answer| format!("{answer} from {}", answer.peer)));
+        if !others.is_empty() {
+            each.push(format!("more from {}", names(peers(others))));
+        }
+        sentence.add(format!(". Before its reply, {} receives {}", reply.who, names(each)), &answers);
+    }
+    sentence
+}
+
+fn alone(run: &Index<'_>, trails: &[&Trail<'_>], has_asked: bool) -> Sentence {
+    let mut parts = Vec::new();
+    let mut replies = Vec::new();
+    for (trail, reply) in trails.iter().filter_map(|trail| Some((trail, trail.reply?))) {
+        let verb = if trail.is_read() { "answers" } else { "acknowledges" };
+        parts.push(format!("{} {verb} {} at {}", reply.who, call(run, trail.operation), at(reply.at)));
+        replies.insert(0, reply);
+    }
+    let each = if parts.len() > 1 { ", each" } else { "" };
+    let what = if has_asked { "a response" } else { "waiting for a message" };
+    let text = format!("{}{each} without {what} from any other node", parts.join(", and "));
+    Sentence::new(Kind::AnsweredAlone, text, &replies)
+}
