@@ -30,6 +30,7 @@ pub struct Candidate<'a> {
     pub deciding: Option<&'a Line>,
     /// The ranks for each verdict of the experiment. Without one, the story omits the finding.
     confirmed: Rank,
+    masked: Option<Rank>,
     open: Option<Rank>,
     refuted: Option<Rank>,
 }
@@ -53,6 +54,7 @@ impl<'a> Candidate<'a> {
             faults: Vec::new(),
             deciding: None,
             confirmed: rank,
+            masked: Some(rank),
             open: Some(rank),
             refuted: Some(rank),
         }
@@ -74,11 +76,15 @@ impl<'a> Candidate<'a> {
 
     /// The finding may be a coincidence, so it stands only if the experiment confirms it.
     pub fn needing(self, experiment: Experiment<'a>) -> Candidate<'a> {
-        Candidate { open: None, ..self.unless_refuted(experiment) }
+        Candidate { masked: None, open: None, ..self.unless_refuted(experiment) }
     }
 
     pub fn if_confirmed(self, rank: Rank) -> Candidate<'a> {
         Candidate { confirmed: rank, ..self }
+    }
+
+    pub fn if_masked(self, rank: Rank) -> Candidate<'a> {
+        Candidate { masked: Some(rank), ..self }
     }
 
     pub fn if_refuted(self, rank: Rank) -> Candidate<'a> {
@@ -105,6 +111,7 @@ impl<'a> Candidate<'a> {
     pub fn rank(&self, verdict: Verdict) -> Option<Rank> {
         match verdict {
             Verdict::Confirmed => Some(self.confirmed),
+            Verdict::Masked => self.masked,
             Verdict::Open => self.open,
             Verdict::Refuted => self.refuted,
         }

@@ -57,7 +57,7 @@ pub struct Subject {
     pub symptom: Symptom,
     /// The operations that show the symptom, in the order of their invocation.
     pub operations: Vec<usize>,
-    /// The read with the wrong result, and the write whose value it returns.
+    /// The read or the compare-and-set with the wrong result, and the write whose value it returns.
     pub read: Option<usize>,
     pub origin: Option<usize>,
     /// The write that `read` misses, or that is lost.
@@ -158,10 +158,11 @@ impl Subject {
         // Prefer a read that returns something older than the write that it misses.
         let pairs = reads.iter().filter_map(|read| missed_by(*read));
         let pair = pairs.max_by_key(|(read, write)| (origin(*read) < Some(*write), all[*read].completed));
+        let pair = pair.or_else(|| wrong_comparison(all, &picked));
         if self.repeated.is_none() {
             (self.read, self.missed) = pair.unzip();
-            self.origin = self.read.and_then(origin);
-            if reads.is_empty() {
+            self.origin = self.read.filter(|read| is_read(&all[*read])).and_then(origin);
+            if reads.is_empty() && pair.is_none() {
                 self.missed = writes()
                     .next_back()
                     .filter(|write| all[*write].value().is_none_or(|value| *value == Value::Nil));
@@ -169,7 +170,7 @@ impl Subject {
         }
         self.since = all[self.missed.or(self.repeated).unwrap_or(picked[0])].invoked;
         // A write that no read misses may have been lost at any later time.
-        if !reads.is_empty() || self.missed.is_none() {
+        if !reads.is_empty() || self.read.is_some() || self.missed.is_none() {
             let ends = picked.iter().map(|index| &all[*index]).filter(|entry| entry.is_ok());
             let last = self.read.map(|read| all[read].completed).or(ends.map(|entry| entry.completed).max());
             self.until = last.unwrap_or(self.until);
@@ -309,6 +310,27 @@ fn misses(read: &Entry, write: &Entry) -> bool {
         (answer, value) => answer == Some(value.unwrap_or(&Value::Nil)),
     };
     !shows && write.invoked < read.completed && write.operation.key == read.operation.key
+}
+
+/// Returns the last compare-and-set among `picked` whose result contradicts the last write that ended before it, and that write.
+fn wrong_comparison(all: &[Entry], picked: &[usize]) -> Option<(usize, usize)> {
+    picked.iter().rev().find_map(|index| {
+        let entry = &all[*index];
+        let (Call::Cas { from, .. }, Some(Value::Bool(has_matched))) = (&entry.operation.call, entry.value())
+        else {
+            return None;
+        };
+        let is_earlier = |write: &&usize| {
+            let write = &all[**write];
+            is_write(write)
+                && write.is_ok()
+                && write.completed < entry.invoked
+                && write.operation.key == entry.operation.key
+        };
+        let write = *picked.iter().filter(is_earlier).max_by_key(|write| all[**write].completed)?;
+        let matches = all[write].operation.call.value().unwrap_or(&Value::Nil) == from;
+        (matches != *has_matched).then_some((*index, write))
+    })
 }
 
 /// Returns the first item that a list contains twice.

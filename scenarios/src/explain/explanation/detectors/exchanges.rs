@@ -8,7 +8,7 @@ use sim_core::{Call, Entry, Time};
 use crate::explain::explanation::candidate::{Candidate, Rank};
 use crate::explain::explanation::case::Case;
 use crate::explain::explanation::findings::{Exchange, Served};
-use crate::explain::explanation::index::{Event, Index, Line, Lines, Parties, ends, grouped};
+use crate::explain::explanation::index::{Event, Index, Line, Lines, Parties};
 use crate::explain::explanation::trail::Trail;
 use crate::explain::explanation::trials::Experiment;
 
@@ -46,6 +46,9 @@ pub fn served<'a>(case: &Case<'a>, rank: Rank, trail: &Trail<'a>) -> Option<Cand
     logs.drain(..logs.len().saturating_sub(LOGS_MAX));
     let answers = trail.answers();
     let turns = by_importance(run, &sends, &answers);
+    let inputs = reply.map_or_else(Vec::new, |reply| run.inputs_of(reply));
+    let trigger = Some(&inputs[..]).and_then(|inputs| if let [only] = inputs { Some(*only) } else { None });
+    let trigger = trigger.filter(|line| line.is_arrival() && *line != request);
     if turns.is_empty() && logs.is_empty() && reply.is_none() && !is_silent {
         return None;
     }
@@ -56,6 +59,7 @@ pub fn served<'a>(case: &Case<'a>, rank: Rank, trail: &Trail<'a>) -> Option<Cand
         turns,
         logs,
         reply,
+        trigger,
         answers,
         is_silent,
     };
@@ -74,12 +78,17 @@ fn turns<'a>(run: &'a Index<'a>, trail: &Trail<'a>) -> Lines<'a> {
             && trail.effects.iter().any(|own| own.hop() == line.hop())
     };
     let retries = run.between(request, trail.end).iter().filter(is_turn).filter(is_retry);
-    let all = trail.lines.iter().chain(&trail.effects).copied().filter(is_turn).chain(retries);
+    // A request of a program may wait for other work, such as an election. Only the last message of that is its own.
+    let last_question =
+        trail.reply.and_then(|reply| run.question(run.cause(reply).filter(|step| step.is_arrival())?));
+    let is_own =
+        |line: &&Line| !run.has_programs() || trail.effects.contains(line) || Some(*line) == last_question;
+    let all = trail.lines.iter().chain(&trail.effects).copied().filter(is_turn).filter(is_own).chain(retries);
     BTreeMap::from_iter(all.map(|line| (line.id, line))).into_values().collect()
 }
 
-/// Groups the messages of one kind that leave together for different nodes. Of a long exchange, the first and the last
-/// message of each kind and reply say most. Within a group, one whose answer the server waits for does.
+/// Groups the messages of one kind that leave together for different nodes. Of a long exchange, the last message says
+/// most, and then the first and the last of each kind and reply. Within a group, one whose answer the server waits for does.
 fn by_importance<'a>(run: &'a Index<'a>, sends: &[&'a Line], answers: &[&Line]) -> Vec<Lines<'a>> {
     let mut groups: Vec<Lines<'a>> = Vec::new();
     for sent in sends {
@@ -95,18 +104,28 @@ fn by_importance<'a>(run: &'a Index<'a>, sends: &[&'a Line], answers: &[&Line]) 
     for group in &mut groups {
         group.sort_by_key(|sent| answers.iter().all(|answer| answer.peer != sent.peer));
     }
-    let examples = Vec::from_iter(groups.iter().map(|group| group[0]));
-    let alike = grouped(&examples, &|sent| (sent.name, run.answer(sent).map(|answer| answer.name)));
-    groups.sort_by_key(|group| !alike.iter().any(|same| same[0] == group[0] || ends(same).1 == group[0]));
-    groups
+    let course = |group: &Lines<'a>| (group[0].name, run.answer(group[0]).map(|answer| answer.name));
+    let courses = Vec::from_iter(groups.iter().map(course));
+    let weight = |index: usize| {
+        let is_last = index + 1 == courses.len();
+        let is_first_of_course = !courses[..index].contains(&courses[index]);
+        let is_last_of_course = !courses[index + 1..].contains(&courses[index]);
+        (!is_last, !is_first_of_course, !is_last_of_course)
+    };
+    let mut numbered = Vec::from_iter(groups.into_iter().enumerate());
+    numbered.sort_by_key(|(index, _)| weight(*index));
+    numbered.into_iter().map(|(_, group)| group).collect()
 }
 
 /// How the subject's operations are served. `is_followed` says that the story already follows their element.
 pub fn of_witnesses<'a>(case: &Case<'a>, is_followed: bool) -> Vec<Candidate<'a>> {
+    let subject = case.subject;
     let candidate = |trail: &Trail<'a>| {
         let is_suspect = ignores_error(case.run, trail);
         let loss = trail.select(Line::is_lost).first().copied();
-        let served = served(case, Rank::Key.or_cause(is_suspect), trail)?;
+        let is_key =
+            subject.read.is_none() || [subject.read, subject.missed].contains(&Some(trail.operation));
+        let served = served(case, if is_key { Rank::Key } else { Rank::Event }.or_cause(is_suspect), trail)?;
         Some(served.blaming(case, loss).if_confirmed(Rank::Cause))
     };
     case.witnesses

@@ -77,7 +77,11 @@ pub fn logs<'a>(case: &Case<'a>, trail: &Trail<'a>, cited: &BTreeSet<u64>) -> Ve
     }
     let traceback = before.iter().filter(|line| line.is_mark()).find_map(|mark| {
         let lines = Vec::from_iter(run.after(mark).iter().take_while(is_log));
-        let is_news = lines.len() > 1 || trail.lines.contains(&mark) && !cited.contains(&mark.id);
+        // An error that the client takes for a result, such as a missing key, is no news.
+        let is_result =
+            trail.entry.is_ok() && run.cause(mark).is_some_and(|step| run.effects(step).any(Line::is_reply));
+        let is_news =
+            lines.len() > 1 || trail.lines.contains(&mark) && !cited.contains(&mark.id) && !is_result;
         Some(Report::Traceback { mark, last: lines.last().filter(|_| is_news)? })
     });
     found.extend(traceback.map(|traceback| Candidate::new(Rank::Key, traceback)));

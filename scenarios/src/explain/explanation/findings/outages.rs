@@ -158,8 +158,9 @@ pub enum Waiting<'a> {
         own: usize,
         calls: Lines<'a>,
     },
-    /// The calls to a group with a queue, by the group of their callers, the largest first.
+    /// The open calls at a node with a queue, by the group of their callers, the largest first.
     Callers {
+        now: &'a Line,
         calls: Vec<Lines<'a>>,
     },
     /// A process replies to no client after this reply.

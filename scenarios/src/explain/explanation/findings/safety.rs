@@ -232,19 +232,46 @@ pub enum Role<'a> {
         votes: Lines<'a>,
     },
     Takeover(Takeover<'a>),
+    /// A program replies to the read soon after the `start` of its takeover.
+    NewServer {
+        start: &'a Line,
+        reply: &'a Line,
+    },
+    Handover(Handover<'a>),
 }
 
-/// A node takes a role, or a program begins to serve as the others did.
+/// A node takes a role, or a program begins to send the copies of writes.
+#[derive(Clone)]
 pub struct Takeover<'a> {
-    /// The status, or else the first message of the new service.
+    /// The status, or else the first copy.
     pub begin: &'a Line,
-    /// The equal messages on which it does so.
+    /// The messages of one kind on which it does so, the latest first.
     pub triggers: Lines<'a>,
     /// The message that they answer.
     pub asked: Option<&'a Line>,
-    /// Whether it was a candidate, and all such messages since then are among the triggers.
+    /// Whether it was a candidate, and all such messages since then say the same.
     pub is_tallied: bool,
     pub log: Option<&'a Line>,
+}
+
+/// A write is acknowledged after these `answers`, and a node that gave none of them takes over.
+pub struct Handover<'a> {
+    pub operation: usize,
+    pub acknowledgement: &'a Line,
+    pub answers: Lines<'a>,
+    pub takeover: Takeover<'a>,
+    /// A trigger of the takeover whose sender has served or answered the write, and that node's crash between the two.
+    pub shared: Option<&'a Line>,
+    pub down: Option<&'a Line>,
+    /// The kind of the copies, if none that was sent since the write has reached the new leader by then.
+    pub unreached_by: Option<&'static str>,
+}
+
+impl<'a> Takeover<'a> {
+    /// Returns the line at which the node knows that it leads.
+    pub fn start(&self) -> &'a Line {
+        self.triggers.first().filter(|_| self.begin.status().is_none()).unwrap_or(&self.begin)
+    }
 }
 
 /// What a model shows of its nodes' state.
@@ -308,6 +335,12 @@ pub enum State<'a> {
         vote: &'a StateChange,
         entry: &'a StateChange,
         line: &'a Line,
+    },
+    /// The same, where only the message `answer` shows the vote.
+    UnearnedAnswer {
+        entry: &'a StateChange,
+        question: &'a Line,
+        answer: &'a Line,
     },
     /// Each view of the state on which all nodes should agree, with the nodes that have it.
     Disagreement {

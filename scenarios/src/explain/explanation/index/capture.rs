@@ -94,6 +94,7 @@ impl<'r> Index<'r> {
             replies: BTreeMap::new(),
             inputs: BTreeMap::new(),
             relay_kinds: OnceCell::new(),
+            habits: OnceCell::new(),
         };
         let (emitted, exchanges) = (&RefCell::new(Vec::new()), model.capabilities().exchanges);
         let trace = named_trace(scenario, Time(from), |line| emitted.borrow_mut().push(line));
@@ -338,9 +339,12 @@ impl Observer<AnyNode> for Capture<'_, '_> {
             let syncs = step.effects.iter().any(|effect| matches!(effect, Effect::Sync(_)));
             handler.writes = handler.event != Event::Boot
                 && (has_changed || syncs && !matches!(handler.event, Event::Synced(_)));
-            if let Some(node) = step.states.get(step.node) {
-                self.index.states.watch(self.index.scenario, self.subject, handler, node);
-            }
+        }
+        let Index { lines, inputs, states, scenario, .. } = &mut self.index;
+        if let Some((last, node)) = lines.last().zip(step.states.get(step.node)) {
+            // A change belongs to the message that a program has gathered, if there is only one.
+            let input = inputs.get(&last.id).and_then(|id| lines.get(id.checked_sub(lines[0].id)? as usize));
+            states.watch(scenario, self.subject, input.unwrap_or(last), node);
         }
         let mut lines = self.emitted.take().into_iter();
         for effect in step.effects {

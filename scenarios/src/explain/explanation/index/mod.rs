@@ -1,5 +1,6 @@
 //! The index of a run's trace: its lines, their causes and fates, and the values that its messages carry.
 
+mod answers;
 mod capture;
 mod faults;
 mod line;
@@ -16,6 +17,7 @@ use sim_core::__private::{FxIndexMap, ProcessEvent, Record, Status, TaskEvent, T
 use sim_core::{SimDuration, Terminology, Time, Value};
 
 use crate::format::schema::Scenario;
+use answers::Habits;
 pub use faults::is_crash;
 pub use line::{Event, Hop, Line, Lines, Parties, Party, ends, first_to_each, grouped, largest, peers, whos};
 pub use relays::Service;
@@ -52,6 +54,7 @@ pub struct Index<'a> {
     inputs: BTreeMap<u64, u64>,
     /// The kinds of message in which programs pass a client's request on.
     relay_kinds: OnceCell<BTreeSet<&'static str>>,
+    habits: OnceCell<Habits>,
 }
 
 /// A line about an async task.
@@ -197,45 +200,6 @@ impl Index<'_> {
 
     pub fn marks<'a>(&'a self, handler: &'a Line) -> Vec<&'a Line> {
         self.effects(handler).filter(|line| line.is_mark()).collect()
-    }
-
-    /// Returns the reply to a message. Unless the model declares it, that is the first message that the receiver sends
-    /// back: at once, or after a sync or a timer that the message has started.
-    pub fn answer(&self, sent: &Line) -> Option<&Line> {
-        if let Some(reply) = self.replies.get(&sent.id) {
-            return self.line(*reply).filter(|_| self.loss(sent).is_none());
-        }
-        // A program need not declare its replies. Its timer serves all of its work.
-        if self.has_programs() {
-            let arrival = self.arrival(sent)?;
-            let is_only =
-                |back: &&Line| self.inputs_of(back).iter().filter(|own| own.peer == sent.who).count() == 1;
-            return self
-                .effects(arrival)
-                .find(|line| line.is_send() && line.peer == sent.who)
-                .filter(is_only);
-        }
-        let arrival = self.arrival(sent).filter(|_| !sent.is_call())?;
-        let waits =
-            self.effects(arrival).filter(|line| matches!(line.event, Event::Sync | Event::Arm { .. }));
-        let handlers = [arrival].into_iter().chain(waits.filter_map(|wait| self.fate(wait)));
-        handlers.flat_map(|step| self.effects(step)).find(|line| line.is_send() && line.peer == sent.who)
-    }
-
-    /// Returns whether the model declares that one message is the reply to another.
-    pub fn is_declared_reply(&self, call: &Line, reply: &Line) -> bool {
-        self.replies.get(&call.id) == Some(&reply.id)
-    }
-
-    /// Returns whether the trace shows that a call which has arrived gets no reply.
-    pub fn is_unanswered(&self, call: &Line) -> bool {
-        let Some(arrival) = self.arrival(call).filter(|_| call.is_call() && self.answer(call).is_none())
-        else {
-            return false;
-        };
-        // Any later message of a program may be its reply.
-        let goes_back = |line: &Line| line.is_send() && line.link() == arrival.link();
-        !self.has_programs() || !self.after(arrival).iter().any(goes_back)
     }
 
     /// Returns the first delivery of a message, if `arrival` is a further one.

@@ -4,9 +4,10 @@ use checks::__private::findings::Kind;
 
 use crate::explain::explanation::candidate::{Candidate, Rank};
 use crate::explain::explanation::case::Case;
+use crate::explain::explanation::detectors::safety::handover::Replication;
 use crate::explain::explanation::detectors::safety::{
-    disturbances, elements, entries, forgetting, messages, missed_write, operations, roles, stored, unsynced,
-    violation,
+    disturbances, elements, entries, forgetting, handover, messages, missed_write, operations, roles, stored,
+    unsynced, violation,
 };
 use crate::explain::explanation::detectors::{exchanges, reports};
 use crate::explain::explanation::story::Story;
@@ -26,18 +27,20 @@ const MECHANISMS: [Kind; 8] = [
 
 pub fn follow<'a>(case: &Case<'a>, story: &mut Story<'a>) {
     mechanisms(case, story);
+    let replication = Replication::of(case);
     match elements::missing_element(case) {
         Some(candidates) => {
             story.consider(candidates);
         }
-        None => missed(case, story),
+        None => missed(case, story, replication.as_ref()),
     }
     story.consider(roles::roles(case));
     if case.subject.symptom == Symptom::Replies {
-        if story.has(&[Kind::MissedWrite]) {
+        let has_takeovers = replication.as_ref().is_some_and(|own| takeovers(case, story, own));
+        if story.has(&[Kind::MissedWrite]) && !story.has(&[Kind::Role]) {
             story.consider(roles::new_leader(case));
         }
-        calls(case, story);
+        calls(case, story, has_takeovers);
         story.consider(operations::outcomes(case, &story.lines_of(Kind::Exchange)));
         objects(case, story);
         story.decide_in(case.read().or(case.witnesses.last()).and_then(|trail| trail.reply));
@@ -74,7 +77,7 @@ fn mechanisms<'a>(case: &Case<'a>, story: &mut Story<'a>) {
 }
 
 /// Adds why a read lacks the missed write.
-fn missed<'a>(case: &Case<'a>, story: &mut Story<'a>) {
+fn missed<'a>(case: &Case<'a>, story: &mut Story<'a>, replication: Option<&Replication<'a>>) {
     let Some(write) = case.missed() else { return };
     let spread = missed_write::spread(case, write);
     story.consider(roles::outdated_server(case, write));
@@ -82,14 +85,26 @@ fn missed<'a>(case: &Case<'a>, story: &mut Story<'a>) {
         if story.has(&MECHANISMS) {
             return;
         }
-        story.consider(missed_write::unseen(case, write, &spread));
+        let ignored = replication.and_then(|own| handover::ignored_copy(case, own));
+        story.consider(missed_write::unseen(case, write, &spread).or(ignored));
     }
     story.consider(missed_write::early_read(case, write));
     story.consider(missed_write::answers_alone(case, write));
 }
 
-/// Adds how the subject's operations are served, if the model declares its calls.
-fn calls<'a>(case: &Case<'a>, story: &mut Story<'a>) {
+/// Adds the changes of leader among replicated programs. Returns whether there are any.
+fn takeovers<'a>(case: &Case<'a>, story: &mut Story<'a>, replication: &Replication<'a>) -> bool {
+    story.consider(handover::handover(case, replication));
+    if story.has(&[Kind::MissedWrite]) {
+        story.consider(handover::new_server(case, replication));
+    }
+    story.consider(handover::takeovers_around(case, replication, &story.lines_of(Kind::Role)));
+    replication.has_takeovers()
+}
+
+/// Adds how the subject's operations are served, if the model declares its calls. Where a leader orders the updates, the
+/// others say little.
+fn calls<'a>(case: &Case<'a>, story: &mut Story<'a>, has_leader: bool) {
     let Some(last) = case.witnesses.last().filter(|_| case.run.has_calls()) else { return };
     let is_followed = story.has(&[Kind::LostValue]);
     let has_asked = !last.answers().is_empty();
@@ -98,10 +113,10 @@ fn calls<'a>(case: &Case<'a>, story: &mut Story<'a>) {
     story.consider(remark.map(|(rank, finding)| Candidate::new(rank, finding)));
     story.consider(exchanges::of_witnesses(case, is_followed));
     story.consider(reports::logs(case, last, &story.cited()));
-    if !is_explained && (has_asked || !is_followed) {
+    if !is_explained && !has_leader && (has_asked || !is_followed) {
         story.consider(exchanges::other_updates(case));
     }
-    let Some(request) = last.request.filter(|_| !has_asked && !is_followed) else { return };
+    let Some(request) = last.request.filter(|_| !has_asked && !is_followed && !has_leader) else { return };
     if last.entry.operation.key.is_some() {
         story.consider(exchanges::earlier_question(case, last));
     } else {
@@ -122,7 +137,9 @@ fn objects<'a>(case: &Case<'a>, story: &mut Story<'a>) {
         let told = story.lines_of(Kind::Exchange);
         let mut sends = write.carriers.clone();
         sends.retain(|sent| sent.at <= subject.until && !told.contains(sent));
-        story.consider(reports::sends(case, Rank::Event, &sends, 6));
+        // A number in a program's message may be a term or an index as well.
+        let rank = if case.run.has_programs() { Rank::Detail } else { Rank::Event };
+        story.consider(reports::sends(case, rank, &sends, 6));
     }
 }
 

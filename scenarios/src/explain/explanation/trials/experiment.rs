@@ -29,7 +29,9 @@ pub enum Experiment<'a> {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Verdict {
     Confirmed,
-    /// No trial took place, or its result could have other reasons.
+    /// The check fails later or in another way, which may hide the effect of the change.
+    Masked,
+    /// No trial took place, or its result could be an effect of timing.
     #[default]
     Open,
     Refuted,
@@ -84,7 +86,7 @@ fn judged(trials: &Trials<'_>, trial: Option<usize>) -> Tested {
         TrialResult::Remains | TrialResult::Shifted => Verdict::Refuted,
         _ if made.edit.is_sweeping() => Verdict::Refuted,
         TrialResult::Elsewhere => Verdict::Confirmed,
-        TrialResult::Later | TrialResult::Hidden => Verdict::Open,
+        TrialResult::Later | TrialResult::Hidden => Verdict::Masked,
     };
     Tested { verdict, cited: Vec::from_iter(trial.filter(|_| verdict == Verdict::Confirmed)) }
 }

@@ -4,13 +4,13 @@ use checks::__private::findings::Kind;
 use sim_core::SimDuration;
 
 use super::Sentence;
-use super::phrases::{at, call, counted, if_lost, names, outcome, replies, titled};
+use super::phrases::{at, call, counted, if_lost, kinds, names, on, outcome, replies, titled};
 use super::reports::remark;
 use crate::explain::explanation::case::Case;
 use crate::explain::explanation::findings::{Exchange, Served};
 use crate::explain::explanation::index::{Index, Line, Lines, peers};
 
-/// Maximum number of characters for the messages of one operation, unless the first alone has more.
+/// Maximum number of characters for the messages of one operation, unless the two most telling have more.
 const TURNS_MAX: usize = 360;
 /// A part of an exchange has a time of its own after a longer gap.
 const GAP_MAX: SimDuration = SimDuration::ms(20);
@@ -58,19 +58,23 @@ struct Part<'a> {
 fn served(run: &Index<'_>, served: &Served<'_>) -> Sentence {
     let mut parts = Vec::new();
     let mut length = 0;
-    let mut omitted = 0;
+    let mut omitted = Vec::new();
     for group in &served.turns {
         let part = turn(run, group);
         length += part.act.len() + part.rest.len();
-        if length <= TURNS_MAX || parts.is_empty() {
+        // The same message once more, with the same fate, says nothing new.
+        let is_repeat =
+            parts.iter().any(|own: &Part<'_>| own.line.name == part.line.name && own.rest == part.rest);
+        if !is_repeat && (length <= TURNS_MAX || parts.len() < 2) {
             parts.push(part);
         } else {
-            omitted += group.len();
+            omitted.extend(group);
         }
     }
     let log = |line| Part { line, act: format!("logs {line}"), rest: String::new(), cited: Vec::new() };
     parts.extend(served.logs.iter().copied().map(log));
-    parts.extend(served.reply.map(|reply| reply_of(run, served, reply)));
+    let shown = Vec::from_iter(parts.iter().flat_map(|part| part.cited.first()).copied());
+    parts.extend(served.reply.map(|reply| reply_of(run, served, reply, &shown)));
     parts.sort_by_key(|part| part.line.id);
 
     let request = served.request;
@@ -90,8 +94,9 @@ fn served(run: &Index<'_>, served: &Served<'_>) -> Sentence {
     if served.is_silent {
         sentence.text += &format!("{separator}sends no message to another node meanwhile");
     }
-    if omitted > 0 {
-        sentence.text += &format!("; {} omitted", counted(omitted, "message"));
+    if !omitted.is_empty() {
+        sentence.text +=
+            &format!("; {} of kind {} omitted", counted(omitted.len(), "message"), kinds(&omitted));
     }
     sentence.citing(&Vec::from_iter(served.relay.iter().flat_map(|relay| [relay.request, relay.reply])))
 }
@@ -110,20 +115,26 @@ fn turn<'a>(run: &'a Index<'_>, group: &[&'a Line]) -> Part<'a> {
     Part { line, act: format!("sends {line} to {}", line.peer), rest, cited: [&[end], &group[1..]].concat() }
 }
 
-fn reply_of<'a>(run: &Index<'_>, served: &Served<'a>, line: &'a Line) -> Part<'a> {
+/// `shown` are the answers that the sentence has quoted.
+fn reply_of<'a>(run: &Index<'_>, served: &Served<'a>, line: &'a Line, shown: &[&Line]) -> Part<'a> {
+    // The message to a relay only has what the client gets.
     let act = match served.relay.filter(|_| line.is_send()) {
-        Some(_) => format!("sends {line} to {}", line.peer),
+        Some(relay) => replies(run, relay.reply),
         None => format!("{} to {}", replies(run, line), line.peer),
     };
-    let mut rest = if_lost(run, line);
+    let mut rest = String::new();
+    let mut cited = Vec::new();
+    if let Some(trigger) =
+        served.trigger.filter(|own| run.cause(own).is_some_and(|sent| !shown.contains(&sent)))
+    {
+        rest += &on(run, trigger);
+        cited.push(trigger);
+    }
+    rest += &if_lost(run, line);
     // After a single message, the sentence already says who has answered.
-    let is_broadcast = served.turns.is_empty() || served.turns.iter().any(|group| group.len() > 1);
-    let answers = if is_broadcast { served.answers.clone() } else { Vec::new() };
-    if !answers.is_empty() {
-        rest += &format!(", after it has heard from {}", names(peers(&answers)));
+    if !served.answers.is_empty() && served.turns.iter().any(|group| group.len() > 1) {
+        rest += &format!(", after it has heard from {}", names(peers(&served.answers)));
+        cited.extend(&served.answers);
     }
-    if let Some(relay) = served.relay.filter(|_| line.is_send()) {
-        rest += &format!("; {} {} to {}", relay.reply.who, replies(run, relay.reply), relay.reply.peer);
-    }
-    Part { line, act, rest, cited: answers }
+    Part { line, act, rest, cited }
 }

@@ -7,26 +7,33 @@ use sim_core::__private::{DropReason, Field, ProcessEvent, duration, whole};
 use sim_core::{Call, SimDuration, Time, Value};
 
 use crate::explain::explanation::case::Case;
-use crate::explain::explanation::index::{Event, Index, Line, Parties, ends, grouped};
+use crate::explain::explanation::index::{Event, Index, Line, Parties, ends, grouped, peers};
+use crate::explain::explanation::trail::Trail;
 use crate::format::escape::{shortened, visible};
 
 /// Maximum number of characters of a value, of a message, and of a log's line.
 const VALUE_MAX: usize = 80;
 const MESSAGE_MAX: usize = 110;
-const LOG_MAX: usize = 200;
-/// The lengths to which the longest words of a message are cut, until it fits.
+const LOG_MAX: usize = 160;
+/// The lengths to which the longest words of a message are cut, until it has no more characters than a value.
 const WORD_MAX: [usize; 4] = [64, 48, 32, 24];
 
 /// Quotes the line's text.
 impl Display for Line {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let max = if self.event == Event::Log { LOG_MAX } else { MESSAGE_MAX };
         let text = visible(&self.text);
+        if self.event == Event::Log {
+            return write!(f, "\"{}\"", shortened(&text, LOG_MAX));
+        }
         // One long field must not hide the others.
         let cut = |length| Vec::from_iter(text.split(' ').map(|word| shortened(word, length))).join(" ");
         let mut versions = WORD_MAX.into_iter().map(cut);
-        let fitting = versions.find(|version| version.chars().count() <= max);
-        write!(f, "\"{}\"", shortened(&fitting.unwrap_or_else(|| cut(WORD_MAX[WORD_MAX.len() - 1])), max))
+        let fitting = versions.find(|version| version.chars().count() <= VALUE_MAX);
+        write!(
+            f,
+            "\"{}\"",
+            shortened(&fitting.unwrap_or_else(|| cut(WORD_MAX[WORD_MAX.len() - 1])), MESSAGE_MAX)
+        )
     }
 }
 
@@ -174,6 +181,28 @@ fn oddity(run: &Index<'_>, arrival: &Line) -> String {
     }
     let old = run.cause(arrival).filter(|sent| arrival.at.since(sent.at) > SimDuration::ms(50));
     old.map_or_else(String::new, |sent| format!(" (sent at {})", at(sent.at)))
+}
+
+/// Quotes arrivals with their senders: `"yes" from n1 and n2, and "no" from n3`.
+pub fn from_each(run: &Index<'_>, arrivals: &[&Line]) -> String {
+    /// Maximum number of different texts.
+    const TEXTS_MAX: usize = 2;
+    let groups = grouped(arrivals, &|line| &*line.text);
+    let part = |same: &Vec<&Line>| {
+        let odd = same.iter().map(|arrival| oddity(run, arrival)).find(|note| !note.is_empty());
+        let note = odd.filter(|_| peers(same).len() == 1).unwrap_or_default();
+        format!("{} from {}{note}", same[0], names(peers(same)))
+    };
+    let mut parts = Vec::from_iter(groups.iter().take(TEXTS_MAX).map(part));
+    if groups.len() > TEXTS_MAX {
+        parts.push(format!("more from {}", names(peers(&groups[TEXTS_MAX..].concat()))));
+    }
+    parts.join(", and ")
+}
+
+/// Returns the words for the operation with the wrong result.
+pub fn reading(case: &Case<'_>) -> &'static str {
+    if case.read().is_none_or(Trail::is_read) { "the read" } else { "the compare-and-set" }
 }
 
 /// Like [`on`], for the handler of an effect.

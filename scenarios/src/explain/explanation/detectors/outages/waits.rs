@@ -103,7 +103,7 @@ pub fn waits<'a>(case: &Case<'a>, trail: &Trail<'a>) -> Vec<Candidate<'a>> {
     if !is_at_work {
         found.extend(states(case, now, &[&from.who]));
     }
-    found.extend(queued.into_iter().filter_map(|node| callers(case, node)));
+    found.extend(queued.into_iter().filter_map(|node| callers(run, now, node)));
     found.extend(imbalance(case, &from.who));
     found
 }
@@ -132,19 +132,24 @@ pub fn states<'a>(case: &Case<'a>, now: &'a Line, nodes: &[&'a Party]) -> Vec<Ca
     case.run.probe(case.subject, now.at, nodes).into_iter().filter_map(candidate).collect()
 }
 
-fn calls_to<'a>(case: &Case<'a>, node: &Party) -> Lines<'a> {
-    case.trouble().iter().filter(|line| line.is_call() && line.peer.group == node.group).collect()
-}
-
-/// Who fills the queue of a node, if several groups call its group.
-fn callers<'a>(case: &Case<'a>, node: &Party) -> Option<Candidate<'a>> {
-    let calls = largest(grouped(&calls_to(case, node), &|call| call.who.group), usize::MAX);
-    (calls.len() > 1).then(|| Candidate::cause(Waiting::Callers { calls }))
+/// Who fills the queue of a node at the time of a line, if several groups do.
+fn callers<'a>(run: &'a Index<'a>, now: &'a Line, node: &Party) -> Option<Candidate<'a>> {
+    let has_arrived = |call: &&Line| {
+        call.is_call() && *call.peer == *node && run.arrival(call).is_some_and(|own| own <= now)
+    };
+    let mut open = Vec::from_iter(run.before(now).iter().filter(has_arrived));
+    // A call without any answer may have been dropped, if later ones have left the queue.
+    let oldest = open.iter().position(|call| run.answer(call).is_some_and(|answer| answer > now))?;
+    open.drain(..oldest);
+    open.retain(|call| run.answer(call).is_none_or(|answer| answer > now));
+    let calls = largest(grouped(&open, &|call| call.who.group), usize::MAX);
+    (calls.len() > 1).then(|| Candidate::cause(Waiting::Callers { now, calls }))
 }
 
 /// A node gets far more than its share of its group's calls.
 fn imbalance<'a>(case: &Case<'a>, node: &'a Party) -> Option<Candidate<'a>> {
-    let calls = calls_to(case, node);
+    let calls =
+        Vec::from_iter(case.trouble().iter().filter(|line| line.is_call() && line.peer.group == node.group));
     let own = calls.iter().filter(|call| *call.peer == *node).count();
     let second = largest(grouped(&calls, &|call| call.peer.id), 2).get(1).map_or(0, Vec::len);
     let is_uneven = !case.run.siblings(node).is_empty() && own > 2 * second.max(10);

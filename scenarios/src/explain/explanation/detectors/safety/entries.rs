@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_core::Peer;
 
+use super::roles::takeover;
 use super::stored::{alike, changed};
 use crate::explain::explanation::candidate::{Candidate, Rank};
 use crate::explain::explanation::case::Case;
 use crate::explain::explanation::findings::State;
-use crate::explain::explanation::index::{Event, Index, Line, Parties, StateChange, is_nothing, view};
+use crate::explain::explanation::index::{Event, Index, Line, Parties, Party, StateChange, is_nothing, view};
 use crate::explain::explanation::trials::{Crashes, Edit, Experiment, Softer};
 
 /// Maximum number of votes that restarts lost to examine, from the latest.
@@ -152,18 +153,40 @@ pub fn unearned_vote<'a>(case: &Case<'a>) -> Option<Candidate<'a>> {
     let mut voters = BTreeSet::new();
     let votes = run.states.changes.iter().rev().filter(|change| change.field().is_headline);
     let latest = votes.filter(|vote| voters.insert(vote.node.id));
-    latest.filter(|vote| vote.after.content() == winner.name).find_map(|vote| {
-        let is_lacking = |entry: &&StateChange| {
-            let held = holders(run, entry, vote.line);
-            let is_kept =
-                held.get(&vote.node.id).is_some_and(|own| own.after.content() == entry.after.content());
-            is_kept && !held.contains_key(&winner.id)
-        };
-        let mut own = entry_changes(run).filter(|entry| entry.node == vote.node && entry.line < vote.line);
-        let entry = own.rfind(is_lacking)?;
+    let shown = latest.filter(|vote| vote.after.content() == winner.name).find_map(|vote| {
         let line = run.line(vote.line)?;
+        let entry = entry_beyond(run, line, winner)?;
         Some(Candidate::cause(State::UnearnedVote { vote, entry, line }).decided_in(line))
+    });
+    // A program shows its votes only in its messages.
+    let won = run.lines.iter().rfind(|line| line.who == *winner && line.status().is_some());
+    let answers = won.filter(|won| won.leads() && run.has_programs()).map(|won| takeover(run, won).triggers);
+    shown.or_else(|| {
+        answers?.into_iter().find_map(|arrival| {
+            let answer = run.cause(arrival)?;
+            let finding = State::UnearnedAnswer {
+                entry: entry_beyond(run, answer, winner)?,
+                question: run.question(arrival)?,
+                answer,
+            };
+            Some(Candidate::cause(finding).decided_in(answer))
+        })
     })
+}
+
+/// Returns an entry that the node of a line stores at that time, and that `other` does not.
+fn entry_beyond<'a>(run: &'a Index<'a>, line: &Line, other: &Party) -> Option<&'a StateChange> {
+    let is_lacking = |entry: &&StateChange| {
+        let held = holders(run, entry, line.id);
+        let has =
+            |node: Peer| held.get(&node).is_some_and(|own| own.after.content() == entry.after.content());
+        // A later entry in its place can make a vote right.
+        let is_older = held
+            .get(&other.id)
+            .is_none_or(|own| own.after.term.zip(entry.after.term).is_some_and(|(own, term)| own < term));
+        has(line.who.id) && is_older
+    };
+    entry_changes(run).filter(|entry| entry.node == line.who && entry.line < line.id).rfind(is_lacking)
 }
 
 /// Running nodes differ, at a line, in the state on which they should agree.

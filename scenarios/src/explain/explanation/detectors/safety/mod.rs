@@ -5,6 +5,7 @@ pub mod disturbances;
 pub mod elements;
 pub mod entries;
 pub mod forgetting;
+pub mod handover;
 pub mod messages;
 pub mod missed_write;
 pub mod operations;

@@ -10,9 +10,7 @@ use crate::explain::explanation::subject::Symptom;
 use crate::explain::explanation::trail::Trail;
 
 /// Time for which a leader counts as new.
-const NEW_FOR: SimDuration = SimDuration::ms(100);
-/// Maximum number of causes between a vote and the message that asks for it.
-const LINKS_MAX: usize = 8;
+pub(super) const NEW_FOR: SimDuration = SimDuration::ms(100);
 
 /// The status with which a node takes an exclusive role, and the line that ends it.
 #[derive(Clone, Copy)]
@@ -129,31 +127,41 @@ pub fn new_leader<'a>(case: &Case<'a>) -> Option<Candidate<'a>> {
     (request.at.since(begin.at) < NEW_FOR).then(|| Candidate::cause(Role::NewLeader { begin, request }))
 }
 
-/// How a node got its role or began a service, with the messages that gave it that.
-pub fn election<'a>(run: &'a Index<'a>, begin: &'a Line) -> Role<'a> {
+/// How a node got its role. A model with labels for its messages has the words of the player for a regular election.
+fn election<'a>(run: &'a Index<'a>, begin: &'a Line) -> Role<'a> {
+    let takeover = takeover(run, begin);
+    let candidacy = previous_status(run, begin);
+    let is_regular = |vote: &&'a Line| {
+        run.question(vote) > candidacy && run.terminology.labels().any(|(kind, _)| kind == vote.name)
+    };
+    if takeover.is_tallied && takeover.triggers.iter().all(is_regular) {
+        Role::Elected { begin, votes: takeover.triggers }
+    } else {
+        Role::Takeover(takeover)
+    }
+}
+
+fn previous_status<'a>(run: &'a Index<'a>, begin: &Line) -> Option<&'a Line> {
+    run.before(begin).iter().rfind(|line| line.who == begin.who && line.status().is_some())
+}
+
+/// Returns the messages on which a node has taken the role of the status `begin`.
+pub(super) fn takeover<'a>(run: &'a Index<'a>, begin: &'a Line) -> Takeover<'a> {
     let handler = run.cause(begin).filter(|_| run.has_programs());
     let log = handler.and_then(|handler| run.effects(handler).filter(|line| line.event == Event::Log).last());
     let mut takeover = Takeover { begin, triggers: Vec::new(), asked: None, is_tallied: false, log };
     // The packets of a server are no votes.
-    let trigger = run.inputs_of(begin).into_iter().find(|step| step.is_arrival() && !run.has_servers());
-    let Some(trigger) = trigger else { return Role::Takeover(takeover) };
-    let question =
-        |vote| run.causes(vote).take(LINKS_MAX).find(|line| line.is_send() && line.who == begin.who);
+    let inputs = run.inputs_of(begin).into_iter().filter(|step| step.is_arrival() && !run.has_servers());
+    let Some(trigger) = inputs.max_by_key(|step| run.question(step).is_some()) else { return takeover };
+    let previous = previous_status(run, begin);
     let earlier = run.before(begin).iter().rev().filter(|line| line.who == begin.who);
-    let previous = earlier.clone().find(|line| line.status().is_some());
-    let since = previous.or(question(trigger));
-    let recent = earlier.take_while(|line| Some(*line) > since);
+    let recent = earlier.take_while(|line| Some(*line) > previous);
     let alike = Lines::from_iter(recent.filter(|line| line.is_arrival() && line.name == trigger.name));
-    takeover.triggers = alike.iter().copied().filter(|line| line.text == trigger.text).collect();
-    takeover.is_tallied = previous.is_some_and(Line::campaigns) && takeover.triggers.len() == alike.len();
-    let is_labelled = run.terminology.labels().any(|(kind, _)| kind == trigger.name);
-    let is_current = |vote: &&'a Line| question(vote) > previous;
-    if takeover.is_tallied && is_labelled && alike.iter().all(is_current) {
-        return Role::Elected { begin, votes: alike };
-    }
-    // Squall knows nothing else of what a program has offered.
-    if run.has_programs() || !previous.is_some_and(Line::campaigns) {
-        takeover.asked = question(trigger);
-    }
-    Role::Takeover(takeover)
+    let was_candidate = previous.is_some_and(Line::campaigns);
+    let is_same = |line: &&Line| line.text == trigger.text;
+    takeover.is_tallied = was_candidate && alike.iter().all(is_same);
+    // Squall knows nothing else of what a program has offered, or of how it reads an answer.
+    takeover.triggers = if run.has_programs() { alike } else { alike.into_iter().filter(is_same).collect() };
+    takeover.asked = run.question(trigger).filter(|_| run.has_programs() || !was_candidate);
+    takeover
 }

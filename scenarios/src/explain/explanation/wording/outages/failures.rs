@@ -7,8 +7,7 @@ use crate::explain::explanation::findings::{Ending, Failing};
 use crate::explain::explanation::index::{Index, Line, peers, whos};
 use crate::explain::explanation::wording::Sentence;
 use crate::explain::explanation::wording::phrases::{
-    at, because, call, counted, during, gap, glossed, goes_down, kinds, names, share, shown, so_far, they,
-    trigger,
+    at, because, call, counted, during, gap, glossed, goes_down, kinds, names, share, so_far, they, trigger,
 };
 use crate::explain::explanation::wording::reports::remark;
 
@@ -89,9 +88,9 @@ fn at_nodes(case: &Case<'_>, arrivals: &[&Line], ending: Ending<'_>, mark: Optio
         failed(case, arrivals, &format!("the request reaches {}. In the first, ", names(whos(arrivals))));
     match ending {
         Ending::Answer(answer) => {
-            // The trace has the result of a process's reply, and not its message.
+            // The trace has the outcome of a process's reply, and not its message.
             let is_quote = !answer.is_reply() || !case.run.has_processes();
-            let said = if is_quote { answer.to_string() } else { format!("with {}", shown(&answer.text)) };
+            let said = if is_quote { answer.to_string() } else { "with an error".into() };
             sentence.add(format!("{} answers {said} after {}", answer.who, gap(first, answer)), &[answer]);
         }
         Ending::Silence(end) => {

@@ -51,7 +51,7 @@ pub fn word(case: &Case<'_>, finding: &Waiting<'_>) -> Sentence {
             text += &format!(" to its group go to {node}");
             Sentence::new(Kind::Message, text, calls)
         }
-        Waiting::Callers { ref calls } => callers(calls),
+        Waiting::Callers { now, ref calls } => callers(now, calls),
         Waiting::LastReply { reply, end } => {
             let text = format!("{} {} to {}", reply.who, replies(run, reply), reply.peer);
             Sentence::new(
@@ -106,16 +106,13 @@ fn longest(case: &Case<'_>, starts: &[&Line], example: &Line, median: SimDuratio
     Sentence::new(Kind::Wait, text, starts)
 }
 
-fn callers(calls: &[Lines<'_>]) -> Sentence {
-    let mut all = calls.concat();
-    all.sort_by_key(|call| call.id);
-    let (first, last) = ends(&all);
+fn callers(now: &Line, calls: &[Lines<'_>]) -> Sentence {
+    let all = calls.concat();
     let part = |own: &Lines<'_>| format!("{} from {}", whole(own.len() as u64), names(whos(own)));
-    let mut text = format!("From {} to {}, {} go", at(first.at), at(last.at), counted(all.len(), "call"));
-    text += &format!(" to {}, where requests queue: ", names(peers(&all)));
-    text += &Vec::from_iter(calls.iter().map(part)).join("; ");
+    let parts = Vec::from_iter(calls.iter().map(part)).join("; ");
+    let text = format!("{} has {} to answer: {parts}", all[0].peer, counted(all.len(), "call"));
     let firsts = Vec::from_iter(calls.iter().map(|own| own[0]));
-    Sentence::new(Kind::Message, text, &all).citing(&firsts)
+    Sentence::new(Kind::Wait, text, &[now]).citing(&firsts).citing(&all).dated()
 }
 
 fn queued(run: &Index<'_>, operation: usize, arrival: &Line, next: &Line, ahead: &[&Line]) -> Sentence {

@@ -119,7 +119,8 @@ fn forgotten(case: &Case<'_>, down: &Line, boot: &Line, sign: &Sign<'_>) -> Sent
                 format!(". {}, {restarts}, and replies the same at {}", goes_down(case, down), at(again.at));
             sentence.add(text, &[again]);
             if let Some(last) = last {
-                sentence.add(format!(". Last before the crash, it {}", gives(run, last)), &[last]);
+                sentence
+                    .add(format!(". In its last reply before the crash, it {}", gives(run, last)), &[last]);
             }
         }
         Sign::OlderEpoch { sent, shown, back } => {

@@ -1,6 +1,7 @@
 //! Words why a read lacks the missed write.
 
 use checks::__private::findings::Kind;
+use sim_core::Value;
 
 use crate::explain::explanation::case::Case;
 use crate::explain::explanation::findings::Miss;
@@ -8,11 +9,8 @@ use crate::explain::explanation::index::{Index, Line, peers};
 use crate::explain::explanation::trail::Trail;
 use crate::explain::explanation::wording::Sentence;
 use crate::explain::explanation::wording::phrases::{
-    at, because, call, during, if_lost, kinds, names, quoted, shown,
+    at, because, call, during, from_each, if_lost, kinds, names, quoted, reading, shown,
 };
-
-/// Maximum number of answers to a read that a finding quotes.
-const QUOTED_MAX: usize = 2;
 
 pub fn word(case: &Case<'_>, finding: &Miss<'_>) -> Sentence {
     let run = case.run;
@@ -30,14 +28,16 @@ pub fn word(case: &Case<'_>, finding: &Miss<'_>) -> Sentence {
                 );
             }
             if let Some(reply) = reply {
-                sentence.add(format!(". {} answers the read at {}", reply.who, at(reply.at)), &[reply]);
+                sentence
+                    .add(format!(". {} answers {} at {}", reply.who, reading(case), at(reply.at)), &[reply]);
             }
             sentence.citing(row)
         }
         Miss::CutOff { request, reply, ref losses } => {
             let mut text = format!("{} gets {missed} at {}", request.who, at(request.at));
             text += &format!(". No later message from {} reaches {}", names(peers(losses)), reply.who);
-            text += &format!(" before it answers the read at {}: {}", at(reply.at), because(losses[0]));
+            text +=
+                &format!(" before it answers {} at {}: {}", reading(case), at(reply.at), because(losses[0]));
             Sentence::new(Kind::LostMessage, text, losses).citing(&[request, reply])
         }
         Miss::Late { reply, sent } => {
@@ -102,13 +102,11 @@ fn stale(case: &Case<'_>, reply: &Line, why: &str, lines: &[&Line]) -> Sentence 
     let requests = Vec::from_iter(case.missed().into_iter().chain([read]).filter_map(|trail| trail.request));
     let mut sentence = Sentence::new(Kind::MissedWrite, text, &[reply]).citing(lines).citing(&requests);
     let answers = read.answers();
-    let (quoted, others) = answers.split_at(answers.len().min(QUOTED_MAX));
-    if !quoted.is_empty() {
-        let mut each = Vec::from_iter(quoted.iter().map(|answer| format!("{answer} from {}", answer.peer)));
-        if !others.is_empty() {
-            each.push(format!("more from {}", names(peers(others))));
-        }
-        sentence.add(format!(". Before its reply, {} receives {}", reply.who, names(each)), &answers);
+    if !answers.is_empty() {
+        sentence.add(
+            format!(". Before its reply, {} receives {}", reply.who, from_each(case.run, &answers)),
+            &answers,
+        );
     }
     sentence
 }
@@ -117,7 +115,8 @@ fn alone(run: &Index<'_>, trails: &[&Trail<'_>], has_asked: bool) -> Sentence {
     let mut parts = Vec::new();
     let mut replies = Vec::new();
     for (trail, reply) in trails.iter().filter_map(|trail| Some((trail, trail.reply?))) {
-        let verb = if trail.is_read() { "answers" } else { "acknowledges" };
+        let is_refusal = trail.entry.value() == Some(&Value::Bool(false));
+        let verb = if trail.is_read() || is_refusal { "answers" } else { "acknowledges" };
         parts.push(format!("{} {verb} {} at {}", reply.who, call(run, trail.operation), at(reply.at)));
         replies.insert(0, reply);
     }

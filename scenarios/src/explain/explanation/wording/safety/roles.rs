@@ -3,10 +3,12 @@
 use checks::__private::findings::Kind;
 
 use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::{Role, Takeover};
+use crate::explain::explanation::findings::{Handover, Role, Takeover};
 use crate::explain::explanation::index::{Index, Line, peers};
 use crate::explain::explanation::wording::Sentence;
-use crate::explain::explanation::wording::phrases::{at, call, during, gap, names, quoted, role, trigger};
+use crate::explain::explanation::wording::phrases::{
+    at, call, during, from_each, gap, goes_down, names, quoted, reading, role, titled, trigger,
+};
 
 pub fn word(case: &Case<'_>, finding: &Role<'_>) -> Sentence {
     let run = case.run;
@@ -28,8 +30,12 @@ pub fn word(case: &Case<'_>, finding: &Role<'_>) -> Sentence {
         }
         Role::NewLeader { begin, request } => {
             let age = gap(begin, request);
-            let text =
-                format!("{} has been {} for only {age} when it accepts the read", request.who, begin.name);
+            let text = format!(
+                "{} has been {} for only {age} when it accepts {}",
+                request.who,
+                begin.name,
+                reading(case)
+            );
             Sentence::new(Kind::Role, text, &[request, begin])
         }
         Role::Elected { begin, ref votes } => {
@@ -39,6 +45,20 @@ pub fn word(case: &Case<'_>, finding: &Role<'_>) -> Sentence {
             Sentence::new(Kind::Role, text, &[begin]).citing(votes)
         }
         Role::Takeover(ref own) => takeover(run, own),
+        Role::NewServer { start, reply } => {
+            let event = match start.status() {
+                Some(_) => format!("has become {}", role(run, start)),
+                None => format!("has received {start} from {}", start.peer),
+            };
+            let text = format!(
+                "{} answers {} only {} after it {event}",
+                reply.who,
+                reading(case),
+                gap(start, reply)
+            );
+            Sentence::new(Kind::Role, text, &[reply, start])
+        }
+        Role::Handover(ref own) => handover(case, own),
     }
 }
 
@@ -50,13 +70,11 @@ fn tally(run: &Index<'_>, begin: &Line, votes: &[&Line]) -> String {
 fn takeover(run: &Index<'_>, takeover: &Takeover<'_>) -> Sentence {
     let Takeover { begin, ref triggers, asked, is_tallied, log } = *takeover;
     let text = match begin.status() {
-        Some(_) => format!("{} becomes {}", begin.who, role(run, begin)),
-        None => format!("{} begins to send {}", begin.who, quoted(begin.name)),
+        Some(_) if triggers.is_empty() => format!("{} becomes {}", begin.who, role(run, begin)),
+        Some(_) => format!("{} becomes {} on {}", begin.who, role(run, begin), from_each(run, triggers)),
+        None => format!("{} receives {}", begin.who, from_each(run, triggers)),
     };
-    let mut sentence = Sentence::new(Kind::Role, text, &[begin]).dated();
-    if let Some(last) = triggers.first() {
-        sentence.add(format!(" on {last} from {}", names(peers(triggers))), triggers);
-    }
+    let mut sentence = Sentence::new(Kind::Role, text, &[takeover.start(), begin]).citing(triggers).dated();
     if is_tallied {
         sentence.text += &format!(": with itself, {} nodes", tally(run, begin, triggers));
     }
@@ -67,6 +85,49 @@ fn takeover(run: &Index<'_>, takeover: &Takeover<'_>) -> Sentence {
     }
     if let Some(log) = log {
         sentence.add(format!(". It logs {log}"), &[log]);
+    }
+    if begin.status().is_none() {
+        sentence.text += &format!(". From {} on, it sends {}", at(begin.at), quoted(begin.name));
+    }
+    sentence
+}
+
+fn handover(case: &Case<'_>, handover: &Handover<'_>) -> Sentence {
+    let run = case.run;
+    let Handover { operation, acknowledgement, ref answers, ref takeover, shared, down, unreached_by } =
+        *handover;
+    let begin = takeover.begin;
+    let leader = &begin.who;
+    let text = format!("{} acknowledges {}", titled(run, acknowledgement), call(run, operation));
+    let mut sentence = Sentence::new(Kind::Election, text, &[acknowledgement]);
+    sentence.text += &format!(" at {}", at(acknowledgement.at));
+    if !answers.is_empty() {
+        sentence.add(format!(", after {}", from_each(run, answers)), answers);
+    }
+    let step = match begin.status() {
+        Some(_) => format!("becomes {}", role(run, begin)),
+        None => format!("begins to send {}", quoted(begin.name)),
+    };
+    let Some(vote) = shared.and_then(|vote| run.cause(vote)) else {
+        let triggers = &takeover.triggers;
+        sentence.add(
+            format!(". {leader} {step} at {}, after {}", at(begin.at), from_each(run, triggers)),
+            triggers,
+        );
+        sentence.add(". No node is in both groups", &[begin]);
+        return sentence;
+    };
+    if let Some(down) = down {
+        sentence.add(format!(". {}", goes_down(case, down)), &[down]);
+    }
+    let order = if vote < acknowledgement { "Before that" } else { "Later" };
+    sentence.add(format!(". {order}, at {}, {} sends {vote} to {leader}", at(vote.at), vote.who), &[vote]);
+    if let Some(asked) = shared.and_then(|vote| run.question(vote)) {
+        sentence.add(format!(" in answer to {asked}"), &[asked]);
+    }
+    sentence.add(format!(", and {leader} {step}"), &[begin]);
+    if let Some(kind) = unreached_by.filter(|_| vote > acknowledgement) {
+        sentence.text += &format!(". No {} sent since that write has reached {leader} by then", quoted(kind));
     }
     sentence
 }

@@ -9,7 +9,7 @@ use crate::explain::explanation::findings::State;
 use crate::explain::explanation::index::{Index, Line, Parties, StateChange, is_nothing, whos};
 use crate::explain::explanation::wording::Sentence;
 use crate::explain::explanation::wording::phrases::{
-    at, names, on, on_labelled, role, shown, so_far, they, titled,
+    at, names, on, on_labelled, reading, role, shown, so_far, they, titled,
 };
 
 /// Time within which the same change on several nodes counts as one event.
@@ -30,7 +30,7 @@ pub fn word(case: &Case<'_>, finding: &State<'_>) -> Sentence {
         State::AppliedLate { ref key, value, reply, gain, is_again } => {
             let again = if is_again { " again" } else { "" };
             let text = format!("{} applies {key} = {value}{again} only at {}", gain.who, at(gain.at));
-            sentence(text + ", after it has answered the read", &[reply, gain])
+            sentence(format!("{text}, after it has answered {}", reading(case)), &[reply, gain])
         }
         State::Unshown { ref key, value, request, ref gains } => {
             let who = gains.first().map_or("No node".into(), |gain| format!("Only {}", gain.who));
@@ -64,6 +64,16 @@ pub fn word(case: &Case<'_>, finding: &State<'_>) -> Sentence {
             text +=
                 &format!(". Yet at {}, {voter}: {}{}", at(line.at), naming(run, &vote.after), on(run, line));
             sentence(text, &[line])
+        }
+        State::UnearnedAnswer { entry, question, answer } => {
+            let mut text =
+                format!("{} stores {}, which {} lacks", answer.who, naming(run, &entry.after), answer.peer);
+            text += &format!(
+                ". Yet at {}, it sends {answer} to {} in answer to {question}",
+                at(answer.at),
+                answer.peer
+            );
+            sentence(text, &[answer, question])
         }
         State::Disagreement { line, ref views } => {
             let parts =
@@ -120,12 +130,15 @@ fn commit(
     is_older: bool,
 ) -> Sentence {
     let field = &change.after;
+    // A leader commits by its count of copies. Any other node does by what it is told.
+    let leads = run.status_line(line).is_some_and(Line::leads);
+    let input = if leads && field.term.is_some() { on_labelled(run, line) } else { on(run, line) };
     let what = match field.term {
         Some(term) if is_older => {
-            format!("{}, which is from the earlier {} {term}", entry(field), epoch_word(run))
+            format!("{}{input}. That is from the earlier {} {term}", entry(field), epoch_word(run))
         }
-        Some(_) => format!("{}{}", entry(field), on_labelled(run, line)),
-        None => format!("{}{}", naming(run, field), on(run, line)),
+        Some(_) => format!("{}{input}", entry(field)),
+        None => format!("{}{input}", naming(run, field)),
     };
     let mut text = format!("{} commits {what}", titled(run, line));
     text += &format!(". It is stored on {} of {nodes} nodes: {}", holders.len(), names(holders));
