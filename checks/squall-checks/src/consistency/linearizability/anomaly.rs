@@ -48,13 +48,21 @@ impl Explainer<'_> {
         self.options.names.process_label(self.entry(index).process)
     }
 
+    /// Returns the elements that a queue or stack starts with.
+    fn initial_elements(&self) -> &[Value] {
+        match (self.model, &self.options.initial) {
+            (Model::Queue | Model::Stack | Model::PriorityQueue, Value::List(elements)) => elements,
+            _ => &[],
+        }
+    }
+
     /// Detects a read of a value that no write explains: the value was never written, all its writes failed, or it was
     /// written only after the read.
     fn unwritten_value(&self) -> Option<Diagnosis> {
         let object = self.object();
         for (index, op) in self.deeds.iter().enumerate().rev() {
             let Some(seen) = op.observed_value() else { continue };
-            if *seen == self.options.initial {
+            if *seen == self.options.initial || self.initial_elements().contains(seen) {
                 continue;
             }
             let verb = if matches!(op.call, Call::Dequeue | Call::Pop) { "took" } else { "saw" };
@@ -111,7 +119,8 @@ impl Explainer<'_> {
             let Some(seen) = op.observed_value() else { continue };
             let other = (0..index)
                 .find(|&other| takes(&self.deeds[other]) && self.deeds[other].observed_value() == Some(seen));
-            let brought = self.deeds.iter().filter(|other| other.produces(seen)).count();
+            let initial = self.initial_elements().iter().filter(|element| *element == seen).count();
+            let brought = initial + self.deeds.iter().filter(|other| other.produces(seen)).count();
             if let (Some(other), 0 | 1) = (other, brought) {
                 let (a, b, object) = (self.process(other), self.process(index), self.object());
                 return diagnosis(
@@ -132,37 +141,39 @@ impl Explainer<'_> {
                 continue;
             }
             let taken = op.observed_value();
-            let there = self.deeds.iter().find_map(|put| {
+            let waiting = self.deeds.iter().filter_map(|put| {
                 let (Call::Enqueue(value) | Call::Push(value)) = put.call else { return None };
                 let mut takers = self.deeds.iter().filter(|other| other.observed_value() == Some(value));
                 let waits = before(put, op) && takers.all(|taker| taker.invoked > op.returned);
                 (waits && Some(value) != taken).then_some(value)
             });
+            // Each pending removal may have taken one of the waiting values.
+            let lost =
+                self.deeds.iter().filter(|other| other.is_pending_take() && !before(op, other)).count();
+            let waiting: Vec<&Value> = waiting.take(lost + 1).collect();
+            let there = match waiting.as_slice() {
+                values if values.len() <= lost => continue,
+                [value] => value.to_string(),
+                [first, second] => format!("{first} or {second}"),
+                values => format!("one of {} other values", values.len()),
+            };
             let process = self.process(index);
-            match (taken, there) {
-                (None, Some(there)) => {
-                    return diagnosis(
-                        "lost value",
-                        format!("{process} found {object} empty while {there} was in it"),
-                    );
+            return match taken {
+                None => {
+                    diagnosis("lost value", format!("{process} found {object} empty while {there} was in it"))
                 }
-                (Some(taken), Some(there)) => {
-                    return diagnosis(
-                        "out of order",
-                        format!(
-                            "{process} took {taken} from {object} while {there} was in it and came first"
-                        ),
-                    );
-                }
-                _ => {}
-            }
+                Some(taken) => diagnosis(
+                    "out of order",
+                    format!("{process} took {taken} from {object} while {there} was in it and came first"),
+                ),
+            };
         }
         None
     }
 
     /// Detects a lock that was acquired while another process held it.
     fn held_twice(&self) -> Option<Diagnosis> {
-        let is_taken = |op: &Op<'_>| *op.call == Call::Acquire && op.is_required();
+        let is_taken = |op: &Op<'_>| *op.call == Call::Acquire && op.is_required() && !op.is_observation();
         let last = self.deeds.iter().rposition(is_taken)?;
         let holder = self.deeds[..last].iter().rposition(is_taken)?;
         let (from, until) = (self.deeds[holder].returned, self.deeds[last].returned);
@@ -229,6 +240,16 @@ impl Explainer<'_> {
                 }
                 let Some(value) = value_after(op).filter(|value| *value != seen) else { continue };
                 let is_read = *op.call == Call::Read;
+                if !is_read && self.is_newer(seen, op) {
+                    continue;
+                }
+                if is_read && self.may_be_restored(op, value, seen) {
+                    let what = format!(
+                        "{who} read {value} from {object} after it was overwritten; if an unfinished operation \
+                         restored it, the later read of {seen} by {process} is stale instead"
+                    );
+                    return diagnosis("new/old inversion", what);
+                }
                 let verb = if is_read { "read" } else { "written" };
                 let what = format!("{process} read {seen} from {object} after {who} had {verb} {value}");
                 let is_stale = !is_read || self.was_written_before(op, value, reader);
@@ -236,6 +257,34 @@ impl Explainer<'_> {
             }
         }
         None
+    }
+
+    /// Returns whether only operations that began after `change` had ended can have stored `value`.
+    fn is_newer(&self, value: &Value, change: &Op<'_>) -> bool {
+        let is_source = |entry: &&Entry| !entry.is_failed() && self.is_writer(entry, change, value);
+        let mut sources = self.history.entries.iter().filter(is_source).peekable();
+        ![&self.options.initial, &Value::Nil].contains(&value)
+            && sources.peek().is_some()
+            && sources.all(|entry| entry.invoked_index > change.returned)
+    }
+
+    /// Returns whether `newer` had overwritten the `value` that `read` returned, so that only an operation with an
+    /// unknown outcome explains the read.
+    fn may_be_restored(&self, read: &Op<'_>, value: &Value, newer: &Value) -> bool {
+        let has_written = |entry: &Entry, value: &Value| {
+            let is_refused = entry.is_failed() || entry.value() == Some(&Value::Bool(false));
+            !is_refused && entry.invoked_index < read.returned && self.is_writer(entry, read, value)
+        };
+        let entries = &self.history.entries;
+        let mut writers = entries.iter().filter(|entry| has_written(entry, value));
+        let completed = writers.clone().filter(|entry| entry.is_ok());
+        let Some(last_end) = completed.map(|entry| entry.completed_index).max() else { return false };
+        let overwrites = |entry: &Entry| {
+            has_written(entry, newer)
+                && last_end < entry.invoked_index
+                && entry.completed_index < read.invoked
+        };
+        !writers.all(Entry::is_ok) && entries.iter().any(overwrites)
     }
 
     /// Returns whether the write of the `value` that `earlier` read had completed before `later` began, whichever write

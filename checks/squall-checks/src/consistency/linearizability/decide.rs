@@ -92,7 +92,7 @@ impl Decision<'_> {
             Finding::Undecided(reason) => Verdict::Unknown(reason.clone()),
             Finding::Violated(part, position) => {
                 let shrunk = shrink(self.model, &part.deeds, *position, options);
-                Verdict::Fail(Box::new(explain(self.history, self.model, part.key, &shrunk)))
+                Verdict::Fail(Box::new(explain(self.history, self.model, part.key, &shrunk, options)))
             }
         }
     }

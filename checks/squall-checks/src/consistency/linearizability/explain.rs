@@ -6,6 +6,7 @@
 use sim_core::{Call, Entry, History, Key, Time, Value};
 
 use super::dead_ends::{DeadEnd, dead_ends};
+use super::prefix::AssumedState;
 use super::shrink::Shrunk;
 use super::spec::{Op, PENDING};
 use super::{Model, Options};
@@ -21,21 +22,21 @@ const ORDER_MAX: usize = 12;
 /// Maximum number of failed orders to list.
 const MAX_ORDERS_SHOWN: usize = 6;
 
-/// Maximum number of earlier writes to show as context for a violation.
-const MAX_CHANGES_SHOWN: usize = 3;
-
 /// Maximum number of completed operations among which to look for a well-known anomaly and for reads-from edges.
 const RELATED_MAX: usize = 1_000;
 
-/// Builds the witness for a minimized set of operations that has no linearization.
-pub(super) fn explain(history: &History, model: Model, key: Option<Key>, shrunk: &Shrunk<'_>) -> Witness {
-    let Shrunk { deeds, options, after } = shrunk;
+/// Builds the witness for a minimized set of operations that has no linearization. `options` are those of the whole
+/// history.
+pub(super) fn explain(
+    history: &History,
+    model: Model,
+    key: Option<Key>,
+    shrunk: &Shrunk<'_>,
+    options: &Options,
+) -> Witness {
+    let Shrunk { deeds, assumed, .. } = shrunk;
     let explainer = Explainer { history, model, key, deeds, options };
-    let is_register = matches!(model, Model::Register | Model::KeyValue);
-    let changes = after.iter().filter(|_| is_register).flat_map(|(at, _)| last_changes(history, key, *at));
-    let changes: Vec<_> = changes.take(MAX_CHANGES_SHOWN).collect();
-    let mut story =
-        after.as_ref().map(|(at, words)| explainer.prior_state(*at, words, &changes)).unwrap_or_default();
+    let mut story = assumed.as_ref().map(|state| explainer.prior_state(state)).unwrap_or_default();
     story.push("The operations, in the order they began:".to_owned());
     let skipped = deeds.len().saturating_sub(LINES_MAX);
     if skipped > 0 {
@@ -54,52 +55,28 @@ pub(super) fn explain(history: &History, model: Model, key: Option<Key>, shrunk:
             from + 1
         ));
     }
-    let dead = dead_ends(model, deeds, options);
+    let dead = dead_ends(model, deeds, &shrunk.options);
     story.extend(explainer.orders(&dead));
-    story.extend(after.as_ref().and_then(|(at, _)| explainer.failed_writes(*at)));
+    story.extend(assumed.as_ref().and_then(|state| explainer.failed_writes(state.position)));
     let (anomaly, mut headline) = explainer.classify();
-    let mut witness = Witness {
-        anomaly,
-        headline: String::new(),
-        story,
-        entries: Vec::new(),
-        edges: explainer.edges(&edges),
-    };
-    // If only one completed operation is left, and it contradicts the value of one earlier write, add that write to the
-    // witness.
+    let sources = assumed.as_ref().map_or(&[][..], |state| &state.sources);
     let required: Vec<_> = (0..deeds.len()).filter(|index| deeds[*index].is_required()).collect();
-    if let (&[only], &[change], "not linearizable") =
-        (required.as_slice(), changes.as_slice(), witness.anomaly.as_str())
-    {
+    // If only one completed operation is left, it contradicts the source of the assumed state.
+    if let (&[only], &[source], "not linearizable") = (required.as_slice(), sources, anomaly.as_str()) {
         let who = options.names.process_label(explainer.entry(only).process);
         headline = format!(
             "{who} {} after {}",
             explainer.describe_action(only),
-            describe_entry(history, change, model, options)
+            describe_entry(history, source, model, options)
         );
-        witness.entries.push(change);
-        witness.edges.push(WitnessEdge { from: change, to: deeds[only].entry, why: "realtime".into() });
     }
-    witness.entries.extend(deeds.iter().map(|op| op.entry));
-    Witness { headline, ..witness }
-}
-
-/// Returns the writes that may have been a register's last at `position`. Each completed by then, and no other write
-/// that completed by then began after it ended.
-fn last_changes(history: &History, key: Option<Key>, position: u64) -> Vec<usize> {
-    let changes = |entry: &Entry| match entry.operation.call {
-        Call::Read => false,
-        Call::Cas { .. } => entry.value() != Some(&Value::Bool(false)),
-        _ => true,
-    };
-    let over = |entry: &Entry| {
-        entry.is_ok() && entry.operation.key == key && entry.completed_index <= position && changes(entry)
-    };
-    let latest = history.entries.iter().filter(|entry| over(entry)).map(|entry| entry.invoked_index).max();
-    let all = history.entries.iter().enumerate();
-    all.filter(|(_, entry)| over(entry) && latest.is_some_and(|latest| entry.completed_index > latest))
-        .map(|(at, _)| at)
-        .collect()
+    let mut edges = explainer.edges(&edges);
+    if let Some(first) = required.first() {
+        let to = deeds[*first].entry;
+        edges.extend(sources.iter().map(|&from| WitnessEdge { from, to, why: "realtime".into() }));
+    }
+    let entries = sources.iter().copied().chain(deeds.iter().map(|op| op.entry)).collect();
+    Witness { anomaly, headline, story, entries, edges }
 }
 
 /// Describes one operation as a sentence with its process, action and object.
@@ -143,27 +120,31 @@ impl Explainer<'_> {
         }
     }
 
-    /// Describes the object's state before the violation's operations, and the writes that may have produced it.
-    fn prior_state(&self, position: u64, state: &str, changes: &[usize]) -> Vec<String> {
-        let last = self.history.entries.iter().find(|entry| entry.completed_index == position);
-        let (when, object) =
-            (format_instant(last.map_or(Time(position), |entry| entry.completed), position), self.object());
-        let which =
-            if changes.len() == 1 { "The last change before" } else { "One of the last changes before" };
-        let change = |entry: &usize| {
-            let it = &self.history.entries[*entry];
-            let (from, to) = (
-                format_instant(it.invoked, it.invoked_index),
-                format_instant(it.completed, it.completed_index),
-            );
+    /// Describes the object's state before the violation's operations, and its sources.
+    fn prior_state(&self, state: &AssumedState) -> Vec<String> {
+        let last = self.history.entries.iter().find(|entry| entry.completed_index == state.position);
+        let when = format_instant(last.map_or(Time(state.position), |entry| entry.completed), state.position);
+        let unless = if state.has_pending { ", unless an unfinished one came last" } else { "" };
+        let start = format!(
+            "At {when}, {}, in whatever order the earlier operations on {} took effect{unless}.",
+            state.description,
+            self.object()
+        );
+        let source = |index: &usize| {
+            let entry = &self.history.entries[*index];
+            let which = match (&entry.operation.call, state.sources.len()) {
+                (Call::Read, _) => "A read shows this",
+                (_, 1) => "The last change before",
+                _ => "One of the last changes before",
+            };
             format!(
-                "{which}: {}, from {from} to {to}.",
-                describe_entry(self.history, *entry, self.model, self.options)
+                "{which}: {}, from {} to {}.",
+                describe_entry(self.history, *index, self.model, self.options),
+                format_instant(entry.invoked, entry.invoked_index),
+                format_instant(entry.completed, entry.completed_index)
             )
         };
-        let start =
-            format!("At {when}, {state}, in whatever order the earlier operations on {object} took effect.");
-        [start].into_iter().chain(changes.iter().map(change)).collect()
+        [start].into_iter().chain(state.sources.iter().map(source)).collect()
     }
 
     /// Returns a note on failed writes after `position` that would have explained the last result.
@@ -230,6 +211,8 @@ impl Explainer<'_> {
             Call::Insert(v) => format!("inserted {v} into {object}{}", result_suffix(value)),
             Call::Remove(v) => format!("removed {v} from {object}{}", result_suffix(value)),
             Call::Contains(v) => format!("asked {object} for {v}{}", result_suffix(value)),
+            Call::Acquire if op.is_observation() => format!("could not acquire {object}"),
+            Call::Release if op.is_observation() => format!("could not release {object}"),
             Call::Acquire => format!("acquired {object}"),
             Call::Release => format!("released {object}"),
             Call::Add(n) => format!("added {n} to {object}{}", result_suffix(value)),

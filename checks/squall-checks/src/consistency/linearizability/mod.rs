@@ -16,6 +16,7 @@ mod models;
 mod object;
 pub(crate) mod order;
 mod partition;
+mod prefix;
 pub(crate) mod priority;
 mod search;
 pub(crate) mod sequential;

@@ -84,7 +84,14 @@ fn witness(history: &History, deeds: &[Op<'_>], position: u64) -> Witness {
     let last = deeds.iter().find(|op| op.returned == position).map(|op| op.entry);
     let others = before.into_iter().filter(|entry| Some(*entry) != last);
     let entries: Vec<usize> = others.chain(last).collect();
-    let entries = entries[entries.len().saturating_sub(MAX_WITNESS_OPS)..].to_vec();
+    let skipped = entries.len().saturating_sub(MAX_WITNESS_OPS);
+    let entries = entries[skipped..].to_vec();
+    let note = (skipped > 0).then(|| {
+        let all = skipped + entries.len();
+        format!(
+            "(the first {skipped} of {all} operations are left out here; the wrong result may be among them)"
+        )
+    });
     let describe = |entry: &Entry| {
         let answer = match entry.value() {
             Some(value) => format!(" and received {value}"),
@@ -107,7 +114,7 @@ fn witness(history: &History, deeds: &[Op<'_>], position: u64) -> Witness {
     Witness {
         anomaly: "not linearizable".into(),
         headline,
-        story: story.collect(),
+        story: note.into_iter().chain(story).collect(),
         entries,
         ..Witness::default()
     }

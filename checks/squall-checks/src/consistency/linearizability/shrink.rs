@@ -7,6 +7,7 @@
 //! - Make an operation's outcome unknown.
 //! - Remove a pending operation whose value nobody observes.
 //! - Remove all operations on one value, if the model's values are independent.
+//! - Replace the start of the history with the state that it leaves behind: see [`super::prefix`].
 //!
 //! The result is a local minimum, not necessarily the smallest witness. If each operation depends on the one before, as
 //! with a counter, finding that minimum takes quadratic work. Shrinking therefore has a limit that is linear in the
@@ -16,18 +17,15 @@ use indexmap::IndexSet;
 use sim_core::{Answer, Call, MicroOp, Value};
 
 use super::hash::BuildQuickHasher;
+use super::prefix::{self, AssumedState};
 use super::search::short_budget;
-use super::solve::{final_value, solve};
+use super::solve::{first_position, solve};
 use super::spec::{Op, SearchResult};
 use super::work::Work;
 use super::{Model, Options};
 
-/// If a witness has more operations than this, shrinking also tries to drop everything before a quiescent point: a
-/// moment when only pending operations are in progress.
-const LONG_WITNESS: usize = 10;
-
-/// Maximum number of quiescent points to try.
-const QUIET_POINTS_MAX: usize = 60;
+/// If a witness has more operations than this, shrinking also tries to start it in mid-history.
+pub(super) const LONG_WITNESS: usize = 10;
 
 /// The work that each stage of shrinking may take, counted in operations checked. The base takes about half a second.
 const STAGE_WORK_BASE: u64 = 10_000_000;
@@ -39,25 +37,34 @@ pub(super) struct Shrunk<'a> {
     pub deeds: Vec<Op<'a>>,
     /// The check's options, with `initial` set to the object's value before these operations.
     pub options: Options,
-    /// Set if the witness starts mid-history: the position after which it starts, and a description of the object's
-    /// state there.
-    pub after: Option<(u64, String)>,
+    /// Set if the witness starts in mid-history.
+    pub assumed: Option<AssumedState>,
 }
 
 /// Tests whether parts of a history still fail, until its work is spent.
-struct Tester<'t> {
-    model: Model,
-    options: &'t Options,
-    work: &'t Work,
+pub(super) struct Tester<'t> {
+    pub model: Model,
+    pub options: &'t Options,
+    pub work: &'t Work,
+    /// The first position of a log, as the whole history shows it.
+    pub first_position: Option<i64>,
 }
 
 impl Tester<'_> {
-    fn fails(&self, deeds: &[Op<'_>]) -> bool {
-        self.has_work() && matches!(solve(self.model, deeds, self.options, self.work), SearchResult::No(_))
+    pub(super) fn fails(&self, deeds: &[Op<'_>]) -> bool {
+        self.has_work()
+            && self.keeps_positions(deeds)
+            && matches!(solve(self.model, deeds, self.options, self.work), SearchResult::No(_))
     }
 
-    fn has_work(&self) -> bool {
+    pub(super) fn has_work(&self) -> bool {
         !self.work.is_spent()
+    }
+
+    /// Returns false if these operations suggest that a log counts from 1, although the whole history counts from 0.
+    fn keeps_positions(&self, deeds: &[Op<'_>]) -> bool {
+        self.model != Model::Log
+            || first_position(deeds).is_none_or(|first| Some(first) == self.first_position)
     }
 }
 
@@ -76,22 +83,26 @@ pub(super) fn shrink_within<'a>(
     [first_stage, second_stage]: &[Work; 2],
 ) -> Shrunk<'a> {
     let options = Options { configurations_max: short_budget(deeds.len()), ..options.clone() };
-    let tester = Tester { model, options: &options, work: first_stage };
+    let tester =
+        Tester { model, options: &options, work: first_stage, first_position: first_position(deeds) };
     let cut = up_to(deeds, position);
     let mut whole = if tester.fails(&cut) { cut } else { deeds.to_vec() };
-    let mut from_start = minimize(whole.clone(), &tester);
+    let mut from_start = without_idle_takes(minimize(whole.clone(), &tester), &tester);
     let mut later = None;
     if from_start.len() > LONG_WITNESS {
         let tester = Tester { work: second_stage, ..tester };
-        if first_stage.is_spent() {
+        let can_start_later = prefix::is_supported(&tester);
+        if first_stage.is_spent() || can_start_later {
             whole = up_to_first_violation(&whole, &tester);
-            if whole.len() < from_start.len() {
-                from_start.clone_from(&whole);
-            }
         }
-        later = drop_prefix(&whole, &tester).filter(|later| later.deeds.len() < from_start.len());
+        if first_stage.is_spent() && whole.len() < from_start.len() {
+            from_start.clone_from(&whole);
+        }
+        if can_start_later {
+            later = drop_prefix(&whole, &tester).filter(|later| later.deeds.len() < from_start.len());
+        }
     }
-    later.unwrap_or(Shrunk { deeds: from_start, options, after: None })
+    later.unwrap_or(Shrunk { deeds: from_start, options, assumed: None })
 }
 
 /// Applies all reductions until none makes progress.
@@ -100,14 +111,30 @@ fn minimize<'a>(mut left: Vec<Op<'a>>, tester: &Tester<'_>) -> Vec<Op<'a>> {
         left = without_values(left, tester);
     }
     loop {
-        let before = (left.len(), left.iter().filter(|deed| deed.is_required()).count());
+        let before = size(&left);
         left = without(left, tester, Op::is_observation);
         left = make_pending(left, tester);
         left = without_unobserved(left, tester);
-        if before == (left.len(), left.iter().filter(|deed| deed.is_required()).count()) {
+        if before == size(&left) {
             return left;
         }
     }
+}
+
+/// Returns the number of operations, and of the required ones among them.
+fn size(deeds: &[Op<'_>]) -> (usize, usize) {
+    (deeds.len(), deeds.iter().filter(|deed| deed.is_required()).count())
+}
+
+/// Removes the pending dequeues and pops of a minimal violation, unless they are the reason for some of its operations.
+/// This step comes last, because a pending dequeue can explain why another one skipped an element.
+fn without_idle_takes<'a>(mut left: Vec<Op<'a>>, tester: &Tester<'_>) -> Vec<Op<'a>> {
+    let last_end = ends(&left).pop();
+    left.retain(|deed| !deed.is_pending_take() || Some(deed.invoked) < last_end);
+    let rest: Vec<Op<'a>> = left.iter().filter(|deed| !deed.is_pending_take()).copied().collect();
+    let are_idle =
+        rest.len() < left.len() && size(&minimize(rest.clone(), tester)) == size(&rest) && tester.has_work();
+    if are_idle { rest } else { left }
 }
 
 /// Returns the completion positions of the required operations, in ascending order.
@@ -120,46 +147,30 @@ fn ends(deeds: &[Op<'_>]) -> Vec<u64> {
 
 /// Finds the shortest prefix of a failing history that still fails, by bisection.
 fn up_to_first_violation<'a>(deeds: &[Op<'a>], tester: &Tester<'_>) -> Vec<Op<'a>> {
-    let (ends, mut shortest) = (ends(deeds), deeds.to_vec());
+    let ends = ends(deeds);
+    let mut shortest = deeds.to_vec();
     let mut open = 0..ends.len();
+    // A search has usually cut the history at its first violation already.
+    let mut middle = ends.len().saturating_sub(2);
     while !open.is_empty() {
-        let middle = open.start.midpoint(open.end);
         let prefix = up_to(deeds, ends[middle]);
         if tester.fails(&prefix) {
-            (shortest, open.end) = (prefix, middle);
+            shortest = prefix;
+            open.end = middle;
         } else {
             open.start = middle + 1;
         }
+        middle = open.start.midpoint(open.end);
     }
     shortest
 }
 
-/// Tries to drop a prefix of the history. Cuts at the latest point that meets three conditions: only operations with
-/// unknown outcomes are in progress, the object has exactly one possible state, and the rest of the history still
-/// fails.
+/// Tries to replace the start of the history with the state that it leaves behind, and minimizes the rest.
 fn drop_prefix<'a>(deeds: &[Op<'a>], tester: &Tester<'_>) -> Option<Shrunk<'a>> {
-    let mut starts: Vec<u64> =
-        deeds.iter().filter(|deed| deed.is_required()).map(|deed| deed.invoked).collect();
-    starts.sort_unstable();
-    let ends = ends(deeds);
-    let is_quiet =
-        |end: &u64| starts.partition_point(|start| start < end) <= ends.partition_point(|other| other <= end);
-    for end in ends.iter().rev().copied().filter(is_quiet).take(QUIET_POINTS_MAX) {
-        let earlier: Vec<Op<'a>> = deeds.iter().filter(|deed| deed.invoked <= end).copied().collect();
-        let later: Vec<Op<'a>> =
-            deeds.iter().filter(|deed| deed.invoked > end || !deed.is_required()).copied().collect();
-        let Some((initial, description)) = final_value(tester.model, &earlier, tester.options, tester.work)
-        else {
-            continue;
-        };
-        let options = Options { initial, ..tester.options.clone() };
-        let tester = Tester { options: &options, ..*tester };
-        if tester.fails(&later) {
-            let deeds = minimize(later, &tester);
-            return Some(Shrunk { deeds, options, after: Some((end, description)) });
-        }
-    }
-    None
+    let state = prefix::latest_state(deeds, tester)?;
+    let options = state.options(tester.options);
+    let deeds = minimize(state.rest(deeds), &Tester { options: &options, ..*tester });
+    Some(Shrunk { deeds, options, assumed: Some(state) })
 }
 
 /// Returns the history truncated at `position`.
@@ -175,15 +186,7 @@ fn cut_off(deed: Op<'_>, position: u64) -> Option<Op<'_>> {
     if deed.returned <= position {
         return Some(deed);
     }
-    (!deed.call.is_read_only()).then(|| deed.into_pending())
-}
-
-impl Op<'_> {
-    /// Returns true for a read or a failed compare-and-set. Removing these only removes constraints.
-    fn is_observation(&self) -> bool {
-        let refused = matches!(self.call, Call::Cas { .. }) && self.value() == Some(&Value::Bool(false));
-        self.call.is_read_only() || refused
-    }
+    (!deed.is_observation()).then(|| deed.into_pending())
 }
 
 /// Removes operations that match `may_go` as long as the history still fails, trying large chunks first.
@@ -241,20 +244,26 @@ fn without_unobserved<'a>(left: Vec<Op<'a>>, tester: &Tester<'_>) -> Vec<Op<'a>>
         return left;
     }
     let refusals = left.iter().any(|deed| matches!(deed.call, Call::Cas { .. }) && deed.is_observation());
+    let has_appends = left.iter().any(appends);
     let mut left = left;
     loop {
         let mut observed: IndexSet<Value, BuildQuickHasher> = left.iter().flat_map(observed_values).collect();
-        let texts: Vec<Value> =
-            observed.iter().filter(|seen| matches!(seen, Value::Text(_))).cloned().collect();
         for index in 0..observed.len() {
             if let Value::List(items) = &observed[index] {
                 observed.extend(items.clone());
             }
         }
+        let texts: Vec<Value> =
+            observed.iter().filter(|seen| matches!(seen, Value::Text(_))).cloned().collect();
         let idle = |deed: &Op<'a>| {
+            // Appends can turn nil or a list into a value that somebody observes.
+            let may_grow =
+                |value: &Value| has_appends && !appends(deed) && matches!(value, Value::Nil | Value::List(_));
             let brought = if deed.is_required() || refusals { None } else { written_values(deed) };
             brought.is_some_and(|values| {
-                values.iter().all(|value| !observed.contains(value) && !is_part(&texts, value))
+                values
+                    .iter()
+                    .all(|value| !observed.contains(value) && !is_part(&texts, value) && !may_grow(value))
             })
         };
         let trial: Vec<Op<'a>> = left.iter().filter(|deed| !idle(deed)).copied().collect();
@@ -262,6 +271,13 @@ fn without_unobserved<'a>(left: Vec<Op<'a>>, tester: &Tester<'_>) -> Vec<Op<'a>>
             return left;
         }
         left = trial;
+    }
+}
+
+fn appends(deed: &Op<'_>) -> bool {
+    match deed.call {
+        Call::Txn(steps) => steps.iter().any(|step| matches!(step, MicroOp::Append(..))),
+        call => matches!(call, Call::Append(_)),
     }
 }
 
@@ -290,6 +306,7 @@ fn observed_values(deed: &Op<'_>) -> Vec<Value> {
         Call::Contains(value) | Call::Remove(value) | Call::Insert(value) if deed.is_required() => {
             values.push(value.clone());
         }
+        Call::Add(element) if deed.is_required() => values.push(Value::Int(*element)),
         _ => {}
     }
     values
@@ -331,10 +348,19 @@ fn independent(model: Model, deeds: &[Op<'_>]) -> bool {
 /// Removes all operations on a value as long as the history still fails, trying many values at once first.
 fn without_values<'a>(mut left: Vec<Op<'a>>, tester: &Tester<'_>) -> Vec<Op<'a>> {
     let value_of = |deed: &Op<'a>| match deed.call {
-        Call::Write(v) | Call::Enqueue(v) | Call::Push(v) => v.clone(),
-        _ => deed.value().cloned().unwrap_or_default(),
+        Call::Write(v) | Call::Enqueue(v) | Call::Push(v) => Some(v.clone()),
+        Call::Delete => Some(Value::Nil),
+        _ if deed.is_pending_take() => None,
+        _ => Some(deed.value().cloned().unwrap_or_default()),
     };
-    let mut values: IndexSet<Value, BuildQuickHasher> = left.iter().map(value_of).collect();
+    let mut values: IndexSet<Value, BuildQuickHasher> = left.iter().filter_map(value_of).collect();
+    // An initial element stays in its container, so the operation that takes it must stay too.
+    if let Value::List(elements) = &tester.options.initial
+        && !matches!(tester.model, Model::Register | Model::KeyValue)
+    {
+        let elements: IndexSet<&Value, BuildQuickHasher> = elements.iter().collect();
+        values.retain(|value| !elements.contains(&value));
+    }
     let mut size = values.len().next_power_of_two();
     while size > 0 {
         let mut end = values.len();
@@ -342,8 +368,8 @@ fn without_values<'a>(mut left: Vec<Op<'a>>, tester: &Tester<'_>) -> Vec<Op<'a>>
             let start = end.saturating_sub(size);
             let gone: IndexSet<Value, BuildQuickHasher> =
                 values.as_slice()[start..end].iter().cloned().collect();
-            let trial: Vec<Op<'a>> =
-                left.iter().filter(|deed| !gone.contains(&value_of(deed))).copied().collect();
+            let stays = |deed: &&Op<'a>| value_of(deed).is_none_or(|value| !gone.contains(&value));
+            let trial: Vec<Op<'a>> = left.iter().filter(stays).copied().collect();
             if tester.fails(&trial) {
                 left = trial;
                 values.retain(|value| !gone.contains(value));

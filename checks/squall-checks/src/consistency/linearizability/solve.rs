@@ -30,18 +30,21 @@ pub(super) fn with_spec<T: Task>(model: Model, deeds: &[Op<'_>], options: &Optio
         Model::PriorityQueue => task.with(&mut Sequence::new(Kind::Priority, &options.initial)),
         Model::Counter => task.with(&mut Counter::new(&options.initial)),
         Model::Mutex => task.with(&mut Mutex(options.initial == Value::Bool(true))),
-        Model::Log => task.with(&mut Sequence::new(Kind::Log(first_position(deeds)), &options.initial)),
+        Model::Log => {
+            let kind = Kind::Log(first_position(deeds).unwrap_or(0));
+            task.with(&mut Sequence::new(kind, &options.initial))
+        }
     }
 }
 
-/// Infers whether a log's positions start at 0 or 1. Returns 1 only if some append returned a position and none
+/// Infers whether a log's positions start at 0 or 1, if some append returned a position. Returns 1 only if none
 /// returned 0.
-fn first_position(deeds: &[Op<'_>]) -> i64 {
+pub(super) fn first_position(deeds: &[Op<'_>]) -> Option<i64> {
     let positions = deeds.iter().filter_map(|deed| match (deed.call, deed.value()) {
         (Call::Append(_), Some(Value::Int(position))) => Some(*position),
         _ => None,
     });
-    i64::from(positions.min().is_some_and(|min| min > 0))
+    positions.min().map(|min| i64::from(min > 0))
 }
 
 /// Checks one object's operations for linearizability.

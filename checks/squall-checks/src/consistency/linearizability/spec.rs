@@ -171,6 +171,23 @@ impl<'a> Op<'a> {
         }
     }
 
+    /// Returns true if the call or its reply shows that the operation changed nothing, as for a read or a failed
+    /// compare-and-set. Removing it only removes constraints.
+    pub(super) fn is_observation(&self) -> bool {
+        match self.call {
+            Call::Cas { .. } | Call::Acquire | Call::Release | Call::Insert(_) | Call::Remove(_) => {
+                self.value() == Some(&Value::Bool(false))
+            }
+            Call::Dequeue | Call::Pop => self.value() == Some(&Value::Nil),
+            call => call.is_read_only(),
+        }
+    }
+
+    /// Returns true for a dequeue or pop with an unknown outcome, which may have taken any element.
+    pub(super) fn is_pending_take(&self) -> bool {
+        matches!(self.call, Call::Dequeue | Call::Pop) && !self.is_required()
+    }
+
     /// Returns a copy of the operation with an unknown outcome.
     pub(crate) fn into_pending(self) -> Op<'a> {
         Op { returned: PENDING, answer: None, ..self }

@@ -15,8 +15,9 @@ pub(super) fn initial(model: Model, options: &Options) -> State {
     match model {
         Model::Register | Model::KeyValue => vec![options.initial.clone()],
         Model::MultiRegister => vec![options.initial.clone(); 3],
-        Model::Counter => vec![Value::Int(0)],
-        Model::Mutex => vec![Value::Bool(false)],
+        Model::Counter if options.initial == Value::Nil => vec![Value::Int(0)],
+        Model::Counter => vec![options.initial.clone()],
+        Model::Mutex => vec![Value::Bool(options.initial == Value::Bool(true))],
         _ if let Value::List(items) = &options.initial => items.clone(),
         _ => Vec::new(),
     }
@@ -152,7 +153,7 @@ fn linearizable(model: Model, entries: &[&Entry], left: &mut Vec<usize>, state: 
 }
 
 /// Decides linearizability by trying every order.
-fn brute(history: &History, model: Model, options: &Options) -> bool {
+pub(super) fn brute(history: &History, model: Model, options: &Options) -> bool {
     let mut keys: Vec<Option<Key>> = history.entries.iter().map(|entry| entry.operation.key).collect();
     keys.sort_unstable();
     keys.dedup();

@@ -10,3 +10,4 @@ mod plain;
 mod sequential;
 mod tables;
 mod told;
+mod witnesses;

@@ -3,7 +3,7 @@
 use crate::consistency::linearizability::explain::Explainer;
 use crate::consistency::linearizability::partition::parts;
 use crate::consistency::linearizability::{Model, Options, check};
-use crate::histories::{NilReads, ReadOptions, read_bytes};
+use crate::histories::{NilReads, ParsedHistory, ReadOptions, read_bytes};
 use crate::verdict::Verdict;
 
 /// Converts shorthand to EDN. `p < f v` invokes, `p > f v` succeeds, `p ! f v` fails and `p ? f v` has an unknown
@@ -25,10 +25,15 @@ fn history(text: &str) -> String {
     edn
 }
 
+/// Reads a history in shorthand.
+pub(super) fn parse(text: &str) -> ParsedHistory {
+    let options = ReadOptions { nil_reads: NilReads::Absent, ..ReadOptions::default() };
+    read_bytes("table", history(text).as_bytes(), &options).expect(text)
+}
+
 /// Checks the history and returns the anomaly's name, or `pass`.
 fn judge(model: Model, text: &str) -> String {
-    let options = ReadOptions { nil_reads: NilReads::Absent, ..ReadOptions::default() };
-    let foreign = read_bytes("table", history(text).as_bytes(), &options).expect(text);
+    let foreign = parse(text);
     let options = Options { names: foreign.keys.clone(), ..Options::default() };
     let slow = Options { fast_paths: false, ..options.clone() };
     let verdict = check(&foreign.history, model, &options);
@@ -202,8 +207,7 @@ fn what_a_model_has_not_is_unknown() {
 fn an_element_taken_twice_is_found_after_an_empty_dequeue() {
     let text = "1 < dequeue; 1 > dequeue nil; 0 < enqueue 1; 0 > enqueue 1; \
                 1 < dequeue; 1 > dequeue 1; 2 < dequeue; 2 > dequeue 1";
-    let reading = ReadOptions { nil_reads: NilReads::Absent, ..ReadOptions::default() };
-    let history = read_bytes("table", history(text).as_bytes(), &reading).expect(text).history;
+    let history = parse(text).history;
     let (model, options) = (Model::Queue, Options::default());
     let parts = parts(&history, model);
     let explainer =
