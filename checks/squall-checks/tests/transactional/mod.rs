@@ -14,5 +14,6 @@ mod transactions_twins;
 mod unordered_twins;
 mod weak_ends;
 mod weak_twins;
+mod witnesses;
 mod workload_tables;
 mod workload_twins;

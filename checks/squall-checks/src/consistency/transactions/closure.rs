@@ -61,6 +61,11 @@ impl Order {
         }
     }
 
+    /// Returns the transaction of a node.
+    pub(super) fn txn(&self, node: u32) -> u32 {
+        if self.snapshot { node / 2 } else { node }
+    }
+
     /// Returns the size of the reachability matrix in 64-bit words.
     pub(super) fn words(&self) -> usize {
         self.reach.len()

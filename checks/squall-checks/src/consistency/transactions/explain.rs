@@ -12,6 +12,11 @@ pub(crate) trait Explain {
     /// Returns a clause that says why `to` has the dependency `label` on `from`. `names` are the display names of the
     /// two transactions.
     fn reason(&self, from: u32, to: u32, label: u8, names: (&str, &str)) -> Option<String>;
+
+    /// Returns a transaction whose read shows that `from` wrote before `to`, unless one in `listed` shows it already.
+    fn write_order_reader(&self, _from: u32, _to: u32, _listed: &[u32]) -> Option<u32> {
+        None
+    }
 }
 
 /// Returns the standard name of a dependency label.
@@ -48,6 +53,20 @@ pub(crate) fn cycle(
         witness.story.push(format!("{lead}{} comes before {}, because {why}{end}.", names.0, names.1));
         let (from, to) = (log.entry(from), log.entry(to));
         witness.edges.push(WitnessEdge { from, to, why: label_name(*label).to_string() });
+    }
+    let mut listed = txns.to_vec();
+    for i in (0..labels.len()).filter(|i| labels[*i] == WW) {
+        let next = (i + 1) % txns.len();
+        if let Some(reader) = explainer.write_order_reader(txns[i], txns[next], &listed) {
+            listed.push(reader);
+            witness.entries.push(log.entry(reader));
+            let shown_by = log.describe(reader);
+            witness.story.push(format!(
+                "The order of the writes of T{} and T{} follows from {shown_by}.",
+                i + 1,
+                next + 1
+            ));
+        }
     }
     witness
 }

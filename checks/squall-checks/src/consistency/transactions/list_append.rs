@@ -404,6 +404,24 @@ impl Explain for Lists<'_> {
         }
         None
     }
+
+    fn write_order_reader(&self, from: u32, to: u32, listed: &[u32]) -> Option<u32> {
+        let earlier = self.log.steps(to).find_map(|(key, step)| {
+            let MicroOp::Append(_, value) = step else { return None };
+            let earlier = self.elements[self.predecessor(self.elements.get(key, value)?)?];
+            (earlier.writer == from).then_some(earlier)
+        })?;
+        let versions = &self.versions[earlier.key as usize];
+        // A read shows the order even if it ends at the earlier element.
+        let shows_order = |(key, step): (u32, &MicroOp)| {
+            let MicroOp::Read(_, read) = step else { return false };
+            let saw = elements(read);
+            key == earlier.key && saw.contains(earlier.value) && versions.longest.starts_with(saw)
+        };
+        let mut committed = listed.iter().filter(|txn| self.log.txns[**txn as usize].end == TxnOutcome::Ok);
+        let is_shown = committed.any(|txn| self.log.steps(*txn).any(shows_order));
+        (!is_shown).then_some(versions.longest_of)
+    }
 }
 
 #[cfg(test)]

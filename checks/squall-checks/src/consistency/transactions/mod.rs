@@ -20,6 +20,7 @@ pub(crate) mod lattice;
 mod list_append;
 mod log;
 mod order;
+mod premises;
 mod registers;
 mod rw_register;
 mod schedule;

@@ -12,6 +12,7 @@ use sim_core::Value;
 use super::backtracking::{Backtracker, Choice, Mark};
 use super::closure::Order;
 use super::order;
+use super::premises::premises;
 use super::schedule::{self, Schedule};
 use crate::consistency::graph::{Edge, Graph, Searcher};
 use crate::consistency::weak::ambiguity;
@@ -246,9 +247,10 @@ fn choices(seen: &ReadsFrom<'_>, writers: &[Vec<(u32, bool)>], free: bool) -> Ve
 /// Decides the forced choices, then backtracks over the rest. It mutates a single order with an undo log instead of
 /// copying it at each level.
 fn search(seen: &ReadsFrom<'_>, start: Order, choices: &[Choice], name: &str) -> Verdict {
+    let known = start.edges.len();
     let mut trial = Backtracker::new(start, choices);
     if let Err(stuck) = trial.saturate() {
-        return Verdict::Fail(Box::new(dilemma(seen, &trial.order, &choices[stuck], name)));
+        return Verdict::Fail(Box::new(dilemma(seen, &trial.order, known, choices, stuck, name)));
     }
     trial.order.commit();
     let begin = trial.mark();
@@ -288,7 +290,8 @@ fn search(seen: &ReadsFrom<'_>, start: Order, choices: &[Choice], name: &str) ->
 }
 
 /// Explains why `edge` creates a cycle, by adding the path from its target back to its source to the witness.
-fn explain_return_path(seen: &ReadsFrom<'_>, order: &Order, edge: Edge, witness: &mut Witness) {
+/// Returns the nodes of that path.
+fn explain_return_path(seen: &ReadsFrom<'_>, order: &Order, edge: Edge, witness: &mut Witness) -> Vec<u32> {
     let arcs: Vec<Edge> = order
         .edges
         .iter()
@@ -299,7 +302,7 @@ fn explain_return_path(seen: &ReadsFrom<'_>, order: &Order, edge: Edge, witness:
         .collect();
     let graph = Graph::new(order.nodes, &arcs);
     let (wanted, count) = order.arcs(edge);
-    let txn = |node: u32| if order.snapshot { node / 2 } else { node };
+    let txn = |node: u32| order.txn(node);
     for (from, to) in &wanted[..count] {
         let Some(path) = Searcher::new(&graph).path(*to, *from, usize::MAX, |_, _, _| true) else { continue };
         let label = |pair: &[u32]| {
@@ -326,8 +329,9 @@ fn explain_return_path(seen: &ReadsFrom<'_>, order: &Order, edge: Edge, witness:
         if let (Some(from), Some(to)) = (seen.entry(edge.from), seen.entry(edge.to)) {
             witness.edges.push(WitnessEdge { from, to, why: label_name(edge.labels).to_string() });
         }
-        return;
+        return path;
     }
+    Vec::new()
 }
 
 fn label_name(label: u8) -> &'static str {
@@ -369,8 +373,18 @@ fn cycle_witness(seen: &ReadsFrom<'_>, order: &Order, edges: &[Edge], name: &str
     deduplicate(witness)
 }
 
-/// Builds the witness for two writes that create a cycle in either order.
-fn dilemma(seen: &ReadsFrom<'_>, order: &Order, choice: &Choice, name: &str) -> Witness {
+/// Builds the witness for two writes that create a cycle in either order: those of `choices[stuck]`. The first `known`
+/// dependencies of `order` rest on no choice.
+fn dilemma(
+    seen: &ReadsFrom<'_>,
+    order: &Order,
+    known: usize,
+    choices: &[Choice],
+    stuck: usize,
+    name: &str,
+) -> Witness {
+    let choice = &choices[stuck];
+    let mut paths = Vec::new();
     let mut witness = blank(name);
     let key = seen.log.key_label(choice.key);
     witness.headline = format!("two writes of key {key} have no valid order under {name}");
@@ -381,9 +395,13 @@ fn dilemma(seen: &ReadsFrom<'_>, order: &Order, choice: &Choice, name: &str) -> 
         let Some(edge) = choice.then[way].iter().find(|edge| order.would_cycle(**edge)) else { continue };
         let (a, b) = (seen.describe(edge.from), seen.describe(edge.to));
         witness.story.push(format!("Then {a} comes before {b} ({}); yet", label_name(edge.labels)));
-        explain_return_path(seen, order, *edge, &mut witness);
+        paths.push(explain_return_path(seen, order, *edge, &mut witness));
         witness.story.push("leads back: so it did not.".to_string());
     }
+    let mut others = premises(order, known, choices, paths);
+    others.retain(|txn| seen.entry(*txn).is_some_and(|entry| !witness.entries.contains(&entry)));
+    witness.story.extend(seen.list("The order of the writes in these steps follows from", &others));
+    witness.entries.extend(others.iter().filter_map(|txn| seen.entry(*txn)));
     deduplicate(witness)
 }
 
@@ -393,6 +411,7 @@ fn stuck(seen: &ReadsFrom<'_>, txn: u32, name: &str) -> Witness {
     witness.headline = format!("no order of the transactions respects real time and satisfies {name}");
     witness.story.push(format!("T1 is {}.", seen.describe(txn)));
     witness.story.push("Every order of the transactions up to its end contradicts some read.".to_string());
+    witness.story.push("That read may belong to an earlier transaction.".to_string());
     witness.entries.extend(seen.entry(txn));
     witness
 }

@@ -6,10 +6,13 @@
 //! For n operations, the first two levels take O(n^1.5) time. Causal consistency takes O(n·k) for k sessions. The
 //! axioms are from Biswas & Enea, "On the Complexity of Checking Transactional Consistency" (OOPSLA'19).
 
+use std::collections::BTreeSet;
+
 use sim_core::{History, Value};
 
 use super::ambiguity;
 use super::reads_from::{INITIAL, Read, ReadsFrom};
+use super::visibility::Visibility;
 use crate::consistency::graph::{Edge, Graph, components, shortest_cycle, topological};
 use crate::histories::key_names::NamedHistory;
 use crate::verdict::{Verdict, Witness, WitnessEdge};
@@ -27,7 +30,7 @@ pub enum Level {
 }
 
 const SESSION: u8 = 1;
-const READ: u8 = 2;
+pub(super) const READ: u8 = 2;
 pub(super) const FORCED: u8 = 4;
 
 /// A commit-order edge `from` → `to`, forced by `reader`'s read of `key`.
@@ -356,18 +359,23 @@ pub(super) fn explain_cycle(
     let descriptions =
         cycle.iter().enumerate().map(|(i, txn)| format!("T{} is {}.", i + 1, seen.describe(*txn)));
     witness.story.extend(descriptions);
+    let mut visibility = Visibility::new(seen, graph, forced);
     for (i, from) in cycle.iter().enumerate() {
         let next = (i + 1) % cycle.len();
         let to = cycle[next];
         let labels = graph.labels(*from, to);
         let (a, b) = (format!("T{}", i + 1), format!("T{}", next + 1));
+        let mut through = BTreeSet::new();
         let (word, reason) = if labels & SESSION != 0 {
             ("so", "it came first in their session".to_string())
         } else if labels & READ != 0 {
             ("wr", format!("{b} read what {a} wrote"))
         } else {
-            let pair = forced.iter().find(|pair| (pair.from, pair.to) == (*from, to));
-            let pair = pair.expect("an edge that is neither is forced");
+            let index = forced.iter().position(|pair| (pair.from, pair.to) == (*from, to));
+            let index = index.expect("an edge that is neither is forced");
+            let pair = &forced[index];
+            through = visibility.intermediaries(index);
+            witness.entries.extend(through.iter().filter_map(|txn| seen.entry(*txn)));
             witness.entries.extend(seen.entry(pair.reader));
             let key = seen.log.key_label(pair.key);
             let reader = seen.describe(pair.reader);
@@ -380,6 +388,7 @@ pub(super) fn explain_cycle(
         };
         let lead = if next == 0 { "However, " } else { "" };
         witness.story.push(format!("{lead}{a} commits before {b}: {reason}."));
+        witness.story.extend(seen.list(&format!("{a} became visible through"), &through));
         if let (Some(from), Some(to)) = (seen.entry(*from), seen.entry(to)) {
             witness.edges.push(WitnessEdge { from, to, why: word.to_string() });
         }

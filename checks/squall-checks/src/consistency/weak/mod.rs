@@ -29,4 +29,5 @@ pub(crate) mod sessions;
 pub(crate) mod sources;
 pub(crate) mod staleness;
 mod version_order;
+mod visibility;
 mod writers;

@@ -3,6 +3,8 @@
 //!
 //! A transaction with an unknown outcome counts as committed if one of its writes was read. Otherwise it is ignored.
 
+use std::collections::BTreeSet;
+
 use sim_core::{Call, MicroOp, Value};
 
 use super::sources::{AmbiguousRead, Pick, Scope};
@@ -267,6 +269,20 @@ impl<'h> ReadsFrom<'h> {
     /// Returns the history position of a transaction's completion, or 0 for the initial transaction.
     pub fn ended(&self, number: u32) -> u64 {
         if number == INITIAL { 0 } else { self.log.txns[self.txns[number as usize] as usize].completed }
+    }
+
+    /// Returns the lines of a story that list `txns` below `title`, or none if `txns` is empty.
+    pub fn list(&self, title: &str, txns: &BTreeSet<u32>) -> Vec<String> {
+        const LISTED_MAX: usize = 8;
+        if txns.is_empty() {
+            return Vec::new();
+        }
+        let mut lines = vec![format!("{title}:")];
+        lines.extend(txns.iter().take(LISTED_MAX).map(|txn| format!("    {}", self.describe(*txn))));
+        if txns.len() > LISTED_MAX {
+            lines.push(format!("    and {} more", txns.len() - LISTED_MAX));
+        }
+        lines
     }
 
     /// Describes a transaction for messages.

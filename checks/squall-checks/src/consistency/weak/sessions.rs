@@ -6,14 +6,16 @@
 //! write. This makes write order observable to clients. The cost is linear in reads and writes, times the logarithm of
 //! the accesses per key. Monotonic writes and writes-follow-reads cost reads × sessions.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use sim_core::Value;
 
 use super::ambiguity;
-use super::reads_from::{INITIAL, ReadsFrom};
+use super::reads_from::{INITIAL, Read, ReadsFrom};
 use super::version_order::{Constraints, Link, NONE, VersionCycle, find_cycle};
 use crate::histories::key_names::NamedHistory;
+use crate::intern::Table;
 use crate::verdict::{Verdict, Witness, WitnessEdge};
 
 /// A session guarantee.
@@ -350,7 +352,11 @@ fn explain_cycle(seen: &ReadsFrom<'_>, cycle: &VersionCycle, guarantee: Guarante
             seen.describe(because)
         ));
         witness.headline = format!("no order of the versions of key {key} satisfies {}", guarantee.name());
-        witness.entries.extend([from, because, to].iter().filter_map(|txn| seen.entry(*txn)));
+        let mut earlier: BTreeSet<u32> = premises(seen, cycle.key, step, guarantee).into_iter().collect();
+        earlier.retain(|txn| ![from, because, to].contains(txn));
+        witness.story.extend(seen.list("This rests on", &earlier));
+        let involved = [from].into_iter().chain(earlier).chain([because, to]);
+        witness.entries.extend(involved.filter_map(|txn| seen.entry(txn)));
         if let (Some(from), Some(to)) = (seen.entry(from), seen.entry(to)) {
             witness.edges.push(WitnessEdge { from, to, why: "older".to_string() });
         }
@@ -372,6 +378,38 @@ fn explain_cycle(seen: &ReadsFrom<'_>, cycle: &VersionCycle, guarantee: Guarante
         witness.entries.sort_by_key(|entry| Some(*entry) == seen.entry(reader));
     }
     Verdict::Fail(Box::new(witness))
+}
+
+/// Returns the earlier transactions through which the session of `step.because` depends on the first version of `step`.
+fn premises(seen: &ReadsFrom<'_>, key: u32, step: &Link, guarantee: Guarantee) -> Vec<u32> {
+    let first = seen.writer(step.from);
+    let session = |txn: u32| seen.session[txn as usize];
+    let place = |txn: u32| seen.place[txn as usize];
+    let has_read_first = |txn: &u32| seen.reads(*txn).contains(&Read { key, from: first });
+    let so_far = &seen.sessions[session(step.because) as usize][..=place(step.because) as usize];
+    let is_own_write = step.because == seen.writer(step.to);
+    let own_read = so_far.iter().copied().rfind(has_read_first);
+    // For each session, its first transaction that a later write of that session brings along.
+    let origins: Table<u32, u32> = match guarantee {
+        Guarantee::ReadYourWrites => return Vec::new(),
+        Guarantee::MonotonicReads => return own_read.into_iter().collect(),
+        Guarantee::MonotonicWrites if is_own_write => return Vec::new(),
+        Guarantee::WritesFollowReads if is_own_write => return own_read.into_iter().collect(),
+        Guarantee::MonotonicWrites => [(session(first), first)].into_iter().collect(),
+        Guarantee::WritesFollowReads => {
+            (1..seen.len() as u32).rev().filter(has_read_first).map(|txn| (session(txn), txn)).collect()
+        }
+    };
+    let mut reads = so_far.iter().flat_map(|txn| seen.reads(*txn).iter().map(|read| (*txn, read.from)));
+    let chain = reads.find_map(|(reader, writer)| {
+        let origin = *origins.get(&session(writer))?;
+        let follows = match guarantee {
+            Guarantee::MonotonicWrites => place(origin) < place(writer),
+            _ => place(origin) <= place(writer),
+        };
+        follows.then(|| vec![origin, writer, reader])
+    });
+    chain.unwrap_or_default()
 }
 
 /// Returns the transaction that read the older version, if the completions of their writes order the versions.

@@ -36,20 +36,29 @@ pub struct Elements {
 struct Element {
     added_by: Option<usize>,
     add_began: u64,
-    /// The earliest history position at which the element was certainly present.
-    known: Option<u64>,
+    /// The earliest history position at which the element was certainly present, and the history index of the operation
+    /// that ended there.
+    known: Option<(u64, usize)>,
     /// The first and last read that saw the element, by rank (index among the set's reads).
     seen: Option<(u32, u32)>,
     /// Index, among the set's reads, of the last read that missed the element although a later read saw it.
     missed: Option<u32>,
-    duplicated: bool,
+    /// The rank of a read that returned the element more than once.
+    duplicated: Option<u32>,
 }
 
 impl Element {
+    /// Records that the operation `by`, which ended at `position`, shows the element to be present.
+    fn learn(&mut self, position: u64, by: usize) {
+        if self.known.is_none_or(|(known, _)| position < known) {
+            self.known = Some((position, by));
+        }
+    }
+
     /// Records that the read with this rank contains the element.
     fn see(&mut self, rank: u32) {
         match &mut self.seen {
-            Some((_, last)) if *last == rank => self.duplicated = true,
+            Some((_, last)) if *last == rank => self.duplicated = Some(rank),
             Some((_, last)) => {
                 if *last + 1 < rank {
                     self.missed = Some(rank - 1);
@@ -104,8 +113,7 @@ fn collect<'h>(
                     (element.added_by, element.add_began) = (Some(i), entry.invoked_index);
                 }
                 if entry.is_ok() {
-                    element.known =
-                        Some(element.known.map_or(entry.completed_index, |at| at.min(entry.completed_index)));
+                    element.learn(entry.completed_index, i);
                 }
             }
             (Call::Read, Some(Value::List(items))) => {
@@ -126,7 +134,7 @@ fn collect<'h>(
                     };
                     next += 1;
                     element.see(rank);
-                    element.known = Some(element.known.map_or(at, |known| known.min(at)));
+                    element.learn(at, i);
                 }
             }
             _ => {}
@@ -167,15 +175,17 @@ fn classify(
     totals.attempts += 1;
     let absent = last_absent(history, element, reads);
     let present = element.seen.map(|(_, last)| last);
-    let missed = absent
-        .filter(|rank| element.known.is_some_and(|known| known < history.entries[at(*rank)].invoked_index));
-    if element.duplicated {
-        totals.duplicated += 1;
-    }
+    let missed = absent.filter(|rank| {
+        element.known.is_some_and(|(known, _)| known < history.entries[at(*rank)].invoked_index)
+    });
+    totals.duplicated += usize::from(element.duplicated.is_some());
     if let Some(missed) = missed.filter(|rank| present.is_none_or(|p| p < *rank)) {
         totals.lost += 1;
-        let mut story = vec![(added_by, "added it")];
-        story.extend(present.map(|rank| (at(rank), "saw it last")));
+        let mut story = known_steps(history, element, added_by);
+        if let Some(last) = present.map(at) {
+            story.retain(|(entry, _)| *entry != last);
+            story.push((last, "saw it last"));
+        }
         story.push((
             at(missed),
             "began after it was known to be there, and did not see it; nor did any read after",
@@ -189,9 +199,8 @@ fn classify(
         None => totals.never_read += 1,
         Some(_) => totals.stable += 1,
     }
-    if element.duplicated {
-        let story =
-            [(added_by, "added it"), (at(present.unwrap_or(0)), "saw it, among reads that saw it twice")];
+    if let Some(rank) = element.duplicated {
+        let story = [(added_by, "added it"), (at(rank), "saw it twice")];
         return (
             2,
             Some(witness_of("duplicated element", format!("{value} is in the set twice"), &story, history)),
@@ -199,10 +208,8 @@ fn classify(
     }
     let Some(missed) = missed else { return (0, None) };
     totals.stale += 1;
-    let story = [
-        (added_by, "added it"),
-        (at(missed), "began after it was known to be there, and did not see it yet"),
-    ];
+    let mut story = known_steps(history, element, added_by);
+    story.push((at(missed), "began after it was known to be there, and did not see it yet"));
     (
         1,
         Some(witness_of(
@@ -212,6 +219,16 @@ fn classify(
             history,
         )),
     )
+}
+
+/// Returns the first steps of a story: the element's addition, and the operation that first showed it to be present.
+fn known_steps(history: &History, element: &Element, added_by: usize) -> Vec<(usize, &'static str)> {
+    let mut steps = vec![(added_by, "added it")];
+    if let Some((_, known_by)) = element.known.filter(|(_, known_by)| *known_by != added_by) {
+        let is_read = history.entries[known_by].operation.call == Call::Read;
+        steps.push((known_by, if is_read { "saw it" } else { "added it again" }));
+    }
+    steps
 }
 
 fn witness_of(anomaly: &str, headline: String, steps: &[(usize, &str)], history: &History) -> Witness {
