@@ -12,7 +12,7 @@ use crate::format::validated::ValidScenario;
 use crate::format::world_config;
 use crate::runner::deadlines::count_from_last_fault;
 use crate::runner::driver::run_with_message_log;
-use crate::runner::panics::catch;
+use crate::runner::panics::{self, catch};
 use crate::runner::verdicts::CheckResult;
 use crate::runner::{Outcome, attempt};
 use crate::syntax::nearest;
@@ -94,6 +94,8 @@ pub(crate) struct FailureOracle<'a> {
     /// True if the check bounds an aggregate over all operations, such as a success rate. With only a few operations,
     /// such a check could fail without any bug.
     pub(crate) is_aggregate: bool,
+    /// True if a correct system passes the check under any faults, so that a search may add some.
+    pub(crate) is_safety: bool,
     /// True if the nodes are processes, so that a search can afford hundreds of runs at most.
     pub(crate) is_costly: bool,
     /// True if a check's deadline also counts from the last fault. See [`FailureOracle::keep_clear_of_faults`].
@@ -158,11 +160,15 @@ impl<'a> FailureOracle<'a> {
         let events_max = size.saturating_mul(2).max(10_000);
         let is_figure =
             loaded.scenario.all_checks().any(|spec| spec.name() == wanted.check && spec.is_aggregate());
+        let is_target_safety =
+            |spec: &CheckSpec| spec.name() == wanted.check && spec.holds_under_any_faults();
+        let is_safety = wanted.check == panics::CHECK || loaded.scenario.checks.iter().any(is_target_safety);
         Ok((
             FailureOracle {
                 seed,
                 target: wanted,
                 is_aggregate: is_figure,
+                is_safety,
                 is_costly: loaded.scenario.model.external().is_some(),
                 is_clear_of_faults: false,
                 events_max,

@@ -1,5 +1,7 @@
 //! A run that reproduces the failure, and the measure by which the shrinker compares such runs.
 
+use std::collections::BTreeSet;
+
 use sim_core::__private::Change;
 use sim_core::SimDuration;
 
@@ -8,8 +10,21 @@ use crate::format::schema::Scenario;
 use crate::runner::Outcome;
 use crate::runner::failure_predicate::FailureOracle;
 
-/// Sort key of a failing run: the number of nodes, operations, faults and lost messages, then the number of events.
+/// Number of epochs (terms, views or ballots) that a reader can follow. Each further epoch weighs as much as a fault.
+const EPOCHS_GOAL: usize = 8;
+
+/// Sort key of a failing run: the number of nodes, operations, faults, lost messages and excess epochs, then the number
+/// of events.
 pub(super) type Weight = (u64, u64);
+
+/// The parts of a run that count towards its weight.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Measure {
+    /// False for an aggregate check, whose operations must stay.
+    counts_operations: bool,
+    /// False if the many epochs may be the failure itself, or if runs are too costly for a long search.
+    counts_epochs: bool,
+}
 
 /// A run that reproduces the failure.
 #[derive(Clone)]
@@ -18,6 +33,8 @@ pub(super) struct Found {
     pub(super) seed: u64,
     pub(super) outcome: Outcome,
     pub(super) weight: Weight,
+    /// Number of epochs that `weight` includes.
+    pub(super) excess_epochs: u64,
     /// Time of the failure, or the end of the run if the failure has no specific time.
     pub(super) end: SimDuration,
 }
@@ -32,23 +49,46 @@ impl Found {
     /// Wraps a finished run that reproduces the failure.
     pub(super) fn new(judge: &FailureOracle<'_>, scenario: Scenario, seed: u64, outcome: Outcome) -> Found {
         let end = SimDuration(judge.failure_time_in(&outcome).unwrap_or(outcome.record.ended).0);
-        Found { weight: weight(&scenario, &outcome, judge.is_aggregate), end, scenario, seed, outcome }
+        let measure = Measure::of(judge);
+        let weight = measure.weight(&scenario, &outcome);
+        Found { weight, excess_epochs: measure.excess_epochs(&outcome), end, scenario, seed, outcome }
     }
 
     /// Returns the number of operations, faults and lost messages that shrinking may remove.
     pub(super) fn entries(&self) -> u64 {
+        self.removable() - self.excess_epochs
+    }
+
+    /// Returns the number of entries and excess epochs.
+    pub(super) fn removable(&self) -> u64 {
         self.weight.0 - u64::from(self.outcome.record.own_nodes())
     }
 }
 
-/// Returns the weight of a run. With an aggregate check, the operations must stay, so they do not count.
-pub(super) fn weight(scenario: &Scenario, outcome: &Outcome, is_aggregate: bool) -> Weight {
-    let Size { nodes, operations, faults, messages, events } = Size::of(outcome);
-    let operations = if is_aggregate { 0 } else { operations };
-    // The record counts a message that an intervention drops or duplicates as a fault too.
-    let is_counted = |change: &&Change| matches!(change, Change::Drop { .. } | Change::Duplicate { .. });
-    let messages = messages.saturating_sub(scenario.changes.iter().filter(is_counted).count() as u64);
-    (u64::from(nodes) + operations as u64 + faults as u64 + messages, events)
+impl Measure {
+    pub(super) fn of(judge: &FailureOracle<'_>) -> Measure {
+        Measure { counts_operations: !judge.is_aggregate, counts_epochs: judge.is_safety && !judge.is_costly }
+    }
+
+    pub(super) fn weight(self, scenario: &Scenario, outcome: &Outcome) -> Weight {
+        let Size { nodes, operations, faults, messages, events } = Size::of(outcome);
+        let operations = if self.counts_operations { operations } else { 0 };
+        // The record counts a message that an intervention drops or duplicates as a fault too.
+        let is_counted = |change: &&Change| matches!(change, Change::Drop { .. } | Change::Duplicate { .. });
+        let messages = messages.saturating_sub(scenario.changes.iter().filter(is_counted).count() as u64);
+        let entries = operations as u64 + faults as u64 + messages;
+        (u64::from(nodes) + entries + self.excess_epochs(outcome), events)
+    }
+
+    /// Returns the number of different epochs that the nodes report, less [`EPOCHS_GOAL`].
+    fn excess_epochs(self, outcome: &Outcome) -> u64 {
+        if !self.counts_epochs {
+            return 0;
+        }
+        let reported = outcome.record.statuses.iter().map(|status| status.epoch);
+        let epochs: BTreeSet<u64> = reported.filter(|epoch| *epoch > 0).collect();
+        epochs.len().saturating_sub(EPOCHS_GOAL) as u64
+    }
 }
 
 /// Returns the effort of a run with this many events, including its setup and its checks. The unit is one event.

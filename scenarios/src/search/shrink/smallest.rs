@@ -2,7 +2,7 @@
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use super::found::{Weight, weight};
+use super::found::{Measure, Weight};
 use super::{Shrunk, Size};
 use crate::format::capsule::Capsule;
 use crate::format::schema::Scenario;
@@ -33,7 +33,7 @@ struct Kept {
 pub(super) struct Origin {
     name: String,
     target: FailureSignature,
-    is_aggregate: bool,
+    measure: Measure,
     size: Size,
 }
 
@@ -55,7 +55,7 @@ impl SmallestSoFar {
 
     /// Stores the original run.
     pub(super) fn begin(&self, origin: &Origin, scenario: &Scenario, seed: u64, outcome: &Outcome) {
-        let weight = weight(scenario, outcome, origin.is_aggregate);
+        let weight = origin.measure.weight(scenario, outcome);
         let (origin, scenario, outcome) = (origin.clone(), scenario.clone(), outcome.clone());
         *self.lock() = Some(Kept { origin, scenario, seed, outcome, weight, runs: 0, is_new: true });
     }
@@ -64,7 +64,7 @@ impl SmallestSoFar {
     pub(super) fn offer(&self, scenario: &Scenario, seed: u64, outcome: &Outcome, runs: u64) {
         let Some(kept) = &mut *self.lock() else { return };
         kept.runs = kept.runs.max(runs);
-        let weight = weight(scenario, outcome, kept.origin.is_aggregate);
+        let weight = kept.origin.measure.weight(scenario, outcome);
         // Of two equal runs, prefer the one without faults that are never injected.
         if (weight, scenario.faults.len()) < (kept.weight, kept.scenario.faults.len()) {
             (kept.scenario, kept.seed, kept.outcome) = (scenario.clone(), seed, outcome.clone());
@@ -86,7 +86,7 @@ impl Kept {
 impl Origin {
     pub(super) fn of(loaded: &ValidScenario, judge: &FailureOracle<'_>, outcome: &Outcome) -> Origin {
         let (name, target) = (loaded.name.clone(), judge.target.clone());
-        Origin { name, target, is_aggregate: judge.is_aggregate, size: Size::of(outcome) }
+        Origin { name, target, measure: Measure::of(judge), size: Size::of(outcome) }
     }
 
     /// Returns a failing run as the result of an interrupted shrink. Makes no run.

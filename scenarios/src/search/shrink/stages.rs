@@ -152,7 +152,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
     /// shrinks depends much on its story, so several short attempts get further than one long attempt.
     fn start_again(&mut self, mut start: Found, mut best: Found) -> Found {
         let mut fruitless = 0;
-        while best.entries() > ENTRIES_GOAL && fruitless < FRUITLESS_MAX && !self.walker.is_exhausted() {
+        while best.removable() > ENTRIES_GOAL && fruitless < FRUITLESS_MAX && !self.walker.is_exhausted() {
             fruitless += 1;
             let on_better = &mut |better: &Found| self.progress.offer(better);
             let sooner = self.walker.walk(self.judge, (&start, Form::Plan), &|_| PATIENCE_MAX, on_better);
@@ -222,7 +222,7 @@ impl Progress<'_> {
 /// Returns the effort, in events, after which a walk gives up on improving `best`. The more entries a run has, the less
 /// likely it is that all are necessary, and the harder it is to remove one.
 fn patience(best: &Found, is_aggregate: bool) -> u64 {
-    let entries = best.entries().min(FINE_ENTRIES_MAX);
+    let entries = best.removable().min(FINE_ENTRIES_MAX);
     let runs = entries * if is_aggregate { 25 } else { 100 + 20 * entries };
     (runs * effort(best.weight.1)).min(PATIENCE_MAX)
 }

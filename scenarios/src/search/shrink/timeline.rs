@@ -4,7 +4,7 @@
 //! misses them. A timeline can therefore write each fault relative to an anchor: the latest event of one kind before
 //! it, such as a node taking some role. With the same draws, both forms give the same run.
 
-use sim_core::__private::{Change, Fault, PlannedFault, Scripted, Trigger, TriggerCondition};
+use sim_core::__private::{Change, Entity, Fault, PlannedFault, Scripted, Trigger, TriggerCondition};
 use sim_core::{Distribution, PartitionShape, SimDuration, Target};
 
 use super::found::Found;
@@ -114,6 +114,12 @@ impl Timeline {
         self.faults.retain(|fault| is_kept(&fault.at) || fault.lasts_until(until));
         self.anchors.iter_mut().for_each(|anchors| anchors.occurrences.retain(|(at, _)| is_kept(at)));
         self.retime(&|at| SimDuration(at.0 - (at.clamp(from, until).0 - from.0)));
+    }
+
+    /// Replaces all random draws after `from` with those of `seed`.
+    pub(super) fn reseed(&mut self, from: SimDuration, seed: u64) {
+        self.changes.retain(|(at, change)| *at < from || !matches!(change, Change::Reseed { .. }));
+        self.changes.push((from, Change::Reseed { entity: Entity::All, from, seed }));
     }
 
     /// Moves everything to the time that `new` returns for it. `new` must keep times in their order.

@@ -1,6 +1,7 @@
 //! Random edits of a failing run, which `walk` tries. No edit adds a way to fail that the run does not have, such as a
 //! harsher crash, because that could lead to another bug.
 
+mod of_epochs;
 mod of_plan;
 mod of_timeline;
 

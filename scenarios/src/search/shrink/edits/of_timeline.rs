@@ -3,9 +3,10 @@
 //! An entry often seems necessary only because it shifts later times or random draws. So a reduction comes with small
 //! changes that may make up for it: nearby times, another seed, or new draws from the time of the reduction on.
 
-use sim_core::__private::{Change, Entity, Fault, PlannedFault, Scripted, Trigger};
+use sim_core::__private::{Change, Fault, PlannedFault, Scripted, Trigger};
 use sim_core::{Distribution, PartitionShape, Ratio, Rng, SimDuration, Target};
 
+use super::of_epochs::EpochEditor;
 use super::{few, index, make_certain, new_seed, one_of, scaled};
 use crate::format::schema::Scenario;
 use crate::runner::failure_predicate::FailureOracle;
@@ -34,6 +35,8 @@ pub(in crate::search::shrink) struct TimelineEditor {
     anchors: Vec<Anchors>,
     /// Subsets of the operations that often suffice.
     subsets: Vec<Vec<(usize, Scripted)>>,
+    /// `None` unless the run has too many epochs.
+    epochs: Option<EpochEditor>,
     seed: u64,
 }
 
@@ -44,7 +47,8 @@ impl TimelineEditor {
         let anchors = if has_anchors { timeline.best_anchors(judge, found) } else { Vec::new() };
         let operations = timeline.operations.as_deref().unwrap_or_default();
         let subsets = witness_subsets(judge.witness_entries(&found.outcome), operations);
-        TimelineEditor { timeline, anchors, subsets, seed: found.seed }
+        let epochs = (found.excess_epochs > 0).then(|| EpochEditor::of(found));
+        TimelineEditor { timeline, anchors, subsets, epochs, seed: found.seed }
     }
 
     /// Returns a variant of the run, as a scenario and a seed. Most variants are smaller. The others are as large, and
@@ -55,6 +59,11 @@ impl TimelineEditor {
             // An aggregate check fails without any bug if the faults grow or the run gets shorter.
             remove_faults(&mut timeline, rng).or_else(|| remove_change(&mut timeline, rng));
             return (timeline.into_scenario(), new_seed(rng));
+        }
+        if let Some(epochs) = &self.epochs
+            && rng.chance(0.6)
+        {
+            return epochs.edit(timeline, self.seed, rng);
         }
         timeline.anchors = one_of(&self.anchors, rng).filter(|_| rng.chance(0.6)).cloned();
         let reduced = match one_of(&self.subsets, rng).filter(|_| rng.chance(0.08)) {
@@ -75,8 +84,7 @@ impl TimelineEditor {
                 timeline.settings = with_steady_timing(&timeline.settings);
             }
         } else if let Some(from) = reduced.filter(|_| rng.chance(0.15)) {
-            timeline.changes.retain(|(at, change)| *at < from || !matches!(change, Change::Reseed { .. }));
-            timeline.changes.push((from, Change::Reseed { entity: Entity::All, from, seed: new_seed(rng) }));
+            timeline.reseed(from, new_seed(rng));
         }
         let mut scenario = timeline.into_scenario();
         if rng.chance(0.2) {
@@ -211,7 +219,7 @@ fn merge_messages(timeline: &mut Timeline, rng: &mut Rng) -> Option<SimDuration>
 }
 
 /// Removes a node and the entries that concern only that node. The last node takes its name.
-fn remove_node(timeline: &mut Timeline, rng: &mut Rng) -> Option<SimDuration> {
+pub(super) fn remove_node(timeline: &mut Timeline, rng: &mut Rng) -> Option<SimDuration> {
     let count = timeline.settings.cluster.nodes;
     if count < 2 || count as usize != timeline.nodes.len() {
         return None;
