@@ -1,9 +1,10 @@
 //! Replaces the fixed times of faults with event triggers, so that a shrunk failure still reproduces when network
 //! latencies change.
 
-use sim_core::__private::{PlannedFault, Trigger};
+use sim_core::__private::{PlannedFault, Record, Trigger};
 use sim_core::{Peer, SimDuration, Target, Time};
 
+use super::materialize::injected_fault;
 use super::robustness::{LATENCIES, robustness};
 use super::trigger_log::{Occurrence, trigger_events};
 use crate::format::schema::Scenario;
@@ -12,29 +13,68 @@ use crate::runner::failure_predicate::FailureOracle;
 /// Number of the target node's most recent events to try as a fault's trigger.
 const CAUSES_MAX: usize = 8;
 
-/// Replaces each timed fault with an event-triggered fault, if the failure then survives more latency changes.
+/// The faults that a sweep gives another trigger.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Sweep {
+    /// Each fault with a fixed time, if that alone makes the failure more robust.
+    OneByOne,
+    /// Each fault with a fixed time or delay, unless that makes the failure less robust. If several faults must meet a
+    /// message in flight, no single change helps.
+    Together,
+}
+
+/// Replaces timed faults with event-triggered faults, if the failure then survives more latency changes.
 pub(super) fn with_event_triggers(judge: &FailureOracle<'_>, scenario: &Scenario) -> Scenario {
     if judge.is_long() {
         return scenario.clone();
     }
-    let (mut found, mut best) = (scenario.clone(), robustness(judge, scenario, judge.seed));
-    for index in 0..scenario.faults.len() {
+    let mut found = scenario.clone();
+    let mut best = robustness(judge, scenario, judge.seed);
+    for sweep in [Sweep::OneByOne, Sweep::Together] {
+        let (other, survived) = swept(judge, found.clone(), best, sweep);
+        if survived > best {
+            (found, best) = (other, survived);
+        }
+    }
+    found
+}
+
+/// Tries other triggers for each fault of `found`, which survives `best` latency changes. Returns the new scenario and
+/// the number of changes that it survives.
+fn swept(judge: &FailureOracle<'_>, mut found: Scenario, mut best: usize, sweep: Sweep) -> (Scenario, usize) {
+    for index in 0..found.faults.len() {
         if best == LATENCIES.len() || judge.is_stopped() {
             break;
         }
         let (events, record) = trigger_events(judge, &found, judge.seed);
         let name = |node: &Peer| record.nodes.get(node.index()).map(|node| node.name.as_str());
-        for line in candidates(&events, name, &found.faults[index]) {
+        let (timed, mut required) = match sweep {
+            Sweep::OneByOne => (found.faults[index].clone(), best + 1),
+            Sweep::Together => (at_fixed_time(&found, &record, index), best),
+        };
+        for line in candidates(&events, name, &timed) {
             let mut candidate = found.clone();
             candidate.faults[index] = line;
-            let survived =
-                if judge.fails(&candidate) { robustness(judge, &candidate, judge.seed) } else { 0 };
-            if survived > best {
+            let survived = judge.fails(&candidate).then(|| robustness(judge, &candidate, judge.seed));
+            if let Some(survived) = survived.filter(|survived| *survived >= required) {
                 (found, best) = (candidate, survived);
+                required = best + 1;
             }
         }
     }
-    found
+    (found, best)
+}
+
+/// Returns the fault at `index`. If it comes once, some time after an event, it gets the time and the targets that it
+/// has in `record`.
+fn at_fixed_time(scenario: &Scenario, record: &Record, index: usize) -> PlannedFault {
+    let line = scenario.faults[index].clone();
+    let is_delayed = matches!(line.when, Trigger::On { after, times: 1, .. } if after > SimDuration::ZERO);
+    let injection = record.faults.iter().position(|injection| injection.line == index).filter(|_| is_delayed);
+    match injection.and_then(|injection| injected_fault(scenario, record, injection)) {
+        Some(timed) => PlannedFault { id: line.id, ..timed },
+        None => line,
+    }
 }
 
 /// Returns variants of a timed fault, each triggered by one of the most recent events on its target nodes.
