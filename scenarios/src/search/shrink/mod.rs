@@ -1,5 +1,5 @@
 //! Shrinks a failing run to the smallest scenario that still fails the same check: fewer nodes, clients, operations,
-//! faults and lost messages, weaker faults, shorter times and simpler settings.
+//! faults, lost messages and epochs, weaker faults, shorter times and simpler settings.
 //!
 //! Every step is verified by running it. `stages` has the order of the steps. `passes` has the reductions that keep the
 //! seed, which use `materialize` and `ddmin`. Where they get stuck, `walk` tries the random `edits`, and `reseed`

@@ -11,7 +11,7 @@ use crate::runner::failure_predicate::FailureOracle;
 
 /// Maximum number of operations and faults for which the shrinker simplifies each individually.
 const FINE_ENTRIES_MAX: u64 = 60;
-/// Number of operations and faults above which the shrinker looks for other runs to start from.
+/// Number of entries and excess epochs above which the shrinker looks for other runs to start from.
 const ENTRIES_GOAL: u64 = 12;
 /// Number of such searches in a row that may bring nothing.
 const FRUITLESS_MAX: u32 = 3;
@@ -219,8 +219,8 @@ impl Progress<'_> {
     }
 }
 
-/// Returns the effort, in events, after which a walk gives up on improving `best`. The more entries a run has, the less
-/// likely it is that all are necessary, and the harder it is to remove one.
+/// Returns the effort, in events, after which a walk gives up on improving `best`. The more entries and epochs a run has,
+/// the less likely it is that all are necessary, and the harder it is to remove one.
 fn patience(best: &Found, is_aggregate: bool) -> u64 {
     let entries = best.removable().min(FINE_ENTRIES_MAX);
     let runs = entries * if is_aggregate { 25 } else { 100 + 20 * entries };

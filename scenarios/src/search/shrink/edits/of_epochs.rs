@@ -16,6 +16,8 @@ use crate::search::shrink::found::Found;
 use crate::search::shrink::materialize::with_steady_timing;
 use crate::search::shrink::timeline::Timeline;
 
+/// Number of entries above which a run gets none of these edits. They remove few entries, and its runs are slow.
+const ENTRIES_MAX: u64 = 200;
 /// Maximum number of steps that replace the faults of a run.
 const STEPS_MAX: u64 = 4;
 
@@ -39,8 +41,11 @@ struct Role {
 }
 
 impl EpochEditor {
-    /// `found` must have at least one epoch.
-    pub(super) fn of(found: &Found) -> EpochEditor {
+    /// Returns `None` if the run has no excess epochs, or too many entries.
+    pub(super) fn of(found: &Found) -> Option<EpochEditor> {
+        if found.excess_epochs == 0 || found.entries() > ENTRIES_MAX {
+            return None;
+        }
         let mut epochs = BTreeSet::new();
         let mut beginnings = Vec::new();
         let mut role_of_node = BTreeMap::new();
@@ -56,7 +61,7 @@ impl EpochEditor {
         }
         let mut roles: Vec<Role> = roles.into_values().collect();
         roles.sort_by_key(|role| role.count);
-        EpochEditor { beginnings, roles }
+        Some(EpochEditor { beginnings, roles })
     }
 
     /// Returns a variant of the run that has this timeline and seed.
@@ -91,7 +96,7 @@ impl Role {
     }
 }
 
-/// Replaces most faults with a few steps. Each isolates the next node that takes `role`, until another node takes it.
+/// Replaces most faults with a few steps. Each isolates the next node that takes `role`, until a node takes it again.
 fn with_steps(mut timeline: Timeline, role: &Role, rng: &mut Rng) -> Scenario {
     let steps = 1 + rng.below(STEPS_MAX).max(rng.below(STEPS_MAX));
     let step_length = scaled(role.gap_max, rng);
@@ -99,12 +104,14 @@ fn with_steps(mut timeline: Timeline, role: &Role, rng: &mut Rng) -> Scenario {
     let kept = index(timeline.faults.len(), rng).filter(|_| rng.chance(0.3));
     timeline.faults = kept.map(|index| timeline.faults.swap_remove(index)).into_iter().collect();
     timeline.changes.clear();
+    // In a smaller cluster, fewer nodes can take the role next.
     if rng.chance(0.8) {
         remove_node(&mut timeline, rng);
     }
     if rng.chance(0.7) {
         timeline.settings = with_steady_timing(&timeline.settings);
     }
+    // The steps take another time than the original run, so the operations move too.
     for (_, operation) in timeline.operations.iter_mut().flatten() {
         operation.at = step_length.times(steps as f64 * rng.unit());
     }

@@ -35,7 +35,6 @@ pub(in crate::search::shrink) struct TimelineEditor {
     anchors: Vec<Anchors>,
     /// Subsets of the operations that often suffice.
     subsets: Vec<Vec<(usize, Scripted)>>,
-    /// `None` unless the run has too many epochs.
     epochs: Option<EpochEditor>,
     seed: u64,
 }
@@ -47,7 +46,7 @@ impl TimelineEditor {
         let anchors = if has_anchors { timeline.best_anchors(judge, found) } else { Vec::new() };
         let operations = timeline.operations.as_deref().unwrap_or_default();
         let subsets = witness_subsets(judge.witness_entries(&found.outcome), operations);
-        let epochs = (found.excess_epochs > 0).then(|| EpochEditor::of(found));
+        let epochs = EpochEditor::of(found);
         TimelineEditor { timeline, anchors, subsets, epochs, seed: found.seed }
     }
 
