@@ -15,7 +15,7 @@ const CAUSES_MAX: usize = 8;
 
 /// The faults that a sweep gives another trigger.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Sweep {
+pub(super) enum Sweep {
     /// Each fault with a fixed time, if that alone makes the failure more robust.
     OneByOne,
     /// Each fault with a fixed time or delay, unless that makes the failure less robust. If several faults must meet a
@@ -24,34 +24,24 @@ enum Sweep {
 }
 
 /// Replaces timed faults with event-triggered faults, if the failure then survives more latency changes.
-pub(super) fn with_event_triggers(judge: &FailureOracle<'_>, scenario: &Scenario) -> Scenario {
+pub(super) fn with_event_triggers(judge: &FailureOracle<'_>, scenario: &Scenario, sweep: Sweep) -> Scenario {
     if judge.is_long() {
         return scenario.clone();
     }
+    let before = robustness(judge, scenario, judge.seed);
     let mut found = scenario.clone();
-    let mut best = robustness(judge, scenario, judge.seed);
-    for sweep in [Sweep::OneByOne, Sweep::Together] {
-        let (other, survived) = swept(judge, found.clone(), best, sweep);
-        if survived > best {
-            (found, best) = (other, survived);
-        }
-    }
-    found
-}
-
-/// Tries other triggers for each fault of `found`, which survives `best` latency changes. Returns the new scenario and
-/// the number of changes that it survives.
-fn swept(judge: &FailureOracle<'_>, mut found: Scenario, mut best: usize, sweep: Sweep) -> (Scenario, usize) {
+    let mut best = before;
     for index in 0..found.faults.len() {
         if best == LATENCIES.len() || judge.is_stopped() {
             break;
         }
         let (events, record) = trigger_events(judge, &found, judge.seed);
         let name = |node: &Peer| record.nodes.get(node.index()).map(|node| node.name.as_str());
-        let (timed, mut required) = match sweep {
-            Sweep::OneByOne => (found.faults[index].clone(), best + 1),
-            Sweep::Together => (at_fixed_time(&found, &record, index), best),
+        let timed = match sweep {
+            Sweep::OneByOne => found.faults[index].clone(),
+            Sweep::Together => at_fixed_time(&found, &record, index),
         };
+        let mut required = if sweep == Sweep::Together { best } else { best + 1 };
         for line in candidates(&events, name, &timed) {
             let mut candidate = found.clone();
             candidate.faults[index] = line;
@@ -62,7 +52,7 @@ fn swept(judge: &FailureOracle<'_>, mut found: Scenario, mut best: usize, sweep:
             }
         }
     }
-    (found, best)
+    if best > before { found } else { scenario.clone() }
 }
 
 /// Returns the fault at `index`. If it comes once, some time after an event, it gets the time and the targets that it

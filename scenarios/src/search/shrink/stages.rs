@@ -1,7 +1,7 @@
 //! The order of the shrinker's steps: the cheap reductions that remove the most come first, the long searches last.
 
 use super::ShrinkProgress;
-use super::causes::with_event_triggers;
+use super::causes::{Sweep, with_event_triggers};
 use super::found::{Found, Weight, effort};
 use super::passes::{COARSE, FINE, FIRST, FRUGAL, LAST, Pass, SETTINGS};
 use super::reseed::{fewer_nodes, rehunt};
@@ -199,8 +199,11 @@ impl<'s, 'a> Shrinker<'s, 'a> {
     /// Lets the run fail with as many other latencies as possible, and returns their number.
     fn made_robust(&mut self, found: Found) -> Option<(Found, usize)> {
         self.focus(&found);
-        let scenario = with_slack(self.judge, &with_event_triggers(self.judge, &found.scenario));
+        let scenario = with_event_triggers(self.judge, &found.scenario, Sweep::OneByOne);
+        let scenario = with_slack(self.judge, &scenario);
         self.judge.seed = most_robust_seed(self.judge, &scenario);
+        // This sweep comes last, because its triggers are harder to read.
+        let scenario = with_event_triggers(self.judge, &scenario, Sweep::Together);
         let scenario = finalize_faults(self.judge, scenario);
         // Only a nondeterministic model can pass now. The caller detects that when it confirms the run.
         let found = Found::of(self.judge, scenario, self.judge.seed).unwrap_or(found);
@@ -219,8 +222,8 @@ impl Progress<'_> {
     }
 }
 
-/// Returns the effort, in events, after which a walk gives up on improving `best`. The more entries and epochs a run has,
-/// the less likely it is that all are necessary, and the harder it is to remove one.
+/// Returns the effort, in events, after which a walk gives up on improving `best`. The more entries and epochs a run
+/// has, the less likely it is that all are necessary, and the harder it is to remove one.
 fn patience(best: &Found, is_aggregate: bool) -> u64 {
     let entries = best.removable().min(FINE_ENTRIES_MAX);
     let runs = entries * if is_aggregate { 25 } else { 100 + 20 * entries };

@@ -1,6 +1,6 @@
 //! Random edits of a failing run, which `walk` tries. No edit adds a way to fail that the run does not have, such as a
-//! harsher crash, because that could lead to another bug. The exception is `of_epochs`, which adds partitions. It applies
-//! only to checks that must hold under any faults.
+//! harsher crash, because that could lead to another bug. The exception is `of_epochs`, which adds partitions.
+//! It applies only to checks that must hold under any faults.
 
 mod of_epochs;
 mod of_plan;
