@@ -106,6 +106,40 @@ fn hundreds_of_faults_become_a_few() {
     assert_eq!(with_fix(&small, "model.Raft.bug=None").verdict(), "pass");
 }
 
+/// A scenario in which one fault makes timeouts fire early, until some series of elections is figure 8 by chance.
+const EARLY_TIMEOUTS: &str = r#"(
+    model: Raft(election_timeout: Uniform(min: "100ms", max: "200ms"), pre_vote: false, batch_entries_max: 1,
+        in_flight_max: 2, bug: CommitsOldTerms),
+    cluster: (nodes: 5, disk: (sync: Uniform(min: "1ms", max: "12ms"))),
+    network: (link: (latency: Uniform(min: "2ms", max: "20ms"))),
+    faults: [(when: At("0s"), target: All, fault: Buggify("50%"))],
+    run: (duration: "5s"),
+    checks: [Invariants],
+    expect: Violates(check: "invariants", share: ("0%", "100%")),
+)"#;
+
+#[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
+fn dozens_of_terms_become_a_few_steps() {
+    let loaded =
+        ValidScenario::parse("early", EARLY_TIMEOUTS, &[]).unwrap_or_else(|reason| panic!("{reason}"));
+    let last_term = |outcome: &Outcome| outcome.record.statuses.iter().map(|status| status.epoch).max();
+    let fails_late = |seed: &u64| {
+        let outcome = run(&loaded, *seed, &RunOptions::default());
+        anomaly(&outcome).is_some() && last_term(&outcome) >= Some(50)
+    };
+    let seeds: Vec<u64> = (1..500).filter(fails_late).take(2).collect();
+    assert_eq!(seeds.len(), 2);
+    for seed in seeds {
+        let small = shrink(&loaded, seed, None, &|_| {}, &GO_ON).expect("it fails");
+        let text = small.capsule.to_text();
+        assert!(last_term(&small.outcome) <= Some(10), "{text}");
+        assert!(small.after.faults <= 5, "{text}");
+        assert_eq!(anomaly(&replayed(&small)), anomaly(&run(&loaded, seed, &RunOptions::default())));
+        assert_eq!(with_fix(&small, "model.Raft.bug=None").verdict(), "pass");
+    }
+}
+
 #[test]
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn an_interruption_at_any_step_keeps_the_smallest_run() {
