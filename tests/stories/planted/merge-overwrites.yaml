@@ -1,5 +1,6 @@
 # Cause: A merge replaces a node's totals with the sender's older copy, which erases acknowledged additions.
 # Fix: Merge each total by maximum.
+seed: 2
 model:
   Program: {bin: programs/nodes/python/mistakes.py, args: [merge-overwrites], workload: PnCounter}
 cluster: {nodes: 3}

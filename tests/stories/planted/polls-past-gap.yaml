@@ -1,6 +1,6 @@
 # Cause: A poll steps over an offset that the paused node has reserved but not yet written.
 # Fix: End the poll at the first missing record.
-seed: 11
+seed: 22
 model:
   Program: {bin: programs/nodes/python/mistakes.py, args: [polls-past-gap], workload: Kafka, key_count: 1, max_writes_per_key: 100}
 cluster: {nodes: 3}
