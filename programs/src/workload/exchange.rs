@@ -118,6 +118,12 @@ impl Exchange {
     fn failed(&self, code: Option<i64>) -> Reply {
         match (self.workload, self.request, code) {
             (MaelstromWorkload::LinKv, "read", Some(errors::KEY_DOES_NOT_EXIST)) => Reply::value(Value::Nil),
+            // A missing key matches a comparison with no value, but the program need not create it.
+            (_, "cas", Some(errors::KEY_DOES_NOT_EXIST))
+                if matches!(self.operation.call, Call::Cas { from: Value::Nil, .. }) =>
+            {
+                errors::reply(code)
+            }
             (_, "cas", Some(errors::KEY_DOES_NOT_EXIST | errors::PRECONDITION_FAILED)) => {
                 Reply::value(Value::Bool(false))
             }
@@ -212,6 +218,8 @@ mod tests {
             outcome(&Call::Cas { from: Value::Int(1), to: Value::Int(2) }, 22),
             "Done(Done(Value(Bool(false))))"
         );
+        let from_nothing = Call::Cas { from: Value::Nil, to: Value::Int(2) };
+        assert_eq!(outcome(&from_nothing, 20), "Done(Failed(Aborted))");
     }
 
     #[test]
