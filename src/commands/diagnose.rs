@@ -37,8 +37,8 @@ pub struct DiagnoseArgs {
     pub check: Option<String>,
     /// Print the witness, all findings and trials, a diagram, and the part of chance and of each fault
     #[arg(long)]
-    pub full: bool,
-    /// With --full or --json, omit the runs on other seeds
+    pub all: bool,
+    /// With --all or --json, omit the runs on other seeds
     #[arg(long)]
     pub brief: bool,
     /// Maximum number of runs that test the story's claims [default: 1000]
@@ -69,7 +69,7 @@ pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, CliError> {
         Err(reason) => return determinism_guard::no_failure(&args.scenario, seed, &reason),
     };
     let print = |text: &str| if args.json { Ok(()) } else { terminal::print(text) };
-    print(&verdict(&run.failed, args.full))?;
+    print(&verdict(&run.failed, args.all))?;
     let (check, fingerprint, build) = (Some(run.failed.name.clone()), None, None);
     if let Some(code) =
         determinism_guard::confirm([&Capsule { loaded: loaded.clone(), seed, fingerprint, check, build }])
@@ -84,16 +84,16 @@ pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, CliError> {
         if args.json { story::document(&told, &run.failed, seed) } else { serde_json::json!({}) },
         told.explanation(),
     );
-    if args.full && !args.json {
+    if args.all && !args.json {
         label_messages(&loaded, seed, &mut told.lines);
     }
-    print(&if args.full { story::full_text(&told) } else { story::short_text(&told) })?;
+    print(&if args.all { story::full_text(&told) } else { story::short_text(&told) })?;
     if told.findings().len() < 3 {
         let again = command("replay", &args.scenario.scenario, &args.scenario.set, seed);
         let has_start = run.outcome.blamed().is_some() || run.outcome.record.violation.is_some();
         print(&format!("\nevent by event\n  {again}{}\n", if has_start { " --why" } else { "" }))?;
     }
-    let rest = ((args.full || args.json) && !args.brief).then(|| {
+    let rest = ((args.all || args.json) && !args.brief).then(|| {
         say!("squall: trying other seeds and random draws; --brief omits that");
         run.diagnose(&loaded, explanation)
     });
@@ -124,8 +124,8 @@ fn ending(
 ) -> Screen {
     let command = |verb: &str| command(verb, &args.scenario.scenario, &args.scenario.set, seed);
     let mut end = Screen { caveats, ..Screen::default() };
-    if !args.full {
-        end.suggest("in full", command("diagnose") + " --full");
+    if !args.all {
+        end.suggest("details", "add --all");
     }
     end.suggest("smaller", command("shrink"));
     end.suggest("step by step", command("play"));

@@ -65,7 +65,7 @@ fn a_capsule_replaces_no_other_file() {
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn the_nearest_run_that_passes_is_shown_unless_only_a_timer_differs() {
     const HEADING: &str = "nearest run that passes";
-    assert!(out(&squall(&["diagnose", "raft/forgotten-vote"])).contains(HEADING));
+    assert!(out(&squall(&["diagnose", "raft/forgotten-vote", "--all"])).contains(HEADING));
 
     // The first election timeout alone decides this check.
     let settings = [
@@ -74,7 +74,7 @@ fn the_nearest_run_that_passes_is_shown_unless_only_a_timer_differs() {
         "demonstrates=[]",
         r#"checks=[Metric("leader_first_ms",165,1000)]"#,
     ];
-    let mut command = vec!["diagnose", "raft/healthy"];
+    let mut command = vec!["diagnose", "raft/healthy", "--all"];
     command.extend(settings.iter().flat_map(|setting| ["--set", setting]));
     let text = out(&squall(&command));
     assert!(text.contains("decided at the start by node n4") && !text.contains(HEADING), "{text}");

@@ -35,7 +35,7 @@ fn row<'a>(text: &'a str, name: &str) -> Vec<&'a str> {
 fn stories_name_routes_and_services() {
     let trace = out(&squall(&["replay", &graph("stories").0, "--until", "100ms"]));
     assert!(trace.contains("api/checkout request 1") && trace.contains(" of checkout"), "{trace}");
-    let story = out(&squall(&["diagnose", "lesson/retry-storm"]));
+    let story = out(&squall(&["diagnose", "lesson/retry-storm", "--all", "--brief"]));
     assert!(story.contains("c0 sends \"shop request "), "{story}");
     assert!(!trace.contains("invoke m") && !story.contains("invoke m"), "{trace}{story}");
 }

@@ -146,7 +146,7 @@ fn a_panic_is_a_failure_of_a_hunt_and_its_capsule_works_everywhere() {
     let small = project.json(0, &["shrink", capsule, "--out", "small.capsule"]);
     assert_eq!(small["check"], "panic");
     assert_eq!(["nodes", "operations", "faults"].map(|part| &small["after"][part]), [1, 0, 1], "{small}");
-    let story = project.squall(0, &["diagnose", "small.capsule"]).0;
+    let story = project.squall(0, &["diagnose", "small.capsule", "--all"]).0;
     assert_has(&story, &[&format!("panic: {line}: "), "n0 restarts", "n0 panics: ", ": needed"]);
 
     let story = project.json(0, &["diagnose", "faulty.ron", "--set", "model.Faulty.mistake=Boot"]);

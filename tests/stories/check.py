@@ -72,7 +72,7 @@ def corruptions(run: Run, story: Json, item: Json) -> Iterator[tuple[str, Json]]
     """Yields false versions of a true trial or finding."""
     text = item["text"]
     if "result" in item:
-        wrong = "remains" if item["result"] in ("gone", "shifted") else "gone"
+        wrong = "remains" if item["result"] in ("gone", "shifted", "timing") else "gone"
         said = text.replace(phrase(story, item["result"]), phrase(story, wrong))
         yield "trial result", item | {"result": wrong, "text": said}
         for other in story["trials"]:

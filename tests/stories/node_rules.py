@@ -102,6 +102,22 @@ def entry(c: Claim, nodes: str, verb: str, field: str, index: str, content: str)
     return None if None in found else set(found) == {"delete" not in verb and "without" not in verb}
 
 
+def raft_entry(c: Claim, nodes: str, verb: str, index: str, label: str, term: str, new: str, new_term: str) -> object:
+    """An entry that is overwritten gives way to the new one."""
+    return entry(c, nodes, verb.replace("discard", "delete"), "log", index, f"t{new_term or term} {new or label}")
+
+
+def commits_raft_entry(c: Claim, index: str, label: str, term: str, *holders: str) -> bool:
+    term = term or c.run.role(c.first.who, c.at).split()[-1]
+    return commits(c, "log", index, f"t{term} {label}", *holders)
+
+
+def votes(c: Claim, node: str, count: str, total: str, voters: str) -> bool:
+    candidacy = c.all("status", node).between(0, c.first.id)[-1]
+    replies = c.all("message", node).between(candidacy.id, c.first.id)
+    return size(voters) + 1 == int(count) <= int(total) and set(names(voters)) <= replies.peers()
+
+
 def commits(c: Claim, field: str, index: str, content: str, count: str, total: str, nodes: str) -> bool:
     now = views(c, c.at)
     agree = all(stores(view, field, index, content) in (None, n in names(nodes)) for n, view in now.items())
@@ -162,6 +178,7 @@ def amount(text: str) -> float:
 
 
 ENTRY = r"(log|accepted) (\d+) = (.+?)(?= on |, no longer|, which|; |\. | as it|$)"
+RAFT_ENTRY = r"entry (\d+) \((.+?)\)(?= from| on |\.)"
 RULES: Rules = {
     r"^(?:At \S+ s, |(?!At ))(.+?)(?=\. |; this|: «|$)": fault,
     "this fault is injected <times> in all": lambda c, n: any(
@@ -217,6 +234,8 @@ RULES: Rules = {
     "(?<!all, )<n> (?:becomes|steps down to) <role>(?: at <t>)?": lambda c, n, role, t: any(
         is_role(role, e.text) for e in c.of("status", n, at=t)
     ),
+    "<n> has <i> of <i> votes, with <ns>": votes,
+    "and becomes <role>": lambda c, role: is_role(role, c.first.text),
     "in all, <ns> becomes? <role> <during>": lambda c, n, role, d: c.all("status", n, "", role).during(d),
     "<n> is <role> and <n> is <role> at the same time, from <t> (?:on|to <t>)": lambda c, a, r, b, s, *span: (
         a != b and c.of("status", at=span[0]) and keeps(c, a, r, *span) and keeps(c, b, s, *span)
@@ -237,6 +256,10 @@ RULES: Rules = {
     "<n> declares <n> dead": lambda c, a, b: c.first.who == a and c.run.is_up(b, c.first.id),
     # State.
     f"<ns>(:| deletes?| restarts? without| stores) {ENTRY}": entry,
+    rf"<ns> (stores?|discards?|overwrites?|restarts? without) {RAFT_ENTRY} from term <i>(?: with (.+?) from term <i>)?": (
+        raft_entry
+    ),
+    rf"commits {RAFT_ENTRY}(?=(?:.*the earlier term <i>)?.*It is stored on <i> of <i> nodes: <ns>)": commits_raft_entry,
     f"commits {ENTRY}(?=.*It is stored on <i> of <i> nodes: <ns>)": commits,
     r"<ns>(?::| deletes?| restarts? without| applies| ever shows)(?= (x\d+) = (\d+))": was_given,
     "<n>: voted for <n>": lambda c, a, b: views(c, c.at)[a].get("voted_for") == b,

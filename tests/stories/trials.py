@@ -11,7 +11,8 @@ from runs import Json, nanos
 PHRASES = {
     "gone": "the failure disappears",
     "elsewhere": "{} passes the check, though others still fail it",
-    "shifted": "this run passes the check, but not with other random draws",
+    "shifted": "this failure ends, but it comes back with other random draws",
+    "timing": "this failure ends, but so it does if only the timing changes",
     "later": "the same anomaly occurs later",
     "remains": "the failure remains",
     "hidden": "the check fails in another way",
@@ -85,7 +86,7 @@ def changes_as_said(run: Run, condition: str, base: str, changed: str) -> bool:
     )
     if condition.startswith("If every crash"):
         return is_replaced and all(one.get("fault") == other for one in new if "Crash" in one.get("fault", one))
-    if not (match := re.fullmatch(r"(If|Without) the \w+ at (\S+ s) \((.*)\)(.*)", condition)):
+    if not (match := re.fullmatch(r"(If|Without) the \w+(?: of \S+)? at (\S+ s) \((.*)\)(.*)", condition)):
         return False
     injections = run.squall.json("run", base)["faults"]
     for one in injections:
@@ -142,9 +143,12 @@ def ends_as_said(run: Run, story: Json, result: str, path: str) -> bool | None:
     check, failure = verdict(run.squall.json("run", path), story), story["failure"]
     if result == "unknown":
         return bool(check["verdict"] == "unknown")
-    if check["verdict"] != ("pass" if result in ("gone", "shifted") else "fail"):
+    # The control has ruled out one of the two cures.
+    if result in ("shifted", "timing"):
+        return ends_as_said(run, story, "gone", path) or ends_as_said(run, story, "elsewhere", path)
+    if check["verdict"] != ("pass" if result == "gone" else "fail"):
         return False
-    if result in ("gone", "shifted"):
+    if result == "gone":
         return True
     is_same = check.get("witness", {}).get("anomaly", "") == failure["anomaly"]
     if failure["key"] is not None:
@@ -165,6 +169,16 @@ def phrase(story: Json, result: str) -> str:
     return PHRASES[result].format(f"key x{key}" if element is None else f"element {element}")
 
 
+def has_control(trial: Json) -> bool:
+    """A cure needs several runs that fail without the change, and at least as many with it, of which none fails."""
+    if (control := trial["control"]) is None:
+        return trial["result"] not in ("gone", "elsewhere", "shifted", "timing")
+    if control["changed_failures"]:
+        return bool(trial["result"] == "shifted")
+    is_enough = control["changed_runs"] >= control["unchanged_runs"] >= control["unchanged_failures"] >= 3
+    return trial["result"] in (("gone", "elsewhere") if is_enough else ("timing",))
+
+
 def trial_errors(run: Run, story: Json, trial: Json) -> Iterator[str]:
     base, changed = (run.squall.save(trial[side], "ron") for side in ("base", "scenario"))
     condition = trial["text"].removesuffix(f", {phrase(story, trial['result'])}.")
@@ -174,6 +188,8 @@ def trial_errors(run: Run, story: Json, trial: Json) -> Iterator[str]:
         yield f"its words are not those for `{trial['result']}`"
     elif base == changed or not changes_as_said(run, condition, base, changed):
         yield f"that is not the one difference between {base} and {changed}"
+    if not has_control(trial):
+        yield f"its control {trial['control']} does not give `{trial['result']}`"
     if ends_as_said(run, story, trial["result"], changed) is False:
         check = verdict(run.squall.json("run", changed), story)
         yield f"{changed} gives `{check['verdict']}`: {check.get('detail')}"

@@ -339,7 +339,7 @@ fn story(loaded: &ValidScenario, outcome: &Outcome) -> String {
     let next = |verb: &str| command(verb, &loaded.name, &[], seed);
     let story = terminal::story::tell(loaded, outcome, failed, Budget::of(&loaded.scenario));
     format!(
-        "{}\nin full      {} --full\nsmaller      {}\nin a browser {}\nin gdb       {}\n",
+        "{}\ndetails      {} --all\nsmaller      {}\nin a browser {}\nin gdb       {}\n",
         terminal::story::short_text(&story),
         next("diagnose"),
         next("shrink"),

@@ -10,7 +10,7 @@ use crate::common::{folder, json, out, skip, squall};
 
 fn story(file: &str, options: &[&str]) -> String {
     let path = format!("{}/tests/stories/{file}", env!("CARGO_MANIFEST_DIR"));
-    out(&squall(&[&["diagnose", &path, "--brief", "--allow-programs"], options].concat()))
+    out(&squall(&[&["diagnose", &path, "--all", "--brief", "--allow-programs"], options].concat()))
 }
 
 fn causes(story: &str) -> String {

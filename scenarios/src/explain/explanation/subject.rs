@@ -153,7 +153,14 @@ impl Subject {
         let writes = || picked.iter().rev().copied().filter(|index| is_write(&all[*index]));
         let missed_by = |read: usize| {
             let is_missed = |write: &usize| Some(*write) != origin(read) && misses(&all[read], &all[*write]);
-            writes().find(is_missed).map(|write| (read, write))
+            // A write that may not have happened is the weaker evidence.
+            let is_certain = |write: &usize| {
+                all[*write].is_ok()
+                    && all[*write].completed < all[read].invoked
+                    && Some(*write) > origin(read)
+            };
+            let missed = writes().filter(is_missed).find(is_certain).or_else(|| writes().find(is_missed));
+            missed.map(|write| (read, write))
         };
         // Prefer a read that returns something older than the write that it misses.
         let pairs = reads.iter().filter_map(|read| missed_by(*read));

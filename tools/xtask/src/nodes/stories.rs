@@ -1,4 +1,4 @@
-//! Checks the claims of stories with `tests/stories/check.py`, which shares no code with the explainer.
+//! Checks the claims and the causes of stories with the scripts in `tests/stories`, which share no code with the explainer.
 
 use std::path::Path;
 
@@ -7,5 +7,6 @@ use xshell::{Shell, cmd};
 
 pub fn run(sh: &Shell, binary: &Path, runs: u32) -> Result<()> {
     let runs = runs.to_string();
-    Ok(cmd!(sh, "python3 -B tests/stories/check.py --squall {binary} --runs {runs}").run()?)
+    cmd!(sh, "python3 -B tests/stories/check.py --squall {binary} --runs {runs}").run()?;
+    Ok(cmd!(sh, "python3 -B tests/stories/harmless.py --squall {binary} --runs {runs}").run()?)
 }

@@ -46,9 +46,8 @@ pub fn served<'a>(case: &Case<'a>, rank: Rank, trail: &Trail<'a>) -> Option<Cand
     logs.drain(..logs.len().saturating_sub(LOGS_MAX));
     let answers = trail.answers();
     let turns = by_importance(run, &sends, &answers);
-    let inputs = reply.map_or_else(Vec::new, |reply| run.inputs_of(reply));
-    let trigger = Some(&inputs[..]).and_then(|inputs| if let [only] = inputs { Some(*only) } else { None });
-    let trigger = trigger.filter(|line| line.is_arrival() && *line != request);
+    let mut triggers = reply.map_or_else(Vec::new, |reply| run.inputs_of(reply));
+    triggers.retain(|line| line.is_arrival() && *line != request);
     if turns.is_empty() && logs.is_empty() && reply.is_none() && !is_silent {
         return None;
     }
@@ -59,7 +58,7 @@ pub fn served<'a>(case: &Case<'a>, rank: Rank, trail: &Trail<'a>) -> Option<Cand
         turns,
         logs,
         reply,
-        trigger,
+        triggers,
         answers,
         is_silent,
     };

@@ -84,8 +84,8 @@ pub struct Served<'a> {
     pub turns: Vec<Lines<'a>>,
     pub logs: Lines<'a>,
     pub reply: Option<&'a Line>,
-    /// The message on which the server replies.
-    pub trigger: Option<&'a Line>,
+    /// The messages on which the server replies.
+    pub triggers: Lines<'a>,
     /// The last message from each node that the server handles before it replies.
     pub answers: Lines<'a>,
     pub is_silent: bool,

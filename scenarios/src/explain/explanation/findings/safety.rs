@@ -2,7 +2,7 @@
 
 use sim_core::Value;
 
-use crate::explain::explanation::index::{Belief, Line, Lines, Parties, StateChange};
+use crate::explain::explanation::index::{Belief, Index, Line, Lines, Parties, StateChange};
 use crate::explain::explanation::trail::Trail;
 
 /// What a crash or a pause does to a node.
@@ -265,6 +265,17 @@ pub struct Handover<'a> {
     pub down: Option<&'a Line>,
     /// The kind of the copies, if none that was sent since the write has reached the new leader by then.
     pub unreached_by: Option<&'static str>,
+}
+
+impl Sign<'_> {
+    /// Returns whether the trace shows that the node has lost something. Squall does not see what a process writes.
+    pub fn is_seen(&self, run: &Index<'_>) -> bool {
+        match self {
+            Sign::SameAnswer { .. } | Sign::SameReply { .. } | Sign::OlderEpoch { .. } => true,
+            Sign::Unwritten { .. } => !run.has_processes(),
+            Sign::Holder { .. } => false,
+        }
+    }
 }
 
 impl<'a> Takeover<'a> {

@@ -20,9 +20,49 @@ impl Index<'_> {
     /// Returns the service at the next node, if `own` only passes an operation on.
     pub fn relayed<'a>(&'a self, own: Service<'a>, entry: &Entry) -> Option<Service<'a>> {
         let kinds = self.relay_kinds.get_or_init(|| self.find_relay_kinds());
-        let next = self.next_service(own).filter(|_| !kinds.is_empty())?;
-        let kind = next.request.name;
-        (kinds.contains(kind) || kind == entry.operation.call.name()).then_some(next)
+        if kinds.is_empty() {
+            return None;
+        }
+        let passes_on = |line: &Line| kinds.contains(line.name) || line.name == entry.operation.call.name();
+        self.next_service(own)
+            .filter(|next| passes_on(next.request))
+            .or_else(|| self.later_service(own, &passes_on))
+    }
+
+    /// Returns the service at the node whose message causes the reply, if the request has been passed there later or again.
+    /// Of several requests on that link, it is the one that has the longest word of the result, such as an id.
+    fn later_service<'a>(
+        &'a self,
+        own: Service<'a>,
+        passes_on: &dyn Fn(&Line) -> bool,
+    ) -> Option<Service<'a>> {
+        let is_result = |input: &&Line| input.is_arrival() && self.question(input).is_none_or(passes_on);
+        self.inputs_of(own.reply).into_iter().filter(is_result).find_map(|back| {
+            let reply = self.cause(back)?;
+            let is_request = |line: &&Line| {
+                line.is_arrival()
+                    && line.link() == reply.link()
+                    && passes_on(line)
+                    && self.cause(line) > Some(own.request)
+            };
+            let shared = |request: &&Line| {
+                let words = reply.text.split(|letter: char| !letter.is_alphanumeric() && letter != '-');
+                words
+                    .filter(|word| word.contains(char::is_numeric) && request.text.contains(word))
+                    .map(str::len)
+                    .max()
+            };
+            let request = self.between(own.request, reply).iter().filter(is_request).max_by_key(shared)?;
+            // A copy or a heartbeat of the leader may cause a reply too, but that goes to several nodes.
+            let mut siblings = self.effects(self.cause(reply)?);
+            let is_broadcast = siblings.any(|other| {
+                other.is_send()
+                    && other.name == back.name
+                    && other.peer != reply.peer
+                    && other.text == reply.text
+            });
+            (!is_broadcast).then_some(Service { request, reply })
+        })
     }
 
     /// A kind passes requests on if the answers to it always bring the result of a read. A copy for a backup serves no

@@ -42,7 +42,10 @@ pub fn follow<'a>(case: &Case<'a>, story: &mut Story<'a>) {
         }
         calls(case, story, has_takeovers);
         story.consider(operations::outcomes(case, &story.lines_of(Kind::Exchange)));
-        objects(case, story);
+        // The numbers in the messages of replicated programs are terms and indexes as well as values.
+        if replication.is_none() {
+            objects(case, story);
+        }
         story.decide_in(case.read().or(case.witnesses.last()).and_then(|trail| trail.reply));
     } else {
         story.consider(violation::last_handlers(case));
@@ -137,9 +140,7 @@ fn objects<'a>(case: &Case<'a>, story: &mut Story<'a>) {
         let told = story.lines_of(Kind::Exchange);
         let mut sends = write.carriers.clone();
         sends.retain(|sent| sent.at <= subject.until && !told.contains(sent));
-        // A number in a program's message may be a term or an index as well.
-        let rank = if case.run.has_programs() { Rank::Detail } else { Rank::Event };
-        story.consider(reports::sends(case, rank, &sends, 6));
+        story.consider(reports::sends(case, Rank::Event, &sends, 6));
     }
 }
 

@@ -4,7 +4,7 @@ use checks::__private::findings::Kind;
 use sim_core::SimDuration;
 
 use super::Sentence;
-use super::phrases::{at, call, counted, if_lost, kinds, names, on, outcome, replies, titled};
+use super::phrases::{at, call, counted, from_each, if_lost, kinds, names, outcome, replies, titled};
 use super::reports::remark;
 use crate::explain::explanation::case::Case;
 use crate::explain::explanation::findings::{Exchange, Served};
@@ -124,11 +124,11 @@ fn reply_of<'a>(run: &Index<'_>, served: &Served<'a>, line: &'a Line, shown: &[&
     };
     let mut rest = String::new();
     let mut cited = Vec::new();
-    if let Some(trigger) =
-        served.trigger.filter(|own| run.cause(own).is_some_and(|sent| !shown.contains(&sent)))
-    {
-        rest += &on(run, trigger);
-        cited.push(trigger);
+    if served.triggers.iter().all(|own| run.cause(own).is_some_and(|sent| !shown.contains(&sent))) {
+        cited.clone_from(&served.triggers);
+    }
+    if !cited.is_empty() {
+        rest += &format!(" on {}", from_each(run, &cited));
     }
     rest += &if_lost(run, line);
     // After a single message, the sentence already says who has answered.

@@ -1,5 +1,6 @@
 //! The phrases that findings share.
 
+use std::borrow::Cow;
 use std::fmt::{self, Display};
 
 use checks::__private::{call_value, findings};
@@ -16,7 +17,7 @@ const VALUE_MAX: usize = 80;
 const MESSAGE_MAX: usize = 110;
 const LOG_MAX: usize = 160;
 /// The lengths to which the longest words of a message are cut, until it has no more characters than a value.
-const WORD_MAX: [usize; 4] = [64, 48, 32, 24];
+const WORD_MAX: [usize; 3] = [64, 48, 32];
 
 /// Quotes the line's text.
 impl Display for Line {
@@ -27,14 +28,17 @@ impl Display for Line {
         }
         // One long field must not hide the others.
         let cut = |length| Vec::from_iter(text.split(' ').map(|word| shortened(word, length))).join(" ");
-        let mut versions = WORD_MAX.into_iter().map(cut);
-        let fitting = versions.find(|version| version.chars().count() <= VALUE_MAX);
-        write!(
-            f,
-            "\"{}\"",
-            shortened(&fitting.unwrap_or_else(|| cut(WORD_MAX[WORD_MAX.len() - 1])), MESSAGE_MAX)
-        )
+        let fitting = WORD_MAX.into_iter().map(cut).find(|version| version.chars().count() <= VALUE_MAX);
+        let shortest = || Vec::from_iter(text.split(' ').map(outline)).join(" ");
+        write!(f, "\"{}\"", shortened(&fitting.unwrap_or_else(shortest), MESSAGE_MAX))
     }
+}
+
+/// Cuts a word as far as possible. The first characters of an object say nothing, so `entries=[{"op":…` is `entries=[…`.
+fn outline(word: &str) -> Cow<'_, str> {
+    let least = WORD_MAX[WORD_MAX.len() - 1];
+    let object = word.find('{').filter(|_| word.len() > least);
+    shortened(word, object.map_or(least, |start| word[..start].chars().count().clamp(1, least)))
 }
 
 /// Formats a time in seconds, such as `1.250 s`.

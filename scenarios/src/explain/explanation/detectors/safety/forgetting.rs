@@ -69,13 +69,9 @@ fn candidate<'a>(Suspect { outage, boot, sign }: &Suspect<'a>) -> Candidate<'a> 
     }
 }
 
-/// Returns whether the trace alone ties a sign to the failure. Squall does not see what a process writes.
+/// Returns whether the trace alone ties a sign to the failure. A node may lose an epoch that nothing rests on.
 fn is_tied(case: &Case<'_>, sign: &Sign<'_>) -> bool {
-    match sign {
-        Sign::SameAnswer { .. } | Sign::SameReply { .. } => true,
-        Sign::Unwritten { .. } => !case.run.has_processes(),
-        Sign::OlderEpoch { .. } | Sign::Holder { .. } => false,
-    }
+    sign.is_seen(case.run) && !matches!(sign, Sign::OlderEpoch { .. })
 }
 
 /// The lower, the likelier a sign explains the failure.

@@ -57,7 +57,7 @@ pub fn word(case: &Case<'_>, finding: &Crash<'_>) -> Sentence {
 /// needs the crash of this very node, and it remains if the crash keeps all that was written.
 pub fn conclusion(case: &Case<'_>, finding: &Crash<'_>, trials: &[&Made<'_>]) -> Option<String> {
     let Crash::Forgotten { down, sign, .. } = finding else { return None };
-    let is_seen = !matches!(sign, Sign::Holder { .. } | Sign::Unwritten { .. });
+    let is_seen = sign.is_seen(case.run);
     let injection = match trials.first()?.edit {
         Edit::Soften(Crashes::OfNode(injection, _), _) => injection,
         Edit::Soften(Crashes::Of(injection), _) if case.record.faults[injection].targets.len() == 1 => {
