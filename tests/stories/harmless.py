@@ -17,25 +17,24 @@ from pathlib import Path
 from runs import Json, Squall, nanos
 
 CALM = nanos("2s")
-FAULTS = [
-    "Crash(KeepAll)",
-    "Crash(LoseUnsynced)",
-    "Pause",
-    "Partition(shape: Isolate)",
-    'Loss("50%")',
-    'Delay("30ms")',
-    'Duplicate("50%")',
-]
+STOPS = ["Crash(KeepAll)", "Crash(LoseUnsynced)", "Crash(LoseUnsynced)", "Pause"]
+NETWORK_FAULTS = ["Partition(shape: Isolate)", 'Loss("50%")', 'Delay("30ms")', 'Duplicate("50%")']
+EVENTS = ['Sends("vote")', 'Sends("vote")', 'Sends("vote reply")', "Syncs"]
 # The kinds of finding that name a fault, or the harm that it does.
 HARMS = ("fault", "forgotten_state", "unsynced_write", "lost_message", "late_message", "duplicate")
-SEEDS = 100
+SEEDS = 300
 # At most this share of the stories may blame the harmless fault, and one in any case.
 BLAMED_MAX = 0.02
 
 
-def harmless_fault(draw: random.Random) -> str:
-    when, length = draw.randint(50, 900), draw.randint(20, 400)
-    return f'faults+=(when: At("{when}ms"), target: One, fault: {draw.choice(FAULTS)}, duration: "{length}ms")'
+def harmless_fault(draw: random.Random, has_elections: bool) -> str:
+    """Most faults of a cluster with elections hit a node in its first one, where it has something to lose."""
+    when = f'At("{draw.randint(50, 900)}ms"), target: One'
+    fault = draw.choice(STOPS + NETWORK_FAULTS)
+    if has_elections and draw.random() < 0.7:
+        when = f"On(event: {draw.choice(EVENTS)}, times: 1), target: Cause"
+        fault = draw.choice(STOPS)
+    return f'faults+=(when: {when}, fault: {fault}, duration: "{draw.randint(20, 400)}ms")'
 
 
 def blames(story: Json, cause: Json) -> bool:
@@ -47,7 +46,8 @@ def blames(story: Json, cause: Json) -> bool:
 
 def tell(binary: str, path: str, draw: random.Random) -> tuple[Json, str] | None:
     """Returns the story of a failing run with a harmless fault, and its command."""
-    fault, first = harmless_fault(draw), draw.randrange(1_000_000)
+    fault = harmless_fault(draw, "Raft" in Squall(binary, Path()).show(path)["model"])
+    first = draw.randrange(1_000_000)
     for seed in range(first, first + SEEDS):
         squall = Squall(binary, Path(), seed)
         if squall.json("run", path, "--set", fault)["verdict"] == "fail":

@@ -114,6 +114,11 @@ impl<'a> Trail<'a> {
         self.entry.operation.call.is_read_only()
     }
 
+    /// Returns whether a message only brings the request to the server, or its result back.
+    pub fn is_relayed_in(&self, sent: &Line) -> bool {
+        self.relay.is_some() && (Some(sent) < self.request || Some(sent) == self.reply)
+    }
+
     pub fn server(&self) -> Option<&'a Party> {
         self.request.map(|request| &*request.who)
     }

@@ -80,8 +80,15 @@ fn turns<'a>(run: &'a Index<'a>, trail: &Trail<'a>) -> Lines<'a> {
     // A request of a program may wait for other work, such as an election. Only the last message of that is its own.
     let last_question =
         trail.reply.and_then(|reply| run.question(run.cause(reply).filter(|step| step.is_arrival())?));
-    let is_own =
-        |line: &&Line| !run.has_programs() || trail.effects.contains(line) || Some(*line) == last_question;
+    // The step that ends it may end others too, and a relay goes on answering its leader.
+    let is_for_another = |line: &Line| {
+        run.is_result(line) || run.arrival(line).and_then(|arrival| run.question(arrival)).is_some()
+    };
+    let is_own = |line: &&Line| {
+        !run.has_programs()
+            || Some(*line) == last_question
+            || trail.effects.contains(line) && !is_for_another(line)
+    };
     let all = trail.lines.iter().chain(&trail.effects).copied().filter(is_turn).filter(is_own).chain(retries);
     BTreeMap::from_iter(all.map(|line| (line.id, line))).into_values().collect()
 }

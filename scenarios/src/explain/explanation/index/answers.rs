@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Event, Index, Line};
+use super::{Event, Index, Line, grouped};
 
 /// Maximum number of causes between a message and the one that asks for it.
 const LINKS_MAX: usize = 8;
@@ -77,12 +77,11 @@ impl Index<'_> {
             || !self.after(arrival).iter().any(goes_back)
     }
 
-    /// Iterates over the messages that a handler sends to its sender, and to no other node.
+    /// Iterates over the first message of each kind that a handler sends to its sender, and to no other node.
     fn sent_back<'a>(&'a self, arrival: &'a Line) -> impl Iterator<Item = &'a Line> {
-        let sends = || self.effects(arrival).filter(|line| line.is_send());
-        let is_own =
-            move |back: &&Line| sends().all(|other| other.name != back.name || other.peer == back.peer);
-        sends().filter(|back| back.peer == arrival.peer).filter(is_own)
+        let sends = Vec::from_iter(self.effects(arrival).filter(|line| line.is_send()));
+        let kinds = grouped(&sends, &|sent| sent.name).into_iter();
+        kinds.filter(|same| same.iter().all(|sent| sent.peer == arrival.peer)).map(|same| same[0])
     }
 
     fn habits(&self) -> &Habits {

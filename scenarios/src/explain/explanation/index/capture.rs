@@ -93,7 +93,7 @@ impl<'r> Index<'r> {
             operations: vec![Vec::new(); record.history.entries.len()],
             replies: BTreeMap::new(),
             inputs: BTreeMap::new(),
-            relay_kinds: OnceCell::new(),
+            relays: OnceCell::new(),
             habits: OnceCell::new(),
         };
         let (emitted, exchanges) = (&RefCell::new(Vec::new()), model.capabilities().exchanges);

@@ -8,7 +8,7 @@ mod relays;
 mod states;
 
 use std::cell::OnceCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -20,6 +20,7 @@ use crate::format::schema::Scenario;
 use answers::Habits;
 pub use faults::is_crash;
 pub use line::{Event, Hop, Line, Lines, Parties, Party, ends, first_to_each, grouped, largest, peers, whos};
+use relays::Relays;
 pub use relays::Service;
 pub use states::{Belief, Probe, StateChange, States, is_nothing, view};
 
@@ -52,8 +53,7 @@ pub struct Index<'a> {
     replies: BTreeMap<u64, u64>,
     /// For each [`Event::Input`] that acts on a single line, that line.
     inputs: BTreeMap<u64, u64>,
-    /// The kinds of message in which programs pass a client's request on.
-    relay_kinds: OnceCell<BTreeSet<&'static str>>,
+    relays: OnceCell<Relays>,
     habits: OnceCell<Habits>,
 }
 

@@ -6,8 +6,25 @@ use sim_core::{Entry, Value};
 
 use super::{Index, Line};
 
-/// Maximum number of reads that show which kinds of message pass a request on.
-const READS_MAX: usize = 200;
+/// Maximum number of operations that show which kinds of message pass a request on.
+const SAMPLES_MAX: usize = 500;
+
+/// The kinds of message in which programs pass a client's request on, and those that bring its result back.
+#[derive(Default)]
+pub struct Relays {
+    requests: BTreeSet<&'static str>,
+    results: BTreeSet<&'static str>,
+}
+
+/// What a kind of message has been sent for, as the only one for an operation whose reply follows from its answer.
+#[derive(Default)]
+struct Uses {
+    updates: bool,
+    reads: bool,
+    /// Whether the answers have had the number that a read returns.
+    has_result: BTreeSet<bool>,
+    answers: BTreeSet<&'static str>,
+}
 
 /// A request at one node, and that node's answer.
 #[derive(Clone, Copy)]
@@ -19,14 +36,25 @@ pub struct Service<'a> {
 impl Index<'_> {
     /// Returns the service at the next node, if `own` only passes an operation on.
     pub fn relayed<'a>(&'a self, own: Service<'a>, entry: &Entry) -> Option<Service<'a>> {
-        let kinds = self.relay_kinds.get_or_init(|| self.find_relay_kinds());
+        let kinds = &self.relays().requests;
         if kinds.is_empty() {
             return None;
         }
         let passes_on = |line: &Line| kinds.contains(line.name) || line.name == entry.operation.call.name();
-        self.next_service(own)
-            .filter(|next| passes_on(next.request))
-            .or_else(|| self.later_service(own, &passes_on))
+        let direct = self.next_service(own).filter(|next| passes_on(next.request));
+        direct.or_else(|| self.later_service(own, &passes_on)).filter(|next| self.agrees(next.reply, entry))
+    }
+
+    /// Returns whether the client gets what a message says, as far as Squall can read that. Otherwise the relay has decided.
+    fn agrees(&self, result: &Line, entry: &Entry) -> bool {
+        match entry.value() {
+            _ if result.is_reply() => true,
+            Some(value @ Value::Int(_)) => self.carriers(value).contains(&result),
+            // A missing key and a failed comparison are errors of the protocol.
+            Some(Value::Nil) if entry.operation.call.is_read_only() => true,
+            Some(Value::Bool(false)) => true,
+            _ => !result.text.contains("error"),
+        }
     }
 
     /// Returns the service at the node whose message causes the reply, if the request has been passed there later or again.
@@ -65,24 +93,41 @@ impl Index<'_> {
         })
     }
 
-    /// A kind passes requests on if the answers to it always bring the result of a read. A copy for a backup serves no
-    /// read, and the answer to a question about the commit index lacks the result.
-    fn find_relay_kinds(&self) -> BTreeSet<&'static str> {
-        let entries = self.record.history.entries.iter().enumerate();
-        let reads = entries.filter(|(_, entry)| self.has_programs() && entry.operation.call.is_read_only());
-        let sample = |(operation, entry): (usize, &Entry)| {
-            let value = entry.value().filter(|value| matches!(value, Value::Int(_)))?;
-            let lines = self.of_operation(operation);
-            let request = lines.iter().rfind(|line| line.is_request())?;
-            let reply = lines.iter().rfind(|line| line.is_reply())?;
-            let next = self.next_service(Service { request, reply })?;
-            Some((next.request.name, next.reply.is_reply() || self.carriers(value).contains(&next.reply)))
-        };
-        let mut kinds = BTreeMap::new();
-        for (kind, has_result) in reads.filter_map(sample).take(READS_MAX) {
-            *kinds.entry(kind).or_insert(true) &= has_result;
-        }
-        kinds.into_iter().filter(|(_, is_relay)| *is_relay).map(|(kind, _)| kind).collect()
+    /// Returns whether a message brings a result to the node that has passed a request on.
+    pub fn is_result(&self, sent: &Line) -> bool {
+        self.relays().results.contains(sent.name)
+    }
+
+    /// A kind passes requests on if it serves both reads and updates, or if its answers always bring the result of a read.
+    /// A copy for a backup serves no read, and the answer to a question about the commit index lacks the result.
+    fn relays(&self) -> &Relays {
+        self.relays.get_or_init(|| {
+            let entries = self.record.history.entries.iter().enumerate().filter(|_| self.has_programs());
+            let samples =
+                entries.filter_map(|(operation, entry)| Some((entry, self.direct_service(operation)?)));
+            let mut kinds: BTreeMap<&str, Uses> = BTreeMap::new();
+            for (entry, next) in samples.take(SAMPLES_MAX) {
+                let uses = kinds.entry(next.request.name).or_default();
+                let is_read = entry.operation.call.is_read_only();
+                uses.reads |= is_read;
+                uses.updates |= !is_read;
+                uses.answers.insert(next.reply.name);
+                if let Some(value @ Value::Int(_)) = entry.value().filter(|_| is_read) {
+                    uses.has_result
+                        .insert(next.reply.is_reply() || self.carriers(value).contains(&next.reply));
+                }
+            }
+            kinds.retain(|_, uses| uses.reads && (uses.updates || uses.has_result == BTreeSet::from([true])));
+            let results = kinds.values().flat_map(|uses| &uses.answers).copied().collect();
+            Relays { requests: kinds.into_keys().collect(), results }
+        })
+    }
+
+    fn direct_service(&self, operation: usize) -> Option<Service<'_>> {
+        let lines = self.of_operation(operation);
+        let request = lines.iter().rfind(|line| line.is_request())?;
+        let reply = lines.iter().rfind(|line| line.is_reply())?;
+        self.next_service(Service { request, reply })
     }
 
     /// Returns the service at the only node that a request is sent to, if the reply follows from that node's answer.

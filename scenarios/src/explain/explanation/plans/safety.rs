@@ -28,6 +28,7 @@ const MECHANISMS: [Kind; 8] = [
 pub fn follow<'a>(case: &Case<'a>, story: &mut Story<'a>) {
     mechanisms(case, story);
     let replication = Replication::of(case);
+    story.consider(replication.as_ref().and_then(|own| handover::handover(case, own)));
     match elements::missing_element(case) {
         Some(candidates) => {
             story.consider(candidates);
@@ -97,7 +98,6 @@ fn missed<'a>(case: &Case<'a>, story: &mut Story<'a>, replication: Option<&Repli
 
 /// Adds the changes of leader among replicated programs. Returns whether there are any.
 fn takeovers<'a>(case: &Case<'a>, story: &mut Story<'a>, replication: &Replication<'a>) -> bool {
-    story.consider(handover::handover(case, replication));
     if story.has(&[Kind::MissedWrite]) {
         story.consider(handover::new_server(case, replication));
     }
@@ -139,7 +139,7 @@ fn objects<'a>(case: &Case<'a>, story: &mut Story<'a>) {
     {
         let told = story.lines_of(Kind::Exchange);
         let mut sends = write.carriers.clone();
-        sends.retain(|sent| sent.at <= subject.until && !told.contains(sent));
+        sends.retain(|sent| sent.at <= subject.until && !told.contains(sent) && !write.is_relayed_in(sent));
         story.consider(reports::sends(case, Rank::Event, &sends, 6));
     }
 }

@@ -99,23 +99,39 @@ impl Controls {
         // If the change has cured only one key or element, the failures of others do not count on either side.
         let is_failure = |fate| ![TrialResult::Gone, TrialResult::Unknown, cure].contains(&fate);
         let seed = runner.run.record.seed;
+        // A fault of that very time keeps its targets and its length.
+        let from = SimDuration(pair.from.0 + 1);
+        // A process seeds a generator of its own when it starts. Without its crash, only a new start gives it other draws.
+        let has_own_draws = runner.run.has_processes() && pair.from > Time::ZERO;
+        let starts = if has_own_draws { vec![from, SimDuration::ZERO] } else { vec![from] };
         Control::measure(runner.runs_left() + SHARE * fates.len() as u64, |side, round| {
             if side == Side::Changed {
-                return runner.fate(&reseeded(&pair.changed, pair.from, seed, round)).map(is_failure);
+                for from in &starts {
+                    if is_failure(runner.fate(&reseeded(&pair.changed, *from, seed, round))?) {
+                        return Some(true);
+                    }
+                }
+                return Some(false);
             }
             if round == fates.len() as u64 {
-                fates.push(runner.fate(&reseeded(&pair.base, pair.from, seed, round))?);
+                fates.push(runner.fate(&reseeded(&pair.base, from, seed, round))?);
             }
             Some(is_failure(fates[round as usize]))
         })
     }
 }
 
-/// Gives a scenario other random draws after a time. A fault of that very time keeps its targets and its length.
-fn reseeded(scenario: &Scenario, after: Time, seed: u64, round: u64) -> Scenario {
+/// Gives a scenario other random draws from a time on, also where it has chosen later ones itself.
+fn reseeded(scenario: &Scenario, from: SimDuration, seed: u64, round: u64) -> Scenario {
     let mut scenario = scenario.clone();
-    let seed = seed.wrapping_add(round + 1);
-    scenario.changes.push(Change::Reseed { entity: Entity::All, from: SimDuration(after.0 + 1), seed });
+    for change in &mut scenario.changes {
+        if let Change::Reseed { from: own, seed, .. } = change
+            && *own >= from
+        {
+            *seed = seed.wrapping_add(round + 1);
+        }
+    }
+    scenario.changes.push(Change::Reseed { entity: Entity::All, from, seed: seed.wrapping_add(round + 1) });
     scenario
 }
 

@@ -92,7 +92,8 @@ fn served(run: &Index<'_>, served: &Served<'_>) -> Sentence {
         separator = "; ";
     }
     if served.is_silent {
-        sentence.text += &format!("{separator}sends no message to another node meanwhile");
+        let silence = if served.relay.is_some() { "no other message" } else { "no message to another node" };
+        sentence.text += &format!("{separator}sends {silence} meanwhile");
     }
     if !omitted.is_empty() {
         sentence.text +=

@@ -47,14 +47,17 @@ pub fn forgotten_state<'a>(case: &Case<'a>, told: &[usize]) -> Vec<Candidate<'a>
         let Outage { injection, down } = suspect.outage;
         found.push(candidate(suspect).needing(pausing(suspect, Crashes::OfNode(injection, down.who.id))));
     }
-    // Other crashes may cause failures of their own.
+    // Other crashes may cause failures of their own. A trial on all of them cannot show that an untied sign matters,
+    // unless they are one fault.
     if let Some(first) = suspects.first() {
-        let all = pausing(first, Crashes::All);
-        let is_tied = is_tied(case, &first.sign);
-        found.push(if is_tied {
-            candidate(first).unless_refuted(all)
+        let injection = first.outage.injection;
+        let line = |injection: usize| case.record.faults[injection].line;
+        let is_one_fault = case.crashes().iter().all(|other| line(other.injection) == line(injection));
+        found.push(if is_tied(case, &first.sign) {
+            candidate(first).unless_refuted(pausing(first, Crashes::All))
         } else {
-            candidate(first).needing(all)
+            candidate(first)
+                .needing(pausing(first, if is_one_fault { Crashes::All } else { Crashes::Of(injection) }))
         });
     }
     found

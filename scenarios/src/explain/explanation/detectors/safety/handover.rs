@@ -38,6 +38,7 @@ struct Standing<'a> {
     last_copy: Option<&'a Line>,
     /// Whether it has sent a copy since it last got one or started.
     leads: bool,
+    has_rival: bool,
     rare_arrivals: Lines<'a>,
 }
 
@@ -97,7 +98,9 @@ pub fn handover<'a>(case: &Case<'a>, replication: &Replication<'a>) -> Option<Ca
     };
     let outsiders = Vec::from_iter(outsiders);
     let takeover = outsiders.iter().copied().find(is_unaware).or(outsiders.last().copied())?;
-    let shared = takeover.triggers.iter().copied().find(|vote| holders.contains(&*vote.peer));
+    // An answer that differs from the deciding one may be a refusal.
+    let of_holders = takeover.triggers.iter().copied().filter(|vote| holders.contains(&*vote.peer));
+    let shared = of_holders.min_by_key(|vote| vote.text != takeover.triggers[0].text);
     let vote = shared.and_then(|vote| run.cause(vote));
     let down = vote.and_then(|vote| {
         let between = if vote < acknowledgement {
@@ -128,7 +131,10 @@ pub fn handover<'a>(case: &Case<'a>, replication: &Replication<'a>) -> Option<Ca
 pub fn ignored_copy<'a>(case: &Case<'a>, replication: &Replication<'a>) -> Option<Candidate<'a>> {
     let reply = case.read()?.reply?;
     let answer = replication.answers.iter().find(|answer| answer.peer == reply.who)?;
-    let copy = case.run.question(answer).filter(|sent| *sent > replication.request)?;
+    // A message of that kind without the value may be a mere heartbeat.
+    let carriers = case.run.carriers(replication.write.entry.operation.call.value()?);
+    let copy =
+        case.run.question(answer).filter(|sent| *sent > replication.request && carriers.contains(sent))?;
     let arrival = case.run.arrival(copy).filter(|arrival| *arrival < reply)?;
     Some(Candidate::cause(Miss::Ignored { reply, arrival }).decided_in(reply))
 }
@@ -166,6 +172,13 @@ fn takeovers<'a>(case: &Case<'a>, kind: &str) -> Vec<Takeover<'a>> {
     let mut standings: BTreeMap<Peer, Standing<'a>> = BTreeMap::new();
     let mut found = Vec::new();
     for line in past {
+        // A leader is none any longer once another node sends copies, whether or not it knows.
+        if line.is_send() && line.name == kind {
+            standings
+                .iter_mut()
+                .filter(|(node, _)| **node != line.who.id)
+                .for_each(|(_, other)| other.has_rival = true);
+        }
         let standing = standings.entry(line.who.id).or_default();
         if line.event == Event::Boot {
             *standing = Standing::default();
@@ -174,8 +187,10 @@ fn takeovers<'a>(case: &Case<'a>, kind: &str) -> Vec<Takeover<'a>> {
         } else if line.is_arrival() && rare.contains(line.name) {
             standing.rare_arrivals.push(line);
         } else if line.is_send() && line.name == kind {
-            found.extend(takeover(run, standing, line));
-            *standing = Standing { last_copy: Some(line), leads: true, rare_arrivals: Vec::new() };
+            if !standing.leads || standing.has_rival {
+                found.extend(takeover(run, standing, line));
+            }
+            *standing = Standing { last_copy: Some(line), leads: true, ..Standing::default() };
         }
     }
     found

@@ -73,9 +73,8 @@ pub fn spread<'a>(case: &Case<'a>, write: &Trail<'a>) -> Spread<'a> {
 fn spreading<'a>(run: &'a Index<'a>, write: &Trail<'a>, by: &Line) -> Lines<'a> {
     let Some(request) = write.request else { return Vec::new() };
     let is_in_time = |sent: &&Line| run.arrival(sent).is_some_and(|arrival| arrival < by);
-    // A message that only brings the request or its result does not spread the write.
-    let is_relayed = |sent: &&Line| write.relay.is_some() && (*sent < request || Some(*sent) == write.reply);
-    let arrived = write.carriers.iter().copied().filter(|sent| is_in_time(sent) && !is_relayed(sent));
+    let arrived =
+        write.carriers.iter().copied().filter(|sent| is_in_time(sent) && !write.is_relayed_in(sent));
     let mut onward = write.onward(run);
     onward.retain(|sent| write.carriers.is_empty() || write.carriers.contains(sent));
     let sends = |lines: &'a [Line]| {

@@ -126,6 +126,10 @@ fn handover(case: &Case<'_>, handover: &Handover<'_>) -> Sentence {
         sentence.add(format!(" in answer to {asked}"), &[asked]);
     }
     sentence.add(format!(", and {leader} {step}"), &[begin]);
+    // The common node may have refused.
+    if let Some(deciding) = takeover.triggers.first().filter(|deciding| deciding.text != vote.text) {
+        sentence.add(format!(" after {deciding} from {}", deciding.peer), &[deciding]);
+    }
     if let Some(kind) = unreached_by.filter(|_| vote > acknowledgement) {
         sentence.text += &format!(". No {} sent since that write has reached {leader} by then", quoted(kind));
     }
