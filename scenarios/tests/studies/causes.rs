@@ -193,6 +193,28 @@ fn a_repeated_refusal_and_a_harmless_late_message_are_no_causes() {
     }
 }
 
+/// The crash in the first election changes which seeds fail, but not how many. Nor does the pause, whose scenario chooses
+/// other random draws just after it.
+#[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
+fn a_fault_that_only_shifts_the_timing_is_no_cause() {
+    let text = include_str!("../../../tests/stories/calm/early-reads.ron");
+    let crash = r#"faults+=(when: On(event: Sends("vote"), times: 1), target: Cause, fault: Crash(LoseUnsynced), duration: "100ms")"#;
+    let pause = r#"faults+=(when: At("900ms"), target: Role("leader"), fault: Pause, duration: "300ms")"#;
+    let reseed = r#"interventions=[Reseed(entity: All, from: "905ms", seed: 1)]"#;
+    for set in [vec![crash.into()], vec![pause.into(), reseed.into()]] {
+        let loaded =
+            ValidScenario::parse("early-reads", text, &set).unwrap_or_else(|reason| panic!("{reason}"));
+        let fails = |seed: &u64| run(&loaded, *seed, &RunOptions::default()).verdict() == "fail";
+        let stories = Vec::from_iter((1..400).filter(fails).take(8).map(|seed| tell_seed(&loaded, seed)));
+        assert_eq!(stories.len(), 8);
+        for story in &stories {
+            assert!(!story.causes.is_empty(), "{story:#?}");
+            assert!(story.causes.iter().all(|cause| cause.at.as_secs_f64() > 3.0), "{:#?}", story.causes);
+        }
+    }
+}
+
 #[test]
 fn a_value_that_comes_back_after_a_restart_is_not_lost() {
     let story = tell_capsule(include_str!("failures/early-read-small.capsule"));

@@ -112,6 +112,74 @@ fn a_story_names_the_settings_that_decide_the_failure_and_no_others() {
 }
 
 #[test]
+fn a_story_follows_a_request_to_the_node_that_decides_it() {
+    if can_run("python3") {
+        let text = story("stale-cache.ron", &[]);
+        let present =
+            ["n2 gets \"read x0\" through n1, and then logs \"cache hit\"; returns 3", "acknowledges it"];
+        check(&text, &present, &["never replies", "\"nil\""]);
+        let last = text.lines().last().unwrap();
+        check(last, &["look inside", " debug ", "--node n2 --at 1.3"], &[]);
+    }
+}
+
+#[test]
+fn of_two_killed_nodes_only_the_one_that_forgets_is_a_cause() {
+    if can_run("python3") {
+        let present =
+            ["n1 receives \"copy", "If the crash of n1 at 2.000 s is only a pause, the failure disappears"];
+        check(&causes(&story("forgetful-replica.ron", &[])), &present, &["n0 is killed", "does not write"]);
+    }
+}
+
+#[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
+fn a_crash_that_only_gives_a_program_other_random_numbers_is_no_cause() {
+    if can_run("python3") {
+        let text = story("dropped-write.ron", &[]);
+        check(
+            &text,
+            &["Without the crash at 0.500 s (n0 is killed), this failure ends, but"],
+            &["disappears"],
+        );
+    }
+}
+
+#[test]
+#[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
+fn a_lost_write_is_followed_to_the_vote_of_a_node_that_had_confirmed_it() {
+    if !can_run("python3") {
+        return;
+    }
+    let system = concat!(env!("CARGO_MANIFEST_DIR"), "/tools/hunts/systems/py-raft");
+    let bugs: Value = serde_json::from_slice(&std::fs::read(format!("{system}/bugs.json")).unwrap()).unwrap();
+    let bug = bugs["bugs"].as_array().unwrap().iter().find(|bug| bug["name"] == "longest-log-wins").unwrap();
+    let mut command = Command::new(env!("CARGO_BIN_EXE_squall"));
+    command.args(["diagnose", "scenario.ron", "--allow-programs", "--trials", "0"]).current_dir(system);
+    command.args(["--seed", &bug["witness"]["seed"].to_string()]);
+    for set in [&bug["set"], &bug["witness"]["set"]].into_iter().flat_map(|sets| sets.as_array().unwrap()) {
+        command.args(["--set", set.as_str().unwrap()]);
+    }
+    let text = out(&command.output().unwrap());
+    let parts = [
+        "n1 acknowledges \"write x1 1\"",
+        "after \"appended match=6 ok=true round=2 term=2\" from n2",
+        "n2 sends \"vote granted=true term=3\" to n0 in answer to \"request_vote last_term=1",
+    ];
+    check(&causes(&text), &parts, &[]);
+    let (story, _) = text.split_once("\ndetails").unwrap();
+    let rows: usize = story.lines().map(|line| line.chars().count().div_ceil(120).max(1)).sum();
+    assert!(rows <= 35 && story.lines().all(|line| line.len() < 500), "{rows} rows in\n{story}");
+}
+
+#[cfg(feature = "services")]
+#[test]
+fn a_story_names_the_service_that_fills_a_shared_queue() {
+    let text = causes(&story("shared-database.ron", &["--trials", "0"]));
+    check(&text, &["db0 has 10 calls to answer: 8 from exporter0; 2 from shop0"], &[]);
+}
+
+#[test]
 fn servers_without_declared_terms_have_none() {
     if can_run("python3") {
         check(
@@ -148,7 +216,7 @@ fn a_lost_element_is_blamed_on_its_own_partition() {
             &["Without the partition at 1.000 s, element", "others still fail"],
             &["3.000 s"],
         );
-        check(&text, &["Without the partition at 3.000 s (n0 is cut off from n1), the failure remains"], &[]);
+        check(&text, &[" diagnose ", "--all"], &["also tried"]);
     }
 }
 
