@@ -90,7 +90,7 @@ fn statements(story: &Narrative, is_shown: &dyn Fn(&Statement) -> bool) -> Strin
     }
     if story.causes.is_empty() {
         text.push_str("  Squall has found no cause. The rest is what it saw.\n");
-    } else if story.causes.iter().all(|cause| cause.trials.is_empty()) {
+    } else if story.findings().iter().all(|finding| finding.trials.is_empty()) {
         text.push_str("  These are observations. No trial has confirmed a cause.\n");
     }
     let events = Vec::from_iter(story.events.iter().filter(|event| is_shown(event)));

@@ -188,7 +188,8 @@ fn a_repeated_refusal_and_a_harmless_late_message_are_no_causes() {
     let story = tell_capsule(include_str!("failures/early-read.capsule"));
     assert_leads_with(&story, &["n3 answers \"read x1\"", "without \"write x1 121\", although"]);
     assert_has_cause(&story, &["n3 has been leader for only"]);
-    for claim in ["forgets", " late, ", "the failure disappears"] {
+    assert!(story.causes.iter().all(|cause| cause.trials.is_empty()), "{}", text(&story));
+    for claim in ["forgets", " late, "] {
         assert!(!text(&story).contains(claim), "{}", text(&story));
     }
 }

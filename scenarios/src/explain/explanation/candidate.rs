@@ -30,6 +30,7 @@ pub struct Candidate<'a> {
     pub deciding: Option<&'a Line>,
     /// The ranks for each verdict of the experiment. Without one, the story omits the finding.
     confirmed: Rank,
+    narrow: Rank,
     masked: Option<Rank>,
     open: Option<Rank>,
     refuted: Option<Rank>,
@@ -54,6 +55,7 @@ impl<'a> Candidate<'a> {
             faults: Vec::new(),
             deciding: None,
             confirmed: rank,
+            narrow: rank,
             masked: Some(rank),
             open: Some(rank),
             refuted: Some(rank),
@@ -80,7 +82,11 @@ impl<'a> Candidate<'a> {
     }
 
     pub fn if_confirmed(self, rank: Rank) -> Candidate<'a> {
-        Candidate { confirmed: rank, ..self }
+        Candidate { confirmed: rank, narrow: rank, ..self }
+    }
+
+    pub fn if_narrow(self, rank: Rank) -> Candidate<'a> {
+        Candidate { narrow: rank, ..self }
     }
 
     pub fn if_masked(self, rank: Rank) -> Candidate<'a> {
@@ -111,6 +117,7 @@ impl<'a> Candidate<'a> {
     pub fn rank(&self, verdict: Verdict) -> Option<Rank> {
         match verdict {
             Verdict::Confirmed => Some(self.confirmed),
+            Verdict::Narrow => Some(self.narrow),
             Verdict::Masked => self.masked,
             Verdict::Open => self.open,
             Verdict::Refuted => self.refuted,

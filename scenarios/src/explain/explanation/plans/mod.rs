@@ -70,8 +70,11 @@ fn other_faults<'a>(case: &Case<'a>, story: &mut Story<'a>) {
         (false, true) => Rank::Origin,
         (false, false) => Rank::Cause,
     };
+    // Among many suspects, one may pass its control by chance. Beside another cause, a narrow result is not enough.
+    let narrow = if story.has_cause() { Rank::Event } else { rank };
     let needed = suspects.iter().filter_map(|suspect| {
-        Some(faults::fault(case, rank, suspect.injection)?.needing(faults::removal(case, *suspect)))
+        let candidate = faults::fault(case, rank, suspect.injection)?;
+        Some(candidate.needing(faults::removal(case, *suspect)).if_narrow(narrow))
     });
     if story.take(TOLD_MAX, needed) || !is_aggregate && has_proof {
         return;

@@ -29,7 +29,9 @@ pub enum Experiment<'a> {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Verdict {
     Confirmed,
-    /// The check fails later or in another way, which may hide the effect of the change.
+    /// The same, for a failure that fewer than half of the runs with other timing have.
+    Narrow,
+    /// The check still fails, but something else may do that harm and hide the effect of the change.
     Masked,
     /// No trial took place, or its result could be an effect of timing.
     #[default]
@@ -80,15 +82,19 @@ fn citing(cited: Vec<usize>) -> Tested {
 fn judged(trials: &Trials<'_>, trial: Option<usize>) -> Tested {
     let Some(index) = trial else { return Tested::default() };
     let made = &trials.log[index];
+    let is_rare = made.control.is_some_and(|control| control.unchanged_failures * 2 < control.unchanged_runs);
+    let confirmed = if is_rare { Verdict::Narrow } else { Verdict::Confirmed };
     let verdict = match made.result {
-        TrialResult::Gone => Verdict::Confirmed,
+        TrialResult::Gone => confirmed,
         TrialResult::Timing | TrialResult::Unknown => Verdict::Open,
+        // With other random draws, another message comes late.
+        TrialResult::Shifted if matches!(made.edit, Edit::DeliverInOrder { .. }) => Verdict::Masked,
         TrialResult::Remains | TrialResult::Shifted => Verdict::Refuted,
         _ if made.edit.is_sweeping() => Verdict::Refuted,
-        TrialResult::Elsewhere => Verdict::Confirmed,
+        TrialResult::Elsewhere => confirmed,
         TrialResult::Later | TrialResult::Hidden => Verdict::Masked,
     };
-    Tested { verdict, cited: Vec::from_iter(trial.filter(|_| verdict == Verdict::Confirmed)) }
+    Tested { verdict, cited: Vec::from_iter(trial.filter(|_| verdict == confirmed)) }
 }
 
 fn without(trials: &mut Trials<'_>, injection: usize) -> Option<usize> {
@@ -133,7 +139,7 @@ fn soften(trials: &mut Trials<'_>, crashes: Crashes, softer: Softer) -> Option<u
 fn pausing(trials: &mut Trials<'_>, crashes: Crashes, loses_unsynced: bool) -> Tested {
     let paused = soften(trials, crashes, Softer::Pause);
     let mut tested = judged(trials, paused);
-    if tested.verdict == Verdict::Confirmed && loses_unsynced {
+    if !tested.cited.is_empty() && loses_unsynced {
         let kept = soften(trials, Crashes::All, Softer::Kill);
         let is_clear = matches!(trials.result(kept), TrialResult::Remains | TrialResult::Gone);
         tested.cited.extend(kept.filter(|_| is_clear));
