@@ -16,6 +16,7 @@ from concurrent.futures import ProcessPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
 
+import leader_rules
 import message_rules
 import node_rules
 from claims import Claim
@@ -23,7 +24,7 @@ from events import NEVER, NODE, TIME, Run
 from runs import Broken, Json, Refused, Squall, programs, sources, vary
 from trials import ends_as_said, observed_part, phrase, trial_errors, verdict
 
-RULES = message_rules.RULES | node_rules.RULES
+RULES = leader_rules.RULES | message_rules.RULES | node_rules.RULES
 KEPT = Path("target/stories")
 EVENTS_MAX = 80_000
 # A run of processes costs as much as ten of a model, so each takes part in one of this many rounds.

@@ -205,7 +205,7 @@ def trigger(c: Claim, text: str, peers: str, note: str) -> bool:
 RULES: Rules = {
     "(?:<n> )?(?:sends|had sent) <v> to <ns>(?: at <t>)?(?:, and it is lost: <why>)?": sends,
     "and it is lost: <why>": lambda c, why: lost(c.near, why),
-    "<q> to <n>, (?:which|and <n>) replies <q>(?: after <d>)?(?:, and it is lost: <why>)?": replies,
+    "<q> to <n>, (?:which|and <n>) (?:replies|sends back) <q>(?: after <d>)?(?:, and it is lost: <why>)?": replies,
     "<q> to <n>, which never replies": lambda c, q, n: (
         None if (a := answers(c, c.of("send", "", n, q)[0])) is None else not a
     ),
