@@ -188,7 +188,9 @@ fn a_repeated_refusal_and_a_harmless_late_message_are_no_causes() {
     let story = tell_capsule(include_str!("failures/early-read.capsule"));
     assert_leads_with(&story, &["n3 answers \"read x1\"", "without \"write x1 121\", although"]);
     assert_has_cause(&story, &["n3 has been leader for only"]);
-    assert!(story.causes.iter().all(|cause| cause.trials.is_empty()), "{}", text(&story));
+    // With other random draws, 37 of 80 runs fail after this crash, and 3 of 80 without it.
+    let mut tested = story.causes.iter().filter(|cause| !cause.trials.is_empty());
+    assert!(tested.all(|cause| cause.text.contains("Without the crash at 4.164 s")), "{}", text(&story));
     for claim in ["forgets", " late, "] {
         assert!(!text(&story).contains(claim), "{}", text(&story));
     }
