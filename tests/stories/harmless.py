@@ -1,8 +1,8 @@
 """Checks that stories do not blame a fault that only shifts the timing.
 
 The scenarios in `calm` fail in only some seeds, and have no request and no fault in their first three seconds. A short
-fault in the first second changes which seeds fail, but is the cause of none. Repeating a trial cannot show that, because
-the failure does end without the fault.
+fault in the first second changes which seeds fail, but is the cause of none. Repeating a trial cannot show that,
+because the failure does end without the fault.
 """
 
 import argparse

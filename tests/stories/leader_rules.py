@@ -40,9 +40,9 @@ def has_not_reached(c: Claim, kind: str, leader: str) -> bool:
     return not c.run.fates(copies).of("message").between(0, vote.id)
 
 
-def is_relayed(c: Claim, server: str, call: str, relay: str) -> bool:
+def is_relayed(c: Claim, server: str, call: str, relay: str, kind: str) -> bool:
     request = c.cited.of("request", relay, "", call)[0]
-    return server != relay and bool(c.cited.of("message", server).between(request.id))
+    return server != relay and bool(c.cited.of("message", server, "", f"{kind}…").between(request.id))
 
 
 def has_calls(c: Claim, node: str, total: str, parts: str) -> bool:
@@ -67,6 +67,6 @@ RULES: Rules = {
     "<n> begins to send <q>(?: at <t>)?": lambda c, n, q, t: c.cited.of("send", n, "", f"{q} …", t),
     "From <t> on, it sends <q>": lambda c, t, q: c.cited.of("send", c.first.who, "", f"{q} …", t),
     "No <q> sent since that write has reached <n> by then": has_not_reached,
-    "<n>(?:, as [^,]*,)? gets <q> through <n>": is_relayed,
+    "<n>(?:, as [^,]*,)? gets <q> through <n> as <q>": is_relayed,
     "<n> has <i> calls? to answer: (.*)": has_calls,
 }

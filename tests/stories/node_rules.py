@@ -179,6 +179,7 @@ def amount(text: str) -> float:
 
 ENTRY = r"(log|accepted) (\d+) = (.+?)(?= on |, no longer|, which|; |\. | as it|$)"
 RAFT_ENTRY = r"entry (\d+) \((.+?)\)(?= from| on |\.)"
+RAFT_VERB = "(stores?|discards?|overwrites?|restarts? without)"
 RULES: Rules = {
     r"^(?:At \S+ s, |(?!At ))(.+?)(?=\. |; this|: «|$)": fault,
     "this fault is injected <times> in all": lambda c, n: any(
@@ -256,9 +257,7 @@ RULES: Rules = {
     "<n> declares <n> dead": lambda c, a, b: c.first.who == a and c.run.is_up(b, c.first.id),
     # State.
     f"<ns>(:| deletes?| restarts? without| stores) {ENTRY}": entry,
-    rf"<ns> (stores?|discards?|overwrites?|restarts? without) {RAFT_ENTRY} from term <i>(?: with (.+?) from term <i>)?": (
-        raft_entry
-    ),
+    rf"<ns> {RAFT_VERB} {RAFT_ENTRY} from term <i>(?: with (.+?) from term <i>)?": raft_entry,
     rf"commits {RAFT_ENTRY}(?=(?:.*the earlier term <i>)?.*It is stored on <i> of <i> nodes: <ns>)": commits_raft_entry,
     f"commits {ENTRY}(?=.*It is stored on <i> of <i> nodes: <ns>)": commits,
     r"<ns>(?::| deletes?| restarts? without| applies| ever shows)(?= (x\d+) = (\d+))": was_given,

@@ -1,6 +1,6 @@
 """A small store. The argument chooses its bug.
 
-- `cache`: the nodes pass each request to n2, where no write clears the cache. The result goes back without `in_reply_to`.
+- `cache`: the nodes pass each request to n2, where no write clears the cache. The result has no `in_reply_to`.
 - `replica`: n0 saves each write and copies it to n1, which saves nothing.
 - `dice`: a node drops some writes at random.
 """

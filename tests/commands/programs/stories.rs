@@ -116,7 +116,7 @@ fn a_story_follows_a_request_to_the_node_that_decides_it() {
     if can_run("python3") {
         let text = story("stale-cache.ron", &[]);
         let present =
-            ["n2 gets \"read x0\" through n1, and then logs \"cache hit\"; returns 3", "acknowledges it"];
+            ["n2 gets \"read x0\" through n1 as \"forward\", and then logs \"cache hit\"; returns 3", "acknowledges it"];
         check(&text, &present, &["never replies", "\"nil\""]);
         let last = text.lines().last().unwrap();
         check(last, &["look inside", " debug ", "--node n2 --at 1.3"], &[]);

@@ -4,11 +4,11 @@ use checks::__private::findings::Kind;
 use sim_core::SimDuration;
 
 use super::Sentence;
-use super::phrases::{at, call, counted, from_each, if_lost, kinds, names, outcome, replies, titled};
+use super::phrases::{at, call, counted, from_each, if_lost, kinds, names, outcome, quoted, replies, titled};
 use super::reports::remark;
 use crate::explain::explanation::case::Case;
 use crate::explain::explanation::findings::{Exchange, Served};
-use crate::explain::explanation::index::{Index, Line, Lines, peers};
+use crate::explain::explanation::index::{Index, Line, Lines, Service, peers};
 
 /// Maximum number of characters for the messages of one operation, unless the two most telling have more.
 const TURNS_MAX: usize = 360;
@@ -78,7 +78,8 @@ fn served(run: &Index<'_>, served: &Served<'_>) -> Sentence {
     parts.sort_by_key(|part| part.line.id);
 
     let request = served.request;
-    let through = served.relay.map(|relay| format!(" through {}", relay.request.who)).unwrap_or_default();
+    let through = |relay: Service<'_>| format!(" through {} as {}", relay.request.who, quoted(request.name));
+    let through = served.relay.map(through).unwrap_or_default();
     let text = format!("{} gets {}{through}, and then", titled(run, request), call(run, served.operation));
     let mut sentence = Sentence::new(Kind::Exchange, text, &[request]).dated();
     let mut previous = request.at;
