@@ -298,7 +298,7 @@ fn renamed_roles_and_reworded_messages_change_no_result() {
         usual.diagnosis.iter().any(|(_, text)| text.starts_with("n1 becomes leader of term 2 on ")),
         "{usual:?}"
     );
-    assert!(usual.diagnosis.iter().any(|(_, text)| text.contains("t2 empty ✓")), "{usual:?}");
+    assert!(usual.diagnosis.iter().any(|(_, text)| text.contains("commits entry 6 (empty)")), "{usual:?}");
     assert_eq!(results(&load(Renamed {}), &RENAMED), usual);
 }
 

@@ -23,6 +23,9 @@ use crate::terminal;
 use crate::terminal::screen::Screen;
 use crate::terminal::story::{self, seconds};
 
+/// A story with fewer findings also has the check's witness, and leads to the trace.
+const FINDINGS_MIN: usize = 3;
+
 /// Options of `diagnose`.
 #[derive(Debug, Args)]
 pub struct DiagnoseArgs {
@@ -69,7 +72,10 @@ pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, CliError> {
         Err(reason) => return determinism_guard::no_failure(&args.scenario, seed, &reason),
     };
     let print = |text: &str| if args.json { Ok(()) } else { terminal::print(text) };
-    print(&verdict(&run.failed, args.all))?;
+    print(&format!("{}: {}\n", run.failed.name, run.failed.detail))?;
+    if args.all {
+        print(&witness(&run.failed))?;
+    }
     let (check, fingerprint, build) = (Some(run.failed.name.clone()), None, None);
     if let Some(code) =
         determinism_guard::confirm([&Capsule { loaded: loaded.clone(), seed, fingerprint, check, build }])
@@ -88,7 +94,10 @@ pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, CliError> {
         label_messages(&loaded, seed, &mut told.lines);
     }
     print(&if args.all { story::full_text(&told) } else { story::short_text(&told) })?;
-    if told.findings().len() < 3 {
+    if told.findings().len() < FINDINGS_MIN {
+        if let Some(witness) = Some(witness(&run.failed)).filter(|text| !args.all && !text.is_empty()) {
+            print(&format!("\nwhat the check saw\n{witness}"))?;
+        }
         let again = command("replay", &args.scenario.scenario, &args.scenario.set, seed);
         let has_start = run.outcome.blamed().is_some() || run.outcome.record.violation.is_some();
         print(&format!("\nevent by event\n  {again}{}\n", if has_start { " --why" } else { "" }))?;
@@ -158,13 +167,10 @@ const MIN_RATE_JUMP: f64 = 0.25;
 /// of the runs still fail.
 const DECISIVE_MAX_RATE: f64 = 0.75;
 
-/// Formats a failed check, perhaps with the argument of its witness.
-fn verdict(failed: &CheckResult, has_witness: bool) -> String {
-    let mut text = format!("{}: {}\n", failed.name, failed.detail);
-    if has_witness && let Verdict::Fail(witness) = &failed.verdict {
-        witness.story.iter().for_each(|line| _ = writeln!(text, "  {line}"));
-    }
-    text
+/// Formats the argument of a failed check.
+fn witness(failed: &CheckResult) -> String {
+    let Verdict::Fail(witness) = &failed.verdict else { return String::new() };
+    witness.story.iter().map(|line| format!("  {line}\n")).collect()
 }
 
 /// Formats the time at which the failure became inevitable, and the nodes, links, clients or faults whose random draws

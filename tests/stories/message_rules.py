@@ -121,7 +121,20 @@ def returns(c: Claim, said: str) -> bool:
     return bool(re.fullmatch(".*".join(map(re.escape, said.split("…"))), value))
 
 
+def relayed(c: Claim, result: Event, call: str) -> tuple[Event, Event]:
+    """The receiver of a result has the call from a client, has sent a message to that node since, and then replies."""
+    relay, arrival = result.peer, c.run.fates([result]).of("message")[0]
+    request = c.all("request", relay, "", call).between(0, result.id)[-1]
+    passed = c.all("message", result.who).between(request.id, result.id)
+    if not c.all("reply", relay, request.peer).between(arrival.id):
+        raise IndexError
+    return ([e for e in passed if e in c.cited] or passed)[-1], result
+
+
 def served(c: Claim, node: str, call: str, at: str) -> tuple[Event, Event]:
+    if "Program" in c.run.scenario["model"] and not c.cited.of("reply", node, at=at):
+        for result in c.cited.of("send", node, at=at):
+            return relayed(c, result, call)
     reply = (c.cited.of("reply", node, at=at) or c.all("reply", node, at=at))[0]
     return c.all("request", node, reply.peer, call).between(0, reply.id)[-1], reply
 
@@ -218,7 +231,7 @@ RULES: Rules = {
     "(?:<n> )?replies <q> to <n>(?: at <t>)?": lambda c, a, q, b, t: c.of(SENT, a, b, q, t),
     "<n> receives <q> from <n>$": lambda c, a, q, b: c.of(ARRIVAL, a, b, q),
     "<n> receives <v>(?: in <q>)?(?: from <n>)? at <t>": lambda c, a, v, q, b, t: c.of(ARRIVAL, a, b, q, t),
-    "<n> (?:gets|accepts) (?:<q>|it|the retry)(?: at <t>)?": lambda c, n, q, t: c.of("request", n, "", q, t),
+    "<n> (?:gets|accepts) (?:<q>|it|the retry)(?! through)(?: at <t>)?": lambda c, n, q, t: c.of("request", n, "", q, t),
     r"\bon <q> from <ns>(?: \((a duplicate|overtaken[a-z ]*|sent at \S+ s)\))?": trigger,
     "on (?:a timer|its timer <q>)": lambda c, q: c.of("timer", text=q),
     "on a request of <n>": lambda c, n: c.of("request", peer=n),
@@ -254,7 +267,7 @@ RULES: Rules = {
     ),
     "(?:which arrives only|It arrives) at <t>": lambda c, t: c.of("message", at=t),
     "^The failure depends on these settings$": lambda c: c.trials,
-    "^<n> answers <q> at <t>": lambda c, n, q, t: Events([c.first]).of("reply", n, at=t),
+    "^<n> answers <q> at <t>": lambda c, n, q, t: Events([c.first]).of("reply send", n, at=t),
     "until <t>, <q> goes (from .*)": goes_only,
     "Before <v> has arrived, it sends <v> at <t>, which arrives first": overtakes,
     "No later message from <ns> reaches <n> before it answers the read at <t>: <why>": lambda c, a, b, t, why: (

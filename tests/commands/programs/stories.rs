@@ -115,8 +115,10 @@ fn a_story_names_the_settings_that_decide_the_failure_and_no_others() {
 fn a_story_follows_a_request_to_the_node_that_decides_it() {
     if can_run("python3") {
         let text = story("stale-cache.ron", &[]);
-        let present =
-            ["n2 gets \"read x0\" through n1 as \"forward\", and then logs \"cache hit\"; returns 3", "acknowledges it"];
+        let present = [
+            "n2 gets \"read x0\" through n1 as \"forward\", and then logs \"cache hit\"; returns 3",
+            "acknowledges it",
+        ];
         check(&text, &present, &["never replies", "\"nil\""]);
         let last = text.lines().last().unwrap();
         check(last, &["look inside", " debug ", "--node n2 --at 1.3"], &[]);

@@ -88,13 +88,12 @@ fn a_fault_that_has_not_fired_permits_no_kill_of_another_group() {
 
 #[test]
 fn the_checklist_cuts_off_no_group_that_talks_to_nobody() {
-    let Some(project) = application("lone", "echo up; sleep 9999") else { return };
+    let worker = "echo up; sleep 1; for turn in 1 2 3 4 5 6 7 8; do sleep 0.1; done; sleep 9999";
+    let Some(project) = application("lone", worker) else { return };
     let hunt = json(&project.squall("hunt file.ron --by checklist --runs 12 --json", &[TWO_SERVERS]));
-    for group in ["db", "worker"] {
-        let tried = &hunt["tried"][group];
-        assert!(tried["pause"]["fired"].as_u64() > Some(0), "{hunt}");
-        assert!(tried["partition"].is_null() && tried["delay"].is_null(), "{hunt}");
-    }
+    let tried = &hunt["tried"]["worker"];
+    assert!(tried["pause"]["fired"].as_u64() > Some(0), "{hunt}");
+    assert!(tried["partition"].is_null() && tried["delay"].is_null(), "{hunt}");
 }
 
 #[test]

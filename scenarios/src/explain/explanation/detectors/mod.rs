@@ -1,10 +1,10 @@
 //! The detectors: functions from a case to the candidates for its story. They make no trial and no text.
 
-pub mod exchanges;
-pub mod faults;
-pub mod lost_changes;
-pub mod outages;
-pub mod races;
-pub mod reports;
-pub mod safety;
-pub mod values;
+pub(crate) mod exchanges;
+pub(crate) mod faults;
+pub(crate) mod lost_changes;
+pub(crate) mod outages;
+pub(crate) mod races;
+pub(crate) mod reports;
+pub(crate) mod safety;
+pub(crate) mod values;

@@ -3,11 +3,11 @@
 //! Their cause is seldom a single event. It is something that does not happen or that repeats, so these findings count
 //! events, and compare the failing part of the run with the rest.
 
-pub mod depositions;
-pub mod failures;
-pub mod hot_keys;
-pub mod leadership;
-pub mod replicas;
-pub mod traffic;
-pub mod trends;
-pub mod waits;
+pub(crate) mod depositions;
+pub(crate) mod failures;
+pub(crate) mod hot_keys;
+pub(crate) mod leadership;
+pub(crate) mod replicas;
+pub(crate) mod traffic;
+pub(crate) mod trends;
+pub(crate) mod waits;

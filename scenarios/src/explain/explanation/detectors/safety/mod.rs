@@ -1,18 +1,18 @@
 //! The detectors of a safety failure: contradictory replies, a violated invariant or a panic. `roles`, `stored` and
 //! `entries` need the model's hooks.
 
-pub mod disturbances;
-pub mod elements;
-pub mod entries;
-pub mod forgetting;
-pub mod handover;
-pub mod messages;
-pub mod missed_write;
-pub mod operations;
-pub mod roles;
-pub mod stored;
-pub mod unsynced;
-pub mod violation;
+pub(crate) mod disturbances;
+pub(crate) mod elements;
+pub(crate) mod entries;
+pub(crate) mod forgetting;
+pub(crate) mod handover;
+pub(crate) mod messages;
+pub(crate) mod missed_write;
+pub(crate) mod operations;
+pub(crate) mod roles;
+pub(crate) mod stored;
+pub(crate) mod unsynced;
+pub(crate) mod violation;
 
 use crate::explain::explanation::index::{Event, Index, Line};
 

@@ -1,8 +1,8 @@
 //! Words the findings on failures of a whole run.
 
-pub mod failures;
-pub mod leadership;
-pub mod replicas;
-pub mod traffic;
-pub mod trends;
-pub mod waits;
+pub(crate) mod failures;
+pub(crate) mod leadership;
+pub(crate) mod replicas;
+pub(crate) mod traffic;
+pub(crate) mod trends;
+pub(crate) mod waits;

@@ -69,17 +69,7 @@ pub fn word(case: &Case<'_>, finding: &Miss<'_>) -> Sentence {
             );
             stale(case, reply, &text, &[acknowledgement])
         }
-        Miss::EarlyRead { read, reply } => {
-            let state = if write.entry.is_ok() {
-                "has no acknowledgement yet"
-            } else {
-                "never gets an acknowledgement"
-            };
-            let value = shown(&read.entry.value().map(ToString::to_string).unwrap_or_default());
-            let mut text = format!("{} already returns {value} to a read at {}", reply.who, at(reply.at));
-            text += &format!(", although the client of {missed} {state}");
-            Sentence::new(Kind::Operation, text, &[reply, write.lines[0]])
-        }
+        Miss::EarlyRead { read, reply } => early_read(run, write, read, reply),
         Miss::Alone { ref trails, has_asked } => alone(run, trails, has_asked),
     }
 }
@@ -109,6 +99,15 @@ fn stale(case: &Case<'_>, reply: &Line, why: &str, lines: &[&Line]) -> Sentence 
         );
     }
     sentence
+}
+
+fn early_read(run: &Index<'_>, write: &Trail<'_>, read: &Trail<'_>, reply: &Line) -> Sentence {
+    let state =
+        if write.entry.is_ok() { "has no acknowledgement yet" } else { "never gets an acknowledgement" };
+    let value = shown(&read.entry.value().map(ToString::to_string).unwrap_or_default());
+    let mut text = format!("{} already returns {value} to a read at {}", reply.who, at(reply.at));
+    text += &format!(", although the client of {} {state}", call(run, write.operation));
+    Sentence::new(Kind::Operation, text, &[reply, write.lines[0]])
 }
 
 fn alone(run: &Index<'_>, trails: &[&Trail<'_>], has_asked: bool) -> Sentence {

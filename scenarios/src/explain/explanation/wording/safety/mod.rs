@@ -1,8 +1,8 @@
 //! Words the findings on contradictory replies, violated invariants and panics.
 
-pub mod crashes;
-pub mod elements;
-pub mod misses;
-pub mod order;
-pub mod roles;
-pub mod states;
+pub(crate) mod crashes;
+pub(crate) mod elements;
+pub(crate) mod misses;
+pub(crate) mod order;
+pub(crate) mod roles;
+pub(crate) mod states;

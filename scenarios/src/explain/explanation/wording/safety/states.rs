@@ -65,16 +65,7 @@ pub fn word(case: &Case<'_>, finding: &State<'_>) -> Sentence {
                 &format!(". Yet at {}, {voter}: {}{}", at(line.at), naming(run, &vote.after), on(run, line));
             sentence(text, &[line])
         }
-        State::UnearnedAnswer { entry, question, answer } => {
-            let mut text =
-                format!("{} stores {}, which {} lacks", answer.who, naming(run, &entry.after), answer.peer);
-            text += &format!(
-                ". Yet at {}, it sends {answer} to {} in answer to {question}",
-                at(answer.at),
-                answer.peer
-            );
-            sentence(text, &[answer, question])
-        }
+        State::UnearnedAnswer { entry, question, answer } => unearned_answer(run, entry, question, answer),
         State::Disagreement { line, ref views } => {
             let parts =
                 Vec::from_iter(views.iter().map(|(view, nodes)| format!("{view} for {}", names(nodes))));
@@ -119,6 +110,13 @@ fn label(field: &Field) -> String {
 
 fn epoch_word(run: &Index<'_>) -> &'static str {
     Roles::of(run.record).epoch().word()
+}
+
+fn unearned_answer(run: &Index<'_>, entry: &StateChange, question: &Line, answer: &Line) -> Sentence {
+    let (voter, candidate) = (&answer.who, &answer.peer);
+    let mut text = format!("{voter} stores {}, which {candidate} lacks", naming(run, &entry.after));
+    text += &format!(". Yet at {}, it sends {answer} to {candidate} in answer to {question}", at(answer.at));
+    Sentence::new(Kind::State, text, &[answer, question])
 }
 
 fn commit(

@@ -1,4 +1,4 @@
 //! Words the findings on the value of one operation.
 
-pub mod lost;
-pub mod repeated;
+pub(crate) mod lost;
+pub(crate) mod repeated;
