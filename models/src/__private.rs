@@ -54,7 +54,7 @@ pub use crate::stores::primary_backup::{Commit, Member};
 pub use crate::interface::capabilities::{
     Capabilities, ClientRules, FaultWarnings, LiveNodes, Probes, ReadinessProbe, TotalsProbe,
 };
-pub use crate::interface::exchanges::{Exchanges, Turn, Wait};
+pub use crate::interface::exchanges::{Exchanges, Logged, Turn, Wait};
 
 pub mod compat {
     pub use crate::compat::hooks::{check_clients, fault_warning};

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use checks::__private::SERVER_MESSAGES;
 use models::__private::{
-    Capabilities, ClientRules, Exchanges, External, FaultWarnings, LiveNodes, Probes, ReadinessProbe,
+    Capabilities, ClientRules, Exchanges, External, FaultWarnings, LiveNodes, Logged, Probes, ReadinessProbe,
     TotalsProbe, Turn,
 };
 use models::{Cluster, Delays, Knob, Model, NodeState, StateView};
@@ -18,11 +18,11 @@ use sim_core::{
 
 use crate::config::Program;
 use crate::diagnosis::BUGS;
-use crate::host::Timer;
+use crate::host::{NOTE, Timer};
 use crate::message::{Envelope, Message, type_of};
 use crate::node::ProgramNode;
 use crate::session::Session;
-use crate::state::{Breach, Reports};
+use crate::state::{Breach, MARKER, Reports};
 use crate::workload::generator::Generator;
 use crate::{consent, fault_names, sources};
 
@@ -132,6 +132,14 @@ impl Exchanges for Program {
 
     fn is_input(&self, timer: &AnyTimer) -> bool {
         timer.get() == Some(&Timer::Input)
+    }
+
+    fn logged<'t>(&self, line: &'t str) -> Logged<'t> {
+        match line.strip_prefix(NOTE) {
+            Some(note) => Logged::Note(note),
+            None if line.contains(MARKER) => Logged::State,
+            None => Logged::Own,
+        }
     }
 }
 

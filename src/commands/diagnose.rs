@@ -23,7 +23,7 @@ use crate::terminal;
 use crate::terminal::screen::Screen;
 use crate::terminal::story::{self, seconds};
 
-/// A story with fewer findings also has the check's witness, and leads to the trace.
+/// A story with fewer findings leads to the trace.
 const FINDINGS_MIN: usize = 3;
 
 /// Options of `diagnose`.
@@ -74,7 +74,7 @@ pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, CliError> {
     let print = |text: &str| if args.json { Ok(()) } else { terminal::print(text) };
     print(&format!("{}: {}\n", run.failed.name, run.failed.detail))?;
     if args.all {
-        print(&witness(&run.failed))?;
+        print(&story::indented(witness(&run.failed)))?;
     }
     let (check, fingerprint, build) = (Some(run.failed.name.clone()), None, None);
     if let Some(code) =
@@ -93,11 +93,8 @@ pub fn run(args: &DiagnoseArgs) -> Result<ExitCode, CliError> {
     if args.all && !args.json {
         label_messages(&loaded, seed, &mut told.lines);
     }
-    print(&if args.all { story::full_text(&told) } else { story::short_text(&told) })?;
+    print(&if args.all { story::full_text(&told) } else { story::short_text(&told, witness(&run.failed)) })?;
     if told.findings().len() < FINDINGS_MIN {
-        if let Some(witness) = Some(witness(&run.failed)).filter(|text| !args.all && !text.is_empty()) {
-            print(&format!("\nwhat the check saw\n{witness}"))?;
-        }
         let again = command("replay", &args.scenario.scenario, &args.scenario.set, seed);
         let has_start = run.outcome.blamed().is_some() || run.outcome.record.violation.is_some();
         print(&format!("\nevent by event\n  {again}{}\n", if has_start { " --why" } else { "" }))?;
@@ -167,10 +164,9 @@ const MIN_RATE_JUMP: f64 = 0.25;
 /// of the runs still fail.
 const DECISIVE_MAX_RATE: f64 = 0.75;
 
-/// Formats the argument of a failed check.
-fn witness(failed: &CheckResult) -> String {
-    let Verdict::Fail(witness) = &failed.verdict else { return String::new() };
-    witness.story.iter().map(|line| format!("  {line}\n")).collect()
+/// Returns the argument of a failed check.
+fn witness(failed: &CheckResult) -> &[String] {
+    if let Verdict::Fail(witness) = &failed.verdict { &witness.story } else { &[] }
 }
 
 /// Formats the time at which the failure became inevitable, and the nodes, links, clients or faults whose random draws

@@ -4,6 +4,7 @@ use std::cell::Cell;
 use std::fmt::Write as _;
 use std::time::Duration;
 
+use checks::__private::findings::Kind;
 use scenarios::__private::{
     Budget, DecidingStep, Narrative, Outcome, Statement, Trial, TrialResult, ValidScenario, narrate, visible,
 };
@@ -24,6 +25,8 @@ const TRIED_MAX: usize = 6;
 /// the next commands, that is a screen of 40 lines.
 const SCREEN_LINES: usize = 26;
 const SCREEN_COLUMNS: usize = 120;
+/// The most of these lines that a witness may fill.
+const WITNESS_LINES: usize = 10;
 /// The characters before the text of a cause, and of an event.
 const CAUSE_INDENT: usize = 4;
 const EVENT_INDENT: usize = 20;
@@ -55,21 +58,24 @@ pub fn seconds(at: Time) -> String {
     format!("{:.6} s", at.as_secs_f64())
 }
 
-/// Formats the most important causes and events that fit on a screen.
-pub fn short_text(story: &Narrative) -> String {
+/// Formats the most important causes and events that fit on a screen. If the causes only name faults or settings, the
+/// start of the check's `witness` comes before the events.
+pub fn short_text(story: &Narrative, witness: &[String]) -> String {
+    let is_thin = story.causes.iter().all(|cause| matches!(cause.kind, Kind::Fault | Kind::Setting));
+    let mut used = 0;
+    let mut fits = |indent: usize, text: &str, limit: usize| {
+        let lines = (indent + visible(text).chars().count()).div_ceil(SCREEN_COLUMNS);
+        let fits = used == 0 || used + lines <= limit;
+        used += if fits { lines } else { 0 };
+        fits
+    };
+    let quoted = witness.iter().take_while(|line| is_thin && fits(2, line, WITNESS_LINES)).count();
     let causes = story.causes.iter().map(|cause| (cause, CAUSE_INDENT));
     let mut all = Vec::from_iter(causes.chain(story.events.iter().map(|event| (event, EVENT_INDENT))));
     all.sort_by_key(|(statement, _)| statement.place);
-    let mut used = 0;
-    let mut shown = Vec::new();
-    for (statement, indent) in all {
-        let lines = (indent + visible(&statement.text).chars().count()).div_ceil(SCREEN_COLUMNS);
-        if shown.is_empty() || used + lines <= SCREEN_LINES {
-            used += lines;
-            shown.push(statement.place);
-        }
-    }
-    let mut text = statements(story, &|statement| shown.contains(&statement.place));
+    all.retain(|(statement, indent)| fits(*indent, &statement.text, SCREEN_LINES) || statement.place == 0);
+    let is_shown = |statement: &Statement| all.iter().any(|(own, _)| own.place == statement.place);
+    let mut text = statements(story, &witness[..quoted], &is_shown);
     if story.is_exhausted {
         _ = writeln!(text, "  {EXHAUSTED}");
     }
@@ -78,12 +84,16 @@ pub fn short_text(story: &Narrative) -> String {
 
 /// Formats all causes and events, the other trials, and the messages as a diagram.
 pub fn full_text(story: &Narrative) -> String {
-    let mut text = statements(story, &|_| true) + &tried(story);
+    let mut text = statements(story, &[], &|_| true) + &tried(story);
     text.extend(diagram(&story.lines).map(|diagram| format!("\nmessages among these steps\n{diagram}")));
     text
 }
 
-fn statements(story: &Narrative, is_shown: &dyn Fn(&Statement) -> bool) -> String {
+pub fn indented(lines: &[String]) -> String {
+    lines.iter().map(|line| format!("  {line}\n")).collect()
+}
+
+fn statements(story: &Narrative, witness: &[String], is_shown: &dyn Fn(&Statement) -> bool) -> String {
     let mut text = String::from("\nwhy it fails\n");
     for cause in story.causes.iter().filter(|cause| is_shown(cause)) {
         _ = writeln!(text, "  - {}", visible(&cause.text));
@@ -92,6 +102,9 @@ fn statements(story: &Narrative, is_shown: &dyn Fn(&Statement) -> bool) -> Strin
         text.push_str("  Squall has found no cause. The rest is what it saw.\n");
     } else if story.findings().iter().all(|finding| finding.trials.is_empty()) {
         text.push_str("  These are observations. No trial has confirmed a cause.\n");
+    }
+    if !witness.is_empty() {
+        _ = write!(text, "\nwhat the check saw\n{}", indented(witness));
     }
     let events = Vec::from_iter(story.events.iter().filter(|event| is_shown(event)));
     let mut table = Table::new(0, &[Right(5), Right(11), Left(0)]);

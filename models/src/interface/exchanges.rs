@@ -19,6 +19,11 @@ pub trait Exchanges {
         false
     }
 
+    /// Says what a line of a node's log is.
+    fn logged<'t>(&self, _line: &'t str) -> Logged<'t> {
+        Logged::Own
+    }
+
     /// Returns the requests in progress at a node, the largest group first.
     fn waits(&self, _node: &AnyNode) -> Vec<Wait> {
         Vec::new()
@@ -30,6 +35,17 @@ pub trait Exchanges {
 pub enum Turn {
     Call(u64),
     Reply { call: u64, is_error: bool },
+}
+
+/// A line of a node's log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Logged<'t> {
+    /// The node's own words.
+    Own,
+    /// A report of its state, which the trace also has as events.
+    State,
+    /// What Squall says about the node.
+    Note(&'t str),
 }
 
 /// Requests at one node that hold the same resources and wait for the same thing.

@@ -12,6 +12,8 @@ use crate::diagnosis::{Diagnosis, shortened};
 use crate::signs::{Sign, is_of_traceback, report_of};
 use crate::state::{self, MARKER};
 
+/// Begins each line that Squall adds to a program's log.
+pub(crate) const NOTE: &str = "squall: ";
 /// Number of last lines that a diagnosis shows, and of lines of a report.
 const LAST_LINES: usize = 12;
 const REPORT_LINES: usize = 40;
@@ -103,7 +105,7 @@ pub(super) fn list_files(folder: &Path, ctx: Ctx<'_, '_>) {
     }));
     files.sort();
     let files = if files.is_empty() { "no file".into() } else { files.join(", ") };
-    ctx.log(format!("squall: its folder has {}", shortened(&files, LINE_MAX)));
+    ctx.log(format!("{NOTE}its folder has {}", shortened(&files, LINE_MAX)));
 }
 
 fn ends_report(line: &str) -> bool {

@@ -21,6 +21,7 @@ use crate::state::{Breach, ReportedState};
 use crate::workload::exchange::{Exchange, Progress};
 use crate::{consent, sources};
 use log::Log;
+pub(crate) use log::NOTE;
 pub use log::{take_lines, take_log_lines};
 pub use setup::SETUP_TIMEOUT;
 use setup::Setup;
@@ -154,9 +155,7 @@ impl Host {
             Progress::Done(reply) => ctx.reply(id, reply),
             Progress::Omitted(field) => {
                 ctx.mark(Sign::IncompleteReply.mark());
-                ctx.log(format!(
-                    "squall: the reply lacks \"{field}\", so the operation's outcome is unknown"
-                ));
+                ctx.log(format!("{NOTE}the reply lacks \"{field}\", so the operation's outcome is unknown"));
                 ctx.reply(id, Reply::Reset);
             }
             Progress::Send(body, exchange) => {
@@ -344,7 +343,7 @@ impl Host {
 /// Marks a reply that does not help its client, and quotes it in the log.
 fn note(sign: Sign, remark: &str, line: &str, ctx: Ctx<'_, '_>) {
     ctx.mark(sign.mark());
-    ctx.log(format!("squall: {remark}: {}", shortened(line.trim(), log::LINE_MAX)));
+    ctx.log(format!("{NOTE}{remark}: {}", shortened(line.trim(), log::LINE_MAX)));
 }
 
 fn clocks(ctx: Ctx<'_, '_>) -> Clocks {

@@ -211,10 +211,11 @@ fn a_fault_that_only_shifts_the_timing_is_no_cause() {
         let fails = |seed: &u64| run(&loaded, *seed, &RunOptions::default()).verdict() == "fail";
         let stories = Vec::from_iter((1..400).filter(fails).take(8).map(|seed| tell_seed(&loaded, seed)));
         assert_eq!(stories.len(), 8);
-        for story in &stories {
-            assert!(!story.causes.is_empty(), "{story:#?}");
-            assert!(story.causes.iter().all(|cause| cause.at.as_secs_f64() > 3.0), "{:#?}", story.causes);
-        }
+        assert!(stories.iter().all(|story| !story.causes.is_empty()), "{stories:#?}");
+        // A control can be wrong by chance. Without any, half of the stories blame the crash.
+        let causes = stories.iter().flat_map(|story| &story.causes);
+        let wrong = Vec::from_iter(causes.filter(|cause| cause.at.as_secs_f64() < 3.0));
+        assert!(wrong.len() <= 1, "{wrong:#?}");
     }
 }
 

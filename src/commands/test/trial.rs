@@ -340,7 +340,7 @@ fn story(loaded: &ValidScenario, outcome: &Outcome) -> String {
     let story = terminal::story::tell(loaded, outcome, failed, Budget::of(&loaded.scenario));
     format!(
         "{}\ndetails      {} --all\nsmaller      {}\nin a browser {}\nin gdb       {}\n",
-        terminal::story::short_text(&story),
+        terminal::story::short_text(&story, &[]),
         next("diagnose"),
         next("shrink"),
         next("play"),

@@ -115,7 +115,7 @@ fn a_seed_repeats_and_a_kill_loses_the_memory() {
     let killed = project.test("--nemesis kill --nemesis-interval 0.3 --rate 20 --seeds 3");
     let text = out(&killed);
     assert_eq!(code(&killed), 1, "{text}");
-    for expected in ["duplicate ID", "messages among these steps", "generate request", "Analysis invalid!"] {
+    for expected in ["duplicate ID", "how it came about", "generate request", "Analysis invalid!"] {
         assert!(text.contains(expected), "{expected}: {text}");
     }
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use checks::__private::findings::Kind;
 use sim_core::__private::TraceLine;
+use sim_core::Time;
 
 use super::candidate::{Candidate, Rank};
 use super::case::Case;
@@ -97,6 +98,11 @@ impl<'a> Story<'a> {
     /// Returns the number of causes of these kinds.
     pub fn count(&self, kinds: &[Kind]) -> usize {
         self.causes().filter(|cause| kinds.contains(&cause.kind)).count()
+    }
+
+    /// Returns the time of the last event that a cause cites.
+    pub fn last_cause(&self) -> Option<Time> {
+        Some(self.case.run.line(*self.cited().last()?)?.at)
     }
 
     /// Returns whether a trial has confirmed a cause.

@@ -88,7 +88,10 @@ impl<'a> Trail<'a> {
         lines.extend(chain.iter().flat_map(|link| run.marks(link).into_iter().chain([*link])));
         lines.sort_by_key(|line| line.id);
         lines.dedup();
-        let effects = descendants(run, request.as_slice(), &|line| line.operation.is_none() || is_own(line));
+        // Another node may pass a request of its own on in the step in which it answers.
+        let is_foreign = |line: &Line| run.passes_on(line) && request.is_some_and(|own| own.who != line.who);
+        let follows = |line: &Line| (line.operation.is_none() || is_own(line)) && !is_foreign(line);
+        let effects = descendants(run, request.as_slice(), &follows);
         Some(Trail {
             operation,
             entry,
@@ -147,6 +150,24 @@ impl<'a> Trail<'a> {
                 && self.reply.is_some_and(|reply| line.who == reply.who && *line < reply)
         };
         first_to_each(self.chain.iter().chain(self.effects.iter().rev()).copied().filter(is_answer))
+    }
+
+    /// Returns the effects at the server that follow from the request alone. If a program acts on several inputs in one
+    /// step, Squall cannot tell which effect is for which.
+    pub fn own_acts(&self, run: &'a Index<'a>) -> Vec<&'a Line> {
+        let mut own: Vec<&Line> = Vec::new();
+        let Some(request) = self.request else { return own };
+        for act in self.effects.iter().copied().filter(|line| line.who == request.who && !line.is_handler()) {
+            let inputs = run.inputs_of(act);
+            let is_own = |input: &&'a Line| {
+                self.effects.contains(input) && run.question(input).is_none_or(|asked| own.contains(&asked))
+            };
+            let is_twin = |other: &Line| other != act && other.hop() == act.hop() && other.peer == act.peer;
+            if inputs.iter().all(is_own) || inputs.contains(&request) && !run.effects(request).any(is_twin) {
+                own.push(act);
+            }
+        }
+        own
     }
 
     /// Returns the messages by which the server passes the operation on: the first to each node, of the kind that it

@@ -40,9 +40,9 @@ pub fn served<'a>(case: &Case<'a>, rank: Rank, trail: &Trail<'a>) -> Option<Cand
     let is_message = |line: &Line| line.is_send() && line.who == request.who && Some(line) != reply;
     let is_silent = sends.is_empty() && !run.between(request, trail.end).iter().any(is_message);
     // The line after a mark belongs to that mark.
-    let is_log =
-        |line: &&Line| line.event == Event::Log && !run.before(line).last().is_some_and(Line::is_mark);
-    let mut logs = Vec::from_iter(own.iter().copied().filter(is_log));
+    let is_log = |line: &&Line| run.is_own_log(line) && !run.before(line).last().is_some_and(Line::is_mark);
+    let acts = if run.has_programs() { trail.own_acts(run) } else { own };
+    let mut logs = Vec::from_iter(acts.into_iter().filter(is_log));
     logs.drain(..logs.len().saturating_sub(LOGS_MAX));
     let answers = trail.answers();
     let turns = by_importance(run, &sends, &answers);
@@ -71,26 +71,33 @@ fn turns<'a>(run: &'a Index<'a>, trail: &Trail<'a>) -> Lines<'a> {
     let is_turn = |line: &&Line| {
         line.is_send() && line.who == request.who && *line > request && Some(*line) != trail.reply
     };
-    // A retry on a timer has no link to the request, but it has the kind of an earlier message.
+    let own = if run.has_programs() {
+        program_turns(run, trail)
+    } else {
+        [&trail.lines[..], &trail.effects].concat()
+    };
+    // A retry on a timer has no link to the request. It has the kind of an earlier message, and a program's has its text.
     let is_retry = |line: &&Line| {
-        run.chain(line).last().is_some_and(|root| root.is_timer())
-            && trail.effects.iter().any(|own| own.hop() == line.hop())
+        let is_alike = |earlier: &&Line| {
+            earlier.hop() == line.hop() && (!run.has_programs() || earlier.text == line.text)
+        };
+        run.chain(line).last().is_some_and(|root| root.is_timer()) && own.iter().any(is_alike)
     };
     let retries = run.between(request, trail.end).iter().filter(is_turn).filter(is_retry);
-    // A request of a program may wait for other work, such as an election. Only the last message of that is its own.
+    let all = own.iter().copied().filter(is_turn).chain(retries);
+    BTreeMap::from_iter(all.map(|line| (line.id, line))).into_values().collect()
+}
+
+fn program_turns<'a>(run: &'a Index<'a>, trail: &Trail<'a>) -> Lines<'a> {
+    // A request may wait for other work, such as an election. Only the last message of that is its own.
     let last_question =
         trail.reply.and_then(|reply| run.question(run.cause(reply).filter(|step| step.is_arrival())?));
     // The step that ends it may end others too, and a relay goes on answering its leader.
     let is_for_another = |line: &Line| {
         run.is_result(line) || run.arrival(line).and_then(|arrival| run.question(arrival)).is_some()
     };
-    let is_own = |line: &&Line| {
-        !run.has_programs()
-            || Some(*line) == last_question
-            || trail.effects.contains(line) && !is_for_another(line)
-    };
-    let all = trail.lines.iter().chain(&trail.effects).copied().filter(is_turn).filter(is_own).chain(retries);
-    BTreeMap::from_iter(all.map(|line| (line.id, line))).into_values().collect()
+    let sends = trail.own_acts(run).into_iter().filter(|line| line.is_send() && !is_for_another(line));
+    sends.chain(last_question).collect()
 }
 
 /// Groups the messages of one kind that leave together for different nodes. Of a long exchange, the last message says
@@ -123,12 +130,13 @@ fn by_importance<'a>(run: &'a Index<'a>, sends: &[&'a Line], answers: &[&Line]) 
     numbered.into_iter().map(|(_, group)| group).collect()
 }
 
-/// How the subject's operations are served. `is_followed` says that the story already follows their element.
-pub fn of_witnesses<'a>(case: &Case<'a>, is_followed: bool) -> Vec<Candidate<'a>> {
+/// How the subject's operations are served. `is_followed` says that the story already follows their element. With a leader,
+/// a lost message is no cause, since a majority suffices.
+pub fn of_witnesses<'a>(case: &Case<'a>, is_followed: bool, has_leader: bool) -> Vec<Candidate<'a>> {
     let subject = case.subject;
     let candidate = |trail: &Trail<'a>| {
         let is_suspect = ignores_error(case.run, trail);
-        let loss = trail.select(Line::is_lost).first().copied();
+        let loss = trail.select(Line::is_lost).first().copied().filter(|_| !has_leader);
         let is_key =
             subject.read.is_none() || [subject.read, subject.missed].contains(&Some(trail.operation));
         let served = served(case, if is_key { Rank::Key } else { Rank::Event }.or_cause(is_suspect), trail)?;
@@ -139,6 +147,28 @@ pub fn of_witnesses<'a>(case: &Case<'a>, is_followed: bool) -> Vec<Candidate<'a>
         .filter(|trail| !is_followed || !trail.answers().is_empty())
         .filter_map(candidate)
         .collect()
+}
+
+/// An update that reaches the deciding node twice. That is the cause if the missed write comes in between.
+pub fn repeated_relay<'a>(case: &Case<'a>, trail: &Trail<'a>) -> Option<Candidate<'a>> {
+    let run = case.run;
+    let relay = trail.relay.filter(|_| !trail.is_read())?;
+    let passed = run.cause(trail.request?)?;
+    let is_same = |line: &&Line| line.is_send() && line.who == passed.who && line.text == passed.text;
+    let sends = run.between(relay.request, relay.reply).iter().filter(is_same);
+    let [first, .., again] = Lines::from_iter(sends.filter(|sent| run.arrival(sent).is_some()))[..] else {
+        return None;
+    };
+    let result = trail.reply?;
+    let is_lost_result =
+        |line: &&Line| line.is_send() && line.text == result.text && run.loss(line).is_some();
+    let loss = run.between(first, again).iter().find(is_lost_result);
+    let is_undone =
+        case.missed().and_then(|write| write.reply).is_some_and(|reply| first < reply && reply < result);
+    let rank =
+        if is_undone && case.subject.origin == Some(trail.operation) { Rank::Origin } else { Rank::Key };
+    let finding = Exchange::RepeatedRelay { operation: trail.operation, first, loss, again };
+    Some(Candidate::new(rank, finding))
 }
 
 /// Returns whether an update succeeds although its last call has failed.

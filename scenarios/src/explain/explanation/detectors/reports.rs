@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use models::__private::Logged;
 use sim_core::{Time, Value};
 
 use crate::explain::explanation::candidate::{Candidate, Rank};
@@ -64,7 +65,7 @@ pub fn inputs<'a>(case: &Case<'a>, node: &Party, lines: &'a [Line]) -> Vec<Candi
 /// operation, and the last line of any other node, such as an autoscaler. Omits a remark that is `cited`.
 pub fn logs<'a>(case: &Case<'a>, trail: &Trail<'a>, cited: &BTreeSet<u64>) -> Vec<Candidate<'a>> {
     let run = case.run;
-    let is_log = |line: &&Line| line.event == Event::Log;
+    let is_log = |line: &&Line| line.event == Event::Log && run.logged(line) != Logged::State;
     let log = |line, handler| Candidate::new(Rank::Key, Report::Log { line, handler });
     let before = run.before(trail.end);
     if !run.has_processes() {

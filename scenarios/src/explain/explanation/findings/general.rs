@@ -50,6 +50,13 @@ pub enum Report<'a> {
     /// The platform's actions of one kind.
     Actions(Lines<'a>),
     Restart(&'a Line),
+    /// The last messages of a program before its crash, and the first after it.
+    Lives {
+        before: Lines<'a>,
+        down: &'a Line,
+        boot: &'a Line,
+        after: Lines<'a>,
+    },
     Panic,
     /// The experiment finds the settings.
     Settings,
@@ -67,6 +74,13 @@ pub enum Exchange<'a> {
     RepeatedCall {
         first: &'a Line,
         answer: &'a Line,
+        again: &'a Line,
+    },
+    /// A node passes one request on twice. `loss` is a result that it has not got in between.
+    RepeatedRelay {
+        operation: usize,
+        first: &'a Line,
+        loss: Option<&'a Line>,
         again: &'a Line,
     },
     /// The successive messages on a link, each with the last that their sender has received since the one before.

@@ -249,6 +249,8 @@ pub struct Takeover<'a> {
     pub triggers: Lines<'a>,
     /// The message that they answer.
     pub asked: Option<&'a Line>,
+    /// The status in which it has sent that, if it has stood for a later epoch since.
+    pub earlier_candidacy: Option<&'a Line>,
     /// Whether it was a candidate, and all such messages since then say the same.
     pub is_tallied: bool,
     pub log: Option<&'a Line>,

@@ -14,6 +14,8 @@ pub struct Habits {
     declared: BTreeSet<&'static str>,
     /// The kinds of message and of answer, where the one is sent back on at least a third of the other.
     pairs: BTreeSet<(&'static str, &'static str)>,
+    /// The kinds of which a node sends one text to several nodes at once, unless it replies to them.
+    broadcasts: BTreeSet<&'static str>,
 }
 
 impl Index<'_> {
@@ -64,6 +66,11 @@ impl Index<'_> {
         self.replies.get(&call.id) == Some(&reply.id)
     }
 
+    /// Returns whether programs send a kind of message to several nodes at once.
+    pub fn is_broadcast(&self, kind: &str) -> bool {
+        self.habits().broadcasts.contains(kind)
+    }
+
     /// Returns whether the trace shows that a call which has arrived gets no reply.
     pub fn is_unanswered(&self, call: &Line) -> bool {
         let Some(arrival) = self.arrival(call).filter(|_| call.is_call() && self.answer(call).is_none())
@@ -96,7 +103,18 @@ impl Index<'_> {
             }
             answers.retain(|(kind, _), count| *count * 3 >= arrivals[kind]);
             let calls = self.replies.keys().filter_map(|id| self.line(*id));
-            Habits { declared: calls.map(|call| call.name).collect(), pairs: answers.into_keys().collect() }
+            let replies = BTreeSet::from_iter(self.replies.values());
+            let sends = Vec::from_iter(
+                self.lines.iter().filter(|line| line.is_send() && !replies.contains(&line.id)),
+            );
+            let is_copy = |pair: &&[&Line]| {
+                pair[0].cause == pair[1].cause && pair[0].peer != pair[1].peer && pair[0].text == pair[1].text
+            };
+            Habits {
+                declared: calls.map(|call| call.name).collect(),
+                pairs: answers.into_keys().collect(),
+                broadcasts: sends.windows(2).filter(is_copy).map(|pair| pair[0].name).collect(),
+            }
         })
     }
 }

@@ -13,6 +13,7 @@ use std::ops::Range;
 use std::rc::Rc;
 
 use checks::__private::select_percentile;
+use models::__private::Logged;
 use sim_core::__private::{FxIndexMap, ProcessEvent, Record, Status, TaskEvent, TaskName, TraceLine};
 use sim_core::{SimDuration, Terminology, Time, Value};
 
@@ -242,6 +243,17 @@ impl Index<'_> {
     pub fn heard_by<'a>(&self, node: &Party, lines: &'a [Line]) -> Parties<'a> {
         let arrivals = lines.iter().filter(|line| line.who.id == node.id && line.is_arrival());
         arrivals.filter(|line| self.cause(line) >= lines.first()).map(|line| &*line.peer).collect()
+    }
+
+    /// Says what a line of a log is.
+    pub fn logged<'a>(&self, log: &'a Line) -> Logged<'a> {
+        let exchanges = self.scenario.model.get().capabilities().exchanges;
+        exchanges.map_or(Logged::Own, |model| model.logged(&log.text))
+    }
+
+    /// Returns whether a node logs words of its own at a line.
+    pub fn is_own_log(&self, line: &Line) -> bool {
+        line.event == Event::Log && self.logged(line) == Logged::Own
     }
 
     /// Returns whether a line is a mark, and neither a step of an election nor an action of the platform.

@@ -64,7 +64,8 @@ impl Index<'_> {
         own: Service<'a>,
         passes_on: &dyn Fn(&Line) -> bool,
     ) -> Option<Service<'a>> {
-        let is_result = |input: &&Line| input.is_arrival() && self.question(input).is_none_or(passes_on);
+        let is_result =
+            |input: &&Line| self.may_be_result(input) && self.question(input).is_none_or(passes_on);
         self.inputs_of(own.reply).into_iter().filter(is_result).find_map(|back| {
             let reply = self.cause(back)?;
             let is_request = |line: &&Line| {
@@ -81,16 +82,18 @@ impl Index<'_> {
                     .max()
             };
             let request = self.between(own.request, reply).iter().filter(is_request).max_by_key(shared)?;
-            // A copy or a heartbeat of the leader may cause a reply too, but that goes to several nodes.
-            let mut siblings = self.effects(self.cause(reply)?);
-            let is_broadcast = siblings.any(|other| {
-                other.is_send()
-                    && other.name == back.name
-                    && other.peer != reply.peer
-                    && other.text == reply.text
-            });
-            (!is_broadcast).then_some(Service { request, reply })
+            Some(Service { request, reply })
         })
+    }
+
+    /// A copy or a decision of the leader may cause a reply too. Then the relay has worked out the result itself.
+    fn may_be_result(&self, input: &Line) -> bool {
+        input.is_arrival() && !self.is_broadcast(input.name)
+    }
+
+    /// Returns whether a node passes a client's request on here.
+    pub fn passes_on(&self, line: &Line) -> bool {
+        line.is_send() && self.relays().requests.contains(line.name)
     }
 
     /// Returns whether a message brings a result to the node that has passed a request on.
@@ -145,7 +148,8 @@ impl Index<'_> {
             return Some(Service { request: arrival, reply });
         }
         let inputs = self.inputs_of(reply);
-        let back = inputs.into_iter().rfind(|input| input.is_arrival() && input.peer == arrival.who)?;
+        let back =
+            inputs.into_iter().rfind(|input| self.may_be_result(input) && input.peer == arrival.who)?;
         Some(Service { request: arrival, reply: self.cause(back).filter(|sent| *sent > arrival)? })
     }
 }

@@ -6,11 +6,12 @@ mod safety;
 mod values;
 
 use checks::__private::findings::Kind;
+use sim_core::Time;
 
 use super::candidate::{Candidate, Rank};
-use super::case::Case;
+use super::case::{Case, Outage};
 use super::detectors::outages::waits;
-use super::detectors::safety::violation;
+use super::detectors::safety::{forgetting, violation};
 use super::detectors::{faults, lost_changes, races};
 use super::findings::Report;
 use super::index::Line;
@@ -21,6 +22,8 @@ use super::trials::Experiment;
 /// Maximum number of injections to test for themselves, and of those in a story.
 const TESTED_MAX: usize = 14;
 const TOLD_MAX: usize = 3;
+/// Maximum number of restarts whose messages a story quotes.
+const RESTARTS_MAX: usize = 2;
 
 pub fn follow<'a>(case: &Case<'a>, story: &mut Story<'a>) {
     if case.run.lines.is_empty() {
@@ -41,6 +44,7 @@ pub fn follow<'a>(case: &Case<'a>, story: &mut Story<'a>) {
         Symptom::Metric(sample) => outages::metric(case, story, sample.as_ref()),
     }
     other_faults(case, story);
+    restarts(case, story);
     tasks(case, story);
     actions(case, story, Rank::Event, case.past());
     settings(case, story);
@@ -80,7 +84,9 @@ fn other_faults<'a>(case: &Case<'a>, story: &mut Story<'a>) {
         return;
     }
     // No trial has confirmed these. The faults of an outage are part of it in any case.
-    let possible = suspects.iter().filter(|suspect| suspect.is_first).filter_map(|suspect| {
+    let last_cause = story.last_cause().filter(|_| !is_aggregate).unwrap_or(Time::NEVER);
+    suspects.retain(|suspect| suspect.is_first && case.record.faults[suspect.injection].at <= last_cause);
+    let possible = suspects.iter().filter_map(|suspect| {
         if is_aggregate {
             return faults::fault(case, Rank::Key, suspect.injection);
         }
@@ -90,6 +96,20 @@ fn other_faults<'a>(case: &Case<'a>, story: &mut Story<'a>) {
         )
     });
     story.take(TOLD_MAX, possible);
+}
+
+/// If the failure needs the crash of a program, and no finding says why, shows what it says before and after.
+fn restarts<'a>(case: &Case<'a>, story: &mut Story<'a>) {
+    if case.run.has_programs() && case.subject.is_safety() && !story.has(&[Kind::ForgottenState]) {
+        let cited = story.cited();
+        let is_needed =
+            |crash: &Outage<'_>| case.run.id_of(crash.injection).is_some_and(|id| cited.contains(&id));
+        let crashes = case.crashes().into_iter().filter(is_needed);
+        story.take(
+            RESTARTS_MAX,
+            crashes.filter_map(|crash| forgetting::last_and_first_words(case, crash.down)),
+        );
+    }
 }
 
 fn tasks<'a>(case: &Case<'a>, story: &mut Story<'a>) {

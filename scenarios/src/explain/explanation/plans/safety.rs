@@ -98,9 +98,11 @@ fn missed<'a>(case: &Case<'a>, story: &mut Story<'a>, replication: Option<&Repli
 
 /// Adds the changes of leader among replicated programs. Returns whether there are any.
 fn takeovers<'a>(case: &Case<'a>, story: &mut Story<'a>, replication: &Replication<'a>) -> bool {
-    if story.has(&[Kind::MissedWrite]) {
-        story.consider(handover::new_server(case, replication));
-    }
+    story.consider(handover::new_server(
+        case,
+        Rank::Key.or_cause(story.has(&[Kind::MissedWrite])),
+        replication,
+    ));
     story.consider(handover::takeovers_around(case, replication, &story.lines_of(Kind::Role)));
     replication.has_takeovers()
 }
@@ -114,7 +116,8 @@ fn calls<'a>(case: &Case<'a>, story: &mut Story<'a>, has_leader: bool) {
     let remark = exchanges::remark(case, case.witnesses);
     let is_explained = remark.as_ref().is_some_and(|(rank, _)| rank.is_cause());
     story.consider(remark.map(|(rank, finding)| Candidate::new(rank, finding)));
-    story.consider(exchanges::of_witnesses(case, is_followed));
+    story.choose(case.witnesses.iter().filter_map(|trail| exchanges::repeated_relay(case, trail)));
+    story.consider(exchanges::of_witnesses(case, is_followed, has_leader));
     story.consider(reports::logs(case, last, &story.cited()));
     if !is_explained && !has_leader && (has_asked || !is_followed) {
         story.consider(exchanges::other_updates(case));

@@ -13,6 +13,7 @@ use super::runner::Runner;
 use crate::explain::explanation::index::Party;
 use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;
+use crate::format::warnings;
 use crate::syntax::{Document, Kind, Node};
 
 /// The factor by which a trial raises or lowers a number.
@@ -53,6 +54,10 @@ impl SettingEdit {
         let mut text = base.to_brief_text();
         text.replace_range(self.range.clone(), &self.text);
         let changed = ValidScenario::parse("a trial", &text, &[]).ok()?;
+        // A new warning means that the change does more than it says, such as ending the sharing of a policy.
+        if changed.warnings.len() > warnings::of(base).len() {
+            return None;
+        }
         Some(Scenario { model: changed.scenario.model, ..base.clone() })
     }
 

@@ -31,6 +31,17 @@ pub fn word(case: &Case<'_>, finding: &Exchange<'_>) -> Sentence {
                 &format!(". {} receives {again} from {} at {} again", again.who, again.peer, at(again.at));
             Sentence::new(Kind::Retry, text, &[first, answer, again])
         }
+        Exchange::RepeatedRelay { operation, first, loss, again } => {
+            let mut text = format!("For {}, {} sends {first}", call(run, *operation), first.who);
+            text += &format!(" to {} at {}, and the same again", first.peer, at(first.at));
+            text += &format!(" to {} at {}. Both arrive", again.peer, at(again.at));
+            let mut sentence = Sentence::new(Kind::Retry, text, &[first, again]);
+            if let Some(sent) = loss {
+                let sending = format!("{} sends {sent} to {} at {}", sent.who, sent.peer, at(sent.at));
+                sentence.add(format!(". In between, {sending}{}", if_lost(run, sent)), &[sent]);
+            }
+            sentence
+        }
         Exchange::Gossip { first, later } => {
             let text = format!("{} sends {first} to {}", first.who, first.peer);
             let mut sentence = Sentence::new(Kind::Message, text, &[first]);

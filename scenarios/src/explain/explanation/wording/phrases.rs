@@ -63,9 +63,19 @@ pub fn quoted(text: &str) -> String {
     format!("\"{}\"", shown(text))
 }
 
+/// Quotes what Squall itself has put into a node's log.
+pub fn noted(note: &str) -> String {
+    format!("Squall notes \"{}\"", shortened(&visible(note), LOG_MAX))
+}
+
 /// Joins names as `n1, n2 and n4`.
 pub fn names(all: impl IntoIterator<Item = impl Display>) -> String {
     findings::names(&Vec::from_iter(all))
+}
+
+/// Returns `n1`, or `one of n1 and n2`.
+pub fn any_of(nodes: &Parties<'_>) -> String {
+    if nodes.len() == 1 { names(nodes) } else { format!("one of {}", names(nodes)) }
 }
 
 /// Quotes the distinct names of marks or messages.
@@ -158,7 +168,7 @@ pub fn replies(run: &Index<'_>, reply: &Line) -> String {
 pub fn on(run: &Index<'_>, handler: &Line) -> String {
     match handler.event {
         Event::Message { .. } => format!(" on {handler} from {}{}", handler.peer, oddity(run, handler)),
-        Event::Timer { .. } if handler.text.is_empty() => " on a timer".into(),
+        Event::Timer { .. } if handler.text.is_empty() || run.has_programs() => " on a timer".into(),
         Event::Timer { .. } => format!(" on its timer {handler}"),
         Event::Request { .. } => format!(" on a request of {}", handler.peer),
         Event::Boot if handler.at == Time::ZERO => " at its start".into(),

@@ -1,10 +1,12 @@
 //! Words single events, and series of equal ones.
 
 use checks::__private::findings::{self, Kind};
+use models::__private::Logged;
 
 use super::Sentence;
 use super::phrases::{
-    at, call, counted, during, gap, glossed, if_lost, names, on, outcome, replies, they, titled, trigger,
+    at, call, counted, during, gap, glossed, goes_down, if_lost, names, noted, on, outcome, replies, they,
+    titled, trigger,
 };
 use crate::explain::explanation::case::Case;
 use crate::explain::explanation::findings::Report;
@@ -54,15 +56,26 @@ pub fn word(case: &Case<'_>, finding: &Report<'_>) -> Sentence {
         Report::Handler(step) => message(format!("{} acts{}", step.who, on(run, step)), step),
         Report::Receipt(line) => message(format!("{} receives {line} from {}", line.who, line.peer), line),
         Report::Log { line, handler } => {
-            let input = handler.map(|handler| on(run, handler)).unwrap_or_default();
-            Sentence::new(Kind::Mark, format!("{} logs {line}{input}", line.who), &[line])
-                .citing(handler.as_slice())
+            let text = match (run.logged(line), handler) {
+                (Logged::Note(note), Some(_)) => format!("{} restarts, and {}", line.who, noted(note)),
+                _ => format!(
+                    "{} logs {line}{}",
+                    line.who,
+                    handler.map(|step| on(run, step)).unwrap_or_default()
+                ),
+            };
+            Sentence::new(Kind::Mark, text, &[line]).citing(handler.as_slice())
         }
         Report::Traceback { mark, last } => {
-            Sentence::new(Kind::Mark, format!("{} reports {mark}, and logs {last}", mark.who), &[mark, last])
+            let words = match run.logged(last) {
+                Logged::Note(note) => noted(note),
+                _ => format!("logs {last}"),
+            };
+            Sentence::new(Kind::Mark, format!("{} reports {mark}, and {words}", mark.who), &[mark, last])
         }
         Report::Actions(group) => actions(run, group),
         Report::Restart(boot) => Sentence::new(Kind::Heal, format!("{} restarts", boot.who), &[boot]),
+        Report::Lives { before, down, boot, after } => lives(case, before, down, boot, after),
         Report::Panic => {
             let violation = run.record.violation.as_ref().expect("a panic is a violation");
             let text = format!("{} panics: {}", run.record.name_of(violation.node), violation.detail);
@@ -124,6 +137,14 @@ fn sends(run: &Index<'_>, group: &[&Line]) -> Sentence {
         sentence.add(format!(". {sending} to {}, until {}", names(peers(more)), at(last.at)), more);
     }
     sentence
+}
+
+fn lives(case: &Case<'_>, before: &[&Line], down: &Line, boot: &Line, after: &[&Line]) -> Sentence {
+    let sending = |sent: &&Line| format!("sends {sent} to {} at {}", sent.peer, at(sent.at));
+    let [last, first] = [before, after].map(|sends| Vec::from_iter(sends.iter().map(sending)).join("; "));
+    let mut text = format!("{} {last}. {}", down.who, goes_down(case, down));
+    text += &format!(", and restarts at {}. It {first}", at(boot.at));
+    Sentence::new(Kind::Message, text, before).citing(&[down, boot]).citing(after)
 }
 
 fn actions(run: &Index<'_>, group: &[&Line]) -> Sentence {

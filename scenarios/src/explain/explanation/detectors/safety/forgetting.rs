@@ -7,9 +7,9 @@ use sim_core::{Peer, Value};
 
 use super::disturbances::damage_before;
 use super::question_of;
-use crate::explain::explanation::candidate::Candidate;
+use crate::explain::explanation::candidate::{Candidate, Rank};
 use crate::explain::explanation::case::{Case, Outage};
-use crate::explain::explanation::findings::{Crash, Sign};
+use crate::explain::explanation::findings::{Crash, Report, Sign};
 use crate::explain::explanation::index::{Event, Index, Line, Lines, grouped, peers};
 use crate::explain::explanation::trail::Trail;
 use crate::explain::explanation::trials::{Crashes, Experiment};
@@ -17,6 +17,8 @@ use crate::explain::explanation::trials::{Crashes, Experiment};
 /// Maximum number of crashes to examine, from the latest, and to test one by one.
 const EXAMINED_MAX: usize = 32;
 const TESTED_MAX: usize = 3;
+/// Maximum number of kinds of message that a story quotes on each side of a crash.
+const KINDS_MAX: usize = 2;
 
 /// The lines of one node before a crash, and from its restart on.
 struct Lives<'a> {
@@ -61,6 +63,20 @@ pub fn forgotten_state<'a>(case: &Case<'a>, told: &[usize]) -> Vec<Candidate<'a>
         });
     }
     found
+}
+
+/// What a program has last said before a crash, and what it says first after it. Each kind of message counts once.
+pub fn last_and_first_words<'a>(case: &Case<'a>, down: &'a Line) -> Option<Candidate<'a>> {
+    let Lives { before, after, .. } = lives(case, down)?;
+    let firsts = |lines: &mut dyn Iterator<Item = &'a Line>| {
+        let sends = Lines::from_iter(lines.filter(|line| line.is_send() && !case.run.passes_on(line)));
+        Lines::from_iter(grouped(&sends, &|sent| sent.name).iter().take(KINDS_MAX).map(|same| same[0]))
+    };
+    let (mut last, first) = (firsts(&mut before.into_iter().rev()), firsts(&mut after.iter().copied()));
+    last.reverse();
+    (!last.is_empty() && !first.is_empty()).then(|| {
+        Candidate::new(Rank::Key, Report::Lives { before: last, down, boot: after[0], after: first })
+    })
 }
 
 fn candidate<'a>(Suspect { outage, boot, sign }: &Suspect<'a>) -> Candidate<'a> {

@@ -38,6 +38,7 @@ struct Standing<'a> {
     last_copy: Option<&'a Line>,
     /// Whether it has sent a copy since it last got one or started.
     leads: bool,
+    /// Whether another node has sent a copy since its takeover.
     has_rival: bool,
     rare_arrivals: Lines<'a>,
 }
@@ -52,12 +53,11 @@ impl<'a> Replication<'a> {
         let is_replica = |node: Peer| (node.index() as u32) < case.record.own_nodes();
         let arrivals = span.iter().rev().filter(|line| line.is_arrival() && line.who == request.who);
         let answers = arrivals.filter(|line| is_replica(line.peer.id));
-        let deciding =
-            write.reply.into_iter().flat_map(|reply| run.inputs_of(reply)).filter(|line| line.is_arrival());
-        let asked = deciding.filter_map(|answer| run.question(answer)).chain(write.onward(run));
-        let kind = asked.into_iter().find(|sent| is_replica(sent.peer.id))?.name;
-        let answers =
-            first_to_each(answers.filter(|line| run.question(line).is_some_and(|sent| sent.name == kind)));
+        let kind = copying_kind(run, write, &is_replica)?;
+        let is_answer = |line: &&Line| run.question(line).is_some_and(|sent| sent.name == kind);
+        let has_copied = write.onward(run).iter().any(|sent| sent.name == kind);
+        let heard = write.answers().into_iter().filter(|line| has_copied && is_replica(line.peer.id));
+        let answers = first_to_each(answers.filter(is_answer).chain(heard));
         Some(Replication { write, request, kind, answers, takeovers: takeovers(case, kind) })
     }
 
@@ -85,10 +85,30 @@ impl<'a> Replication<'a> {
     }
 }
 
+/// Returns the commonest kind among the messages that lead to a write's acknowledgement. One that goes to several nodes
+/// comes first.
+fn copying_kind<'a>(
+    run: &'a Index<'a>,
+    write: &Trail<'a>,
+    is_replica: &dyn Fn(Peer) -> bool,
+) -> Option<&'static str> {
+    let inputs = write.reply.into_iter().flat_map(|reply| run.inputs_of(reply));
+    let deciding = Lines::from_iter(inputs.filter(|line| line.is_arrival()));
+    let asked = deciding.iter().filter_map(|answer| run.question(answer)).chain(write.onward(run));
+    // A follower acknowledges on the word of its leader.
+    let told =
+        deciding.iter().copied().filter(|line| run.is_broadcast(line.name) && run.question(line).is_none());
+    let kinds = asked.chain(told).filter(|line| is_replica(line.peer.id)).map(|line| line.name);
+    let count = |kind: &str| run.lines.iter().filter(|line| line.is_send() && line.name == kind).count();
+    BTreeSet::from_iter(kinds).into_iter().max_by_key(|kind| (run.is_broadcast(kind), count(kind)))
+}
+
 /// The first later leader that has not confirmed the write, and the node that supports both sides.
 pub fn handover<'a>(case: &Case<'a>, replication: &Replication<'a>) -> Option<Candidate<'a>> {
     let run = case.run;
-    let acknowledgement = replication.write.reply?;
+    // Squall does not know who has the write, unless its server has asked them, or nobody.
+    let is_known = !replication.answers.is_empty() || replication.write.is_answered_alone(run);
+    let acknowledgement = replication.write.reply.filter(|_| is_known)?;
     let mut holders = peers(&replication.answers);
     holders.insert(&acknowledgement.who);
     let outsiders =
@@ -140,12 +160,12 @@ pub fn ignored_copy<'a>(case: &Case<'a>, replication: &Replication<'a>) -> Optio
 }
 
 /// The read's server answers soon after it has taken over.
-pub fn new_server<'a>(case: &Case<'a>, replication: &Replication<'a>) -> Option<Candidate<'a>> {
+pub fn new_server<'a>(case: &Case<'a>, rank: Rank, replication: &Replication<'a>) -> Option<Candidate<'a>> {
     let reply = case.read()?.reply?;
     let start =
         replication.last_takeover(reply).map(Takeover::start).filter(|start| *start > replication.request)?;
     (reply.at.since(start.at) < roles::NEW_FOR)
-        .then(|| Candidate::cause(Role::NewServer { start, reply }).decided_in(reply))
+        .then(|| Candidate::new(rank, Role::NewServer { start, reply }).decided_in(reply))
 }
 
 /// How the servers of the read and of the write have taken over, and who has in between. Omits those that are `told`.
@@ -187,10 +207,11 @@ fn takeovers<'a>(case: &Case<'a>, kind: &str) -> Vec<Takeover<'a>> {
         } else if line.is_arrival() && rare.contains(line.name) {
             standing.rare_arrivals.push(line);
         } else if line.is_send() && line.name == kind {
-            if !standing.leads || standing.has_rival {
-                found.extend(takeover(run, standing, line));
-            }
-            *standing = Standing { last_copy: Some(line), leads: true, ..Standing::default() };
+            let new =
+                (!standing.leads || standing.has_rival).then(|| takeover(run, standing, line)).flatten();
+            let has_rival = standing.leads && standing.has_rival && new.is_none();
+            *standing = Standing { last_copy: Some(line), leads: true, has_rival, rare_arrivals: Vec::new() };
+            found.extend(new);
         }
     }
     found
@@ -219,10 +240,9 @@ fn takeover<'a>(run: &'a Index<'a>, standing: &Standing<'a>, begin: &'a Line) ->
         }
     };
     triggers.reverse();
-    let log = triggers
-        .iter()
-        .find_map(|trigger| run.effects(trigger).filter(|line| line.event == Event::Log).last());
-    Some(Takeover { begin, triggers, asked, is_tallied: false, log })
+    let log =
+        triggers.iter().find_map(|trigger| run.effects(trigger).filter(|line| run.is_own_log(line)).last());
+    Some(Takeover { begin, triggers, asked, earlier_candidacy: None, is_tallied: false, log })
 }
 
 /// Returns the kinds of message that arrive seldom, and do not belong to a client's operation.

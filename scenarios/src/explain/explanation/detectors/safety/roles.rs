@@ -66,9 +66,14 @@ pub fn roles<'a>(case: &Case<'a>) -> Vec<Candidate<'a>> {
         begins.sort_by_key(|begin| std::cmp::Reverse(begin.id));
         begins.extend(past().filter(|begin| begin.leads()).take(2));
     }
-    let rank = |position| if position < 2 { Rank::Key } else { Rank::Detail };
-    let elections = begins.into_iter().enumerate();
-    found.extend(elections.map(|(position, begin)| Candidate::new(rank(position), election(run, begin))));
+    for (position, begin) in begins.into_iter().enumerate() {
+        found.push(match election(run, begin) {
+            late @ Role::Takeover(Takeover { earlier_candidacy: Some(_), .. }) => {
+                Candidate::cause(late).decided_in(begin)
+            }
+            other => Candidate::new(if position < 2 { Rank::Key } else { Rank::Detail }, other),
+        });
+    }
     found
 }
 
@@ -148,8 +153,15 @@ fn previous_status<'a>(run: &'a Index<'a>, begin: &Line) -> Option<&'a Line> {
 /// Returns the messages on which a node has taken the role of the status `begin`.
 pub(super) fn takeover<'a>(run: &'a Index<'a>, begin: &'a Line) -> Takeover<'a> {
     let handler = run.cause(begin).filter(|_| run.has_programs());
-    let log = handler.and_then(|handler| run.effects(handler).filter(|line| line.event == Event::Log).last());
-    let mut takeover = Takeover { begin, triggers: Vec::new(), asked: None, is_tallied: false, log };
+    let log = handler.and_then(|handler| run.effects(handler).filter(|line| run.is_own_log(line)).last());
+    let mut takeover = Takeover {
+        begin,
+        triggers: Vec::new(),
+        asked: None,
+        earlier_candidacy: None,
+        is_tallied: false,
+        log,
+    };
     // The packets of a server are no votes.
     let inputs = run.inputs_of(begin).into_iter().filter(|step| step.is_arrival() && !run.has_servers());
     let Some(trigger) = inputs.max_by_key(|step| run.question(step).is_some()) else { return takeover };
@@ -163,5 +175,9 @@ pub(super) fn takeover<'a>(run: &'a Index<'a>, begin: &'a Line) -> Takeover<'a> 
     // Squall knows nothing else of what a program has offered, or of how it reads an answer.
     takeover.triggers = if run.has_programs() { alike } else { alike.into_iter().filter(is_same).collect() };
     takeover.asked = run.question(trigger).filter(|_| run.has_programs() || !was_candidate);
+    let asking = takeover.asked.and_then(|asked| run.status_line(run.cause(asked)?));
+    let epoch = |status: &Line| status.status().map(|status| status.epoch);
+    takeover.earlier_candidacy =
+        asking.filter(|own| own.campaigns() && was_candidate && Some(epoch(own)) < previous.map(epoch));
     takeover
 }

@@ -8,7 +8,7 @@ use crate::explain::explanation::candidate::{Candidate, Rank};
 use crate::explain::explanation::case::Case;
 use crate::explain::explanation::detectors::reports;
 use crate::explain::explanation::findings::Report;
-use crate::explain::explanation::index::{Line, Lines, grouped};
+use crate::explain::explanation::index::{Event, Line, Lines, grouped};
 use crate::explain::explanation::subject::Symptom;
 
 /// Maximum number of handlers in the chain of causes of a violation.
@@ -35,7 +35,11 @@ pub fn last_handlers<'a>(case: &Case<'a>) -> Vec<Candidate<'a>> {
     let sends = handlers.map_while(|handler| run.cause(handler).filter(|sent| sent.is_send()));
     let mut findings = Vec::from_iter(sends.map(Report::Reaction));
     if findings.is_empty() {
-        findings.push(Report::Handler(last));
+        findings.push(if last.event == Event::Boot && last.at > Time::ZERO {
+            Report::Restart(last)
+        } else {
+            Report::Handler(last)
+        });
     }
     let candidate = |finding| Candidate::new(Rank::Event, finding).decided_in(last);
     let mut found = Vec::from_iter(findings.into_iter().map(candidate));

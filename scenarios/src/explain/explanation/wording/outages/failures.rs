@@ -7,7 +7,7 @@ use crate::explain::explanation::findings::{Ending, Failing};
 use crate::explain::explanation::index::{Index, Line, peers, whos};
 use crate::explain::explanation::wording::Sentence;
 use crate::explain::explanation::wording::phrases::{
-    at, because, call, counted, during, gap, glossed, goes_down, kinds, names, share, so_far, they, trigger,
+    any_of, at, because, call, counted, during, gap, glossed, goes_down, kinds, names, share, so_far, trigger,
 };
 use crate::explain::explanation::wording::reports::remark;
 
@@ -20,11 +20,11 @@ pub fn word(case: &Case<'_>, finding: &Failing<'_>) -> Sentence {
             Sentence::new(Kind::Outage, text, &[from, until])
         }
         Failing::AtMarks(ref marks) => {
-            let text = format!("{} {}", they(&whos(marks), "report"), glossed(run, marks));
+            let text = format!("{} reports {}", any_of(&whos(marks)), glossed(run, marks));
             failed(case, marks, &format!("{text}, as at {}{}", at(marks[0].at), trigger(run, marks[0])))
         }
         Failing::AtLosses(ref losses) => {
-            let link = format!("from {} to {}", names(peers(losses)), names(whos(losses)));
+            let link = format!("from {} to {}", any_of(&peers(losses)), any_of(&whos(losses)));
             failed(
                 case,
                 losses,
@@ -85,7 +85,7 @@ fn failed(case: &Case<'_>, points: &[&Line], what: &str) -> Sentence {
 fn at_nodes(case: &Case<'_>, arrivals: &[&Line], ending: Ending<'_>, mark: Option<&Line>) -> Sentence {
     let first = arrivals[0];
     let mut sentence =
-        failed(case, arrivals, &format!("the request reaches {}. In the first, ", names(whos(arrivals))));
+        failed(case, arrivals, &format!("the request reaches {}. In the first, ", any_of(&whos(arrivals))));
     match ending {
         Ending::Answer(answer) => {
             // The trace has the outcome of a process's reply, and not its message.

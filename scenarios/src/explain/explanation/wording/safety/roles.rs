@@ -68,7 +68,7 @@ fn tally(run: &Index<'_>, begin: &Line, votes: &[&Line]) -> String {
 }
 
 fn takeover(run: &Index<'_>, takeover: &Takeover<'_>) -> Sentence {
-    let Takeover { begin, ref triggers, asked, is_tallied, log } = *takeover;
+    let Takeover { begin, ref triggers, asked, earlier_candidacy, is_tallied, log } = *takeover;
     let text = match begin.status() {
         Some(_) if triggers.is_empty() => format!("{} becomes {}", begin.who, role(run, begin)),
         Some(_) => format!("{} becomes {} on {}", begin.who, role(run, begin), from_each(run, triggers)),
@@ -82,6 +82,9 @@ fn takeover(run: &Index<'_>, takeover: &Takeover<'_>) -> Sentence {
         // A program's timer has no name.
         let input = if run.has_processes() { String::new() } else { trigger(run, asked) };
         sentence.add(format!(", after it has sent {asked}{input}"), &[asked]);
+    }
+    if let Some(status) = earlier_candidacy {
+        sentence.add(format!(" as {}", role(run, status)), &[status]);
     }
     if let Some(log) = log {
         sentence.add(format!(". It logs {log}"), &[log]);

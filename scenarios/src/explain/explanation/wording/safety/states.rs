@@ -159,6 +159,13 @@ fn changes(run: &Index<'_>, group: &[&StateChange], has_trigger: bool) -> Senten
         format!("{} without {}", they(&nodes, "restart"), naming(run, before))
     } else if is_deleted {
         format!("{} {}", they(&nodes, if is_entry { "discard" } else { "delete" }), naming(run, before))
+    } else if is_entry && is_replaced && change.is_boot {
+        format!(
+            "{} with {} in place of {}",
+            they(&nodes, "restart"),
+            content(run, after),
+            naming(run, before)
+        )
     } else if is_entry && is_replaced {
         format!("{} {} with {}", they(&nodes, "overwrite"), naming(run, before), content(run, after))
     } else if is_entry {
@@ -172,7 +179,10 @@ fn changes(run: &Index<'_>, group: &[&StateChange], has_trigger: bool) -> Senten
     let input =
         |line: &Line| if is_entry && !change.is_loss() { on_labelled(run, line) } else { on(run, line) };
     let reason = input(lines[0]);
-    if has_trigger && !(is_deleted && change.is_boot) && together.iter().all(|line| input(line) == reason) {
+    if has_trigger
+        && !(change.is_boot && (is_deleted || is_entry && is_replaced))
+        && together.iter().all(|line| input(line) == reason)
+    {
         text += &reason;
     }
     if !later.is_empty() {

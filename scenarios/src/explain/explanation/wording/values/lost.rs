@@ -54,7 +54,9 @@ pub fn word(case: &Case<'_>, finding: &Lost<'_>) -> Sentence {
         Lost::LastHolder { operation, arrival } => {
             let answer = run.cause(arrival).and_then(|sent| run.answer(sent));
             let acts = reporting(run, arrival)
-                + &answer.map(|answer| format!(" answers {answer},")).unwrap_or_default();
+                + &answer
+                    .map(|answer| format!(" answers {answer} at {},", at(answer.at)))
+                    .unwrap_or_default();
             let and = if acts.is_empty() { "" } else { " and" };
             let mut text = format!("{} is the last node to receive {}", arrival.who, item(run, operation));
             text += &format!(": it{acts}{and} passes it to no node{}", so_far(run));
