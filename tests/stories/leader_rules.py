@@ -4,6 +4,7 @@ import re
 
 from claims import Claim, Rules
 from events import Events, names
+from node_rules import is_role
 
 
 def senders(part: str) -> set[str]:
@@ -15,16 +16,21 @@ def arrive(c: Claim, text: str, peers: str) -> bool:
     return set(names(peers)) <= c.cited.of("message", "", peers, text).peers()
 
 
+def copier(c: Claim) -> str:
+    """Returns the node that has copied a write to the others."""
+    return [*re.findall(r"after (\S+) has received", c.text), c.first.who][0]
+
+
 def are_disjoint(c: Claim) -> bool:
     """No node that has answered the write's server for the write supports the new leader."""
-    write, takeover = c.text.split(". ")[:2]
-    holders = {c.first.who} | senders(write)
+    write, *_, takeover = c.text.split(". No node is in both")[0].split(". ")
+    holders = {copier(c)} | senders(write)
     return not holders & ({names(takeover)[0]} | senders(takeover))
 
 
 def is_ordered(c: Claim, order: str, at: str, node: str, text: str, leader: str) -> bool:
     sent = c.cited.of("send", node, leader, text, at)[-1]
-    is_holder = node == c.first.who or node in c.cited.of("message", c.first.who).peers()
+    is_holder = node == copier(c) or node in c.cited.of("message", copier(c)).peers()
     return is_holder and (sent.id < c.first.id) == (order == "Before that")
 
 
@@ -45,6 +51,28 @@ def is_relayed(c: Claim, server: str, call: str, relay: str, kind: str) -> bool:
     return server != relay and bool(c.cited.of("message", server, "", f"{kind}…").between(request.id))
 
 
+def is_repeated(c: Claim, node: str, text: str, first: str, at: str, other: str, second: str, again: str) -> bool:
+    early, late = c.cited.of("send", node, first, text, at)[0], c.cited.of("send", node, second, other, again)[-1]
+    is_pair = early.id < late.id and (early.text == late.text) == (not other)
+    return is_pair and all(c.run.fates([sent]).of("message") for sent in (early, late))
+
+
+def follows_pass(c: Claim, which: str, node: str, text: str) -> bool:
+    arrival = c.run.fates([c.cited[["first", "second"].index(which)]]).of("message", node)[0]
+    return bool(c.cited.of("send", node, "", text).between(arrival.id))
+
+
+def precedes_write(c: Claim, node: str, text: str, at: str) -> bool:
+    return any(
+        c.cited.of("send", node, "", text, at)[0].id < e.id < c.first.id for e in c.all("invoke", text=c.quotes[0])
+    )
+
+
+def asked_as(c: Claim, text: str, role: str) -> bool:
+    asked = c.cited.of("send", c.first.who, "", text)[0]
+    return is_role(role, c.all("status", asked.who).between(0, asked.id)[-1].text)
+
+
 def has_calls(c: Claim, node: str, total: str, parts: str) -> bool:
     """The calls that have left for the node by then, less its answers, are at least those that it has to answer."""
     counts = {listed: int(count.replace(",", "")) for count, listed in re.findall(r"([\d,]+) from ([^;]+)", parts)}
@@ -58,7 +86,7 @@ def has_calls(c: Claim, node: str, total: str, parts: str) -> bool:
 
 
 RULES: Rules = {
-    r"(?:, after|, and|receives| after) <q> from <ns>(?! at )": lambda c, q, n: (
+    r"(?:, after|, and|has received| after) <q> from <ns>(?! at )": lambda c, q, n: (
         arrive(c, q, n) if c.kind in ("election", "role") else None
     ),
     "No node is in both groups": are_disjoint,
@@ -68,5 +96,10 @@ RULES: Rules = {
     "From <t> on, it sends <q>": lambda c, t, q: c.cited.of("send", c.first.who, "", f"{q} …", t),
     "No <q> sent since that write has reached <n> by then": has_not_reached,
     "<n>(?:, as [^,]*,)? gets <q> through <n> as <q>": is_relayed,
+    "<n> sends <q> to <n> at <t>, and (?:the same again|<q>) to <n> at <t>. Both arrive": is_repeated,
+    "On the (first|second), <n> sends <q>": follows_pass,
+    r"<n> had sent <q> to \S+ at <t>, before that write began": precedes_write,
+    "after it has sent <q> as <role>": asked_as,
+    "Squall notes <q>": lambda c, q: c.of("log", text=f"squall: {q}"),
     "<n> has <i> calls? to answer: (.*)": has_calls,
 }

@@ -215,6 +215,12 @@ def trigger(c: Claim, text: str, peers: str, note: str) -> bool:
     return bool(sent) and set(names(peers)) <= found.peers()
 
 
+def cut_off(c: Claim, senders: str, node: str, until: str, at: str, why: str) -> bool:
+    request = c.cited.of("request")[0]
+    arrivals = c.all("message", node, senders).inside("", until)
+    return bool(lost(c.cited.of("drop", at=at), why)) and not any(e.cause > request.id for e in arrivals)
+
+
 RULES: Rules = {
     "(?:<n> )?(?:sends|had sent) <v> to <ns>(?: at <t>)?(?:, and it is lost: <why>)?": sends,
     "and it is lost: <why>": lambda c, why: lost(c.near, why),
@@ -222,7 +228,7 @@ RULES: Rules = {
     "<q> to <n>, which never replies": lambda c, q, n: (
         None if (a := answers(c, c.of("send", "", n, q)[0])) is None else not a
     ),
-    r"<ns> sends? <i> more( in vain)? to <ns>, until <t>": lambda c, a, i, vain, b, t: (
+    r"<ns> sends? <i> more( in vain)? to <ns>(?:, until| at) <t>": lambda c, a, i, vain, b, t: (
         (more := further(c).of("send", a, b)).of(at=t)
         and (len(more) == number(i) or 30 < len(more) < number(i))
         and not (vain and c.run.fates(more).of("message"))
@@ -231,7 +237,9 @@ RULES: Rules = {
     "(?:<n> )?replies <q> to <n>(?: at <t>)?": lambda c, a, q, b, t: c.of(SENT, a, b, q, t),
     "<n> receives <q> from <n>$": lambda c, a, q, b: c.of(ARRIVAL, a, b, q),
     "<n> receives <v>(?: in <q>)?(?: from <n>)? at <t>": lambda c, a, v, q, b, t: c.of(ARRIVAL, a, b, q, t),
-    "<n> (?:gets|accepts) (?:<q>|it|the retry)(?! through)(?: at <t>)?": lambda c, n, q, t: c.of("request", n, "", q, t),
+    "<n> (?:gets|accepts) (?:<q>|it|the retry)(?! through)(?: at <t>)?": lambda c, n, q, t: c.of(
+        "request", n, "", q, t
+    ),
     r"\bon <q> from <ns>(?: \((a duplicate|overtaken[a-z ]*|sent at \S+ s)\))?": trigger,
     "on (?:a timer|its timer <q>)": lambda c, q: c.of("timer", text=q),
     "on a request of <n>": lambda c, n: c.of("request", peer=n),
@@ -268,12 +276,9 @@ RULES: Rules = {
     "(?:which arrives only|It arrives) at <t>": lambda c, t: c.of("message", at=t),
     "^The failure depends on these settings$": lambda c: c.trials,
     "^<n> answers <q> at <t>": lambda c, n, q, t: Events([c.first]).of("reply send", n, at=t),
-    "until <t>, <q> goes (from .*)": goes_only,
+    "[Ee]very <q> before <t> goes (from .*)": lambda c, q, t, links: goes_only(c, t, q, links),
     "Before <v> has arrived, it sends <v> at <t>, which arrives first": overtakes,
-    "No later message from <ns> reaches <n> before it answers the read at <t>: <why>": lambda c, a, b, t, why: (
-        lost(c.cited, why)
-        and not any(e.cause > c.cited.of("request")[0].id for e in c.all("message", b, a).inside("", t))
-    ),
+    "No later message from <ns> reaches <n> before it answers the read at <t>. One is lost at <t>: <why>": cut_off,
     "<n> gets <i> later messages? from <n>, such as .*, but none has <v>": lambda c, b, i, a, v: (
         len(later := c.all("message", b, a).between(c.first.id, c.run.fates(c.cited[-1:])[0].id + 1)) > 0
         and not later.having(v)

@@ -1,6 +1,7 @@
 """A small store. The argument chooses its bug.
 
 - `cache`: the nodes pass each request to n2, where no write clears the cache. The result has no `in_reply_to`.
+- `resend`: the same without a cache, but a node passes a request on again after a second without a result.
 - `replica`: n0 saves each write and copies it to n1, which saves nothing.
 - `dice`: a node drops some writes at random.
 """
@@ -8,13 +9,20 @@
 import json
 import random
 import sys
+import threading
 from pathlib import Path
 from typing import Any
 
 Body = dict[str, Any]
 FILE = Path("store")
+INIT = json.loads(input())
 store: dict[str, int] = json.loads(FILE.read_text()) if FILE.exists() else {}
 cache: dict[str, int | None] = {}
+timers: dict[str, threading.Timer] = {}
+
+
+def send(receiver: str, body: Body) -> None:
+    print(json.dumps({"src": INIT["dest"], "dest": receiver, "body": body}), flush=True)
 
 
 def with_cache(sender: str, body: Body) -> tuple[str, Body]:
@@ -31,6 +39,17 @@ def with_cache(sender: str, body: Body) -> tuple[str, Body]:
         print("cache hit" if key in cache else "cache miss", file=sys.stderr)
         answer["value"] = cache.setdefault(key, store.get(key))
     return sender, {"type": "result", "client": body["client"], "answer": answer}
+
+
+def with_resend(sender: str, body: Body) -> tuple[str, Body]:
+    cache.clear()
+    receiver, answer = with_cache(sender, body)
+    if answer["type"] == "forward":
+        timers[sender] = threading.Timer(1, send, [receiver, answer])
+        timers[sender].start()
+    elif body["type"] == "result":
+        timers[receiver].cancel()
+    return receiver, answer
 
 
 def with_replica(sender: str, body: Body) -> tuple[str, Body]:
@@ -56,14 +75,10 @@ def with_dice(sender: str, body: Body) -> tuple[str, Body]:
 
 
 def main() -> None:
-    handle = {"cache": with_cache, "replica": with_replica, "dice": with_dice}[sys.argv[1]]
-    for line in sys.stdin:
-        message = json.loads(line)
-        if message["body"]["type"] == "init":
-            receiver, body = message["src"], {"type": "init_ok", "in_reply_to": message["body"]["msg_id"]}
-        else:
-            receiver, body = handle(message["src"], message["body"])
-        print(json.dumps({"src": message["dest"], "dest": receiver, "body": body}), flush=True)
+    handle = {"cache": with_cache, "resend": with_resend, "replica": with_replica, "dice": with_dice}[sys.argv[1]]
+    send(INIT["src"], {"type": "init_ok", "in_reply_to": INIT["body"]["msg_id"]})
+    for message in map(json.loads, sys.stdin):
+        send(*handle(message["src"], message["body"]))
 
 
 if __name__ == "__main__":

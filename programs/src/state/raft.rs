@@ -88,12 +88,12 @@ impl History {
             self.committed.entry(index).or_insert_with(|| (Sighting::new(entry, node), term));
         *since = term.min(*since);
         check_entry(index, first.entry == *entry, STATE_MACHINE_SAFETY, || {
-            format!(
-                "commits {} at index {index}, where {} has committed {}",
-                shown(entry),
-                first.node,
-                shown(&first.entry)
-            )
+            let (new, old) = (shown(entry), shown(&first.entry));
+            if *first.node == *node {
+                format!("reports {new} as committed at index {index}, where it has committed {old} before")
+            } else {
+                format!("commits {new} at index {index}, where {} has committed {old}", first.node)
+            }
         })
     }
 

@@ -143,6 +143,9 @@ impl ValidScenario {
     #[must_use]
     pub fn about(&self) -> String {
         let about = self.scenario.about.trim();
+        // A capsule's description is the title of its failure.
+        let is_outdated = self.changed && self.seed.is_some() && !about.is_empty();
+        let about = &if is_outdated { format!("Without the changes: {about}") } else { about.into() };
         let with =
             |caveat| format!("{}. {caveat}", about.trim_end_matches('.')).trim_start_matches(". ").into();
         self.scenario.model.caveat().map_or_else(|| about.into(), with)
@@ -188,6 +191,10 @@ impl ValidScenario {
     #[must_use]
     pub fn expectation(&self, as_expected: bool) -> String {
         match (&self.scenario.expect, as_expected) {
+            // A capsule makes a claim only about its own seed.
+            (Expect::Violates { check, .. }, true) if self.changed && self.seed.is_some() => {
+                format!("as expected with the changes; without them, \"{check}\" fails")
+            }
             (Expect::Violates { check, share: (min, max) }, true) if self.changed => {
                 let share = format_range(*min, *max);
                 format!("as expected with the changes; without them, \"{check}\" fails on {share} of seeds")

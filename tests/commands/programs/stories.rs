@@ -126,6 +126,40 @@ fn a_story_follows_a_request_to_the_node_that_decides_it() {
 }
 
 #[test]
+fn a_request_that_is_passed_on_twice_is_a_cause() {
+    if can_run("python3") {
+        let text = story("repeated-relay.ron", &[]);
+        let first = text.lines().find(|line| line.starts_with("  - ")).unwrap();
+        let parts =
+            ["For \"write x0 1\", n0 sends", "the same again to n2 at 1.511 s", "the failure disappears"];
+        check(first, &parts, &[]);
+        check(text.lines().last().unwrap(), &["--node n2 --at 1.52"], &[]);
+    }
+}
+
+#[test]
+fn a_vote_for_an_earlier_candidacy_is_a_cause() {
+    if can_run("python3") {
+        let text = story("late-vote.ron", &[]);
+        check(
+            &causes(&text),
+            &["leader of term 2 on \"vote term=1\"", "as candidate of term 1"],
+            &["n1 becomes"],
+        );
+        check(&text, &[], &["logs \"@squall"]);
+    }
+}
+
+#[test]
+fn a_second_vote_after_a_crash_is_blamed_on_the_voters_disk() {
+    if can_run("python3") {
+        let text = story("forgotten-vote.ron", &[]);
+        check(&causes(&text), &["sends the same to n0", "So n2 does not write this state"], &[]);
+        check(text.lines().last().unwrap(), &["--node n2 --at 600."], &[]);
+    }
+}
+
+#[test]
 fn of_two_killed_nodes_only_the_one_that_forgets_is_a_cause() {
     if can_run("python3") {
         let present =
@@ -169,6 +203,7 @@ fn a_lost_write_is_followed_to_the_vote_of_a_node_that_had_confirmed_it() {
         "n2 sends \"vote granted=true term=3\" to n0 in answer to \"request_vote last_term=1",
     ];
     check(&causes(&text), &parts, &[]);
+    check(&text, &["n2 restarts, and Squall notes \"its folder has journal"], &["logs \"squall"]);
     let (story, _) = text.split_once("\ndetails").unwrap();
     let rows: usize = story.lines().map(|line| line.chars().count().div_ceil(120).max(1)).sum();
     assert!(rows <= 35 && story.lines().all(|line| line.len() < 500), "{rows} rows in\n{story}");

@@ -64,6 +64,8 @@ pub struct Subject {
     pub missed: Option<usize>,
     /// The write whose value a read returns twice.
     pub repeated: Option<usize>,
+    /// The failed write whose value an operation has seen.
+    pub aborted: Option<usize>,
     pub keys: Vec<Option<Key>>,
     /// The nodes and the log entries that the model's invariant names.
     pub nodes: Vec<Peer>,
@@ -147,7 +149,8 @@ impl Subject {
         let reads: Vec<usize> = picked.iter().copied().filter(|index| is_read(&all[*index])).collect();
         self.repeated = reads.iter().find_map(|read| writer(all, *read, duplicate(all[*read].value()?)?));
         let origin = |read: usize| writer(all, read, all[read].value()?);
-        picked.extend(reads.iter().filter_map(|read| origin(*read)).chain(self.repeated));
+        self.aborted = picked.iter().find_map(|index| aborted_writer(all, *index));
+        picked.extend(reads.iter().filter_map(|read| origin(*read)).chain(self.repeated).chain(self.aborted));
         picked.sort_unstable();
         picked.dedup();
         let writes = || picked.iter().rev().copied().filter(|index| is_write(&all[*index]));
@@ -169,7 +172,7 @@ impl Subject {
         if self.repeated.is_none() {
             (self.read, self.missed) = pair.unzip();
             self.origin = self.read.filter(|read| is_read(&all[*read])).and_then(origin);
-            if reads.is_empty() && pair.is_none() {
+            if reads.is_empty() && pair.is_none() && self.aborted.is_none() {
                 self.missed = writes()
                     .next_back()
                     .filter(|write| all[*write].value().is_none_or(|value| *value == Value::Nil));
@@ -354,6 +357,24 @@ fn writer(all: &[Entry], read: usize, value: &Value) -> Option<usize> {
             && entry.invoked <= all[read].completed
             && entry.operation.call.value() == Some(value)
     })
+}
+
+/// Returns the last writer of the value that a read or a compare-and-set has seen, if all its writers have failed.
+fn aborted_writer(all: &[Entry], index: usize) -> Option<usize> {
+    let own = &all[index];
+    let seen = match (&own.operation.call, own.value()?) {
+        (Call::Cas { from, .. }, Value::Bool(true)) => from,
+        (Call::Read, value) => value,
+        _ => return None,
+    };
+    let writes = |other: &&Entry| {
+        other.operation.key == own.operation.key
+            && other.invoked <= own.completed
+            && other.operation.call.value() == Some(seen)
+            && other.value() != Some(&Value::Bool(false))
+    };
+    let last = all.iter().rposition(|other| writes(&other));
+    last.filter(|_| all.iter().filter(writes).all(Entry::is_failed))
 }
 
 /// Picks a few operations of a witness: the last to complete, plus the slowest of the rest if it took over a second.

@@ -29,6 +29,8 @@ pub struct Trail<'a> {
     pub reply: Option<&'a Line>,
     /// The client's request and its reply, if their node only passes the request on.
     pub relay: Option<Service<'a>>,
+    /// The messages in which the node that the client asks passes an update on.
+    pub passes: Vec<&'a Line>,
     pub completion: Option<&'a Line>,
     /// The completion, or else the last line of the index.
     pub end: &'a Line,
@@ -60,9 +62,9 @@ impl<'a> Trail<'a> {
         carriers.retain(|sent| *sent > begin);
         let accepted = accepted(&own);
         let answered = accepted.iter().find(|(_, reply)| reply.is_some() && *reply == run.cause(end));
-        let served = answered.or(accepted.first());
-        let mut request = served.map(|(request, _)| *request);
-        let mut reply = served.and_then(|(_, reply)| *reply);
+        let served = answered.or(accepted.first()).copied().or_else(|| refused(run, entry, &own));
+        let mut request = served.map(|(request, _)| request);
+        let mut reply = served.and_then(|(_, reply)| reply);
         let first = request.zip(reply).map(|(request, reply)| Service { request, reply });
         let services = std::iter::successors(first, |own| run.relayed(*own, entry));
         let decider = services.skip(1).take(RELAYS_MAX).last();
@@ -82,15 +84,19 @@ impl<'a> Trail<'a> {
             }
         };
         let mut chain = completion.map_or_else(Vec::new, |end| run.chain(end));
-        chain.truncate(chain.iter().position(|link| *link < begin || !is_own(link)).unwrap_or(chain.len()));
+        // Another node may pass on a request of its own in the step in which it answers, and so cause the last round.
+        let is_other =
+            |link: &Line| run.passes_on(link) && request.is_some_and(|own| link > own && own.who != link.who);
+        let is_foreign = |link: &&Line| {
+            *link < begin || !is_own(link) || link.is_arrival() && run.cause(link).is_some_and(is_other)
+        };
+        chain.truncate(chain.iter().position(is_foreign).unwrap_or(chain.len()));
         let mut lines =
             descendants(run, &[&own[..], &carriers].concat(), &|line| line <= end && is_own(line));
         lines.extend(chain.iter().flat_map(|link| run.marks(link).into_iter().chain([*link])));
         lines.sort_by_key(|line| line.id);
         lines.dedup();
-        // Another node may pass a request of its own on in the step in which it answers.
-        let is_foreign = |line: &Line| run.passes_on(line) && request.is_some_and(|own| own.who != line.who);
-        let follows = |line: &Line| (line.operation.is_none() || is_own(line)) && !is_foreign(line);
+        let follows = |line: &Line| (line.operation.is_none() || is_own(line)) && !is_other(line);
         let effects = descendants(run, request.as_slice(), &follows);
         Some(Trail {
             operation,
@@ -101,6 +107,7 @@ impl<'a> Trail<'a> {
             request,
             reply,
             relay,
+            passes: first.map_or_else(Vec::new, |own| run.passes(own, operation)),
             completion,
             end,
             chain,
@@ -210,6 +217,14 @@ fn accepted<'a>(lines: &[&'a Line]) -> Vec<(&'a Line, Option<&'a Line>)> {
         }
     }
     accepted
+}
+
+/// Returns the last request of an update that a program has refused, with its reply. It may have acted on it all the same.
+fn refused<'a>(run: &Index<'_>, entry: &Entry, lines: &[&'a Line]) -> Option<(&'a Line, Option<&'a Line>)> {
+    let request = lines.iter().copied().rfind(|line| line.is_request())?;
+    let reply = lines.iter().copied().rfind(|line| line.is_reply() && *line > request)?;
+    (run.has_programs() && entry.is_failed() && !entry.operation.call.is_read_only())
+        .then_some((request, Some(reply)))
 }
 
 /// Returns the value that only this operation writes, or its request's ID in a model that stores no values of clients.

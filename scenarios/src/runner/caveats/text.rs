@@ -85,9 +85,9 @@ impl fmt::Display for Caveat {
             Caveat::OnlyAssertions => {
                 f.write_str("the scenario has no checks, so only a panic can fail a run")
             }
-            Caveat::NoCheck => {
-                f.write_str("the scenario has no checks, so no run can fail; add some to `checks`")
-            }
+            Caveat::NoCheck => f.write_str(
+                "the scenario has no checks, so a wrong result fails no run; add some to `checks`",
+            ),
         }
     }
 }

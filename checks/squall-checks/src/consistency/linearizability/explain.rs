@@ -56,9 +56,15 @@ pub(super) fn explain(
         ));
     }
     let dead = dead_ends(model, deeds, &shrunk.options);
-    story.extend(explainer.orders(&dead));
-    story.extend(assumed.as_ref().and_then(|state| explainer.failed_writes(state.position)));
     let (anomaly, mut headline) = explainer.classify();
+    let start = if assumed.is_none() && explainer.omits_earlier_change() {
+        "The other changes cannot explain these results. Without them,"
+    } else {
+        "Before these operations"
+    };
+    story.extend(explainer.orders(&dead, start));
+    let since = assumed.as_ref().map(|state| state.position).or((anomaly == "aborted value").then_some(0));
+    story.extend(since.and_then(|position| explainer.failed_writes(position)));
     let sources = assumed.as_ref().map_or(&[][..], |state| &state.sources);
     let required: Vec<_> = (0..deeds.len()).filter(|index| deeds[*index].is_required()).collect();
     // If only one completed operation is left, it contradicts the source of the assumed state.
@@ -145,6 +151,16 @@ impl Explainer<'_> {
             )
         };
         [start].into_iter().chain(state.sources.iter().map(source)).collect()
+    }
+
+    /// Returns whether the object may have changed before the first of the violation's operations.
+    fn omits_earlier_change(&self) -> bool {
+        let first = self.deeds.iter().map(|op| op.invoked).min();
+        let is_change = |(index, entry): (usize, &Entry)| {
+            (self.key.is_none() || entry.operation.key == self.key)
+                && Op::of(index, entry).is_some_and(|op| !op.is_observation() && Some(op.invoked) < first)
+        };
+        self.history.entries.iter().enumerate().any(is_change)
     }
 
     /// Returns a note on failed writes after `position` that would have explained the last result.
@@ -273,8 +289,8 @@ impl Explainer<'_> {
         edges
     }
 
-    /// Describes each order that real time allows, and where it gets stuck.
-    fn orders(&self, dead: &[DeadEnd]) -> Vec<String> {
+    /// Describes each order that real time allows, and where it gets stuck. `start` are the words for the empty order.
+    fn orders(&self, dead: &[DeadEnd], start: &str) -> Vec<String> {
         let numbers = |indexes: &[usize]| {
             let words: Vec<String> = indexes.iter().map(|index| format!("({})", index + 1)).collect();
             words.join(", ")
@@ -282,7 +298,7 @@ impl Explainer<'_> {
         let mut lines = Vec::new();
         for end in dead.iter().take(MAX_ORDERS_SHOWN) {
             let order = match end.order.as_slice() {
-                [] => "Before these operations".to_owned(),
+                [] => start.to_owned(),
                 order if order.len() > ORDER_MAX => {
                     format!("After … {}", numbers(&order[order.len() - ORDER_MAX..]))
                 }

@@ -135,7 +135,7 @@ fn by_importance<'a>(run: &'a Index<'a>, sends: &[&'a Line], answers: &[&Line]) 
 pub fn of_witnesses<'a>(case: &Case<'a>, is_followed: bool, has_leader: bool) -> Vec<Candidate<'a>> {
     let subject = case.subject;
     let candidate = |trail: &Trail<'a>| {
-        let is_suspect = ignores_error(case.run, trail);
+        let is_suspect = ignores_error(case.run, trail) || subject.aborted == Some(trail.operation);
         let loss = trail.select(Line::is_lost).first().copied().filter(|_| !has_leader);
         let is_key =
             subject.read.is_none() || [subject.read, subject.missed].contains(&Some(trail.operation));
@@ -147,28 +147,6 @@ pub fn of_witnesses<'a>(case: &Case<'a>, is_followed: bool, has_leader: bool) ->
         .filter(|trail| !is_followed || !trail.answers().is_empty())
         .filter_map(candidate)
         .collect()
-}
-
-/// An update that reaches the deciding node twice. That is the cause if the missed write comes in between.
-pub fn repeated_relay<'a>(case: &Case<'a>, trail: &Trail<'a>) -> Option<Candidate<'a>> {
-    let run = case.run;
-    let relay = trail.relay.filter(|_| !trail.is_read())?;
-    let passed = run.cause(trail.request?)?;
-    let is_same = |line: &&Line| line.is_send() && line.who == passed.who && line.text == passed.text;
-    let sends = run.between(relay.request, relay.reply).iter().filter(is_same);
-    let [first, .., again] = Lines::from_iter(sends.filter(|sent| run.arrival(sent).is_some()))[..] else {
-        return None;
-    };
-    let result = trail.reply?;
-    let is_lost_result =
-        |line: &&Line| line.is_send() && line.text == result.text && run.loss(line).is_some();
-    let loss = run.between(first, again).iter().find(is_lost_result);
-    let is_undone =
-        case.missed().and_then(|write| write.reply).is_some_and(|reply| first < reply && reply < result);
-    let rank =
-        if is_undone && case.subject.origin == Some(trail.operation) { Rank::Origin } else { Rank::Key };
-    let finding = Exchange::RepeatedRelay { operation: trail.operation, first, loss, again };
-    Some(Candidate::new(rank, finding))
 }
 
 /// Returns whether an update succeeds although its last call has failed.

@@ -1,5 +1,6 @@
 //! The findings on operations, messages, marks and logs that any story may have.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use models::__private::Logged;
@@ -13,6 +14,8 @@ use crate::explain::explanation::trail::Trail;
 
 /// Maximum number of an example's messages that a story lists.
 const MESSAGES_MAX: usize = 4;
+/// Maximum number of lines that a story quotes from the restarts of processes.
+const BOOT_LOGS_MAX: usize = 3;
 
 /// How an operation ends, after its server has got `answers`.
 pub fn outcome_after<'a>(
@@ -61,7 +64,7 @@ pub fn inputs<'a>(case: &Case<'a>, node: &Party, lines: &'a [Line]) -> Vec<Candi
     first_to_each(loaded).into_iter().take(3).map(receipt).collect()
 }
 
-/// What the nodes log up to the end of an operation: a process's last restart, its first traceback or its remark on that
+/// What the nodes log up to the end of an operation: the processes' last restarts, the first traceback or remark on that
 /// operation, and the last line of any other node, such as an autoscaler. Omits a remark that is `cited`.
 pub fn logs<'a>(case: &Case<'a>, trail: &Trail<'a>, cited: &BTreeSet<u64>) -> Vec<Candidate<'a>> {
     let run = case.run;
@@ -72,10 +75,20 @@ pub fn logs<'a>(case: &Case<'a>, trail: &Trail<'a>, cited: &BTreeSet<u64>) -> Ve
         let logs = Vec::from_iter(before.iter().rev().filter(is_log));
         return grouped(&logs, &|line| line.who.id).iter().take(2).map(|own| log(own[0], None)).collect();
     }
-    let mut found = Vec::new();
-    if let Some(boot) = before.iter().rfind(|line| line.event == Event::Boot && line.at > Time::ZERO) {
-        found.extend(run.effects(boot).filter(is_log).take(2).map(|line| log(line, Some(boot))));
-    }
+    let boots = before.iter().rev().filter(|line| line.event == Event::Boot && line.at > Time::ZERO);
+    let mut boots =
+        Vec::from_iter(grouped(&Vec::from_iter(boots), &|boot| boot.who.id).iter().map(|own| own[0]));
+    // The last event that a cause cites is the closest to the failure.
+    let mention =
+        |boot: &Line| cited.iter().rfind(|id| run.line(**id).is_some_and(|line| line.who == boot.who));
+    boots.sort_by_key(|boot| Reverse(mention(boot)));
+    let lines = boots
+        .iter()
+        .enumerate()
+        .flat_map(|(place, boot)| run.effects(boot).filter(is_log).take(if place == 0 { 2 } else { 1 }));
+    let distinct = grouped(&Vec::from_iter(lines), &|line| &*line.text);
+    let mut found =
+        Vec::from_iter(distinct.iter().take(BOOT_LOGS_MAX).map(|same| log(same[0], run.cause(same[0]))));
     let traceback = before.iter().filter(|line| line.is_mark()).find_map(|mark| {
         let lines = Vec::from_iter(run.after(mark).iter().take_while(is_log));
         // An error that the client takes for a result, such as a missing key, is no news.

@@ -57,7 +57,10 @@ pub enum Report<'a> {
         boot: &'a Line,
         after: Lines<'a>,
     },
-    Panic,
+    /// `is_alone` says that neither a fault nor another cause leads to it.
+    Panic {
+        is_alone: bool,
+    },
     /// The experiment finds the settings.
     Settings,
 }
@@ -76,18 +79,22 @@ pub enum Exchange<'a> {
         answer: &'a Line,
         again: &'a Line,
     },
-    /// A node passes one request on twice. `loss` is a result that it has not got in between.
+    /// A node passes one request on twice, and both messages arrive.
     RepeatedRelay {
         operation: usize,
-        first: &'a Line,
-        loss: Option<&'a Line>,
-        again: &'a Line,
+        passes: [Pass<'a>; 2],
     },
     /// The successive messages on a link, each with the last that their sender has received since the one before.
     Gossip {
         first: &'a Line,
         later: Vec<(Option<&'a Line>, &'a Line)>,
     },
+}
+
+pub struct Pass<'a> {
+    pub sent: &'a Line,
+    /// The message in which its receiver passes the request on, or answers.
+    pub reaction: Option<&'a Line>,
 }
 
 pub struct Served<'a> {

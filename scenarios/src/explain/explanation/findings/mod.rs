@@ -5,7 +5,7 @@ mod outages;
 mod safety;
 mod values;
 
-pub use general::{Exchange, Race, Report, Served};
+pub use general::{Exchange, Pass, Race, Report, Served};
 pub use outages::{Ending, Failing, Leadership, LossNote, Replica, Resend, Side, Traffic, Trend, Waiting};
 pub use safety::{Crash, EarlyAnswer, Element, Handover, Miss, Omission, Order, Role, Sign, State, Takeover};
 pub use values::{FirstCopy, Harm, HolderDown, Lost, Repeat, Succession};

@@ -243,7 +243,7 @@ pub enum Role<'a> {
 /// A node takes a role, or a program begins to send the copies of writes.
 #[derive(Clone)]
 pub struct Takeover<'a> {
-    /// The status, or else the first copy.
+    /// The status, or else its first message as leader.
     pub begin: &'a Line,
     /// The messages of one kind on which it does so, the latest first.
     pub triggers: Lines<'a>,
@@ -254,6 +254,8 @@ pub struct Takeover<'a> {
     /// Whether it was a candidate, and all such messages since then say the same.
     pub is_tallied: bool,
     pub log: Option<&'a Line>,
+    /// The first message in which it then copies writes, if it reports no role.
+    pub copy: Option<&'a Line>,
 }
 
 /// A write is acknowledged after these `answers`, and a node that gave none of them takes over.
@@ -261,6 +263,8 @@ pub struct Handover<'a> {
     pub operation: usize,
     pub acknowledgement: &'a Line,
     pub answers: Lines<'a>,
+    /// A message with the text of an answer, which its node has sent before the write began.
+    pub premature: Option<&'a Line>,
     pub takeover: Takeover<'a>,
     /// A trigger of the takeover whose sender has served or answered the write, and that node's crash between the two.
     pub shared: Option<&'a Line>,

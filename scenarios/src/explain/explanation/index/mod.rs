@@ -4,6 +4,7 @@ mod answers;
 mod capture;
 mod faults;
 mod line;
+mod mentions;
 mod relays;
 mod states;
 

@@ -53,7 +53,7 @@ impl Index<'_> {
             // A missing key and a failed comparison are errors of the protocol.
             Some(Value::Nil) if entry.operation.call.is_read_only() => true,
             Some(Value::Bool(false)) => true,
-            _ => !result.text.contains("error"),
+            _ => result.text.contains("error") == entry.is_failed(),
         }
     }
 

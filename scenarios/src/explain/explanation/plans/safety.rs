@@ -6,8 +6,8 @@ use crate::explain::explanation::candidate::{Candidate, Rank};
 use crate::explain::explanation::case::Case;
 use crate::explain::explanation::detectors::safety::handover::Replication;
 use crate::explain::explanation::detectors::safety::{
-    disturbances, elements, entries, forgetting, handover, messages, missed_write, operations, roles, stored,
-    unsynced, violation,
+    disturbances, elements, entries, forgetting, handover, messages, missed_write, operations, passes, roles,
+    stored, unsynced, violation,
 };
 use crate::explain::explanation::detectors::{exchanges, reports};
 use crate::explain::explanation::story::Story;
@@ -66,6 +66,8 @@ fn mechanisms<'a>(case: &Case<'a>, story: &mut Story<'a>) {
     story.choose(forgetting::forgotten_state(case, story.faults()));
     story.consider(operations::late_write(case));
     story.consider(operations::repeated_request(case));
+    let by_origin = case.witness(case.subject.origin).into_iter().chain(case.witnesses);
+    story.choose(by_origin.filter_map(|trail| passes::repeated(case, trail)));
     story.consider(operations::clock_error(case));
     if case.record.own_nodes() > 1 {
         story.choose(disturbances::acts_after_pauses(case));
@@ -116,7 +118,7 @@ fn calls<'a>(case: &Case<'a>, story: &mut Story<'a>, has_leader: bool) {
     let remark = exchanges::remark(case, case.witnesses);
     let is_explained = remark.as_ref().is_some_and(|(rank, _)| rank.is_cause());
     story.consider(remark.map(|(rank, finding)| Candidate::new(rank, finding)));
-    story.choose(case.witnesses.iter().filter_map(|trail| exchanges::repeated_relay(case, trail)));
+    story.consider(passes::copy_of_aborted(case));
     story.consider(exchanges::of_witnesses(case, is_followed, has_leader));
     story.consider(reports::logs(case, last, &story.cited()));
     if !is_explained && !has_leader && (has_asked || !is_followed) {

@@ -7,7 +7,7 @@ use super::Sentence;
 use super::phrases::{at, call, counted, from_each, if_lost, kinds, names, outcome, quoted, replies, titled};
 use super::reports::remark;
 use crate::explain::explanation::case::Case;
-use crate::explain::explanation::findings::{Exchange, Served};
+use crate::explain::explanation::findings::{Exchange, Pass, Served};
 use crate::explain::explanation::index::{Index, Line, Lines, Service, peers};
 
 /// Maximum number of characters for the messages of one operation, unless the two most telling have more.
@@ -31,17 +31,7 @@ pub fn word(case: &Case<'_>, finding: &Exchange<'_>) -> Sentence {
                 &format!(". {} receives {again} from {} at {} again", again.who, again.peer, at(again.at));
             Sentence::new(Kind::Retry, text, &[first, answer, again])
         }
-        Exchange::RepeatedRelay { operation, first, loss, again } => {
-            let mut text = format!("For {}, {} sends {first}", call(run, *operation), first.who);
-            text += &format!(" to {} at {}, and the same again", first.peer, at(first.at));
-            text += &format!(" to {} at {}. Both arrive", again.peer, at(again.at));
-            let mut sentence = Sentence::new(Kind::Retry, text, &[first, again]);
-            if let Some(sent) = loss {
-                let sending = format!("{} sends {sent} to {} at {}", sent.who, sent.peer, at(sent.at));
-                sentence.add(format!(". In between, {sending}{}", if_lost(run, sent)), &[sent]);
-            }
-            sentence
-        }
+        Exchange::RepeatedRelay { operation, passes } => repeated_relay(run, *operation, passes),
         Exchange::Gossip { first, later } => {
             let text = format!("{} sends {first} to {}", first.who, first.peer);
             let mut sentence = Sentence::new(Kind::Message, text, &[first]);
@@ -55,6 +45,22 @@ pub fn word(case: &Case<'_>, finding: &Exchange<'_>) -> Sentence {
             sentence
         }
     }
+}
+
+fn repeated_relay(run: &Index<'_>, operation: usize, passes: &[Pass<'_>; 2]) -> Sentence {
+    let [first, again] = [passes[0].sent, passes[1].sent];
+    let second = if again.text == first.text { "the same again".into() } else { again.to_string() };
+    let mut text = format!("For {}, {} sends {first}", call(run, operation), first.who);
+    text += &format!(" to {} at {}, and {second}", first.peer, at(first.at));
+    text += &format!(" to {} at {}. Both arrive", again.peer, at(again.at));
+    let mut sentence = Sentence::new(Kind::Retry, text, &[first, again]);
+    for (pass, which) in passes.iter().zip(["first", "second"]) {
+        if let Some(sent) = pass.reaction {
+            let sending = format!("{} sends {sent} to {} at {}", sent.who, sent.peer, at(sent.at));
+            sentence.add(format!(". On the {which}, {sending}{}", if_lost(run, sent)), &[sent]);
+        }
+    }
+    sentence
 }
 
 /// One thing that a server does, with the lines that show it.

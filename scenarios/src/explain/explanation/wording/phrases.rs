@@ -16,6 +16,8 @@ use crate::format::escape::{shortened, visible};
 const VALUE_MAX: usize = 80;
 const MESSAGE_MAX: usize = 110;
 const LOG_MAX: usize = 160;
+/// The same for a message that keeps the operation within it.
+const CORES_MAX: usize = 96;
 /// The lengths to which the longest words of a message are cut, until it has no more characters than a value.
 const WORD_MAX: [usize; 3] = [64, 48, 32];
 
@@ -29,8 +31,23 @@ impl Display for Line {
         // One long field must not hide the others.
         let cut = |length| Vec::from_iter(text.split(' ').map(|word| shortened(word, length))).join(" ");
         let fitting = WORD_MAX.into_iter().map(cut).find(|version| version.chars().count() <= VALUE_MAX);
+        let cores = Vec::from_iter(text.split(' ').map(core)).join(" ");
+        let is_better =
+            cores != text && fitting.as_deref() != Some(&text) && cores.chars().count() <= CORES_MAX;
+        let fitting = if is_better { Some(cores) } else { fitting };
         let shortest = || Vec::from_iter(text.split(' ').map(outline)).join(" ");
         write!(f, "\"{}\"", shortened(&fitting.unwrap_or_else(shortest), MESSAGE_MAX))
+    }
+}
+
+/// Keeps the first innermost object of a word, which is usually a client's operation: `value={…{"key":1,"value":2}…`.
+fn core(word: &str) -> Cow<'_, str> {
+    let inner = word.find('}').and_then(|end| Some((word.find('{')?, word[..end].rfind('{')?, end)));
+    match inner {
+        Some((first, start, end)) if first < start => {
+            format!("{}…{}…", &word[..=first], &word[start..=end]).into()
+        }
+        _ => word.into(),
     }
 }
 

@@ -55,17 +55,7 @@ pub fn word(case: &Case<'_>, finding: &Report<'_>) -> Sentence {
         }
         Report::Handler(step) => message(format!("{} acts{}", step.who, on(run, step)), step),
         Report::Receipt(line) => message(format!("{} receives {line} from {}", line.who, line.peer), line),
-        Report::Log { line, handler } => {
-            let text = match (run.logged(line), handler) {
-                (Logged::Note(note), Some(_)) => format!("{} restarts, and {}", line.who, noted(note)),
-                _ => format!(
-                    "{} logs {line}{}",
-                    line.who,
-                    handler.map(|step| on(run, step)).unwrap_or_default()
-                ),
-            };
-            Sentence::new(Kind::Mark, text, &[line]).citing(handler.as_slice())
-        }
+        Report::Log { line, handler } => log(run, line, *handler),
         Report::Traceback { mark, last } => {
             let words = match run.logged(last) {
                 Logged::Note(note) => noted(note),
@@ -76,11 +66,7 @@ pub fn word(case: &Case<'_>, finding: &Report<'_>) -> Sentence {
         Report::Actions(group) => actions(run, group),
         Report::Restart(boot) => Sentence::new(Kind::Heal, format!("{} restarts", boot.who), &[boot]),
         Report::Lives { before, down, boot, after } => lives(case, before, down, boot, after),
-        Report::Panic => {
-            let violation = run.record.violation.as_ref().expect("a panic is a violation");
-            let text = format!("{} panics: {}", run.record.name_of(violation.node), violation.detail);
-            Sentence::new(Kind::Violation, text, &[run.last()])
-        }
+        Report::Panic { is_alone } => panic(run, *is_alone),
         Report::Settings => {
             Sentence::new(Kind::Setting, "The failure depends on these settings".into(), &[&run.lines[0]])
         }
@@ -121,6 +107,22 @@ pub fn remark(run: &Index<'_>, mark: &Line) -> Sentence {
     sentence
 }
 
+fn log(run: &Index<'_>, line: &Line, handler: Option<&Line>) -> Sentence {
+    let text = match (run.logged(line), handler) {
+        (Logged::Note(note), Some(_)) => format!("{} restarts, and {}", line.who, noted(note)),
+        (_, Some(step)) => format!("{} logs {line}{}", line.who, on(run, step)),
+        (_, None) => format!("{} logs {line}", line.who),
+    };
+    Sentence::new(Kind::Mark, text, &[line]).citing(handler.as_slice())
+}
+
+fn panic(run: &Index<'_>, is_alone: bool) -> Sentence {
+    let violation = run.record.violation.as_ref().expect("a panic is a violation");
+    let start = if is_alone { "Without an injected fault, " } else { "" };
+    let text = format!("{start}{} panics: {}", run.record.name_of(violation.node), violation.detail);
+    Sentence::new(Kind::Violation, text, &[run.last()])
+}
+
 fn sends(run: &Index<'_>, group: &[&Line]) -> Sentence {
     let first = group[0];
     let (fate, end) = outcome(run, first);
@@ -134,7 +136,8 @@ fn sends(run: &Index<'_>, group: &[&Line]) -> Sentence {
         let more = &group[1..];
         let fate = if run.arrival(first).is_some() { "" } else { " in vain" };
         let sending = format!("{} {} more{fate}", they(&whos(more), "send"), more.len());
-        sentence.add(format!(". {sending} to {}, until {}", names(peers(more)), at(last.at)), more);
+        let when = if more.len() == 1 { " at" } else { ", until" };
+        sentence.add(format!(". {sending} to {}{when} {}", names(peers(more)), at(last.at)), more);
     }
     sentence
 }

@@ -121,8 +121,11 @@ pub fn load<'a>(run: &'a Index<'a>, lines: &'a [Line]) -> Option<Candidate<'a>> 
     };
     let (before, old_rate) = with_rate(run.during(Time::ZERO, Time(lines.first()?.at.0 / 2)))?;
     let (now, new_rate) = with_rate(lines)?;
+    // The rate of n random arrivals has a relative error of 1/√n.
+    let noise = 3.0 * (1.0 / before.len() as f64 + 1.0 / now.len() as f64).sqrt();
     let finding = Trend::Load { now: (now, new_rate), before: (before, old_rate) };
-    (new_rate.is_finite() && new_rate > 1.5 * old_rate).then(|| Candidate::new(Rank::Key, finding))
+    (new_rate.is_finite() && new_rate > 1.5_f64.max(noise.exp()) * old_rate)
+        .then(|| Candidate::new(Rank::Key, finding))
 }
 
 /// The marks that are much more frequent among `lines` than before, and not `cited`. Their summary has `rank`.

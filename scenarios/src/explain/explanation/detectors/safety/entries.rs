@@ -70,7 +70,9 @@ pub fn commits<'a>(case: &Case<'a>) -> Vec<Candidate<'a>> {
     let mut found = Vec::new();
     for change in entry_changes(run).filter(|change| change.after.is_committed && !change.is_boot) {
         let is_first = seen.insert((change.after.index, change.after.content()));
-        let Some(line) = run.line(change.line).filter(|_| is_first) else { continue };
+        // A node that replaces a committed entry commits nothing new.
+        let is_new = is_first && !change.before.is_committed;
+        let Some(line) = run.line(change.line).filter(|_| is_new) else { continue };
         let same = holders(run, change, change.line).into_values();
         let same = same.filter(|own| own.after.content() == change.after.content());
         let holders = Parties::from_iter(same.map(|own| &*own.node));

@@ -4,25 +4,26 @@
 //! and those that support a later leader have none in common, or if that common node or the new leader goes wrong. So the
 //! story shows both groups, and what that node has said to each side.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use sim_core::Peer;
 
-use super::roles;
+use super::{roles, takeovers};
 use crate::explain::explanation::candidate::{Candidate, Rank};
 use crate::explain::explanation::case::Case;
 use crate::explain::explanation::findings::{Handover, Miss, Role, Takeover};
-use crate::explain::explanation::index::{Event, Index, Line, Lines, first_to_each, peers};
+use crate::explain::explanation::index::{Index, Line, Lines, first_to_each, peers};
 use crate::explain::explanation::trail::Trail;
 
-/// A kind of message is rare if the kind that copies writes arrives this many times as often.
-const RARITY: usize = 3;
+/// Answers differ from write to write if they have this many texts.
+const TEXTS_MIN: usize = 5;
 /// Maximum number of takeovers in a story.
 const TOLD_MAX: usize = 3;
 
 /// How a write's server copies it to the others.
 pub struct Replication<'a> {
     write: &'a Trail<'a>,
+    /// The write's arrival at the node that copies it.
     request: &'a Line,
     /// The kind of message that brings the copies.
     kind: &'static str,
@@ -32,37 +33,37 @@ pub struct Replication<'a> {
     takeovers: Vec<Takeover<'a>>,
 }
 
-/// What a node has seen since it last sent a copy.
-#[derive(Default)]
-struct Standing<'a> {
-    last_copy: Option<&'a Line>,
-    /// Whether it has sent a copy since it last got one or started.
-    leads: bool,
-    /// Whether another node has sent a copy since its takeover.
-    has_rival: bool,
-    rare_arrivals: Lines<'a>,
-}
-
 impl<'a> Replication<'a> {
     pub fn of(case: &Case<'a>) -> Option<Replication<'a>> {
         let run = case.run;
         let write =
             case.missed().filter(|write| run.has_programs() && write.entry.operation.key.is_some())?;
-        let request = write.request?;
-        let span = run.between(request, write.reply.unwrap_or(request));
         let is_replica = |node: Peer| (node.index() as u32) < case.record.own_nodes();
-        let arrivals = span.iter().rev().filter(|line| line.is_arrival() && line.who == request.who);
-        let answers = arrivals.filter(|line| is_replica(line.peer.id));
-        let kind = copying_kind(run, write, &is_replica)?;
-        let is_answer = |line: &&Line| run.question(line).is_some_and(|sent| sent.name == kind);
-        let has_copied = write.onward(run).iter().any(|sent| sent.name == kind);
-        let heard = write.answers().into_iter().filter(|line| has_copied && is_replica(line.peer.id));
-        let answers = first_to_each(answers.filter(is_answer).chain(heard));
-        Some(Replication { write, request, kind, answers, takeovers: takeovers(case, kind) })
+        let proposal = proposal(run, write);
+        let (request, kind) = match proposal {
+            Some((arrival, copy)) => (arrival, copy.name),
+            None => (write.request?, copying_kind(run, write, &is_replica)?),
+        };
+        let span = run.between(request, write.reply.unwrap_or(request));
+        let is_copy =
+            |sent: &Line| sent.name == kind && (proposal.is_none() || run.mentions(sent, write.entry));
+        let is_answer = |line: &&Line| {
+            line.is_arrival() && line.who == request.who && run.question(line).is_some_and(is_copy)
+        };
+        let has_copied = proposal.is_none() && write.onward(run).iter().any(|sent| sent.name == kind);
+        let heard = write.answers().into_iter().filter(|_| has_copied);
+        let answers = span.iter().rev().filter(is_answer).chain(heard);
+        let answers = first_to_each(answers.filter(|line| is_replica(line.peer.id)));
+        Some(Replication { write, request, kind, answers, takeovers: takeovers::all(case, request, kind) })
     }
 
     pub fn has_takeovers(&self) -> bool {
         !self.takeovers.is_empty()
+    }
+
+    /// Returns the last known step for the write at the node that copies it.
+    fn last_step(&self) -> &'a Line {
+        self.write.reply.filter(|reply| reply.who == self.request.who).unwrap_or(self.request)
     }
 
     fn last_takeover(&self, step: &Line) -> Option<&Takeover<'a>> {
@@ -77,12 +78,41 @@ impl<'a> Replication<'a> {
 
     /// Returns the takeovers that follow that of the write's server, up to that of the read's.
     fn later(&self, case: &Case<'a>) -> impl DoubleEndedIterator<Item = &Takeover<'a>> {
-        let own = self.last_takeover(self.write.reply.unwrap_or(self.request)).map(Takeover::start);
-        let last = case.read().and_then(|read| self.last_takeover(read.reply?)).map(Takeover::start);
+        let own = self.last_takeover(self.last_step()).map(Takeover::start);
+        let last = read_step(case).and_then(|step| self.last_takeover(step)).map(Takeover::start);
         self.takeovers
             .iter()
             .filter(move |other| Some(other.start()) > own && last.is_none_or(|last| other.start() <= last))
     }
+}
+
+/// Returns the reply to the read, or the leader's message on which a follower replies.
+fn read_step<'a>(case: &Case<'a>) -> Option<&'a Line> {
+    let run = case.run;
+    let reply = case.read()?.reply?;
+    let is_told =
+        |line: &&Line| line.is_arrival() && run.is_broadcast(line.name) && run.question(line).is_none();
+    run.inputs_of(reply).into_iter().find(is_told).and_then(|arrival| run.cause(arrival)).or(Some(reply))
+}
+
+/// Returns a write's arrival at a leader and the first copy, if the node that the client asks works out the result itself.
+fn proposal<'a>(run: &'a Index<'a>, write: &Trail<'a>) -> Option<(&'a Line, &'a Line)> {
+    let arrivals = write.passes.iter().filter(|_| write.relay.is_none()).filter_map(|sent| run.arrival(sent));
+    let is_copy = |line: &&Line| run.mentions(line, write.entry) && run.is_broadcast(line.name);
+    let proposals = arrivals.filter_map(|arrival| Some((arrival, run.effects(arrival).find(is_copy)?)));
+    proposals.filter(|(_, copy)| Some(*copy) < write.reply).max_by_key(|(arrival, _)| arrival.id)
+}
+
+/// Returns an earlier message with the text of an answer, although such answers differ from write to write.
+fn premature_answer<'a>(run: &'a Index<'a>, replication: &Replication<'a>) -> Option<&'a Line> {
+    replication.answers.iter().find_map(|answer| {
+        let is_alike = |line: &&Line| line.is_send() && line.name == answer.name;
+        let earlier = Lines::from_iter(run.before(replication.write.lines[0]).iter().filter(is_alike));
+        let texts = BTreeSet::from_iter(earlier.iter().map(|sent| &sent.text));
+        let is_same =
+            |sent: &&Line| sent.who == answer.peer && sent.peer == answer.who && sent.text == answer.text;
+        earlier.into_iter().find(is_same).filter(|_| texts.len() >= TEXTS_MIN)
+    })
 }
 
 /// Returns the commonest kind among the messages that lead to a write's acknowledgement. One that goes to several nodes
@@ -110,7 +140,7 @@ pub fn handover<'a>(case: &Case<'a>, replication: &Replication<'a>) -> Option<Ca
     let is_known = !replication.answers.is_empty() || replication.write.is_answered_alone(run);
     let acknowledgement = replication.write.reply.filter(|_| is_known)?;
     let mut holders = peers(&replication.answers);
-    holders.insert(&acknowledgement.who);
+    holders.insert(&replication.request.who);
     let outsiders =
         replication.later(case).filter(|own| !holders.contains(&*own.begin.who) && !own.triggers.is_empty());
     let is_unaware = |own: &&Takeover<'_>| {
@@ -134,6 +164,7 @@ pub fn handover<'a>(case: &Case<'a>, replication: &Replication<'a>) -> Option<Ca
         operation: replication.write.operation,
         acknowledgement,
         answers: replication.answers.clone(),
+        premature: premature_answer(run, replication),
         takeover: takeover.clone(),
         shared,
         down,
@@ -174,94 +205,10 @@ pub fn takeovers_around<'a>(
     replication: &Replication<'a>,
     told: &[&Line],
 ) -> Vec<Candidate<'a>> {
-    let serving = case.read().into_iter().chain([replication.write]);
-    let own = serving.filter_map(|trail| replication.last_takeover(trail.reply.or(trail.request)?));
+    let read = read_step(case);
+    let own =
+        read.into_iter().chain([replication.last_step()]).filter_map(|step| replication.last_takeover(step));
     let mut seen = BTreeSet::from_iter(told.iter().map(|line| line.id));
     let all = own.chain(replication.later(case)).filter(|takeover| seen.insert(takeover.begin.id));
     all.take(TOLD_MAX).map(|takeover| Candidate::new(Rank::Key, Role::Takeover(takeover.clone()))).collect()
-}
-
-/// A program that reports no roles takes over when it begins to send copies after some rare messages, such as votes.
-fn takeovers<'a>(case: &Case<'a>, kind: &str) -> Vec<Takeover<'a>> {
-    let run = case.run;
-    let past = case.past();
-    if past.iter().any(Line::leads) {
-        return past.iter().filter(|line| line.leads()).map(|begin| roles::takeover(run, begin)).collect();
-    }
-    let rare = rare_kinds(run, kind);
-    let mut standings: BTreeMap<Peer, Standing<'a>> = BTreeMap::new();
-    let mut found = Vec::new();
-    for line in past {
-        // A leader is none any longer once another node sends copies, whether or not it knows.
-        if line.is_send() && line.name == kind {
-            standings
-                .iter_mut()
-                .filter(|(node, _)| **node != line.who.id)
-                .for_each(|(_, other)| other.has_rival = true);
-        }
-        let standing = standings.entry(line.who.id).or_default();
-        if line.event == Event::Boot {
-            *standing = Standing::default();
-        } else if line.is_arrival() && line.name == kind {
-            standing.leads = false;
-        } else if line.is_arrival() && rare.contains(line.name) {
-            standing.rare_arrivals.push(line);
-        } else if line.is_send() && line.name == kind {
-            let new =
-                (!standing.leads || standing.has_rival).then(|| takeover(run, standing, line)).flatten();
-            let has_rival = standing.leads && standing.has_rival && new.is_none();
-            *standing = Standing { last_copy: Some(line), leads: true, has_rival, rare_arrivals: Vec::new() };
-            found.extend(new);
-        }
-    }
-    found
-}
-
-/// Returns the takeover that ends with the copy `begin`, if the node has asked for support since its last copy, or has got
-/// some as a follower.
-fn takeover<'a>(run: &'a Index<'a>, standing: &Standing<'a>, begin: &'a Line) -> Option<Takeover<'a>> {
-    let arrivals = &standing.rare_arrivals;
-    let asked = arrivals
-        .iter()
-        .rev()
-        .find_map(|answer| run.question(answer))
-        .filter(|asked| Some(*asked) > standing.last_copy);
-    let mut triggers = match asked {
-        Some(asked) => {
-            let is_answer = |line: &&Line| {
-                run.question(line).is_some_and(|own| own.at == asked.at && own.name == asked.name)
-            };
-            Lines::from_iter(arrivals.iter().copied().filter(is_answer))
-        }
-        None => {
-            let last = arrivals.last().filter(|_| !standing.leads)?;
-            let is_alike = |line: &&Line| line.name == last.name && last.at.since(line.at) < roles::NEW_FOR;
-            Lines::from_iter(arrivals.iter().copied().filter(is_alike))
-        }
-    };
-    triggers.reverse();
-    let log =
-        triggers.iter().find_map(|trigger| run.effects(trigger).filter(|line| run.is_own_log(line)).last());
-    Some(Takeover { begin, triggers, asked, earlier_candidacy: None, is_tallied: false, log })
-}
-
-/// Returns the kinds of message that arrive seldom, and do not belong to a client's operation.
-fn rare_kinds(run: &Index<'_>, kind: &str) -> BTreeSet<&'static str> {
-    /// The arrivals of one kind, and those of them that a request causes or that cause a reply.
-    #[derive(Default)]
-    struct Count {
-        all: usize,
-        serving: usize,
-    }
-    let mut counts: BTreeMap<&str, Count> = BTreeMap::new();
-    for arrival in run.lines.iter().filter(|line| line.is_arrival()) {
-        let is_for_request =
-            run.cause(arrival).and_then(|sent| run.cause(sent)).is_some_and(Line::is_request);
-        let count = counts.entry(arrival.name).or_default();
-        count.all += 1;
-        count.serving += usize::from(is_for_request || run.effects(arrival).any(Line::is_reply));
-    }
-    let usual = counts.get(kind).map_or(0, |count| count.all);
-    counts.retain(|_, count| count.all * RARITY <= usual && count.serving * 2 <= count.all);
-    counts.into_keys().collect()
 }

@@ -9,8 +9,10 @@ pub(crate) mod handover;
 pub(crate) mod messages;
 pub(crate) mod missed_write;
 pub(crate) mod operations;
+pub(crate) mod passes;
 pub(crate) mod roles;
 pub(crate) mod stored;
+mod takeovers;
 pub(crate) mod unsynced;
 pub(crate) mod violation;
 

@@ -161,6 +161,7 @@ pub(super) fn takeover<'a>(run: &'a Index<'a>, begin: &'a Line) -> Takeover<'a> 
         earlier_candidacy: None,
         is_tallied: false,
         log,
+        copy: None,
     };
     // The packets of a server are no votes.
     let inputs = run.inputs_of(begin).into_iter().filter(|step| step.is_arrival() && !run.has_servers());

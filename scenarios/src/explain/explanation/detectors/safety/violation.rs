@@ -32,8 +32,9 @@ pub fn last_handlers<'a>(case: &Case<'a>) -> Vec<Candidate<'a>> {
     let run = case.run;
     let Some(last) = last_handler(case) else { return Vec::new() };
     let handlers = run.causes(last).filter(|line| line.is_handler()).take(HANDLERS_MAX - 1);
-    let sends = handlers.map_while(|handler| run.cause(handler).filter(|sent| sent.is_send()));
-    let mut findings = Vec::from_iter(sends.map(Report::Reaction));
+    let sends =
+        Lines::from_iter(handlers.map_while(|handler| run.cause(handler).filter(|sent| sent.is_send())));
+    let mut findings = Vec::from_iter(sends.iter().copied().map(Report::Reaction));
     if findings.is_empty() {
         findings.push(if last.event == Event::Boot && last.at > Time::ZERO {
             Report::Restart(last)
@@ -46,7 +47,8 @@ pub fn last_handlers<'a>(case: &Case<'a>) -> Vec<Candidate<'a>> {
     // A program's earlier messages show what it was in the middle of.
     if run.has_processes() {
         let own = run.lines.iter().rev().filter(|line| line.who == last.who && line.is_send());
-        found.extend(own.take(HANDLERS_MAX).flat_map(|sent| reports::sends(case, Rank::Detail, &[sent], 1)));
+        let untold = own.take(HANDLERS_MAX).filter(|sent| sends.iter().all(|told| told.text != sent.text));
+        found.extend(untold.flat_map(|sent| reports::sends(case, Rank::Detail, &[sent], 1)));
     }
     found
 }
@@ -58,7 +60,8 @@ pub fn panic<'a>(case: &Case<'a>, rank: Rank) -> Vec<Candidate<'a>> {
     let down = run.lines.iter().rfind(|line| line.is_down() && line.who.id == violation.node);
     let restart = down.and_then(|down| run.restart_after(down));
     let restart = restart.map(|boot| Candidate::new(Rank::Event, Report::Restart(boot)));
-    [Candidate::new(rank, Report::Panic)].into_iter().chain(restart).collect()
+    let is_alone = rank.is_cause() && case.record.effective_faults().next().is_none();
+    [Candidate::new(rank, Report::Panic { is_alone })].into_iter().chain(restart).collect()
 }
 
 /// The rare marks of the anomaly's time that are not `cited`. For a violated invariant, these are the marks of its node.

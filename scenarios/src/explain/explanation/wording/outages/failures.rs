@@ -84,8 +84,11 @@ fn failed(case: &Case<'_>, points: &[&Line], what: &str) -> Sentence {
 
 fn at_nodes(case: &Case<'_>, arrivals: &[&Line], ending: Ending<'_>, mark: Option<&Line>) -> Sentence {
     let first = arrivals[0];
-    let mut sentence =
-        failed(case, arrivals, &format!("the request reaches {}. In the first, ", any_of(&whos(arrivals))));
+    let mut sentence = failed(
+        case,
+        arrivals,
+        &format!("the request gets no further than {}. In the first, ", any_of(&whos(arrivals))),
+    );
     match ending {
         Ending::Answer(answer) => {
             // The trace has the outcome of a process's reply, and not its message.

@@ -34,7 +34,7 @@ pub fn word(case: &Case<'_>, finding: &Element<'_>) -> Sentence {
             senders.sort_by_key(|own| own[0].who.id);
             let link = |own: &Vec<&Line>| format!("from {} only to {}", own[0].who, names(peers(own)));
             let links = Vec::from_iter(senders.iter().map(link)).join("; ");
-            let text = format!("until {}, {} goes {links}", at(until.at), quoted(firsts[0].name));
+            let text = format!("every {} before {} goes {links}", quoted(firsts[0].name), at(until.at));
             Sentence::new(Kind::Message, text, firsts).citing(&[until])
         }
         Element::Omission(ref own) => omission(case, own),

@@ -36,8 +36,8 @@ pub fn word(case: &Case<'_>, finding: &Miss<'_>) -> Sentence {
         Miss::CutOff { request, reply, ref losses } => {
             let mut text = format!("{} gets {missed} at {}", request.who, at(request.at));
             text += &format!(". No later message from {} reaches {}", names(peers(losses)), reply.who);
-            text +=
-                &format!(" before it answers {} at {}: {}", reading(case), at(reply.at), because(losses[0]));
+            text += &format!(" before it answers {} at {}", reading(case), at(reply.at));
+            text += &format!(". One is lost at {}: {}", at(losses[0].at), because(losses[0]));
             Sentence::new(Kind::LostMessage, text, losses).citing(&[request, reply])
         }
         Miss::Late { reply, sent } => {

@@ -51,7 +51,7 @@ pub fn word(case: &Case<'_>, finding: &Role<'_>) -> Sentence {
                 None => format!("has received {start} from {}", start.peer),
             };
             let text = format!(
-                "{} answers {} only {} after it {event}",
+                "{} answers {} just {} after it {event}",
                 reply.who,
                 reading(case),
                 gap(start, reply)
@@ -68,11 +68,11 @@ fn tally(run: &Index<'_>, begin: &Line, votes: &[&Line]) -> String {
 }
 
 fn takeover(run: &Index<'_>, takeover: &Takeover<'_>) -> Sentence {
-    let Takeover { begin, ref triggers, asked, earlier_candidacy, is_tallied, log } = *takeover;
+    let Takeover { begin, ref triggers, asked, earlier_candidacy, is_tallied, log, .. } = *takeover;
     let text = match begin.status() {
         Some(_) if triggers.is_empty() => format!("{} becomes {}", begin.who, role(run, begin)),
         Some(_) => format!("{} becomes {} on {}", begin.who, role(run, begin), from_each(run, triggers)),
-        None => format!("{} receives {}", begin.who, from_each(run, triggers)),
+        None => format!("{} has received {}", begin.who, from_each(run, triggers)),
     };
     let mut sentence = Sentence::new(Kind::Role, text, &[takeover.start(), begin]).citing(triggers).dated();
     if is_tallied {
@@ -87,25 +87,49 @@ fn takeover(run: &Index<'_>, takeover: &Takeover<'_>) -> Sentence {
         sentence.add(format!(" as {}", role(run, status)), &[status]);
     }
     if let Some(log) = log {
-        sentence.add(format!(". It logs {log}"), &[log]);
+        let is_earlier =
+            run.cause(log).is_some_and(|step| step < takeover.start() && begin.status().is_none());
+        let when = if is_earlier { format!(" at {}", at(log.at)) } else { String::new() };
+        sentence.add(format!(". It logs {log}{when}"), &[log]);
     }
     if begin.status().is_none() {
         sentence.text += &format!(". From {} on, it sends {}", at(begin.at), quoted(begin.name));
     }
+    add_copy(&mut sentence, takeover);
     sentence
+}
+
+fn add_copy(sentence: &mut Sentence, takeover: &Takeover<'_>) {
+    if let Some(copy) = takeover.copy {
+        sentence.add(format!(". {} sends {copy} to {} at {}", copy.who, copy.peer, at(copy.at)), &[copy]);
+    }
 }
 
 fn handover(case: &Case<'_>, handover: &Handover<'_>) -> Sentence {
     let run = case.run;
-    let Handover { operation, acknowledgement, ref answers, ref takeover, shared, down, unreached_by } =
-        *handover;
+    let Handover {
+        operation,
+        acknowledgement,
+        ref answers,
+        premature,
+        ref takeover,
+        shared,
+        down,
+        unreached_by,
+    } = *handover;
     let begin = takeover.begin;
     let leader = &begin.who;
     let text = format!("{} acknowledges {}", titled(run, acknowledgement), call(run, operation));
     let mut sentence = Sentence::new(Kind::Election, text, &[acknowledgement]);
     sentence.text += &format!(" at {}", at(acknowledgement.at));
-    if !answers.is_empty() {
-        sentence.add(format!(", after {}", from_each(run, answers)), answers);
+    if let Some(answer) = answers.first() {
+        let is_own = answer.who == acknowledgement.who;
+        let receiver = if is_own { String::new() } else { format!("{} has received ", answer.who) };
+        sentence.add(format!(", after {receiver}{}", from_each(run, answers)), answers);
+    }
+    if let Some(sent) = premature {
+        let text = format!(". {} had sent {sent} to {} at {}", sent.who, sent.peer, at(sent.at));
+        sentence.add(text + ", before that write began", &[sent]);
     }
     let step = match begin.status() {
         Some(_) => format!("becomes {}", role(run, begin)),
@@ -136,5 +160,6 @@ fn handover(case: &Case<'_>, handover: &Handover<'_>) -> Sentence {
     if let Some(kind) = unreached_by.filter(|_| vote > acknowledgement) {
         sentence.text += &format!(". No {} sent since that write has reached {leader} by then", quoted(kind));
     }
+    add_copy(&mut sentence, takeover);
     sentence
 }
