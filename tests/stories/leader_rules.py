@@ -68,6 +68,12 @@ def precedes_write(c: Claim, node: str, text: str, at: str) -> bool:
     )
 
 
+def is_silent(c: Claim, at: str, node: str, peer: str) -> bool:
+    since = c.cited.of("", node, at=at)[-1]
+    reads = [e.id for e in c.all("reply").between(since.id) if e.id > max(own.id for own in c.cited)]
+    return not c.all("send", node, peer).between(since.id, min(reads, default=since.id))
+
+
 def asked_as(c: Claim, text: str, role: str) -> bool:
     asked = c.cited.of("send", c.first.who, "", text)[0]
     return is_role(role, c.all("status", asked.who).between(0, asked.id)[-1].text)
@@ -100,6 +106,7 @@ RULES: Rules = {
     "On the (first|second), <n> sends <q>": follows_pass,
     r"<n> had sent <q> to \S+ at <t>, before that write began": precedes_write,
     "after it has sent <q> as <role>": asked_as,
+    "From <t> until the read, <n> sends nothing to <n>": is_silent,
     "Squall notes <q>": lambda c, q: c.of("log", text=f"squall: {q}"),
     "<n> has <i> calls? to answer: (.*)": has_calls,
 }

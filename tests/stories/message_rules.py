@@ -216,7 +216,7 @@ def trigger(c: Claim, text: str, peers: str, note: str) -> bool:
 
 
 def cut_off(c: Claim, senders: str, node: str, until: str, at: str, why: str) -> bool:
-    request = c.cited.of("request")[0]
+    request = c.cited.of("request message", c.text.split()[0])[0]
     arrivals = c.all("message", node, senders).inside("", until)
     return bool(lost(c.cited.of("drop", at=at), why)) and not any(e.cause > request.id for e in arrivals)
 
@@ -237,8 +237,9 @@ RULES: Rules = {
     "(?:<n> )?replies <q> to <n>(?: at <t>)?": lambda c, a, q, b, t: c.of(SENT, a, b, q, t),
     "<n> receives <q> from <n>$": lambda c, a, q, b: c.of(ARRIVAL, a, b, q),
     "<n> receives <v>(?: in <q>)?(?: from <n>)? at <t>": lambda c, a, v, q, b, t: c.of(ARRIVAL, a, b, q, t),
-    "<n> (?:gets|accepts) (?:<q>|it|the retry)(?! through)(?: at <t>)?": lambda c, n, q, t: c.of(
-        "request", n, "", q, t
+    "<n> (?:gets|accepts) (?:<q>|it|the retry)(?! through)(?: at <t>)?": lambda c, n, q, t: (
+        c.of("request", n, "", q, t)
+        or bool(t and "Program" in c.run.scenario["model"] and c.cited.of("message", n, at=t))
     ),
     r"\bon <q> from <ns>(?: \((a duplicate|overtaken[a-z ]*|sent at \S+ s)\))?": trigger,
     "on (?:a timer|its timer <q>)": lambda c, q: c.of("timer", text=q),
@@ -305,7 +306,7 @@ RULES: Rules = {
     "asked at <t>": lambda c, t: c.cited.of("invoke", at=t),
     "after <i> attempts": lambda c, i: len(attempts(c)) == number(i),
     "(?:after it has heard|with replies) from <ns>": lambda c, n: any(
-        set(names(n)) <= c.of("message", e.who).between(0, e.id).peers() for e in c.cited.of("reply")
+        set(names(n)) <= c.of("message", e.who).between(0, e.id).peers() for e in c.cited.of("reply send")
     ),
     "<n> (?:answers|acknowledges) (?:<q>|the read) at <t>": served,
     "<n> has <q> in progress then, and replies at <t>": served,

@@ -72,7 +72,7 @@ def programs(scenario: Json) -> list[str]:
 def sources(squall: Squall, only: str) -> dict[str, Json]:
     """Returns the museum and the planted bugs that can run here."""
     library = json.loads(squall.call("list", "scenarios", "--json"))["items"]
-    files = [*Path("tests/stories").glob("planted/*.yaml"), *Path("tests/stories").glob("*.ron")]
+    files = [*Path("tests/stories").glob("planted/*.yaml"), *Path("tests/stories").glob("cases/*.ron")]
     # The bugs of real servers need certain versions, so the sample would differ between machines.
     names = [item["name"] for item in library if "bug" in item["tags"] and "server" not in item["tags"]]
     names += sorted(map(str, files))

@@ -9,7 +9,8 @@ use super::has_virtual_time;
 use crate::common::{folder, json, out, skip, squall};
 
 fn story(file: &str, options: &[&str]) -> String {
-    let path = format!("{}/tests/stories/{file}", env!("CARGO_MANIFEST_DIR"));
+    let folder = if file.ends_with(".yaml") { "planted" } else { "cases" };
+    let path = format!("{}/tests/stories/{folder}/{file}", env!("CARGO_MANIFEST_DIR"));
     out(&squall(&[&["diagnose", &path, "--all", "--brief", "--allow-programs"], options].concat()))
 }
 
@@ -97,7 +98,7 @@ fn a_story_of_a_service_graph_follows_waits_brokers_and_the_platform() {
         ("auto-ack-loses-mail", "mailer0 receives \"signup request 75\" from accounts0"),
         ("cpu-target-unreachable", "CPU use 24.0% of the request, target 50.0"),
     ] {
-        check(&story(&format!("planted/{bug}.yaml"), &["--trials", "0"]), &[phrase], &[]);
+        check(&story(&format!("{bug}.yaml"), &["--trials", "0"]), &[phrase], &[]);
     }
 }
 
@@ -106,9 +107,9 @@ fn a_story_of_a_service_graph_follows_waits_brokers_and_the_platform() {
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_story_names_the_settings_that_decide_the_failure_and_no_others() {
     let swap = "delivery.steps[1].Call.policies[0] (Timeout) comes after the next item (Retry), the failure disappears";
-    check(&causes(&story("planted/timeout-outside-retry.yaml", &[])), &[swap], &["services.couriers"]);
+    check(&causes(&story("timeout-outside-retry.yaml", &[])), &[swap], &["services.couriers"]);
     let scaled = "drains[0][0] is 80s instead of 10s, the failure disappears";
-    check(&causes(&story("planted/drain-without-budget.yaml", &[])), &[scaled], &["drains[0][1]"]);
+    check(&causes(&story("drain-without-budget.yaml", &[])), &[scaled], &["drains[0][1]"]);
 }
 
 #[test]
@@ -134,6 +135,39 @@ fn a_request_that_is_passed_on_twice_is_a_cause() {
             ["For \"write x0 1\", n0 sends", "the same again to n2 at 1.511 s", "the failure disappears"];
         check(first, &parts, &[]);
         check(text.lines().last().unwrap(), &["--node n2 --at 1.52"], &[]);
+    }
+}
+
+#[test]
+fn a_write_is_followed_to_the_leader_if_a_follower_answers_its_client() {
+    if can_run("python3") {
+        let parts = [
+            "n1 acknowledges \"write x0 1\" at 0.552 s, after n0 has received \"accepted slot=0\" from n1",
+            "n1 sends \"promise accepted=[]\" to n2",
+            "slot=0\" to n0 at 3.510 s",
+        ];
+        let text = story("unsaved-accept.ron", &["--trials", "0"]);
+        check(&causes(&text), &parts, &[]);
+        check(&text, &["n1 restarts, and Squall notes \"its folder has no file"], &[]);
+
+        let parts = [
+            r#"On the first, n0 sends "accept request={…{"key":0,"type":"write","value":1}… slot=0"#,
+            "slot=3",
+        ];
+        check(&causes(&story("two-slots.ron", &["--trials", "0"])), &parts, &[]);
+    }
+}
+
+#[test]
+fn a_refused_write_that_is_read_has_its_own_story() {
+    if can_run("python3") {
+        let text = story("refused-write.ron", &["--trials", "0"]);
+        check(
+            &causes(&text),
+            &["n0 gets \"write x0 1\"", "replies with an error to c0 at 2.011 s on \"prepare\""],
+            &[],
+        );
+        check(&text, &["One operation would have written 1 in time, but it is reported as failed"], &[]);
     }
 }
 

@@ -197,7 +197,7 @@ fn partition(record: &Record, index: usize) -> String {
 fn titled(record: &Record, peers: &[Peer], at: Time) -> String {
     let roles = Roles::of(record);
     let before = &record.statuses[..record.statuses.partition_point(|change| change.at <= at)];
-    join(peers.iter().map(|&peer| {
+    let mut words = Vec::from_iter(peers.iter().map(|&peer| {
         let downs = record
             .lives
             .iter()
@@ -206,10 +206,13 @@ fn titled(record: &Record, peers: &[Peer], at: Time) -> String {
         let status =
             before.iter().rfind(|change| change.node == peer).filter(|change| Some(change.at) > down);
         match status.filter(|change| roles.class_of(&change.role).is_exclusive()) {
-            Some(change) => format!("the {} {}", change.role, record.name_of(peer)),
-            None => record.name_of(peer),
+            Some(change) => (true, format!("the {} {}", change.role, record.name_of(peer))),
+            None => (false, record.name_of(peer)),
         }
-    }))
+    }));
+    // "The leader n0, n1 and n2" would read as three leaders.
+    words.sort_by_key(|(has_title, _)| *has_title);
+    join(words.into_iter().map(|(_, word)| word))
 }
 
 fn span(time: SimDuration) -> String {

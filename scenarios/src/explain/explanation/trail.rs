@@ -59,6 +59,9 @@ impl<'a> Trail<'a> {
         let end = completion.unwrap_or(run.last());
         let value = value_of(run, operation);
         let mut carriers = value.as_ref().map_or_else(Vec::new, |value| run.carriers(value));
+        if run.has_programs() && entry.operation.key.is_some() {
+            carriers = run.true_carriers(&carriers, begin, entry);
+        }
         carriers.retain(|sent| *sent > begin);
         let accepted = accepted(&own);
         let answered = accepted.iter().find(|(_, reply)| reply.is_some() && *reply == run.cause(end));

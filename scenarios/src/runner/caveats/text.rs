@@ -147,7 +147,10 @@ fn unfinished(work: &str, oldest_ns: u64, is_overload: bool, is_drained: bool) -
         );
     }
     let cause = if is_overload { "overload: a growing queue" } else { "the run" };
-    format!("{cause} left {work} unfinished, the oldest after {oldest}; their latencies are lower bounds")
+    // Work that has only just begun does not count.
+    format!(
+        "{cause} left {work} unfinished and overdue, the oldest after {oldest}; their latencies are lower bounds"
+    )
 }
 
 fn list(names: impl ExactSizeIterator<Item = String>) -> String {

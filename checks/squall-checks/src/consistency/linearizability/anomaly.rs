@@ -240,7 +240,7 @@ impl Explainer<'_> {
                 }
                 let Some(value) = value_after(op).filter(|value| *value != seen) else { continue };
                 let is_read = *op.call == Call::Read;
-                if !is_read && self.is_newer(seen, op) {
+                if !is_read && (self.is_newer(seen, op) || self.is_only_evidence(reader, seen, op)) {
                     continue;
                 }
                 if is_read && self.may_be_restored(op, value, seen) {
@@ -257,6 +257,20 @@ impl Explainer<'_> {
             }
         }
         None
+    }
+
+    /// Returns whether a read may be right, because a successful write of `seen` can follow `change`. The witness then
+    /// has it to show the order of the two, and a later operation is the wrong one.
+    fn is_only_evidence(&self, reader: &Op<'_>, seen: &Value, change: &Op<'_>) -> bool {
+        let explains = |entry: &Entry| {
+            entry.is_ok()
+                && entry.value() != Some(&Value::Bool(false))
+                && entry.completed_index > change.invoked
+                && entry.invoked_index < reader.returned
+                && self.is_writer(entry, reader, seen)
+        };
+        self.deeds.iter().any(|op| op.is_required() && op.returned > reader.returned)
+            && self.history.entries.iter().any(explains)
     }
 
     /// Returns whether only operations that began after `change` had ended can have stored `value`.

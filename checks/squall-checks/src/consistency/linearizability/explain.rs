@@ -3,6 +3,8 @@
 //! The explanation lists the operations left by [`super::shrink`], their real-time order, and why each remaining order
 //! fails.
 
+use std::collections::BTreeSet;
+
 use sim_core::{Call, Entry, History, Key, Time, Value};
 
 use super::dead_ends::{DeadEnd, dead_ends};
@@ -153,12 +155,14 @@ impl Explainer<'_> {
         [start].into_iter().chain(state.sources.iter().map(source)).collect()
     }
 
-    /// Returns whether the object may have changed before the first of the violation's operations.
+    /// Returns whether another operation may have changed the object before the first of the violation's has ended.
     fn omits_earlier_change(&self) -> bool {
-        let first = self.deeds.iter().map(|op| op.invoked).min();
+        let end = self.deeds.iter().map(|op| op.returned).min();
+        let own = BTreeSet::from_iter(self.deeds.iter().map(|op| op.entry));
         let is_change = |(index, entry): (usize, &Entry)| {
             (self.key.is_none() || entry.operation.key == self.key)
-                && Op::of(index, entry).is_some_and(|op| !op.is_observation() && Some(op.invoked) < first)
+                && !own.contains(&index)
+                && Op::of(index, entry).is_some_and(|op| !op.is_observation() && Some(op.invoked) < end)
         };
         self.history.entries.iter().enumerate().any(is_change)
     }

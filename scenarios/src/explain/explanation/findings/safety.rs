@@ -202,6 +202,8 @@ pub struct Omission<'a> {
     /// The last message with values before those in `later`, which all lack the element.
     pub last: Option<&'a Line>,
     pub later: Lines<'a>,
+    /// Whether the node sends no later message there at all.
+    pub is_silent: bool,
     pub down: Option<&'a Line>,
 }
 

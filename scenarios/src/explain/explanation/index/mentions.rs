@@ -25,6 +25,17 @@ impl Index<'_> {
         })
     }
 
+    /// Picks the messages that pass an update on, among those that have its value. That number may also be a term or an
+    /// index, as it is in a kind of message that has it before the update `begins`.
+    pub fn true_carriers<'a>(&self, sends: &[&'a Line], begins: &Line, entry: &Entry) -> Lines<'a> {
+        let mentions = Lines::from_iter(sends.iter().copied().filter(|sent| self.mentions(sent, entry)));
+        if !mentions.is_empty() {
+            return mentions;
+        }
+        let early = BTreeSet::from_iter(sends.iter().filter(|sent| **sent < begins).map(|sent| sent.name));
+        sends.iter().copied().filter(|sent| !early.contains(sent.name)).collect()
+    }
+
     /// Returns the messages in which a node passes an update on to one other node, before it replies to the client. There
     /// are none if an equal update is in progress, since its messages look the same.
     pub fn passes<'a>(&'a self, own: Service<'a>, operation: usize) -> Lines<'a> {

@@ -92,7 +92,7 @@ fn missed<'a>(case: &Case<'a>, story: &mut Story<'a>, replication: Option<&Repli
             return;
         }
         let ignored = replication.and_then(|own| handover::ignored_copy(case, own));
-        story.consider(missed_write::unseen(case, write, &spread).or(ignored));
+        story.consider(missed_write::unseen(case, write, &spread, story.has(&[Kind::Election])).or(ignored));
     }
     story.consider(missed_write::early_read(case, write));
     story.consider(missed_write::answers_alone(case, write));

@@ -77,7 +77,7 @@ fn served(run: &Index<'_>, served: &Served<'_>) -> Sentence {
     let mut length = 0;
     let mut omitted = Vec::new();
     for group in &served.turns {
-        let part = turn(run, group);
+        let part = turn(run, group, served.reply);
         length += part.act.len() + part.rest.len();
         // The same message once more, with the same fate, says nothing new.
         let is_repeat =
@@ -121,9 +121,13 @@ fn served(run: &Index<'_>, served: &Served<'_>) -> Sentence {
 }
 
 /// Words the first of the messages that one handler sends to several nodes, and names the receivers of the others.
-fn turn<'a>(run: &'a Index<'_>, group: &[&'a Line]) -> Part<'a> {
+/// An answer that follows the server's `reply` has had no part in it.
+fn turn<'a>(run: &'a Index<'_>, group: &[&'a Line], reply: Option<&Line>) -> Part<'a> {
     let line = group[0];
-    let (mut rest, end) = outcome(run, line);
+    let is_late =
+        |answer: &Line| run.has_programs() && reply.is_some_and(|reply| line < reply && reply < answer);
+    let (mut rest, end) =
+        if run.answer(line).is_some_and(is_late) { (String::new(), line) } else { outcome(run, line) };
     let (lost, others): (Lines<'_>, Lines<'_>) = group[1..].iter().partition(|sent| run.loss(sent).is_some());
     if !others.is_empty() {
         rest += &format!("; sends one to {} too", names(peers(&others)));
@@ -147,7 +151,9 @@ fn reply_of<'a>(run: &Index<'_>, served: &Served<'a>, line: &'a Line, shown: &[&
         cited.clone_from(&served.triggers);
     }
     if !cited.is_empty() {
-        rest += &format!(" on {}", from_each(run, &cited));
+        // Squall cannot tell which input of a shared step leads to the reply.
+        let link = if run.inputs_of(line).len() > 1 { "in a step that handles" } else { "on" };
+        rest += &format!(" {link} {}", from_each(run, &cited));
     }
     rest += &if_lost(run, line);
     // After a single message, the sentence already says who has answered.

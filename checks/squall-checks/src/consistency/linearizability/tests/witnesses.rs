@@ -321,3 +321,23 @@ fn a_witness_of_a_log_counts_positions_as_the_history_does() {
         |number: &str| witness.story.iter().any(|line| line.contains(&format!("so {number} cannot")));
     assert!(blames("(3)") && !blames("(2)"), "{witness:#?}");
 }
+
+#[test]
+fn a_read_that_only_fixes_the_order_of_two_writes_is_not_called_stale() {
+    let writes = done(0, "write", "2", "2") + "1 < write 4; 2 < write 3; 1 > write 4; 2 > write 3; ";
+    let text = writes + &read(3, "3") + &done(7, "cas", "[4 0]", "[4 0]");
+    let (witness, processes) = witness(Model::Register, Value::Nil, &text);
+    assert!(processes.ends_with(&[3, 7]), "{witness:#?}");
+    assert_ne!(witness.anomaly, "stale read", "{}", witness.headline);
+}
+
+#[test]
+fn a_witness_says_that_it_omits_earlier_changes() {
+    let says_so = |text: &str| {
+        let (witness, processes) = witness(Model::Register, Value::Nil, text);
+        assert_eq!(processes, [7], "{witness:#?}");
+        witness.story.iter().any(|line| line.contains("The other changes cannot explain these results"))
+    };
+    assert!(says_so(&(done(0, "write", "2", "2") + &read(7, "9"))));
+    assert!(!says_so(&read(7, "9")));
+}

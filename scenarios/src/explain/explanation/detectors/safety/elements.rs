@@ -94,6 +94,7 @@ fn omission<'a>(run: &'a Index<'a>, way: &Way<'a>, arrival: &'a Line) -> Option<
     sends.retain(|sent| sent.peer == link.peer);
     let (earlier, mut later): (Lines<'a>, Lines<'a>) =
         sends.into_iter().partition(|sent| *sent < arrival || Some(*sent) <= lost);
+    let is_silent = later.is_empty() && lost.is_none();
     later.retain(|sent| run.arrival(sent).is_some_and(|arrival| arrival < reply));
     let passes = |sent: &&Line| sent.who == arrival.who && *sent > arrival && run.arrival(sent).is_some();
     let omission = Omission {
@@ -103,6 +104,7 @@ fn omission<'a>(run: &'a Index<'a>, way: &Way<'a>, arrival: &'a Line) -> Option<
         passed: run.carriers(value).into_iter().find(passes),
         last: earlier.into_iter().rfind(|sent| run.carries_a_value(sent)),
         later,
+        is_silent,
         down: run.next_down(arrival).filter(|down| *down < reply),
     };
     Some(Candidate::cause(Element::Omission(omission)).decided_in(arrival))

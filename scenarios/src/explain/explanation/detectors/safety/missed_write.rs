@@ -112,11 +112,18 @@ pub fn lost<'a>(case: &Case<'a>, write: &Trail<'a>, lost: &[&'a Line]) -> Option
     )
 }
 
-/// Why a read misses a write of which no message is known to be lost.
-pub fn unseen<'a>(case: &Case<'a>, write: &Trail<'a>, spread: &Spread<'a>) -> Option<Candidate<'a>> {
+/// Why a read misses a write of which no message is known to be lost. After a change of leader, the read's server need not
+/// hear from the write's.
+pub fn unseen<'a>(
+    case: &Case<'a>,
+    write: &Trail<'a>,
+    spread: &Spread<'a>,
+    has_handover: bool,
+) -> Option<Candidate<'a>> {
     let read = case.read()?;
     let reply = read.reply?;
     if !is_followed(case.run, write)
+        && !has_handover
         && let Some(cut_off) = cut_off_reader(case, write.request?, reply)
     {
         return Some(cut_off);

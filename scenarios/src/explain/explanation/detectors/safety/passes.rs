@@ -47,8 +47,8 @@ fn pass<'a>(run: &'a Index<'a>, trail: &Trail<'a>, arrival: &'a Line) -> Option<
 pub fn copy_of_aborted<'a>(case: &Case<'a>) -> Option<Candidate<'a>> {
     let run = case.run;
     let trail = case.witness(case.subject.aborted)?;
-    let is_copy = |line: &&Line| run.mentions(line, trail.entry) && run.is_broadcast(line.name);
-    let mut copies = run.between(trail.lines[0], trail.end).iter().filter(is_copy);
-    let copy = copies.find(|sent| run.arrival(sent).is_some())?;
+    let is_copy = |line: &&Line| run.mentions(line, trail.entry) && run.arrival(line).is_some();
+    let copies = run.between(trail.lines[0], trail.end).iter().filter(is_copy);
+    let copy = copies.min_by_key(|sent| !run.is_broadcast(sent.name))?;
     Some(Candidate::new(Rank::Key, Report::Sends(vec![copy])))
 }

@@ -87,7 +87,7 @@ fn at_nodes(case: &Case<'_>, arrivals: &[&Line], ending: Ending<'_>, mark: Optio
     let mut sentence = failed(
         case,
         arrivals,
-        &format!("the request gets no further than {}. In the first, ", any_of(&whos(arrivals))),
+        &format!("the failure leads back to {}. In the first, ", any_of(&whos(arrivals))),
     );
     match ending {
         Ending::Answer(answer) => {

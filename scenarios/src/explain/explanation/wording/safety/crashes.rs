@@ -152,7 +152,7 @@ fn forgotten(case: &Case<'_>, down: &Line, boot: &Line, sign: &Sign<'_>) -> Sent
             );
             if let Some((read, reply)) = read.and_then(|read| Some((read, read.reply?))) {
                 let text = format!(
-                    ". It answers {} at {} without that write",
+                    ". It answers {} at {} with a result that does not show that write",
                     call(run, read.operation),
                     at(reply.at)
                 );

@@ -61,7 +61,7 @@ pub fn word(case: &Case<'_>, finding: &Element<'_>) -> Sentence {
 
 fn omission(case: &Case<'_>, omission: &Omission<'_>) -> Sentence {
     let run = case.run;
-    let Omission { value, arrival, link, passed, last, ref later, down } = *omission;
+    let Omission { value, arrival, link, passed, last, ref later, is_silent, down } = *omission;
     let holder = &link.who;
     let peer = &link.peer;
     let text = format!("{holder} receives {value} at {}", at(arrival.at));
@@ -81,7 +81,11 @@ fn omission(case: &Case<'_>, omission: &Omission<'_>) -> Sentence {
         sentence.add(format!(". {}", goes_down(case, down)), &[down]);
     }
     if later.is_empty() {
-        sentence.text += &format!(". No later message from {holder} reaches {peer} before the read");
+        sentence.text += &if is_silent {
+            format!(". From {} until the read, {holder} sends nothing to {peer}", at(arrival.at))
+        } else {
+            format!(". No later message from {holder} reaches {peer} before the read")
+        };
         return sentence;
     }
     let samples =

@@ -49,7 +49,9 @@ pub fn word(case: &Case<'_>, finding: &Miss<'_>) -> Sentence {
             stale(
                 case,
                 reply,
-                &format!(" without {missed}. For that write, {sending}, which {arrives}"),
+                &format!(
+                    " with a result that does not show {missed}. For that write, {sending}, which {arrives}"
+                ),
                 &[sent],
             )
         }
@@ -59,12 +61,17 @@ pub fn word(case: &Case<'_>, finding: &Miss<'_>) -> Sentence {
             stale(case, reply, &format!(". For {missed}, {sending}"), onward)
         }
         Miss::Ignored { reply, arrival } => {
-            let receipt = format!("{} received {arrival} for that write at {}", arrival.who, at(arrival.at));
-            stale(case, reply, &format!(" without {missed}, although {receipt}"), &[arrival])
+            let (receipt, lines) = receipt(run, arrival);
+            stale(
+                case,
+                reply,
+                &format!(" with a result that does not show {missed}, although {receipt}"),
+                &lines,
+            )
         }
         Miss::OwnWrite { reply, acknowledgement } => {
             let text = format!(
-                " without {missed}, although it acknowledged that write itself at {}",
+                " with a result that does not show {missed}, although it acknowledged that write itself at {}",
                 at(acknowledgement.at)
             );
             stale(case, reply, &text, &[acknowledgement])
@@ -83,6 +90,23 @@ fn lost(run: &Index<'_>, missed: &str, request: &Line, first: &Line, loss: &Line
         format!("{} gets {missed} at {}, and {losing}", request.who, at(request.at))
     };
     Sentence::new(Kind::LostMessage, text, &[loss, first, request])
+}
+
+/// Words the arrival of a write's copy. If a later message has overtaken it, adds what the node has said to both.
+fn receipt<'a>(run: &'a Index<'_>, arrival: &'a Line) -> (String, Vec<&'a Line>) {
+    let mut text = format!("{} received {arrival} for that write at {}", arrival.who, at(arrival.at));
+    let mut lines = vec![arrival];
+    let Some(other) = run.overtaker_of(arrival).filter(|other| other.name == arrival.name) else {
+        return (text, lines);
+    };
+    text += &format!(". This arrives after {other}, which was sent later");
+    lines.push(other);
+    let answer = |own: &'a Line| run.answer(run.cause(own)?);
+    if let Some((first, second)) = answer(other).zip(answer(arrival)) {
+        text += &format!(". To these, it sends back {first} and then {second}");
+        lines.extend([first, second]);
+    }
+    (text, lines)
 }
 
 /// Words the wrong reply, then `why`, and then the answers on which the read rests.
