@@ -68,7 +68,10 @@ pub fn lapses(record: &Record) -> Vec<Lapse> {
     let refused = refused_calls(record);
     let errors = requests.iter().find_map(|(node, all)| {
         let has_ended = |asked: &&Asked<'_>| {
-            asked.entry.outcome != Outcome::Unknown(Reason::EndOfRun) && !asked.is_unanswered()
+            !matches!(
+                asked.entry.outcome,
+                Outcome::Unknown(Reason::EndOfRun) | Outcome::Failed(Reason::EndOfRun)
+            ) && !asked.is_unanswered()
         };
         let count = all.iter().filter(has_ended).filter(|asked| !asked.entry.is_ok()).count();
         (3 * count > all.len()).then(|| {

@@ -93,7 +93,7 @@ fn an_overload_shows_its_place_and_its_repeats_after_the_fault() {
     let slow =
         r#"faults=[(when: At("2s"), target: Group("db"), fault: Slow(factor: 10.0), duration: Fixed("1s"))]"#;
     let phrases =
-        ["reaches db0", "wait for a worker", "shop0 sends the same", "after the last fault has ended"];
+        ["leads back to db0", "wait for a worker", "shop0 sends the same", "after the last fault has ended"];
     check(&parse(GRAPH, &[slow]), &phrases);
 }
 

@@ -98,7 +98,7 @@ fn at_nodes(case: &Case<'_>, arrivals: &[&Line], ending: Ending<'_>, mark: Optio
         }
         Ending::Silence(end) => {
             let text = format!(
-                "the operation ends {} after that, and has waited for {} in vain",
+                "the operation ends {} after its request has arrived there, and has waited for {} in vain",
                 gap(first, end),
                 first.who
             );
