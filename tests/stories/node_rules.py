@@ -206,7 +206,7 @@ RULES: Rules = {
     "after it has (?:acknowledged|sent) <q> to <n> at <t>": lambda c, q, n, t: (
         c.of("reply send", c.first.who, n, "", t) and c.of(text=q)
     ),
-    "before it has handled any message sent since the pause began": lambda c: all(
+    "before it has handled any message that another node has sent since the pause began": lambda c: all(
         e.cause < c.first.id for e in c.all("message", c.cited[1].who).between(c.first.id, c.cited[1].id)
     ),
     # Marks and measures.

@@ -174,7 +174,8 @@ pub(super) fn undisturbed(record: &Record) -> BTreeMap<Peer, Vec<Asked<'_>>> {
         // A kafka client does these by itself.
         let is_own =
             matches!(kafka::Method::of(call), Some((kafka::Method::Crash | kafka::Method::Rewind, _)));
-        let is_open = entry.outcome == Outcome::Unknown(Reason::EndOfRun);
+        let is_open =
+            matches!(entry.outcome, Outcome::Unknown(Reason::EndOfRun) | Outcome::Failed(Reason::EndOfRun));
         let is_excused =
             is_open || entry.invoked + START_MAX.times(0.5) < set_up || faults.iter().any(disturbs);
         if let Some(Some(node)) = nodes.get(&entry.process)

@@ -4,7 +4,7 @@ use checks::__private::{Check, Finished};
 use checks::verdict::{self, DetailedVerdict, Verdict, Witness};
 use serde::{Deserialize, Serialize};
 use sim_core::__private::{Record, counted};
-use sim_core::{Describe, Outcome, Reason};
+use sim_core::Describe;
 
 use super::answered::{Asked, set_up_at, slow_start, undisturbed};
 use super::final_reads::{RECOVERY, final_from};
@@ -67,13 +67,7 @@ pub fn lapses(record: &Record) -> Vec<Lapse> {
     };
     let refused = refused_calls(record);
     let errors = requests.iter().find_map(|(node, all)| {
-        let has_ended = |asked: &&Asked<'_>| {
-            !matches!(
-                asked.entry.outcome,
-                Outcome::Unknown(Reason::EndOfRun) | Outcome::Failed(Reason::EndOfRun)
-            ) && !asked.is_unanswered()
-        };
-        let count = all.iter().filter(has_ended).filter(|asked| !asked.entry.is_ok()).count();
+        let count = all.iter().filter(|asked| !asked.entry.is_ok() && !asked.is_unanswered()).count();
         (3 * count > all.len()).then(|| {
             format!(
                 "{} gave no result for {count} of {} although there was no fault",

@@ -37,6 +37,8 @@ pub struct ValidScenario {
     pub warnings: Vec<Warning>,
     /// The short names in the user's overrides, each with the full path that `overrides` has in its place.
     pub short_names: Vec<(String, String)>,
+    /// Whether the scenario is from a capsule, and not from a link or a file that has a seed.
+    pub is_capsule: bool,
     /// Whether the scenario is from a capsule that was saved with other programs.
     pub has_changed_programs: bool,
 }
@@ -126,6 +128,7 @@ impl ValidScenario {
             seed: None,
             warnings,
             short_names: Vec::new(),
+            is_capsule: false,
             has_changed_programs: false,
         })
     }
@@ -144,7 +147,7 @@ impl ValidScenario {
     pub fn about(&self) -> String {
         let about = self.scenario.about.trim();
         // A capsule's description is the title of its failure.
-        let is_outdated = self.changed && self.seed.is_some() && !about.is_empty();
+        let is_outdated = self.changed && self.is_capsule && !about.is_empty();
         let about = &if is_outdated { format!("Without the changes: {about}") } else { about.into() };
         let with =
             |caveat| format!("{}. {caveat}", about.trim_end_matches('.')).trim_start_matches(". ").into();
@@ -164,6 +167,7 @@ impl ValidScenario {
             seed: None,
             warnings: Vec::new(),
             short_names: Vec::new(),
+            is_capsule: false,
             has_changed_programs: false,
         }
     }
@@ -192,7 +196,7 @@ impl ValidScenario {
     pub fn expectation(&self, as_expected: bool) -> String {
         match (&self.scenario.expect, as_expected) {
             // A capsule makes a claim only about its own seed.
-            (Expect::Violates { check, .. }, true) if self.changed && self.seed.is_some() => {
+            (Expect::Violates { check, .. }, true) if self.changed && self.is_capsule => {
                 format!("as expected with the changes; without them, \"{check}\" fails")
             }
             (Expect::Violates { check, share: (min, max) }, true) if self.changed => {

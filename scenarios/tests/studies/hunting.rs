@@ -140,6 +140,10 @@ fn a_deep_bug_is_found_from_an_ordinary_scenario() {
     let bug = find(&loaded, 600_001, 5_000, &mut |_| true).expect("a hunt").expect("a failure");
     let capsule = Capsule::parse(&bug.capsule.to_text(), "found").expect("a capsule");
     assert!(capsule.failure().is_some(), "{}", bug.detail);
+    let small =
+        scenarios::__private::shrink(&capsule.loaded, capsule.seed, None, &|_| {}, &AtomicBool::new(false));
+    let terms = small.expect("it fails").outcome.record.statuses.iter().map(|status| status.epoch).max();
+    assert!(terms <= Some(10), "{terms:?} terms");
     let fixed = ValidScenario::parse("fixed", &capsule.loaded.text, &["model.Raft.bug=None".into()]);
     assert!(Capsule { loaded: fixed.expect("a scenario"), ..capsule }.failure().is_none());
 }

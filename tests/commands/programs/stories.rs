@@ -72,6 +72,23 @@ fn a_trial_repeats_from_the_json_and_changes_one_fault() {
 }
 
 #[test]
+fn the_story_of_a_model_ends_with_the_state_at_its_deciding_step() {
+    let capsule = concat!(env!("CARGO_MANIFEST_DIR"), "/book/src/measured/local-reads.capsule");
+    let step = &json(&squall(&["diagnose", capsule, "--brief", "--json"]))["deciding_step"];
+    assert_eq!((step["node"].as_str(), step["at"].as_u64()), (Some("n2"), Some(600_270_822)));
+    let text = out(&squall(&["diagnose", capsule]));
+    check(text.lines().last().unwrap(), &["look inside", " replay ", "--at 600.270822ms"], &[]);
+}
+
+#[test]
+fn a_capsule_with_a_fix_says_that_its_failure_is_that_without_it() {
+    let capsule = concat!(env!("CARGO_MANIFEST_DIR"), "/book/src/measured/local-reads.capsule");
+    let text =
+        out(&squall(&["run", capsule, "--set", "model.Raft.reads=ReadIndex", "--set", "run.recovery=3s"]));
+    check(&text, &["Without the changes: linearizable: c0 read nil"], &["of seeds"]);
+}
+
+#[test]
 fn either_of_two_sufficient_faults_is_not_called_needed() {
     let again =
         r#"faults+=(when: At("900ms"), fault: Partition(shape: Groups([["n0", "n1"], ["n2", "n3", "n4"]])))"#;
@@ -155,6 +172,16 @@ fn a_write_is_followed_to_the_leader_if_a_follower_answers_its_client() {
             "slot=3",
         ];
         check(&causes(&story("two-slots.ron", &["--trials", "0"])), &parts, &[]);
+    }
+}
+
+#[test]
+fn a_read_that_is_in_flight_at_the_end_is_no_error() {
+    if can_run("python3") {
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/stories/cases/two-slots.ron");
+        let sets = ["--set", "faults=[]", "--set", "run.duration=615ms", "--set", "run.drain=0s"];
+        let text = out(&squall(&[&["run", path, "--allow-programs"], &sets[..]].concat()));
+        check(&text, &["operations_in_flight"], &["gave no result"]);
     }
 }
 

@@ -271,6 +271,7 @@ impl Frozen for ValidScenario {
             seed,
             warnings,
             short_names,
+            is_capsule: false,
             has_changed_programs: false,
         }
     }

@@ -26,6 +26,7 @@ use sim_core::Time;
 use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;
 use crate::runner::Outcome;
+use crate::runner::determinism::is_repeatable;
 use crate::runner::verdicts::CheckResult;
 use case::Case;
 use index::Index;
@@ -135,10 +136,12 @@ pub fn story(loaded: &ValidScenario, outcome: &Outcome, failed: &CheckResult) ->
     narrate(loaded, outcome, failed, Budget::of(&loaded.scenario), &|_| true).explanation()
 }
 
-/// Returns the story of a run's first failed check as the player reads it, or null if no check fails.
+/// Returns the story of a run's first failed check as the player reads it, or null if no check fails. A run that
+/// does not repeat has no story, since its trace would be of another run.
 #[must_use]
 pub fn story_for_player(loaded: &ValidScenario, outcome: &Outcome) -> Value {
-    let Some(failed) = outcome.checks.iter().find(|check| check.verdict.is_fail()) else {
+    let failed = outcome.checks.iter().find(|check| check.verdict.is_fail());
+    let Some(failed) = failed.filter(|_| is_repeatable(&loaded.scenario)) else {
         return Value::Null;
     };
     let story = narrate(loaded, outcome, failed, Budget::of(&loaded.scenario), &|_| true);

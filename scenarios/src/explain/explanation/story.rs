@@ -174,7 +174,7 @@ fn most_important(mut drafts: Vec<Draft<'_>>) -> Vec<Draft<'_>> {
     let mut causes = Vec::from_iter(drafts.iter_mut().filter(|draft| draft.rank.is_cause()));
     // A tested cause never gives way to an observed one.
     causes.sort_by_key(|draft| draft.sentence.trials.is_empty());
-    for draft in causes.into_iter().skip(CAUSES_MAX).filter(|draft| draft.sentence.trials.is_empty()) {
+    for draft in causes.into_iter().skip(CAUSES_MAX) {
         draft.rank = Rank::Key;
     }
     drafts.sort_by_key(|draft| draft.rank);

@@ -133,11 +133,13 @@ impl Explainer<'_> {
         let last = self.history.entries.iter().find(|entry| entry.completed_index == state.position);
         let when = format_instant(last.map_or(Time(state.position), |entry| entry.completed), state.position);
         let unless = if state.has_pending { ", unless an unfinished one came last" } else { "" };
-        let start = format!(
-            "At {when}, {}, in whatever order the earlier operations on {} took effect{unless}.",
-            state.description,
-            self.object()
-        );
+        let is_read = |index: &usize| self.history.entries[*index].operation.call == Call::Read;
+        let ground = if state.sources.iter().any(is_read) {
+            format!("in each order of the earlier operations on {} that explains a read", self.object())
+        } else {
+            format!("in whatever order the earlier operations on {} took effect", self.object())
+        };
+        let start = format!("At {when}, {}, {ground}{unless}.", state.description);
         let source = |index: &usize| {
             let entry = &self.history.entries[*index];
             let which = match (&entry.operation.call, state.sources.len()) {

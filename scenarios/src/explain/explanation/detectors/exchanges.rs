@@ -16,6 +16,8 @@ use crate::explain::explanation::trials::Experiment;
 const LOGS_MAX: usize = 2;
 /// Maximum number of the other updates that a story examines.
 const UPDATES_MAX: usize = 2_000;
+/// Maximum number of lost replies whose call a story looks for again.
+const LOST_MAX: usize = 100;
 
 /// The way in which an update goes.
 #[derive(PartialEq, Eq, Hash)]
@@ -163,8 +165,11 @@ fn ignores_error(run: &Index<'_>, trail: &Trail<'_>) -> bool {
 pub fn earlier_question<'a>(case: &Case<'a>, last: &Trail<'a>) -> Option<Candidate<'a>> {
     let entries = &case.record.history.entries;
     let is_alike = |index: &usize| entries[*index].operation.key == last.entry.operation.key;
-    let mut earlier =
-        (0..last.operation).rev().filter(is_alike).filter_map(|index| Trail::of(case.run, index));
+    let mut earlier = (0..last.operation)
+        .rev()
+        .filter(is_alike)
+        .take(UPDATES_MAX)
+        .filter_map(|index| Trail::of(case.run, index));
     let asking = earlier.find(|trail| trail.server() == last.server() && !trail.answers().is_empty())?;
     served(case, Rank::Key, &asking)
 }
@@ -250,11 +255,12 @@ fn course<'a>(run: &'a Index<'a>, trail: &Trail<'a>, usual_ns: u64) -> Course {
 fn repeated_call<'a>(case: &Case<'a>) -> Option<Candidate<'a>> {
     let run = case.run;
     let servers = Parties::from_iter(case.witnesses.iter().filter_map(Trail::server));
-    let mut calls = case.past().iter().filter(|line| line.is_call() && servers.contains(&*line.peer));
-    calls.find_map(|call| {
-        let first = run.arrival(call)?;
+    let calls = case.past().iter().filter(|line| line.is_call() && servers.contains(&*line.peer));
+    let lost = calls.filter_map(|call| {
         let answer = run.answer(call)?;
-        let loss = run.loss(answer)?;
+        Some((run.arrival(call)?, answer, run.loss(answer)?))
+    });
+    lost.take(LOST_MAX).find_map(|(first, answer, loss)| {
         let is_same =
             |line: &&Line| line.is_arrival() && line.link() == first.link() && line.text == first.text;
         let is_retry = |line: &&Line| run.chain(line).last().is_some_and(|root| root.is_timer());

@@ -276,11 +276,11 @@ pub struct Handover<'a> {
 }
 
 impl Sign<'_> {
-    /// Returns whether the trace shows that the node has lost something. Squall does not see what a process writes.
+    /// Returns whether the trace shows that the node has lost something.
     pub fn is_seen(&self, run: &Index<'_>) -> bool {
         match self {
             Sign::SameAnswer { .. } | Sign::SameReply { .. } | Sign::OlderEpoch { .. } => true,
-            Sign::Unwritten { .. } => !run.has_processes(),
+            Sign::Unwritten { .. } => run.shows_writes(),
             Sign::Holder { .. } => false,
         }
     }

@@ -85,6 +85,11 @@ impl Index<'_> {
         self.has_processes() && !self.has_servers()
     }
 
+    /// Returns whether the trace has each write to a disk. The files of a process or an async node are outside the engine.
+    pub fn shows_writes(&self) -> bool {
+        !self.has_processes() && self.scenario.model.runtime().is_none()
+    }
+
     /// Returns whether the model declares its calls and their replies.
     pub fn has_calls(&self) -> bool {
         self.scenario.model.get().capabilities().exchanges.is_some()

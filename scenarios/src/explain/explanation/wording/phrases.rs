@@ -168,6 +168,16 @@ pub fn replies(run: &Index<'_>, reply: &Line) -> String {
         let has_words = !run.has_processes() || !reply.is_reply();
         return if has_words { format!("replies {reply}") } else { "replies with an error".into() };
     };
+    // A client may get the result of a later attempt.
+    let is_last = || {
+        reply
+            .operation
+            .and_then(|index| run.of_operation(index as usize).into_iter().rfind(|own| own.is_reply()))
+            == Some(reply)
+    };
+    if matches!(entry.operation.call, Call::Cas { .. }) && run.has_processes() && !is_last() {
+        return "replies".into();
+    }
     let is_query =
         entry.operation.call.is_read_only() || matches!(entry.operation.call, Call::Dequeue | Call::Pop);
     match (&entry.operation.call, entry.value()) {

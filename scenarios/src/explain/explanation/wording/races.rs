@@ -4,7 +4,7 @@ use checks::__private::findings::Kind;
 use sim_core::__private::{TaskDelay, TaskEvent};
 
 use super::Sentence;
-use super::phrases::{at, gap, role};
+use super::phrases::{at, gap, role, times};
 use crate::explain::explanation::case::Case;
 use crate::explain::explanation::findings::Race;
 use crate::explain::explanation::index::{Index, Line};
@@ -39,7 +39,7 @@ pub fn word(case: &Case<'_>, finding: &Race<'_>, trials: &[&Made<'_>]) -> Senten
 
 fn many_delays(run: &Index<'_>, first: &Line) -> Sentence {
     let count = run.tasks.iter().filter(|(.., event)| matches!(event, TaskEvent::Delayed(_))).count();
-    let text = format!("The scheduler delays {count} tasks; `shrink` finds those that matter");
+    let text = format!("The scheduler delays tasks {}; `shrink` finds the delays that matter", times(count));
     Sentence::new(Kind::Race, text, &[first])
 }
 

@@ -4,7 +4,8 @@
 use std::collections::BTreeSet;
 
 use proptest::prelude::{ProptestConfig, Strategy};
-use proptest::test_runner::TestCaseError;
+use proptest::strategy::ValueTree;
+use proptest::test_runner::{TestCaseError, TestRunner};
 use proptest::{prop_assert, proptest};
 use sim_core::{Answer, Call, Entry, History, Operation, Outcome, Reason, Time, Value};
 
@@ -116,10 +117,11 @@ fn state_follows(
     Ok(())
 }
 
-fn is_complete(model: Model, sketches: &[Sketch]) -> Result<(), TestCaseError> {
+/// Returns whether the witness assumes a state.
+fn is_complete(model: Model, sketches: &[Sketch]) -> Result<bool, TestCaseError> {
     let options = options(start(model));
     let history = realize(model, sketches, false, &options);
-    let Verdict::Fail(witness) = check(&history, model, &options) else { return Ok(()) };
+    let Verdict::Fail(witness) = check(&history, model, &options) else { return Ok(false) };
     let has = |index: usize| witness.entries.contains(&index);
     let informed = restricted(&history, |index, entry| has(index) || !is_observation(entry));
     prop_assert!(!brute(&informed, model, &options), "a read is missing: {witness:#?}");
@@ -137,7 +139,7 @@ fn is_complete(model: Model, sketches: &[Sketch]) -> Result<(), TestCaseError> {
     let with_open = restricted(&history, |index, entry| is_listed(index) || is_open(entry));
     prop_assert!(!brute(&with_open, model, &shrunk.options), "an open operation explains it: {witness:#?}");
 
-    let Some(position) = shrunk.assumed.as_ref().map(|state| state.position) else { return Ok(()) };
+    let Some(position) = shrunk.assumed.as_ref().map(|state| state.position) else { return Ok(false) };
     let assumed = &shrunk.options.initial;
     state_follows(model, &informed, position, &vec![assumed.clone()])?;
     for index in witness.entries.iter().filter(|index| !is_listed(**index)) {
@@ -145,7 +147,19 @@ fn is_complete(model: Model, sketches: &[Sketch]) -> Result<(), TestCaseError> {
             prop_assert!(value == assumed, "another operation stored the state: {witness:#?}");
         }
     }
-    Ok(())
+    Ok(true)
+}
+
+#[test]
+fn the_properties_reach_witnesses_that_assume_a_state() {
+    let mut runner = TestRunner::deterministic();
+    let histories = late_faults(Model::Register, 60);
+    let mut assumes = || {
+        let sketches = histories.new_tree(&mut runner).expect("a history").current();
+        is_complete(Model::Register, &sketches).expect("a complete witness")
+    };
+    let count = (0..256).filter(|_| assumes()).count();
+    assert!(count >= 10, "{count}");
 }
 
 proptest! {
@@ -261,6 +275,7 @@ fn a_read_fixes_the_order_of_many_concurrent_appends() {
     text += &read(8, r#""ab""#);
     let (witness, processes) = witness(Model::KeyValue, "".into(), &text);
     assert_eq!(processes, [7, 8], "{witness:#?}");
+    assert!(witness.story[0].contains("that explains a read"), "{witness:#?}");
 }
 
 #[test]

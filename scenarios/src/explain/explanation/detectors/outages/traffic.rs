@@ -73,7 +73,8 @@ fn note<'a>(run: &'a Index<'a>, losses: &[&'a Line]) -> LossNote<'a> {
     }
     // Senders may go on using nodes that are down, although others of that group are up.
     let mut others = &run.siblings(&first.who) - &receivers;
-    others.retain(|node| !run.is_down(node, first.at) && !run.is_down(node, last.at));
+    let downs = Vec::from_iter(run.between(first, last).iter().filter(|line| line.is_down()));
+    others.retain(|node| !run.is_down(node, first.at) && !whos(&downs).contains(node));
     let mut turns =
         first_to_each(run.after(first).iter().filter(arrives).filter(|line| others.contains(&*line.who)));
     turns.retain(|turn| losses.iter().all(|loss| loss.peer != turn.peer || loss < turn));

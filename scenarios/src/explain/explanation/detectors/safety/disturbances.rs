@@ -1,6 +1,6 @@
 //! A node goes on from a damaged disk, or acts after a pause on what it knew before.
 
-use sim_core::__private::Fault;
+use sim_core::__private::{Fault, ProcessEvent};
 use sim_core::Time;
 
 use crate::explain::explanation::candidate::Candidate;
@@ -31,7 +31,10 @@ pub(super) fn damage_before(case: &Case<'_>, boot: &Line) -> Option<usize> {
 pub fn damaged_disks<'a>(case: &Case<'a>) -> Vec<Candidate<'a>> {
     let run = case.run;
     let boots = case.past().iter().rev().filter(|line| line.event == Event::Boot && line.at > Time::ZERO);
-    let goes_on = |boot: &&Line| run.next_down(boot).is_none_or(|down| down.at > boot.at);
+    let goes_on = |boot: &&Line| {
+        run.next_down(boot)
+            .is_none_or(|down| down.at > boot.at && down.event != Event::Life(ProcessEvent::Halted))
+    };
     let candidate = |boot| {
         let injection = damage_before(case, boot)?;
         let finding = Crash::DamagedDisk { injection, line: run.id_of(injection)?, boot };

@@ -100,7 +100,8 @@ fn early_answer<'a>(case: &Case<'a>, Outage { injection, down }: Outage<'a>) -> 
         // The write is part of the question's handler, or of a later one that handles a batch.
         let is_for =
             |write: &&Line| *write == asked || (asked..answer).contains(write) && !is_question(write);
-        let write = writes.iter().copied().find(is_for)?;
+        let later = writes[writes.partition_point(|write| *write < asked)..].iter().copied();
+        let write = later.take_while(|write| *write < answer).find(is_for)?;
         let early = EarlyAnswer { down, write, answer, pending_sync };
         Some(Suspect { injection, early, tie: tie(case, asked, answer, arrival) })
     };

@@ -89,8 +89,10 @@ fn first_repeat<'a>(run: &'a Index<'a>, journey: &Journey<'a>) -> Option<(&'a Li
     let hops = grouped(&arrived, &Line::hop);
     let repeats = hops.iter().filter_map(|same| Some((same[0], *same.get(usual(same[0].hop()))?)));
     // If most values are repeated, so is the usual one.
-    let any_call =
-        || hops.iter().filter(|same| same[0].is_call()).find_map(|same| Some((same[0], *same.get(1)?)));
+    let any_call = || {
+        let mut calls = hops.iter().filter(|same| same[0].is_call());
+        calls.find_map(|same| Some((same[0], *same.iter().find(|again| again.at > same[0].at)?)))
+    };
     repeats.min_by_key(|(_, again)| again.id).or_else(any_call)
 }
 

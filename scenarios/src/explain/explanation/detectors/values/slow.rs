@@ -3,7 +3,7 @@
 use super::journey::Journey;
 use crate::explain::explanation::candidate::Candidate;
 use crate::explain::explanation::findings::Waiting;
-use crate::explain::explanation::index::{Index, Line, Lines};
+use crate::explain::explanation::index::{Index, Line, Lines, whos};
 
 /// The longest wait of a value up to `end`.
 pub fn queue<'a>(run: &'a Index<'a>, journey: &Journey<'a>, end: &'a Line) -> Option<Vec<Candidate<'a>>> {
@@ -24,7 +24,8 @@ pub fn queue<'a>(run: &'a Index<'a>, journey: &Journey<'a>, end: &'a Line) -> Op
     let (piled, _) = like(arrival);
     let operation = journey.operation();
     let mut found = vec![Candidate::cause(Waiting::Queued { operation, arrival, next, ahead })];
-    if !elsewhere.is_empty() {
+    let is_shared = journey.sends.iter().any(|sent| whos(&elsewhere).contains(&*sent.peer));
+    if !elsewhere.is_empty() && !is_shared {
         found.push(Candidate::cause(Waiting::Idle {
             operation,
             arrival,

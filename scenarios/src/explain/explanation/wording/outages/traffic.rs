@@ -59,8 +59,11 @@ fn lost(losses: &[&Line], note: &LossNote<'_>) -> Sentence {
             }
             if !turns.is_empty() {
                 let (early, late) = ends(turns);
-                let turning = format!("{} to them for the first time", they(&peers(turns), "turn"));
-                sentence.add(format!(". {turning} between {} and {}", at(early.at), at(late.at)), turns);
+                let turning = format!("{} to them", they(&peers(turns), "turn"));
+                sentence.add(
+                    format!(". After the first loss, {turning} between {} and {}", at(early.at), at(late.at)),
+                    turns,
+                );
             }
         }
         LossNote::OthersArrive(0) => {}

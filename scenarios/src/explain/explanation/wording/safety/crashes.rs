@@ -33,7 +33,8 @@ pub fn word(case: &Case<'_>, finding: &Crash<'_>) -> Sentence {
                 None => format!("sends {act} to"),
             };
             sentence.add(format!(". Then {} {deed} {}", act.who, act.peer), &[act]);
-            sentence.text += ", before it has handled any message sent since the pause began";
+            sentence.text +=
+                ", before it has handled any message that another node has sent since the pause began";
             if let Some(rival) = rival {
                 sentence.add(format!(". This arrives late, after {rival} from {}", rival.peer), &[rival]);
             }
@@ -137,7 +138,7 @@ fn forgotten(case: &Case<'_>, down: &Line, boot: &Line, sign: &Sign<'_>) -> Sent
             let text =
                 format!("{} acknowledges {} at {}", reply.who, call(run, write.operation), at(reply.at));
             let unwritten =
-                if run.has_processes() { "" } else { " before it has written anything to its disk" };
+                if run.shows_writes() { " before it has written anything to its disk" } else { "" };
             sentence.add(format!("{text}. {}{unwritten}, and {restarts}", goes_down(case, down)), &lines);
         }
         Sign::Holder { write, arrival, read } => {

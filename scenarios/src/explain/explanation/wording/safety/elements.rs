@@ -26,7 +26,7 @@ pub fn word(case: &Case<'_>, finding: &Element<'_>) -> Sentence {
             let mut text =
                 format!("{} {value} to {} {}", they(&whos(sends), "send"), last.peer, during(sends));
             text += &format!(", last in {last}{}", if_lost(case.run, last));
-            text += ". No node sends it there again before the read";
+            text += ". No later message brings it there before the read";
             Sentence::new(Kind::LostMessage, text, &[last, reply]).citing(sends)
         }
         Element::Links { ref firsts, until } => {

@@ -53,7 +53,8 @@ pub fn word(case: &Case<'_>, finding: &Repeat<'_>) -> Sentence {
             Sentence::new(Kind::Message, text, &[arrival, begin]).citing(done)
         }
         Repeat::SentAgain { operation, first, again, down } => {
-            let text = format!("{} sends {} again{}", again.who, item(run, operation), trigger(run, again));
+            let word = if again.who == first.who { "again" } else { "too" };
+            let text = format!("{} sends {} {word}{}", again.who, item(run, operation), trigger(run, again));
             let mut sentence = Sentence::new(Kind::RepeatedValue, text, &[again, first]);
             let handler = run.cause(again).filter(|_| again.is_send());
             let marks = handler.map_or_else(Vec::new, |handler| run.marks(handler));
