@@ -124,7 +124,7 @@ pub fn load<'a>(run: &'a Index<'a>, lines: &'a [Line]) -> Option<Candidate<'a>> 
     // The rate of n random arrivals has a relative error of 1/√n.
     let noise = 3.0 * (1.0 / before.len() as f64 + 1.0 / now.len() as f64).sqrt();
     let finding = Trend::Load { now: (now, new_rate), before: (before, old_rate) };
-    (new_rate.is_finite() && new_rate > 1.5_f64.max(noise.exp()) * old_rate)
+    (new_rate.is_finite() && new_rate > 1.5_f64.max(1.0 + noise) * old_rate)
         .then(|| Candidate::new(Rank::Key, finding))
 }
 

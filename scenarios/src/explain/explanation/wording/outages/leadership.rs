@@ -26,10 +26,8 @@ pub fn word(case: &Case<'_>, finding: &Leadership<'_>) -> Sentence {
                 followers.len() + 1
             );
             text += &format!(" ({}), which is no majority", names(&holders));
-            text += &format!(
-                ": no message that it has sent since has reached {}",
-                names(followers.difference(&holders))
-            );
+            let others = names(followers.difference(&holders));
+            text += &format!(": no message that it has sent since has reached {others}");
             Sentence::new(Kind::NoMajority, text, lines).citing(reached)
         }
         Leadership::CutOff { status, span, ref followers, ref heard, ref reaching } => {
