@@ -5,6 +5,7 @@ pub use supervisor::is_program;
 pub use crate::checks::{Lapse, lapses, node_of, refused_calls, slow_start};
 pub use crate::consent::{Consent, admit_cluster, admit_file, identity, only_read};
 pub use crate::diagnosis::{CRASH, REPORT};
+pub use crate::exception::ExceptionReader;
 pub use crate::host::take_log_lines;
 pub use crate::signs::{Sign, report_of};
 pub use crate::starter::{GOSSIP_GLOMERS, STARTERS, Starter};

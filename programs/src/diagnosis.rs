@@ -6,6 +6,7 @@ use sim_core::{Peer, SimDuration, Time, Violation};
 use supervisor::{End, Limits};
 
 use crate::config::ProgramLimits;
+use crate::exception;
 use crate::state::Breach;
 
 /// Maximum number of characters of a program's line in a diagnosis.
@@ -73,18 +74,23 @@ impl Diagnosis {
         (node, name, at): (Peer, &str, Time),
         limits: &ProgramLimits,
         last_input: &str,
-        last_errors: impl ExactSizeIterator<Item = impl AsRef<str>>,
+        last_errors: &[&str],
     ) -> Violation {
         let (property, what, advice) = self.words(limits);
         let mut detail = format!("at {:.3} s, {name} {what}", at.as_secs_f64());
         // Writing to a string does not fail.
+        if let Some(message) =
+            exception::message_in(last_errors.iter().copied()).filter(|_| property == CRASH)
+        {
+            _ = write!(detail, " ({})", shortened(message, QUOTE_MAX));
+        }
         advice.iter().for_each(|line| _ = write!(detail, "\n{line}"));
         if !last_input.is_empty() {
             let _ = write!(detail, "\nIts last input was:\n  {}", shortened(last_input, QUOTE_MAX));
         }
-        if last_errors.len() > 0 {
+        if !last_errors.is_empty() {
             detail.push_str("\nIts standard error ends with:");
-            last_errors.for_each(|line| _ = write!(detail, "\n  {}", shortened(line.as_ref(), QUOTE_MAX)));
+            last_errors.iter().for_each(|line| _ = write!(detail, "\n  {}", shortened(line, QUOTE_MAX)));
         }
         Violation { at, node, property: property.into(), detail }
     }

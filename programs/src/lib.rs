@@ -10,6 +10,7 @@ mod config;
 #[doc(hidden)]
 mod consent;
 mod diagnosis;
+mod exception;
 mod fault_names;
 mod host;
 mod inspection;

@@ -42,7 +42,7 @@ def is_answer(c: Claim, node: str, text: str, leader: str, question: str) -> boo
 def has_not_reached(c: Claim, kind: str, leader: str) -> bool:
     """The acknowledgement follows the write, and a vote precedes the takeover, so this looks at a part of that span."""
     vote = c.cited.of("send", "", leader)[-1]
-    copies = c.all("send", "", leader, f"{kind} …").between(c.first.id)
+    copies = c.all("send", "", leader, f"{kind}…").between(c.first.id)
     return not c.run.fates(copies).of("message").between(0, vote.id)
 
 
@@ -98,8 +98,8 @@ RULES: Rules = {
     "No node is in both groups": are_disjoint,
     "(Before that|Later), at <t>, <n> sends <q> to <n>": is_ordered,
     "<n> sends <q> to <n> in answer to <q>": is_answer,
-    "<n> begins to send <q>(?: at <t>)?": lambda c, n, q, t: c.cited.of("send", n, "", f"{q} …", t),
-    "From <t> on, it sends <q>": lambda c, t, q: c.cited.of("send", c.first.who, "", f"{q} …", t),
+    "<n> begins to send <q>(?: at <t>)?": lambda c, n, q, t: c.cited.of("send", n, "", f"{q}…", t),
+    "From <t> on, it sends <q>": lambda c, t, q: c.cited.of("send", c.first.who, "", f"{q}…", t),
     "No <q> sent since that write has reached <n> by then": has_not_reached,
     "<n>(?:, as [^,]*,)? gets <q> through <n> as <q>": is_relayed,
     "<n> sends <q> to <n> at <t>, and (?:the same again|<q>) to <n> at <t>. Both arrive": is_repeated,

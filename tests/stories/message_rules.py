@@ -221,6 +221,11 @@ def cut_off(c: Claim, senders: str, node: str, until: str, at: str, why: str) ->
     return bool(lost(c.cited.of("drop", at=at), why)) and not any(e.cause > request.id for e in arrivals)
 
 
+def losses(c: Claim, kind: str, senders: str, receivers: str, during: str, why: str) -> bool:
+    every = lost(c.all("drop", receivers, senders, kind), why)
+    return bool(lost(c.of("drop", receivers, senders, kind), why)) and (not during or every.during(during))
+
+
 RULES: Rules = {
     "(?:<n> )?(?:sends|had sent) <v> to <ns>(?: at <t>)?(?:, and it is lost: <why>)?": sends,
     "and it is lost: <why>": lambda c, why: lost(c.near, why),
@@ -245,9 +250,7 @@ RULES: Rules = {
     "on (?:a timer|its timer <q>)": lambda c, q: c.of("timer", text=q),
     "on a request of <n>": lambda c, n: c.of("request", peer=n),
     "(?:has sent|confirmed it with) <q>(?: at <t>)?": lambda c, q, t: c.of(SENT, "", "", q, t),
-    "(?:A |a )message of kind <q> from <ns> to <ns> is lost(?: <during>)?: <why>": lambda c, q, a, b, d, why: (
-        lost(c.of("drop", b, a, q), why) and (not d or lost(c.all("drop", b, a, q), why).during(d))
-    ),
+    "[Aa] message of kind <q> from (?:one of )?<ns> to (?:one of )?<ns> is lost(?: <during>)?: <why>": losses,
     "its last <q> to <ns> is lost: <why>": lambda c, q, n, why: lost(c.of("drop", n, "", q), why),
     "Every <q> that it sends to <ns> is lost, <during>": lambda c, q, n, d: (
         (sent := Events(map(c.run.cause, c.all("drop", n, c.of("drop")[0].peer, q)))).during(d)

@@ -60,7 +60,8 @@ impl Model for Servers {
     }
 
     fn check_settings(&self, cluster: &Cluster) -> Result<(), ConfigError> {
-        let plan = Plan::new(self, cluster.nodes)?;
+        let full = self.expanded();
+        let plan = Plan::new(&full, cluster.nodes)?;
         if self.has_client() {
             self.client.check(&plan.nodes[0].variables)?;
         }
@@ -70,7 +71,7 @@ impl Model for Servers {
                 "a server's sync takes the time `sync`, whatever its size",
             ));
         }
-        if consent::is_only_reading() { Ok(()) } else { Plan::admitted(self, cluster.nodes).map(drop) }
+        if consent::is_only_reading() { Ok(()) } else { Plan::admitted(&full, cluster.nodes).map(drop) }
     }
 
     fn validate_versions(&self) -> Result<(), (String, String)> {
@@ -100,7 +101,8 @@ impl Model for Servers {
     }
 
     fn size(&self) -> Option<u32> {
-        self.groups.iter().all(|group| group.count.is_some()).then(|| self.stated_nodes())
+        let full = self.expanded();
+        full.groups.iter().all(|group| group.count.is_some()).then(|| full.stated_nodes())
     }
 
     fn time_passes(&self, delays: &Delays) -> bool {
@@ -183,8 +185,9 @@ impl ReadinessProbe<Host> for Servers {
 
 impl Servers {
     fn node_groups(&self, cluster: &Cluster, heal_at: SimDuration) -> Vec<NodeGroup<Arc<Session>>> {
-        let session = Arc::new(Session::new(self, cluster.nodes, heal_at));
-        let groups = self.groups.iter().zip(self.counts(cluster.nodes));
+        let full = self.expanded();
+        let session = Arc::new(Session::new(&full, cluster.nodes, heal_at));
+        let groups = full.groups.iter().zip(full.counts(cluster.nodes));
         groups.map(|(group, count)| cluster.group(&group.name, count, session.clone())).collect()
     }
 
@@ -238,7 +241,7 @@ impl External for Servers {
     }
 
     fn last_mark(&self) -> Option<&'static str> {
-        self.has_template().then_some(antithesis::FINISHED)
+        self.has_test().then_some(antithesis::FINISHED)
     }
 
     fn unfinished(&self, record: &Record) -> Vec<Unfinished> {
@@ -250,8 +253,8 @@ impl External for Servers {
     }
 
     fn faults_from(&self) -> Option<(&'static str, SimDuration)> {
-        let settings = self.antithesis().filter(|_| self.has_template() || !self.has_client())?;
-        Some(("model.Servers.antithesis.start", settings.start))
+        let settings = self.antithesis().filter(|_| self.has_test() || !self.has_client())?;
+        Some((self.start_setting(), settings.start))
     }
 
     fn groups_until(&self, cluster: &Cluster, heal_at: SimDuration) -> Option<Vec<NodeGroup<AnyConfig>>> {
@@ -283,7 +286,9 @@ impl External for Servers {
     }
 
     fn binaries(&self, nodes: u32, _: &[&str]) -> Vec<(String, u64)> {
-        Plan::admitted(self, nodes).map(|plan| plan.binaries.into_iter().collect()).unwrap_or_default()
+        Plan::admitted(&self.expanded(), nodes)
+            .map(|plan| plan.hashes().into_iter().collect())
+            .unwrap_or_default()
     }
 
     fn caveat(&self) -> Option<&'static str> {

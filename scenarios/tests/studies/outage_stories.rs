@@ -145,7 +145,7 @@ fn replicas_that_stay_behind_show_what_never_reaches_them() {
     check(&library("swim/mass-restart"), &["= dead, where other nodes have alive", "its last \"gossip\""]);
     check(
         &library("quorum/never-repaired"),
-        &["is the last acknowledged write of its key", "No later message brings it there"],
+        &["is the last acknowledged write of its key", "No node sends it there again"],
     );
 }
 

@@ -90,6 +90,32 @@ fn out_has_the_versions_commands_logs_disks_and_losses() {
 }
 
 #[test]
+fn a_write_to_a_mapping_that_mprotect_has_made_writable_needs_a_sync() {
+    let Some(case) = Case::new("mprotect", SCENARIO) else { return };
+    let client = |sync: &str| {
+        format!(
+            r##"model.Servers.groups[0].files={{"client.py": r#"
+            import ctypes, json, mmap, os, sys
+            libc, file = ctypes.CDLL(None), os.open("set", os.O_RDWR)
+            libc.mmap.restype = ctypes.c_void_p
+            page = libc.mmap(None, 4096, mmap.PROT_READ, mmap.MAP_SHARED, file, ctypes.c_long(0))
+            for line in sys.stdin:
+                op = json.loads(line)
+                if op["f"] == "add":
+                    libc.mprotect(ctypes.c_void_p(page), 4096, mmap.PROT_READ | mmap.PROT_WRITE)
+                    ctypes.memset(page + op["value"], 1, 1)
+                    {sync}
+                elements = [index for index, byte in enumerate(os.pread(file, 4096, 0)) if byte]
+                print(json.dumps(dict(type="ok", value=elements)), flush=True)
+            "#}}"##
+        )
+    };
+    let setup = r#"model.Servers.groups[0].setup=["truncate -s 4096 set"]"#;
+    assert_says(&case.squall("run file.ron", &[setup, &client("pass")]), 1, "lost element");
+    assert_says(&case.squall("run file.ron", &[setup, &client("os.fsync(file)")]), 0, "verdict PASS");
+}
+
+#[test]
 fn a_crash_shows_its_reason_before_a_long_stack() {
     let Some(case) = Case::new("crash", SCENARIO) else { return };
     let script =

@@ -19,7 +19,8 @@ const TIME_MAX: SimDuration = SimDuration::secs(300);
 #[serde(deny_unknown_fields)]
 pub struct Assertions {}
 
-/// Every command of a group's `template` exits with status 0, unless a fault or an `eventually_` command kills it.
+/// The model's `load` and `check`, or every command of a group's `template`, exit with status 0, unless a fault or an
+/// `eventually_` command kills them.
 #[derive(Clone, Debug, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 pub struct Commands {}
@@ -42,7 +43,8 @@ impl Check for Assertions {
 
 impl Check for Commands {
     const NAME: &'static str = "Commands";
-    const SUMMARY: &'static str = "the commands of an Antithesis test template exit with status 0";
+    const SUMMARY: &'static str =
+        "the load and the check of an application, or the commands of a test template, exit with status 0";
 
     fn judge(&self, run: &Finished<'_>) -> DetailedVerdict {
         let is_test = |mark: &str| matches!(Kind::split(mark), Some((Kind::Command, name)) if Phase::of(name) != Some(Phase::First));
@@ -50,7 +52,9 @@ impl Check for Commands {
             run.record.marks.iter().filter(|(mark, _)| is_test(mark)).map(|(_, count)| count).sum();
         match (unfinished(run.record), finished) {
             (Some(reason), _) => unknown(reason),
-            (None, 0) => unknown("no test command has finished; a group needs a `template`"),
+            (None, 0) => {
+                unknown("no test command has finished; the model needs a `load`, or a group a `template`")
+            }
             (None, count) => pass(format!("{} exited with status 0", counted(count, "command"))),
         }
     }

@@ -5,6 +5,9 @@ use std::path::{Path, PathBuf};
 
 /// The folder in which Antithesis looks for templates.
 const HOME: &str = "/opt/antithesis/test/v1";
+/// The names of the two commands of an application.
+pub(crate) const LOAD: &str = "load";
+pub(crate) const CHECK: &str = "check";
 const HELPER: &str = "helper_";
 /// Stops the search for files in a cycle of links.
 const DEPTH_MAX: usize = 16;
@@ -41,9 +44,16 @@ impl Phase {
         matches!(self, Phase::Eventually | Phase::Finally)
     }
 
-    /// Returns the phase of a command, whose name may follow that of its template and a slash.
+    /// Returns the phase of `load`, of `check`, or of a file whose name follows that of its template and a slash.
     pub(crate) fn of(name: &str) -> Option<Phase> {
-        let file = name.rsplit('/').next()?;
+        match name {
+            LOAD => Some(Phase::Singleton),
+            CHECK => Some(Phase::Finally),
+            _ => Phase::of_file(name.rsplit('/').next()?),
+        }
+    }
+
+    fn of_file(file: &str) -> Option<Phase> {
         PREFIXES.iter().find(|(prefix, _)| file.starts_with(prefix)).map(|(_, phase)| *phase)
     }
 
@@ -85,14 +95,14 @@ impl Template {
     pub(crate) fn commands(&self) -> Result<Vec<(String, Phase)>, String> {
         let names =
             entries(&self.folder)?.into_iter().filter(|path| !path.is_dir()).map(|path| name_of(&path));
-        Ok(names.filter_map(|name| Phase::of(&name).map(|phase| (name, phase))).collect())
+        Ok(names.filter_map(|name| Phase::of_file(&name).map(|phase| (name, phase))).collect())
     }
 
     /// Returns the names of the executable files that are neither commands nor helpers.
     pub(crate) fn strays(&self) -> Vec<String> {
         let files = entries(&self.folder).unwrap_or_default().into_iter().filter(|path| is_executable(path));
         let names = files.map(|path| name_of(&path));
-        names.filter(|name| Phase::of(name).is_none() && !name.starts_with(HELPER)).collect()
+        names.filter(|name| Phase::of_file(name).is_none() && !name.starts_with(HELPER)).collect()
     }
 
     /// Returns all files, with those of the helpers, as paths within the template.

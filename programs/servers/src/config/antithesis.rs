@@ -56,13 +56,25 @@ impl Default for Antithesis {
 }
 
 impl Servers {
-    pub(crate) fn has_template(&self) -> bool {
-        self.groups.iter().any(|group| group.template.is_some())
+    /// Returns whether commands drive the system: a `load`, or those of a template.
+    pub(crate) fn has_test(&self) -> bool {
+        self.load.is_some() || self.groups.iter().any(|group| group.template.is_some())
+    }
+
+    /// Returns the path of the setting for the time at which the test begins.
+    pub(crate) fn start_setting(&self) -> &'static str {
+        let is_short = self.start.is_some() || self.load.is_some();
+        if is_short { "model.Servers.start" } else { "model.Servers.antithesis.start" }
     }
 
     /// Returns the settings that apply, if Squall reads the SDKs' output.
     pub(crate) fn antithesis(&self) -> Option<Antithesis> {
-        self.antithesis.clone().or_else(|| self.has_template().then(Antithesis::default))
+        let mut settings = self.antithesis.clone().or_else(|| self.has_test().then(Antithesis::default))?;
+        settings.start = self.start.unwrap_or(settings.start);
+        if self.load.is_some() {
+            settings.waits_for = SetupSign::Ready;
+        }
+        Some(settings)
     }
 
     pub(crate) fn spares(&self, group: &ServerGroup) -> bool {
@@ -79,6 +91,9 @@ impl Servers {
         if spared.first() == Some(&true) {
             return Err(invalid("groups[0].spared", "at least one group must be open to faults"));
         }
+        if self.start.is_some() && !self.has_test() {
+            return Err(invalid("start", "`start` requires `load`, or a group with a `template`"));
+        }
         match &self.antithesis {
             Some(Antithesis { gap, .. }) if *gap < SimDuration::ms(1) => {
                 Err(invalid("antithesis.gap", "use at least 1ms"))
@@ -92,11 +107,15 @@ impl Servers {
 }
 
 impl ServerGroup {
-    /// Checks the settings that only a group with a template may omit.
-    pub(super) fn check_server(&self) -> Result<(), ConfigError> {
+    /// Checks the settings that only a group with a template may omit, or one of a model that `has_load`.
+    pub(super) fn check_server(&self, has_load: bool) -> Result<(), ConfigError> {
         match (&self.command, &self.ready, &self.template) {
-            (None, _, None) => Err(invalid("command", "add the server's `command`, or a `template`")),
-            (Some(_), None, None) => Err(invalid("ready", "add `ready`, as in `ready: Port(8000)`")),
+            (None, _, None) if !self.runs_load => {
+                Err(invalid("command", "add the server's `command`, a `recipe` or a `template`"))
+            }
+            (Some(_), None, None) if !has_load => {
+                Err(invalid("ready", "add `ready`, as in `ready: Port(8000)`"))
+            }
             (None, Some(_), _) => Err(invalid("ready", "`ready` requires `command`")),
             (None, ..) if !self.upgrades.is_empty() => {
                 Err(invalid("upgrades", "`upgrades` requires `command`"))

@@ -1,7 +1,9 @@
 //! The settings of the model `Servers`. `client` has those of its clients.
 
 mod antithesis;
+mod application;
 mod client;
+mod recipes;
 mod survival;
 
 use std::collections::BTreeMap;
@@ -58,6 +60,26 @@ pub struct Servers {
     /// Assertions and test commands that neither fail nor end a run, as in `"Always: the gauge is exact"`. Default: none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ignored: Vec<String>,
+    /// Command that uses the system while faults happen. It runs once, on a further node that faults spare, and must exit
+    /// with status 0. It may be a file of pytest. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) load: Option<String>,
+    /// Command that judges the result, once `load` and the faults have ended. It may be a file of pytest. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) check: Option<String>,
+    /// Time for which a failed `check` is repeated, and that one attempt may take. Default: 30s.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) deadline: Option<SimDuration>,
+    /// Time at which `load` or a template's drivers begin, and faults too. Default: `antithesis.start`, which is 5s.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) start: Option<SimDuration>,
+    /// Folder whose files and installed packages each node without a `recipe` gets. Default: the current folder if there
+    /// is a `load`, and otherwise none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) project: Option<String>,
+    /// Environment variables of each node without a `recipe`. Default: none.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) env: BTreeMap<String, String>,
 }
 
 /// Nodes that run the same commands.
@@ -65,14 +87,29 @@ pub struct Servers {
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct ServerGroup {
-    /// Start of the nodes' names, which are also their host names: `db` for `db0`, `db1` and so on. Default: `n`.
+    /// Host name of all its nodes, and the start of each node's own: `db` for `db0`, `db1` and so on. Default: `n`.
     #[serde(default = "default_name")]
     pub name: String,
-    /// Number of nodes. One group may omit it. Default: the rest of `cluster.nodes`.
+    /// Number of nodes. One group may omit it. Default: the rest of `cluster.nodes`. With a `load`, any group may, and has 1.
     #[serde(default)]
     pub count: Option<u32>,
+    /// Server whose settings fill in this group's: `etcd`, `mysql`, `postgres`, `rabbitmq` or `redis`. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) recipe: Option<String>,
+    /// Further words for the command of the `recipe`. Default: none.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub(crate) options: String,
+    /// Groups whose nodes must have been ready before this one's start. Default: none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) after: Vec<String>,
+    /// Command that runs once on the group's first node, after those groups and before any `command`. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) migrate: Option<String>,
+    /// Whether this is the group that Squall adds for `load` and `check`.
+    #[serde(skip)]
+    pub(crate) runs_load: bool,
     /// Command of the server, with a shell's quotes but without a shell. A word that names a file becomes its absolute
-    /// path. Default: none, for a group with a `template`.
+    /// path, unless the node has the `project`. Default: that of the `recipe`, or none for a group with a `template`.
     #[serde(default, skip_serializing_if = "Option::is_none", serialize_with = "bare")]
     pub command: Option<String>,
     /// Commands of further servers on each node. They start when the node is ready. Default: none.
@@ -94,8 +131,8 @@ pub struct ServerGroup {
     /// Default: none.
     #[serde(default)]
     pub setup: Vec<String>,
-    /// Sign that the server has started. Until then the node rejects operations. Default: none, for a group with a
-    /// `template`, whose nodes are then ready at once.
+    /// Sign that the server has started. Until then the node rejects operations. Default: that of the `recipe`.
+    /// With a `template` or a `load`, a node without it is ready at once.
     #[serde(default, skip_serializing_if = "Option::is_none", serialize_with = "bare")]
     pub ready: Option<Readiness>,
     /// Roles, each with the text of a log line that announces it. Faults can target them. Default: none.
@@ -237,6 +274,7 @@ impl Servers {
         if self.groups.is_empty() {
             return Err(invalid("groups", "add a group with the server's `command`"));
         }
+        self.check_application()?;
         let mut open = self.groups.iter().enumerate().filter(|(_, group)| group.count.is_none());
         let (has_open, stated) = (open.next().is_some(), self.stated_nodes());
         if let Some((index, _)) = open.next() {
@@ -256,7 +294,10 @@ impl Servers {
             let checked = if is_repeated {
                 Err(invalid("name", "another group has this name"))
             } else {
-                group.check().and_then(|()| survival::check(group, self.spares(group)))
+                group
+                    .check()
+                    .and_then(|()| group.check_server(self.load.is_some()))
+                    .and_then(|()| survival::check(group, self.spares(group)))
             };
             checked.map_err(|error| invalid(format!("groups[{index}].{}", error.path), error.message))?;
         }
@@ -270,6 +311,7 @@ impl Servers {
         let ServerLimits { cpu, memory, ready, stop } = self.limits;
         let amounts = [
             ("timeout", self.timeout.0),
+            ("deadline", self.deadline().0),
             ("max_writes_per_key", self.max_writes_per_key.map_or(1, u64::from)),
             ("limits.cpu", cpu.0),
             ("limits.memory", memory.0),
@@ -308,6 +350,6 @@ impl ServerGroup {
         if let Some(index) = self.disk_full.iter().position(|(_, start, end)| start >= end) {
             return Err(invalid(format!("disk_full[{index}]"), "the end must be later than the start"));
         }
-        self.check_server()
+        Ok(())
     }
 }

@@ -1,10 +1,12 @@
 //! The commands and files of each node, with their templates filled in.
 
+mod project;
 mod surroundings;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 use std::path::{self, Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::json;
@@ -15,6 +17,7 @@ use supervisor::Command;
 use crate::config::{Readiness, ServerClient, ServerGroup, Servers, invalid};
 use crate::lookup;
 use crate::template::{self, Variables};
+use project::Project;
 pub(crate) use surroundings::{OUTPUT, Source, TestCommand};
 
 /// The name by which every server knows its folder.
@@ -37,6 +40,7 @@ pub(crate) struct NodePlan {
     pub(crate) setup: Vec<Job>,
     /// In the order of the group's `commands`.
     pub(crate) commands: Vec<Job>,
+    pub(crate) migration: Option<Job>,
     pub(crate) probe: Option<Job>,
     pub(crate) init: Vec<Job>,
     pub(crate) client: Option<Job>,
@@ -46,8 +50,12 @@ pub(crate) struct NodePlan {
     /// Its further host names.
     hosts: Vec<String>,
     pub(crate) mounts: Vec<(PathBuf, Source)>,
-    /// Empty without consent.
+    /// A template's are missing without consent.
     pub(crate) tests: Vec<TestCommand>,
+    /// `None` without consent.
+    pub(crate) project: Option<Arc<Project>>,
+    /// The name of its group.
+    group_name: String,
 }
 
 /// A command, and the setting that it comes from.
@@ -106,7 +114,10 @@ impl Plan {
         // A mount can replace a library.
         let is_plain =
             |group: &ServerGroup| group.env.is_empty() && group.mounts.is_empty() && group.template.is_none();
-        let is_simple = names.len() == 1 && settings.groups.iter().all(is_plain);
+        let is_simple = names.len() == 1
+            && settings.project.is_none()
+            && settings.load.is_none()
+            && settings.groups.iter().all(is_plain);
         let digest = content_hash(&serde_json::to_string(settings).unwrap_or_default());
         let replacement = programs::__private::admit_cluster(digest, &names, is_simple)
             .map_err(|message| invalid("groups[0].command", message))?;
@@ -116,8 +127,9 @@ impl Plan {
                 "--bin replaces the program of `command`, which this group lacks",
             ));
         }
+        plan.admit_project(settings)?;
         for node in &mut plan.nodes {
-            let (number, group) = (node.group, &settings.groups[node.group]);
+            let (number, group, project) = (node.group, &settings.groups[node.group], node.project.clone());
             let mut record = |name: &str, path: &Path| {
                 plan.binaries.insert(name.into(), programs::__private::admit_file(path)?);
                 Ok(())
@@ -128,7 +140,8 @@ impl Plan {
                     .filter(|_| Some(&job.name) == server.as_ref())
                     .unwrap_or(&job.name)
                     .to_owned();
-                job.resolve(&name, group, &mut record).map_err(|message| invalid(&job.setting, message))?;
+                job.resolve(&name, group, project.as_deref(), &mut record)
+                    .map_err(|message| invalid(&job.setting, message))?;
             }
             for (index, name) in group.requires.iter().enumerate() {
                 let recorded = lookup::find(name, group).and_then(|path| record(name, &path));
@@ -137,6 +150,31 @@ impl Plan {
             }
         }
         plan.admit_surroundings(settings).map(|()| plan)
+    }
+
+    fn admit_project(&mut self, settings: &Servers) -> Result<(), ConfigError> {
+        let Some(folder) = settings.groups.iter().find_map(|group| settings.project_of(group)) else {
+            return Ok(());
+        };
+        let project = Arc::new(Project::read(folder).map_err(|reason| invalid("project", reason))?);
+        for node in
+            self.nodes.iter_mut().filter(|node| settings.project_of(&settings.groups[node.group]).is_some())
+        {
+            let is_free = |(at, _): &(PathBuf, Source)| {
+                node.mounts.iter().all(|(own, _)| own != at)
+                    && node.files.iter().all(|(name, _)| Path::new(FOLDER).join(name) != *at)
+            };
+            let mounts = Vec::from_iter(project.mounts().filter(is_free));
+            node.mounts.extend(mounts);
+            node.project = Some(project.clone());
+        }
+        Ok(())
+    }
+
+    /// Returns a hash of each program, and of each entry of the project.
+    pub(crate) fn hashes(&self) -> BTreeMap<String, u64> {
+        let project = self.nodes.iter().find_map(|node| node.project.as_deref());
+        self.binaries.clone().into_iter().chain(project.iter().flat_map(|own| own.hashes.clone())).collect()
     }
 }
 
@@ -148,6 +186,8 @@ impl NodePlan {
             .iter_mut()
             .map(|(_, job)| job)
             .chain(lists)
+            .chain(self.tests.iter_mut().map(|test| &mut test.job))
+            .chain(&mut self.migration)
             .chain(&mut self.probe)
             .chain(&mut self.client)
     }
@@ -159,20 +199,29 @@ impl Job {
         &mut self,
         program: &str,
         group: &ServerGroup,
+        project: Option<&Project>,
         record: &mut impl FnMut(&str, &Path) -> Result<(), String>,
     ) -> Result<(), String> {
         let command = &mut self.command;
-        command.program = lookup::find(program, group)?;
+        command.program =
+            project.and_then(|own| own.program(program)).map_or_else(|| lookup::find(program, group), Ok)?;
         command.check().map_err(|error| error.to_string())?;
         record(&self.name, &command.program)?;
-        let is_real =
-            |arg: &str| !group.files.contains_key(arg.trim_start_matches("./")) && Path::new(arg).is_file();
+        // A node has its own copy of the project's files.
+        let is_copied =
+            |arg: &str| project.is_some() && Path::new(arg).is_relative() && !arg.starts_with("..");
+        let is_real = |arg: &str| {
+            !group.files.contains_key(arg.trim_start_matches("./"))
+                && !is_copied(arg)
+                && Path::new(arg).is_file()
+        };
         for arg in command.args.iter_mut().filter(|arg| is_real(arg)) {
             let absolute = path::absolute(&arg).map_err(|error| format!("{arg}: {error}"))?;
             record(arg, &absolute)?;
             *arg = absolute.to_string_lossy().into_owned();
         }
         command.path = lookup::folders(group);
+        command.env.splice(..0, project.map(Project::variables).unwrap_or_default());
         // Python finds the packages of `pip install --user` through the home folder, which is now the node's.
         command.env.insert(0, ("PYTHONUSERBASE".into(), "/squall-home/.local".into()));
         Ok(())
@@ -242,6 +291,7 @@ impl Filler<'_> {
             sidecars: list(at("sidecars"), &group.sidecars)?,
             setup: list(at("setup"), &group.setup)?,
             commands: self.named_jobs(&at("commands"), &group.commands)?,
+            migration: group.migrate.as_ref().map(|source| self.job(at("migrate"), source)).transpose()?,
             probe,
             init: if address == hosts[0].1 { list("init".into(), &self.settings.init)? } else { Vec::new() },
             client,
@@ -249,7 +299,9 @@ impl Filler<'_> {
             files: self.texts(&at("files"), &group.files)?,
             hosts: self.hosts()?,
             mounts: self.mounts(&Vec::from_iter(hosts.iter().map(|(name, _)| *name)))?,
-            tests: Vec::new(),
+            tests: self.load_and_check()?,
+            project: None,
+            group_name: group.name.clone(),
             variables: self.variables,
         })
     }

@@ -6,7 +6,7 @@ use std::path::{Component, Path, PathBuf};
 use sim_core::ConfigError;
 
 use super::{Filler, Job, NodePlan, Plan};
-use crate::antithesis::template::{Phase, Template};
+use crate::antithesis::template::{CHECK, LOAD, Phase, Template};
 use crate::config::{ServerMount, Servers, invalid};
 use crate::template;
 
@@ -25,11 +25,27 @@ pub(crate) enum Source {
 pub(crate) struct TestCommand {
     pub(crate) template: String,
     pub(crate) phase: Phase,
-    /// Its name is the template's, a slash and the file's.
+    /// `load`, `check`, or the template's name, a slash and the file's.
+    pub(crate) name: String,
     pub(crate) job: Job,
 }
 
 impl Filler<'_> {
+    pub(super) fn load_and_check(&self) -> Result<Vec<TestCommand>, ConfigError> {
+        let settings = self.settings;
+        let sources = [(LOAD, &settings.load), (CHECK, &settings.check)];
+        let mut tests = Vec::new();
+        for (name, source) in sources.into_iter().filter(|_| settings.groups[self.group].runs_load) {
+            let (Some(source), Some(phase)) = (source, Phase::of(name)) else { continue };
+            let mut job = self.job(name.into(), source)?;
+            if let Some(launcher) = launcher_of(&job.name) {
+                job = self.job(name.into(), &format!("{launcher} {source}"))?;
+            }
+            tests.push(TestCommand { template: String::new(), phase, name: name.into(), job });
+        }
+        Ok(tests)
+    }
+
     pub(super) fn hosts(&self) -> Result<Vec<String>, ConfigError> {
         let host = |(index, source): (usize, &String)| {
             let setting = format!("groups[{}].hosts[{index}]", self.group);
@@ -75,9 +91,26 @@ impl Filler<'_> {
     }
 }
 
+/// Returns the words that run a file of Python. pytest collects files by these names.
+fn launcher_of(file: &str) -> Option<&'static str> {
+    let stem = file.rsplit('/').next()?.strip_suffix(".py")?;
+    let is_test = stem.starts_with("test_") || stem.ends_with("_test");
+    Some(if is_test { "python3 -m pytest -q -x --tb=short -p no:cacheprovider" } else { "python3" })
+}
+
 impl Plan {
-    /// Returns each host name with its address. The nodes' own names come first, in their order.
+    /// Returns each host name with its address. The nodes' own names come first, in their order. A group's name stands for
+    /// all its nodes, unless a node has that name.
     pub(crate) fn hosts(&self) -> Vec<(String, Ipv4Addr)> {
+        let mut hosts = self.node_hosts();
+        let is_free =
+            |node: &&NodePlan| hosts.iter().all(|(name, _)| !name.eq_ignore_ascii_case(&node.group_name));
+        let groups = self.nodes.iter().filter(is_free).map(|node| (node.group_name.clone(), node.address));
+        hosts.extend(Vec::from_iter(groups));
+        hosts
+    }
+
+    fn node_hosts(&self) -> Vec<(String, Ipv4Addr)> {
         let further =
             self.nodes.iter().flat_map(|node| node.hosts.iter().map(|name| (name.clone(), node.address)));
         self.nodes.iter().map(|node| (node.name.clone(), node.address)).chain(further).collect()
@@ -85,7 +118,7 @@ impl Plan {
 
     /// Checks the host names and mounts that concern several nodes.
     pub(super) fn check_surroundings(&self) -> Result<(), ConfigError> {
-        let hosts = self.hosts();
+        let hosts = self.node_hosts();
         let shares =
             |node: &NodePlan| node.mounts.iter().any(|(_, source)| matches!(source, Source::Node(..)));
         for node in &self.nodes {
@@ -163,9 +196,14 @@ impl NodePlan {
             for (file, phase) in template.commands()? {
                 let name = format!("{}/{file}", template.name);
                 let mut job =
-                    filler.job_of(setting.into(), name, Vec::new()).map_err(|error| error.message)?;
-                job.resolve(&template.folder.join(file).to_string_lossy(), group, record)?;
-                self.tests.push(TestCommand { template: template.name.clone(), phase, job });
+                    filler.job_of(setting.into(), name.clone(), Vec::new()).map_err(|error| error.message)?;
+                job.resolve(
+                    &template.folder.join(file).to_string_lossy(),
+                    group,
+                    self.project.as_deref(),
+                    record,
+                )?;
+                self.tests.push(TestCommand { template: template.name.clone(), phase, name, job });
             }
             if self.mounts.iter().all(|(at, _)| *at != template.home()) {
                 self.mounts.push((template.home(), Source::Real(template.folder)));
@@ -181,7 +219,6 @@ impl NodePlan {
             |job: &mut Job| job.command.env.extend(variables.map(|(name, to)| (name.into(), to.into())));
         let setup = std::mem::take(&mut self.setup);
         self.jobs().for_each(connect);
-        self.tests.iter_mut().for_each(|test| connect(&mut test.job));
         self.setup = setup;
     }
 }

@@ -8,6 +8,7 @@ use sim_core::{Peer, Time, Violation};
 use supervisor::End;
 
 use super::process::Supervised;
+use super::remedies;
 
 const UNSUPPORTED: &str = "unsupported call";
 const CANNOT_START: &str = "cannot start";
@@ -100,7 +101,10 @@ impl Diagnosis {
             self.headline += &format!(", after the supervisor refused {}", process.refused.join(", "));
             self.name = if self.name == CRASH { UNSUPPORTED } else { self.name };
         }
-        let excerpt = process.last_output.excerpt();
+        self.with_output(&process.last_output.excerpt())
+    }
+
+    pub(super) fn with_output(mut self, excerpt: &[String]) -> Diagnosis {
         if excerpt.iter().any(|line| line.to_lowercase().contains("read-only file system")) {
             self.lines.push(
                 "A server can write only to its own folder, which is `{{ folder }}`, and to /tmp.".into(),
@@ -130,9 +134,11 @@ impl Diagnosis {
     }
 
     pub(super) fn violation(&self, node: Peer, at: Time) -> Violation {
-        let lines =
-            [format!("at {:.3} s {}", at.as_secs_f64(), self.headline)].into_iter().chain(self.lines.clone());
-        Violation { at, node, property: self.name.into(), detail: lines.collect::<Vec<_>>().join("\n") }
+        let mut lines = vec![format!("at {:.3} s {}", at.as_secs_f64(), self.headline)];
+        lines.extend(self.lines.clone());
+        // Under faults, the same errors are normal.
+        lines.extend(remedies::for_output(&lines).filter(|_| self.name == CANNOT_START).map(String::from));
+        Violation { at, node, property: self.name.into(), detail: lines.join("\n") }
     }
 }
 

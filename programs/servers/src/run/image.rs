@@ -1,4 +1,4 @@
-//! A node's disk at its first start: its `files`, and what its `setup` commands make of them.
+//! A node's disk at its first start: the project, its `files`, and what its `setup` commands make of them.
 //!
 //! The commands run with a fixed seed, so all runs share the result.
 
@@ -40,7 +40,8 @@ pub(super) fn installed(
         return with_files(plan, index, root, of_others);
     }
     let commands = format!("{:?}", (&node.setup, &node.mounts));
-    let key = content_hash(&(index, plan.hosts(), &node.files, commands, &plan.binaries));
+    let project = node.project.as_ref().map(|project| &project.hashes);
+    let key = content_hash(&(index, plan.hosts(), &node.files, commands, &plan.binaries, project));
     let slot = IMAGES.lock().unwrap_or_else(PoisonError::into_inner).entry(key).or_default().clone();
     let image = slot.get_or_init(|| {
         let kept = Entry::new(key, &node.setup[0].command);
@@ -79,6 +80,12 @@ fn empty(plan: &Plan, index: usize, root: &Path, mut mounts: Vec<Mount>) -> Resu
 
 fn with_files(plan: &Plan, index: usize, root: &Path, of_others: Vec<Mount>) -> Result<Machine, Diagnosis> {
     let machine = empty(plan, index, root, of_others)?;
+    if let Some(project) = &plan.nodes[index].project {
+        for path in &project.copies {
+            let (real, own) = (project.root.join(path), machine.folder().join(path));
+            if real.is_dir() { fs::create_dir(own)? } else { _ = fs::copy(real, own)? }
+        }
+    }
     for (name, text) in &plan.nodes[index].files {
         let path = machine.folder().join(name);
         path.parent().map_or(Ok(()), fs::create_dir_all)?;

@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 
+use programs::__private::ExceptionReader;
 use programs::shortened;
 use sim_core::SimDuration;
 
@@ -32,9 +33,10 @@ pub(super) struct LastOutput {
     burst: Option<(u64, u64)>,
     /// The number of lines so far.
     count: usize,
-    /// The first line of that burst, and its first line with one of [`SIGNS`], each with its number.
+    /// The first line of that burst, and its exception or else its first line with one of [`SIGNS`], each with its number.
     first: Option<(usize, String)>,
     reason: Option<(usize, String)>,
+    exceptions: ExceptionReader,
 }
 
 impl LastOutput {
@@ -46,11 +48,13 @@ impl LastOutput {
         match &mut self.burst {
             Some((start, end)) if now - *end < GAP_MAX.0 && now - *start < BURST_MAX.0 => *end = now,
             _ => {
-                (self.burst, self.first, self.reason) =
-                    (Some((now, now)), Some((self.count, line.clone())), None)
+                (self.burst, self.first) = (Some((now, now)), Some((self.count, line.clone())));
+                (self.reason, self.exceptions) = Default::default();
             }
         }
-        if self.reason.is_none() && has_sign(&line) {
+        if let Some(message) = self.exceptions.read(&line) {
+            self.reason = Some((self.count, message.into()));
+        } else if self.reason.is_none() && has_sign(&line) {
             self.reason = Some((self.count, line.clone()));
         }
         self.count += 1;

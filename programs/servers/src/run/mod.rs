@@ -9,9 +9,11 @@ mod image;
 mod image_cache;
 mod last_output;
 mod process;
+mod remedies;
 mod report;
 mod services;
 mod session;
+mod start;
 
 use std::collections::BTreeMap;
 use std::fmt;

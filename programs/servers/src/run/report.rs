@@ -81,7 +81,8 @@ impl Servers {
     /// # Errors
     /// If a file cannot be written.
     pub fn write_evidence(&self, nodes: u32, preface: &str, folder: &Path) -> io::Result<()> {
-        let plan = Plan::admitted(self, nodes).map_err(|error| io::Error::other(error.message))?;
+        let full = self.expanded();
+        let plan = Plan::admitted(&full, nodes).map_err(|error| io::Error::other(error.message))?;
         let Some(kept) = self.keeper.kept() else { return Ok(()) };
         for (index, (machine, _)) in &kept.machines {
             machine.image()?.write_to(&folder.join(&plan.nodes[*index].name).join("disk"))?;
@@ -91,7 +92,7 @@ impl Servers {
         }
         let programs = programs_of(&plan);
         let mut text = String::from(preface);
-        self.describe(&plan, &programs, &kept, &mut text).map_err(io::Error::other)?;
+        full.describe(&plan, &programs, &kept, &mut text).map_err(io::Error::other)?;
         fs::write(folder.join("README.txt"), text)?;
         let program = |Program { name, path, hash, version }: &Program| json!({ "name": name, "path": path, "hash": format!("{hash:016x}"), "version": version });
         let loss = |(index, at, losses): &(usize, Time, Vec<Loss>)| json!({ "node": plan.nodes[*index].name, "restart_ns": at, "lost": Json::from_iter(losses.iter().map(loss_json)) });
@@ -180,7 +181,7 @@ fn programs_of(plan: &Plan) -> Vec<Program> {
             version: job.and_then(|job| image::version(plan, job)),
         }
     };
-    plan.binaries.iter().map(program).collect()
+    plan.hashes().iter().map(program).collect()
 }
 
 fn jobs_of(node: &NodePlan) -> impl Iterator<Item = (String, &Job)> {
@@ -189,7 +190,8 @@ fn jobs_of(node: &NodePlan) -> impl Iterator<Item = (String, &Job)> {
         _ => (format!("server from {from}"), job),
     });
     let lists = [
-        ("sidecar", &node.sidecars[..]),
+        ("migration", node.migration.as_slice()),
+        ("sidecar", &node.sidecars),
         ("init", &node.init),
         ("fault", &node.commands),
         ("client", node.client.as_slice()),

@@ -11,6 +11,7 @@ use supervisor::End;
 
 use super::diagnosis::Diagnosis;
 use super::process::{LINE_CHARS_MAX, Supervised};
+use super::start::{Delay, Turn};
 use super::{Ctx, Site};
 use crate::config::Readiness;
 use crate::plan::Job;
@@ -18,6 +19,9 @@ use crate::plan::Job;
 /// The time before a server starts again, and before a probe or a command of `init` does.
 const RESTART_DELAY: SimDuration = SimDuration::secs(1);
 pub(super) const RETRY_DELAY: SimDuration = SimDuration::ms(250);
+
+/// The interval at which a node looks whether the groups of its `after` are ready.
+const WAIT_DELAY: SimDuration = SimDuration::ms(50);
 
 /// Number of exits within `limits.ready` that make a crash loop.
 const CRASH_LOOP_EXITS: usize = 3;
@@ -36,6 +40,8 @@ pub(super) struct Services {
     exits: Vec<u64>,
     /// The last lines of the latest server that has ended.
     last_words: Vec<String>,
+    /// The latest failure of the command of `init` that is due.
+    failed_init: Option<Delay>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -44,6 +50,7 @@ enum Role {
     Sidecar(usize),
     Probe,
     Init,
+    Migration,
     /// One of the group's `commands`.
     Command(usize),
 }
@@ -74,10 +81,8 @@ impl Services {
             states: BTreeMap::new(),
             exits: Vec::new(),
             last_words: Vec::new(),
+            failed_init: None,
         };
-        if site.group().ready.is_none() {
-            services.become_ready(site, ctx);
-        }
         services.launch(Role::Server, site, ctx).map(|()| services)
     }
 
@@ -88,7 +93,10 @@ impl Services {
             Phase::Stopping => Some("the server is stopping".into()),
             Phase::Left => Some("the server has exited".into()),
             Phase::Ready if site.session.is_initialized() => None,
-            Phase::Ready => Some("a node has never been ready, or `init` has not succeeded".into()),
+            Phase::Ready => {
+                let delay = site.session.shared().first_delay(&site.plan).map(|(reason, _)| reason);
+                Some(delay.unwrap_or("the nodes are still starting".into()))
+            }
         }
     }
 
@@ -164,6 +172,22 @@ impl Services {
                 None => self.running.push((role, process)),
             }
         }
+        self.update_phase(site, ctx)?;
+        if !was_ready && self.phase == Phase::Ready {
+            let refused = self.running.iter_mut().flat_map(|(_, process)| process.refused.drain(..));
+            site.session.shared().needless_calls.extend(refused);
+        }
+        if !site.session.is_initialized() {
+            let delay = self.delay(site);
+            let delays = &mut site.session.shared().delays;
+            delays.remove(&site.index);
+            delays.extend(delay.map(|delay| (site.index, delay)));
+        }
+        Ok(())
+    }
+
+    /// Ends the start if the server listens or is late, and the stop if no process is left.
+    fn update_phase(&mut self, site: &Site, ctx: Ctx<'_, '_>) -> Result<(), Diagnosis> {
         match (self.phase, &site.group().ready) {
             (Phase::Starting { .. }, Some(Readiness::Port(port)))
                 if site.machine.with_stack(|stack| stack.is_listening(*port)) =>
@@ -172,6 +196,12 @@ impl Services {
             }
             (Phase::Starting { deadline: Some(deadline) }, _) if deadline <= site.now.monotonic => {
                 let limit = site.session.settings.limits.ready;
+                if let Some(migration) = self.process(Role::Migration) {
+                    let reason = format!(
+                        "`migrate` has not ended within {limit}; if it needs longer, raise model.Servers.limits.ready"
+                    );
+                    return Err(Diagnosis::cannot_start(reason).with_log(migration));
+                }
                 let late = Diagnosis::cannot_start(format!(
                     "the server is not ready within {limit}: {}",
                     missing(site)
@@ -184,11 +214,24 @@ impl Services {
             (Phase::Stopping, _) if self.running.is_empty() => ctx.exit(),
             _ => {}
         }
-        if !was_ready && self.phase == Phase::Ready {
-            let refused = self.running.iter_mut().flat_map(|(_, process)| process.refused.drain(..));
-            site.session.shared().needless_calls.extend(refused);
-        }
         Ok(())
+    }
+
+    /// Says what this node lacks for the cluster to form.
+    fn delay(&self, site: &Site) -> Option<Delay> {
+        let running = |role: Role, reason: String| {
+            self.process(role).map(|process| Delay { reason, log: process.last_output.excerpt() })
+        };
+        if self.phase == Phase::Ready {
+            let unfinished = || running(Role::Init, "a command of `init` has not ended".into());
+            return self.failed_init.clone().or_else(unfinished);
+        }
+        let reason = format!("the server is not ready: {}", missing(site));
+        let ended =
+            (!self.exits.is_empty()).then(|| Delay { reason: reason.clone(), log: self.last_words.clone() });
+        running(Role::Migration, "`migrate` has not ended".into())
+            .or(ended)
+            .or_else(|| running(Role::Server, reason))
     }
 
     /// Starts one of the group's `commands` in the next step, if the group has it.
@@ -205,11 +248,32 @@ impl Services {
     }
 
     fn server(&self) -> Option<&Supervised> {
-        self.running.iter().find(|(role, _)| *role == Role::Server).map(|(_, process)| process)
+        self.process(Role::Server)
+    }
+
+    fn process(&self, role: Role) -> Option<&Supervised> {
+        self.running.iter().find(|(own, _)| *own == role).map(|(_, process)| process)
     }
 
     fn launch(&mut self, role: Role, site: &Site, ctx: Ctx<'_, '_>) -> Result<(), Diagnosis> {
         let node = site.node();
+        if role == Role::Server {
+            // The time for a first start counts from the end of its wait.
+            if let (Phase::Starting { deadline: Some(deadline) }, true) =
+                (&mut self.phase, self.exits.is_empty())
+            {
+                *deadline = site.after(site.session.settings.limits.ready);
+            }
+            match site.turn() {
+                Turn::Wait => {
+                    self.planned.push((role, site.after(WAIT_DELAY)));
+                    return Ok(());
+                }
+                Turn::Migrate => return self.launch(Role::Migration, site, ctx),
+                Turn::Serve if site.group().ready.is_none() => self.become_ready(site, ctx),
+                Turn::Serve => {}
+            }
+        }
         let job: Option<&Job> = match role {
             Role::Server => {
                 node.versions.iter().rfind(|(from, _)| from.0 <= site.now.monotonic).map(|(_, job)| job)
@@ -217,6 +281,7 @@ impl Services {
             Role::Sidecar(index) => node.sidecars.get(index),
             Role::Command(index) => node.commands.get(index),
             Role::Probe => node.probe.as_ref(),
+            Role::Migration => node.migration.as_ref(),
             Role::Init => self.next_init(site),
         };
         if let Some(job) = job {
@@ -287,12 +352,23 @@ impl Services {
         match (role, end) {
             (_, End::Cpu | End::Memory | End::Output | End::Unsupported { .. }) => return Err(diagnosis),
             _ if self.phase == Phase::Stopping => {}
-            (Role::Probe, End::Exited(0)) => self.become_ready(site, ctx),
+            (Role::Probe, End::Exited(0)) if site.turn() == Turn::Serve => self.become_ready(site, ctx),
+            (Role::Probe, _) => self.planned.push((role, site.after(RETRY_DELAY))),
             (Role::Init, End::Exited(0)) => {
                 site.session.shared().init_steps += 1;
+                self.failed_init = None;
                 self.planned.push((role, 0));
             }
-            (Role::Probe | Role::Init, _) => self.planned.push((role, site.after(RETRY_DELAY))),
+            (Role::Init, _) => {
+                let reason = format!("a command of `init` fails: {}", diagnosis.headline());
+                self.failed_init = Some(Delay { reason, log: process.last_output.excerpt() });
+                self.planned.push((role, site.after(RETRY_DELAY)));
+            }
+            (Role::Migration, End::Exited(0)) => {
+                site.session.shared().migrated.insert(site.node().group);
+                self.planned.push((Role::Server, 0));
+            }
+            (Role::Migration, _) => return Err(diagnosis.before_start("in `migrate`")),
             (Role::Command(_), End::Exited(0)) => ctx.mark("command succeeded"),
             (Role::Command(_), _) => {
                 ctx.log(format!("squall: {}", diagnosis.headline()));
@@ -313,6 +389,10 @@ impl Services {
                 self.exits.push(site.now.monotonic);
                 self.last_words = process.last_output.excerpt();
                 self.planned.push((role, site.after(RESTART_DELAY)));
+            }
+            // A node without `ready` counts as ready at once.
+            _ if site.group().ready.is_none() && site.is_before_load() => {
+                return Err(diagnosis.before_start("before the load began"));
             }
             _ if has_been_ready || ctx.last_crash().is_some() => return Err(diagnosis),
             _ => return Err(diagnosis.before_start("before it was ready")),

@@ -14,6 +14,7 @@ use tempfile::TempDir;
 
 use super::antithesis::Evidence;
 use super::diagnosis::Diagnosis;
+use super::start::Delay;
 use super::{Ctx, damage, image};
 use crate::config::{FileSystem, Servers};
 use crate::plan::{Plan, Source};
@@ -35,6 +36,10 @@ pub(super) struct Shared {
     machines: BTreeMap<usize, (Machine, TempDir)>,
     /// The nodes that have been ready at some time.
     pub(super) ready: BTreeSet<usize>,
+    /// The groups whose `migrate` has succeeded.
+    pub(super) migrated: BTreeSet<usize>,
+    /// The nodes that keep the cluster from forming, other than those that only wait for another.
+    pub(super) delays: BTreeMap<usize, Delay>,
     /// The refused system calls without which a server has got ready, so that they explain no later failure to start.
     pub(super) needless_calls: BTreeSet<String>,
     /// Whether the fault `Run` has started a command.

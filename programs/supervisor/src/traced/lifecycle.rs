@@ -20,7 +20,7 @@ impl Program {
             Arc::new(pidfd_open(Pid::from_raw(leader.id()).ok_or(CallError::Gone)?, PidfdFlags::empty())?);
         self.watch.add(leader, Arc::clone(&pidfd));
         let (origins, copies) = Default::default();
-        let stops_all_writes = self.members.get(&parent).is_some_and(|parent| parent.stops_all_writes);
+        let filters = self.members.get(&parent).map(|parent| parent.filters).unwrap_or_default();
         assert!(!self.members.contains_key(&id), "no id of a process repeats");
         let interpreter_lock =
             self.members.get(&parent).map_or(InterpreterLock::Absent, |parent| parent.interpreter_lock);
@@ -34,7 +34,7 @@ impl Program {
                 pidfd,
                 copies,
                 is_past_cpuid: None,
-                stops_all_writes,
+                filters,
                 parent,
                 group,
                 page: None,

@@ -32,6 +32,18 @@ pub(super) struct Span {
     pub(super) has_file: bool,
 }
 
+/// Returns the files of the shared mappings in a range of addresses, even of those that cannot be read.
+pub(super) fn shared_files(tracee: Tracee, addresses: Range<u64>) -> io::Result<Vec<PathBuf>> {
+    let parse = |line: &str| {
+        let (range, rest) = line.split_once(' ')?;
+        let (start, end) = range.split_once('-')?;
+        let (start, end) = (u64::from_str_radix(start, 16).ok()?, u64::from_str_radix(end, 16).ok()?);
+        let is_wanted = rest.get(3..4) == Some("s") && start < addresses.end && addresses.start < end;
+        rest.find('/').filter(|_| is_wanted).map(|start| rest[start..].into())
+    };
+    Ok(String::from_utf8_lossy(&fs::read(tracee.proc("maps"))?).lines().filter_map(parse).collect())
+}
+
 pub(super) fn mappings(tracee: Tracee) -> io::Result<Vec<Mapping>> {
     let parse = |line: &str| {
         let (range, rest) = line.split_once(" r")?;

@@ -129,8 +129,7 @@ pub(super) struct Member {
     pub(super) copies: BTreeMap<Fd, Descriptor>,
     /// Whether it will not ask `cpuid` for random instructions any more. `None` until that is examined.
     pub(super) is_past_cpuid: Option<bool>,
-    /// Whether it has the filter that stops writes to descriptor 2.
-    pub(super) stops_all_writes: bool,
+    pub(super) filters: Filters,
     pub(super) parent: Id,
     pub(super) group: Id,
     /// The monotonic and wall time last written to its clock page.
@@ -179,4 +178,13 @@ impl Thread {
             lap: 0,
         }
     }
+}
+
+/// The further filters of a process. Its children inherit them.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Filters {
+    /// Writes to descriptor 2 stop too.
+    pub(super) stop_all_writes: bool,
+    /// Each `mprotect` that allows writes stops.
+    pub(super) stop_protections: bool,
 }

@@ -4,9 +4,10 @@ use programs::{intern, shortened};
 use sim_core::SimDuration;
 use supervisor::End;
 
+use super::retries::Retries;
 use super::schedule::{Schedule, Stage, Test};
 use super::{Evidence, satisfy};
-use crate::antithesis::template::Phase;
+use crate::antithesis::template::{CHECK, Phase};
 use crate::antithesis::{FINALLY_SKIPPED, FINISHED, KILLED, Kind, STARTED};
 use crate::config::{Antithesis, SetupSign};
 use crate::run::diagnosis::Diagnosis;
@@ -24,6 +25,8 @@ pub(super) struct Composer {
     poll_at: Option<u64>,
     /// The time of the next attempt to start a repeated command.
     attempt_at: u64,
+    /// Set once an application's `check` has begun.
+    retries: Option<Retries>,
 }
 
 /// Tells the schedule that the node's commands are gone.
@@ -38,21 +41,35 @@ impl Composer {
         let drawn = Schedule::draw(&site.plan, ctx.rng());
         site.session.shared().evidence.schedule.get_or_insert(drawn);
         note_kill(site, ctx);
-        Composer { settings, running: Vec::new(), poll_at: Some(0), attempt_at: 0 }
+        Composer { settings, running: Vec::new(), poll_at: Some(0), attempt_at: 0, retries: None }
     }
 
     pub(super) fn wake_at(&self) -> Option<u64> {
-        self.running.iter().filter_map(|(_, process)| process.wake_at()).chain(self.poll_at).min()
+        let steps = self.running.iter().filter_map(|(_, process)| process.wake_at());
+        steps.chain(self.poll_at).chain(self.retries.as_ref().map(Retries::wake_at)).min()
     }
 
     pub(super) fn step(&mut self, site: &Site, ctx: Ctx<'_, '_>) -> Result<(), Diagnosis> {
-        if self.poll_at.is_some_and(|at| at <= site.now.monotonic) {
+        let now = site.now.monotonic;
+        if self.poll_at.is_some_and(|at| at <= now) {
             for test in self.poll(site, ctx)? {
-                let job = &test.of(&site.plan).job;
-                ctx.mark(intern(&format!("{STARTED}{}", job.name)));
-                self.running
-                    .push((test, Supervised::spawn(&site.machine, job, ctx.rng().bits(), site.now, false)?));
+                let name = &test.of(&site.plan).name;
+                ctx.mark(intern(&format!("{STARTED}{name}")));
+                self.retries =
+                    (name == CHECK).then(|| Retries::new(test, now, site.session.settings.deadline()));
+                self.spawn(test, site, ctx)?;
             }
+        }
+        if let Some(retries) = self.retries.as_mut().filter(|retries| retries.wake_at() <= now) {
+            if let Some((_, process)) = self.running.first() {
+                let late = format!(
+                    "{CHECK} has not ended within its deadline of {}",
+                    site.session.settings.deadline()
+                );
+                return Err(Diagnosis::new(intern(&Kind::Command.name(CHECK)), late).with_log(process));
+            }
+            let test = retries.begin_attempt(now);
+            self.spawn(test, site, ctx)?;
         }
         for (test, mut process) in std::mem::take(&mut self.running) {
             let output = process.step(site.now);
@@ -61,24 +78,47 @@ impl Composer {
             }
             let report = output.as_ref().and_then(|output| Diagnosis::reported(&process, &output.stderr));
             report.map_or(Ok(()), Err)?;
-            let Some(end) = output.and_then(|output| output.end) else {
-                self.running.push((test, process));
-                continue;
-            };
-            let property = Kind::Command.name(&test.of(&site.plan).job.name);
-            // The test builds on its first command, and nothing follows the last.
-            let may_go_on =
-                test.phase != Phase::First && !test.phase.is_last() && matches!(end, End::Exited(_));
-            if end == End::Exited(0) {
-                satisfy(property, site, ctx);
-            } else if !(may_go_on && site.session.shared().reports.ignores(&property)) {
-                return Err(Diagnosis::ended(&process, &end).violating(intern(&property)));
+            match output.and_then(|output| output.end) {
+                Some(end) => self.judge(test, &process, &end, site, ctx)?,
+                None => self.running.push((test, process)),
             }
-            if test.phase.is_last() {
-                ctx.mark(FINISHED);
-            }
-            site.session.shared().evidence.schedule.iter_mut().for_each(|schedule| schedule.finish(test));
         }
+        Ok(())
+    }
+
+    fn spawn(&mut self, test: Test, site: &Site, ctx: Ctx<'_, '_>) -> Result<(), Diagnosis> {
+        let command = test.of(&site.plan);
+        let mut process = Supervised::spawn(&site.machine, &command.job, ctx.rng().bits(), site.now, false)?;
+        process.name = command.name.rsplit('/').next().unwrap_or_default().into();
+        self.running.push((test, process));
+        Ok(())
+    }
+
+    fn judge(
+        &mut self,
+        test: Test,
+        process: &Supervised,
+        end: &End,
+        site: &Site,
+        ctx: Ctx<'_, '_>,
+    ) -> Result<(), Diagnosis> {
+        let property = Kind::Command.name(&test.of(&site.plan).name);
+        let has_exited = matches!(end, End::Exited(_));
+        // The test builds on its first command, and nothing follows the last.
+        let may_go_on = test.phase != Phase::First && !test.phase.is_last() && has_exited;
+        if *end == End::Exited(0) {
+            satisfy(property, site, ctx);
+        } else if has_exited && self.retries.as_mut().is_some_and(|own| own.plan_another(site.now.monotonic))
+        {
+            return Ok(());
+        } else if !(may_go_on && site.session.shared().reports.ignores(&property)) {
+            return Err(Diagnosis::ended(process, end).violating(intern(&property)));
+        }
+        self.retries = None;
+        if test.phase.is_last() {
+            ctx.mark(FINISHED);
+        }
+        site.session.shared().evidence.schedule.iter_mut().for_each(|schedule| schedule.finish(test));
         Ok(())
     }
 
@@ -98,7 +138,12 @@ impl Composer {
         }
         match schedule.stage {
             Stage::First if now >= start.0 && schedule.is_idle() => schedule.enter(Stage::Drivers),
-            Stage::Setup | Stage::First if now >= start.0 => return Err(self.late(schedule.stage, is_formed)),
+            Stage::Setup if now >= start.0 && !is_formed => {
+                return Err(
+                    shared.late(&site.plan, &format!("raise {}", site.session.settings.start_setting()))
+                );
+            }
+            Stage::Setup | Stage::First if now >= start.0 => return Err(self.late(schedule.stage, site)),
             Stage::Drivers if now > site.session.heal_at.0 => {
                 schedule.enter(Stage::End);
                 schedule.skips_last_command().then(|| ctx.mark(FINALLY_SKIPPED));
@@ -123,16 +168,15 @@ impl Composer {
         Ok(tests)
     }
 
-    /// Describes a test that is not ready for its faults.
-    fn late(&self, stage: Stage, is_formed: bool) -> Diagnosis {
+    /// Describes a test that is not ready for its faults, although its nodes are.
+    fn late(&self, stage: Stage, site: &Site) -> Diagnosis {
         let (reason, or) = match stage {
             Stage::First => ("the `first_` command has not ended", ""),
-            _ if is_formed => ("no program has called `setup_complete`", ", or set `waits_for: Ready` there"),
-            _ => ("a node is not ready, or `init` has not succeeded", ""),
+            _ => ("no program has called `setup_complete`", ", or set `waits_for: Ready` there"),
         };
-        let late = Diagnosis::cannot_start(format!(
-            "drivers and faults are due, but {reason}; raise model.Servers.antithesis.start{or}"
-        ));
+        let setting = site.session.settings.start_setting();
+        let late =
+            Diagnosis::cannot_start(format!("drivers and faults are due, but {reason}; raise {setting}{or}"));
         self.running.iter().map(|(_, process)| process).fold(late, Diagnosis::with_log)
     }
 }

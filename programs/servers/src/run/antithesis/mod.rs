@@ -2,6 +2,7 @@
 //! starts its test commands when the run's `schedule` allows.
 
 mod composer;
+mod retries;
 mod schedule;
 mod sink;
 
@@ -73,7 +74,7 @@ impl Session {
         };
         let Evidence { properties, unread, first_malformed, schedule, .. } = &mut self.shared().evidence;
         for test in plan.nodes.iter().flat_map(|node| &node.tests) {
-            properties.entry(Kind::Command.name(&test.job.name)).or_default();
+            properties.entry(Kind::Command.name(&test.name)).or_default();
         }
         let is_required = |name: &str| {
             !optional.iter().any(|part| name.contains(part))
@@ -83,7 +84,7 @@ impl Session {
         let mut marks: Vec<String> = missing.map(|(name, _)| format!("{UNSATISFIED}{name}")).collect();
         if has_ended {
             let unfinished = schedule.iter().flat_map(Schedule::unfinished);
-            marks.extend(unfinished.map(|test| format!("{UNFINISHED}{}", test.of(&plan).job.name)));
+            marks.extend(unfinished.map(|test| format!("{UNFINISHED}{}", test.of(&plan).name)));
             let mut rests = unread.values().flat_map(|rest| output::take(&mut [rest, &b"\n"[..]].concat()));
             let cut =
                 rests.find_map(|rest| if let Message::Malformed(line) = rest { Some(line) } else { None });

@@ -81,16 +81,24 @@ impl Program {
     /// The filter lets short writes to descriptor 2 pass. Once that is no longer the log, a second filter stops them.
     pub(in crate::traced) fn guard_log(&mut self) -> Result<()> {
         let stream = self.descriptor(Fd::STDERR).ok().and_then(|copy| self.streams.identify(copy.stat()));
-        if stream == Some(Stream::Stderr) || std::mem::replace(&mut self.member().stops_all_writes, true) {
+        if stream == Some(Stream::Stderr)
+            || std::mem::replace(&mut self.member().filters.stop_all_writes, true)
+        {
             return Ok(());
         }
-        let (filter, [header, code]) = (write_filter(), SCRATCH);
-        self.tracee().write_words(code, &filter)?;
+        if self.add_filter(&write_filter())? {
+            Ok(())
+        } else {
+            Err(CallError::Unsupported("a change of standard error".into()))
+        }
+    }
+
+    /// Gives the current process a further filter. Returns whether the kernel accepts it.
+    pub(super) fn add_filter(&mut self, filter: &[u64]) -> Result<bool> {
+        let [header, code] = SCRATCH;
+        self.tracee().write_words(code, filter)?;
         self.tracee().write_words(header, &[filter.len() as u64, code.0])?;
         let args = [libc::SECCOMP_SET_MODE_FILTER.into(), libc::SECCOMP_FILTER_FLAG_TSYNC, header.0];
-        match self.call_aside(Sysno::seccomp, &args)? {
-            0 => Ok(()),
-            _ => Err(CallError::Unsupported("a change of standard error".into())),
-        }
+        Ok(self.call_aside(Sysno::seccomp, &args)? == 0)
     }
 }

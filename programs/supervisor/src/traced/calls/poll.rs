@@ -56,7 +56,7 @@ impl Program {
         let used = entries.iter().filter(|entry| **entry as i32 >= 0);
         let interests: Interests =
             used.map(|entry| (Fd::of(*entry), PollFlags::from_bits_retain((entry >> 32) as u16))).collect();
-        if interests == [(Fd::STDERR, PollFlags::OUT)] && !self.member().stops_all_writes {
+        if interests == [(Fd::STDERR, PollFlags::OUT)] && !self.member().filters.stop_all_writes {
             self.divert_log_polls()?;
         }
         let outcome = self.wait_for(interests, timeout, mask)?;

@@ -17,7 +17,8 @@ pub(super) fn contents(program: &mut Program, call: Sysno, args: [u64; 6]) -> Op
         Sysno::ftruncate => program.resize(Fd::of(a), b),
         Sysno::truncate => program.resize_path(args),
         Sysno::fallocate => program.allocate(Fd::of(a), b as i32, c, d),
-        Sysno::mmap => program.map_file(d as i32, Fd::of(e)),
+        Sysno::mmap => program.map_file(c as i32, d as i32, Fd::of(e)),
+        Sysno::mprotect | Sysno::pkey_mprotect => program.unprotect(Address(a), b),
         Sysno::fsync | Sysno::fdatasync => {
             program.scheduled(|p| p.sync_file(Fd::of(a), call == Sysno::fdatasync))
         }

@@ -93,8 +93,6 @@ const OF_MACHINE: &[Sysno] = &[
 /// Returns the filter's instructions, each a `struct sock_filter`.
 pub(in crate::traced) fn filter(is_on_machine: bool, stops_log: bool) -> Vec<u64> {
     let free_bytes = if stops_log { 0 } else { libc::PIPE_BUF as u32 };
-    let skip_unless_set =
-        |bit: i32, skip| instruction(BPF_JMP | BPF_JSET | BPF_K, [0, skip], bit.cast_unsigned());
     let mut filter = vec![
         load(ARCHITECTURE),
         skip_if(arch::calls::AUDIT_ARCH, [1, 0]),
@@ -115,11 +113,9 @@ pub(in crate::traced) fn filter(is_on_machine: bool, stops_log: bool) -> Vec<u64
         load(NUMBER),
     ];
     let untraced = [UNTRACED, arch::calls::UNTRACED, if is_on_machine { &[] } else { OF_MACHINE }].concat();
-    // Each jump leads to one of the last two instructions. Of the mappings, only shared and writable ones stop.
+    // Each jump leads to one of the last two instructions. Of the mappings, only shared ones stop.
     let mappings = [
-        skip_if(Sysno::mmap.id().cast_unsigned(), [0, 4]),
-        load(PROTECTION),
-        skip_unless_set(libc::PROT_WRITE, 3),
+        skip_if(Sysno::mmap.id().cast_unsigned(), [0, 2]),
         load(MAP_FLAGS),
         skip_unless_set(libc::MAP_SHARED, 1),
     ];
@@ -137,6 +133,19 @@ pub(in crate::traced) fn write_filter() -> [u64; 4] {
     [load(NUMBER), is_write, decide(libc::SECCOMP_RET_TRACE), decide(libc::SECCOMP_RET_ALLOW)]
 }
 
+/// Returns a filter that stops every `mprotect` that allows writes.
+pub(in crate::traced) fn protection_filter() -> [u64; 7] {
+    [
+        load(NUMBER),
+        skip_if(Sysno::mprotect.id().cast_unsigned(), [1, 0]),
+        skip_if(Sysno::pkey_mprotect.id().cast_unsigned(), [0, 3]),
+        load(PROTECTION),
+        skip_unless_set(libc::PROT_WRITE, 1),
+        decide(libc::SECCOMP_RET_TRACE),
+        decide(libc::SECCOMP_RET_ALLOW),
+    ]
+}
+
 fn instruction(code: u32, [if_true, if_false]: [usize; 2], value: u32) -> u64 {
     assert!(if_true.max(if_false) <= usize::from(u8::MAX), "a jump has eight bits");
     u64::from(code) | (if_true as u64) << 16 | (if_false as u64) << 24 | u64::from(value) << 32
@@ -148,6 +157,10 @@ fn load(offset: u32) -> u64 {
 
 fn skip_if(value: u32, skips: [usize; 2]) -> u64 {
     instruction(BPF_JMP | BPF_JEQ | BPF_K, skips, value)
+}
+
+fn skip_unless_set(bit: i32, skip: usize) -> u64 {
+    instruction(BPF_JMP | BPF_JSET | BPF_K, [0, skip], bit.cast_unsigned())
 }
 
 fn decide(action: u32) -> u64 {

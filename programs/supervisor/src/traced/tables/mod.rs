@@ -13,7 +13,7 @@ use crate::traced::arch::calls::{CLONE_CHILD_ID, STAT_AT, TABLE};
 use crate::traced::arguments::{Address, Fd};
 use crate::traced::calls::{Buffers, Outcome, Timeout};
 use crate::traced::tracee::{Result, TIMESPEC, TIMEVAL};
-pub(super) use filter::{filter, write_filter};
+pub(super) use filter::{filter, protection_filter, write_filter};
 
 pub(super) type Table = fn(&mut Program, Sysno, [u64; 6]) -> Option<Result<Outcome>>;
 

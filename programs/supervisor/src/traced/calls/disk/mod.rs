@@ -1,6 +1,7 @@
 //! The calls that change or sync the contents of files on a machine's disk. `names` has those that change folders.
 
 mod direct;
+mod mappings;
 mod names;
 
 use std::os::fd::AsRawFd;
@@ -132,19 +133,6 @@ impl Program {
             rustix::fs::ftruncate(&file.copy, end).map_err(|errno| own_failure(errno.into()))?;
         }
         Ok(Outcome::Return(0))
-    }
-
-    /// Handles an `mmap` that is shared and writable.
-    pub(in crate::traced) fn map_file(&mut self, flags: i32, number: Fd) -> Result<Outcome> {
-        if flags & libc::MAP_ANONYMOUS == 0 {
-            let copy = self.descriptor(number)?;
-            let place = self.machine().layout.place(&std::fs::read_link(own_name(&copy))?);
-            if let Some(file) = self.writable(copy)?.filter(|_| place == Place::Disk) {
-                let handle = self.handle(None);
-                self.change_file(&file, |disk, target| disk.map(target, handle))?;
-            }
-        }
-        Ok(Outcome::Pass)
     }
 
     /// Handles `fsync`, or with `is_data_only` `fdatasync`.
