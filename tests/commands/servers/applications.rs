@@ -102,6 +102,32 @@ fn a_node_changes_its_own_copy_of_the_project() {
 }
 
 #[test]
+fn a_script_of_the_project_runs_from_the_nodes_copy() {
+    let Some(application) = Application::new("script") else { return };
+    application.write("bin/tool", "#!/bin/sh\nset -e; : > $(dirname $0)/written; cat bin/large > /dev/null");
+    application.write("bin/large", &"x".repeat(17 << 20));
+    let mode = std::os::unix::fs::PermissionsExt::from_mode(0o755);
+    fs::set_permissions(application.0.join("bin/tool"), mode).expect("a mode");
+    assert_says(&application.run(&["model.load=./bin/tool"]), 0, "2 commands");
+}
+
+#[test]
+fn a_report_has_no_secret_of_the_project_and_no_earlier_report() {
+    let Some(application) = Application::new("report") else { return };
+    application.write("conf/.env", "SECRET=1");
+    std::os::unix::fs::symlink("conf/.env", application.0.join("link")).expect("a link");
+    application.write("load.sh", "grep -q SECRET conf/.env && grep -q SECRET link");
+    for _ in 0..2 {
+        assert_says(&in_folder(&application.0, "run file.yaml --out report", &[]), 0, "2 commands");
+    }
+    let disk = application.0.join("report/servers/test0/disk/node");
+    assert!(disk.join("load.sh").is_file());
+    for absent in ["conf/.env", "link", "report", "file.yaml"] {
+        assert!(!disk.join(absent).exists(), "{absent}");
+    }
+}
+
+#[test]
 fn a_capsule_notices_a_change_of_any_file_of_the_project() {
     let Some(application) = Application::new("capsule") else { return };
     application.write("shop/orders.sh", "exit 1");

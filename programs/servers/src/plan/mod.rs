@@ -156,13 +156,13 @@ impl Plan {
         let Some(folder) = settings.groups.iter().find_map(|group| settings.project_of(group)) else {
             return Ok(());
         };
-        let project = Arc::new(Project::read(folder).map_err(|reason| invalid("project", reason))?);
+        let project = Project::of(folder).map_err(|reason| invalid("project", reason))?;
         for node in
             self.nodes.iter_mut().filter(|node| settings.project_of(&settings.groups[node.group]).is_some())
         {
             let is_free = |(at, _): &(PathBuf, Source)| {
                 node.mounts.iter().all(|(own, _)| own != at)
-                    && node.files.iter().all(|(name, _)| Path::new(FOLDER).join(name) != *at)
+                    && node.files.iter().all(|(name, _)| !Path::new(FOLDER).join(name).starts_with(at))
             };
             let mounts = Vec::from_iter(project.mounts().filter(is_free));
             node.mounts.extend(mounts);
@@ -207,6 +207,11 @@ impl Job {
             project.and_then(|own| own.program(program)).map_or_else(|| lookup::find(program, group), Ok)?;
         command.check().map_err(|error| error.to_string())?;
         record(&self.name, &command.program)?;
+        // A script finds the files beside it by its own path, so the node's copy must run.
+        if project.is_some_and(|own| own.has_copy(&command.program)) {
+            command.program = lookup::find("env", group)?;
+            command.args.insert(0, program.into());
+        }
         // A node has its own copy of the project's files.
         let is_copied =
             |arg: &str| project.is_some() && Path::new(arg).is_relative() && !arg.starts_with("..");

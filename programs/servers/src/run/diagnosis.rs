@@ -107,7 +107,9 @@ impl Diagnosis {
     pub(super) fn with_output(mut self, excerpt: &[String]) -> Diagnosis {
         if excerpt.iter().any(|line| line.to_lowercase().contains("read-only file system")) {
             self.lines.push(
-                "A server can write only to its own folder, which is `{{ folder }}`, and to /tmp.".into(),
+                "A server can write only to its own folder, which is `{{ folder }}`, and to /tmp. There, the hidden, linked and \
+                 very large entries of a `project` are read-only."
+                    .into(),
             );
         }
         self.lines.extend((!excerpt.is_empty()).then(|| "Its output ends with:".into()));

@@ -80,12 +80,7 @@ fn empty(plan: &Plan, index: usize, root: &Path, mut mounts: Vec<Mount>) -> Resu
 
 fn with_files(plan: &Plan, index: usize, root: &Path, of_others: Vec<Mount>) -> Result<Machine, Diagnosis> {
     let machine = empty(plan, index, root, of_others)?;
-    if let Some(project) = &plan.nodes[index].project {
-        for path in &project.copies {
-            let (real, own) = (project.root.join(path), machine.folder().join(path));
-            if real.is_dir() { fs::create_dir(own)? } else { _ = fs::copy(real, own)? }
-        }
-    }
+    plan.nodes[index].project.iter().try_for_each(|project| project.write_to(&machine.folder()))?;
     for (name, text) in &plan.nodes[index].files {
         let path = machine.folder().join(name);
         path.parent().map_or(Ok(()), fs::create_dir_all)?;

@@ -1,7 +1,7 @@
 //! The usual mistakes in a scenario, each by the words with which programs report it.
 
 /// A remedy applies if one line has a phrase of each list. The phrases are in lower case.
-const REMEDIES: [(&[&[&str]], &str); 5] = [
+const REMEDIES: [(&[&[&str]], &str); 6] = [
     (
         &[&["no module named", "cannot find module", "cannot find package"]],
         "Install that package where the command's interpreter finds it. For a module of your own, set the model's `project`.",
@@ -28,6 +28,11 @@ const REMEDIES: [(&[&[&str]], &str); 5] = [
     (
         &[&["address already in use", "eaddrinuse"]],
         "Two commands of this node use one port. Give each its own group.",
+    ),
+    (
+        &[&["no such file", "cannot open", "can't open"]],
+        "A node runs in a folder of its own, which has the files of the model's `project`. With a `load`, that is by default \
+         the folder in which you start Squall.",
     ),
 ];
 
