@@ -139,6 +139,14 @@ fn a_capsule_notices_a_change_of_any_file_of_the_project() {
 }
 
 #[test]
+fn the_story_of_a_failed_command_suggests_no_debugger_for_it() {
+    let Some(application) = Application::new("story") else { return };
+    application.write("load.sh", "echo no order; exit 1");
+    let story = out(&in_folder(&application.0, "diagnose file.yaml", &[]));
+    assert!(story.contains("no order") && !story.contains("--node test0"), "{story}");
+}
+
+#[test]
 fn a_check_is_repeated_until_its_deadline() {
     let Some(application) = Application::new("deadline") else { return };
     application.write("check.sh", "echo . >> tries; echo trying; [ $(wc -l < tries) = 3 ]");

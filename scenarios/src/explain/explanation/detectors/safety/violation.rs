@@ -30,7 +30,10 @@ fn last_handler<'a>(case: &Case<'a>) -> Option<&'a Line> {
 /// The messages that led to the handler in which the run ended.
 pub fn last_handlers<'a>(case: &Case<'a>) -> Vec<Candidate<'a>> {
     let run = case.run;
-    let Some(last) = last_handler(case) else { return Vec::new() };
+    // A test command only reports a failure. Its own packets explain nothing, and no debugger opens it.
+    let is_of_test =
+        |step: &&Line| run.has_servers() && step.who.id.index() as u32 >= case.record.own_nodes();
+    let Some(last) = last_handler(case).filter(|step| !is_of_test(step)) else { return Vec::new() };
     let handlers = run.causes(last).filter(|line| line.is_handler()).take(HANDLERS_MAX - 1);
     let sends =
         Lines::from_iter(handlers.map_while(|handler| run.cause(handler).filter(|sent| sent.is_send())));
