@@ -51,10 +51,8 @@ const RUNS: u64 = 6;
 
 /// The failures that a hunt of `RUNS` runs also finds, and that the bug's fix does not address: the scenario, the check
 /// and the anomaly. The book's scoreboard explains each.
-const OTHER_FAILURES: [(&str, &str, &str); 2] = [
-    ("log/retries-out-of-order", "delivery", "duplicated record"),
-    ("product/sentinel", "durable", "lost write"),
-];
+const OTHER_FAILURES: [(&str, &str, &str); 1] =
+    [("log/retries-out-of-order", "delivery", "duplicated record")];
 
 /// For every bug, a hunt must find a failing run that passes once the fix is applied. Any failure that remains with the
 /// fix must have a known reason.
