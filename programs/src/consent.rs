@@ -31,8 +31,8 @@ pub struct Consent {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum Only {
     Program(Request),
-    /// The hash of a cluster's settings, and its files.
-    Cluster(u64, Vec<PathBuf>),
+    /// The hash of a cluster's settings, its files, and the hashes of its other inputs.
+    Cluster(u64, Vec<PathBuf>, BTreeSet<u64>),
 }
 
 /// A scenario's `bin`, `args` and `env`.
@@ -54,6 +54,7 @@ struct State {
     /// The hash of the first admitted cluster's settings, and those of the files of all clusters.
     cluster: Option<u64>,
     files: BTreeMap<PathBuf, u64>,
+    inputs: BTreeSet<u64>,
     is_only_reading: bool,
 }
 
@@ -62,6 +63,7 @@ static STATE: Mutex<State> = Mutex::new(State {
     admitted: BTreeMap::new(),
     cluster: None,
     files: BTreeMap::new(),
+    inputs: BTreeSet::new(),
     is_only_reading: false,
 });
 
@@ -84,7 +86,10 @@ impl Consent {
         // The build's identity includes the program, and a page asks for it before it sends a scenario.
         match only {
             Some(Only::Program(request)) => drop(state.admit(request)),
-            Some(Only::Cluster(_, files)) => files.iter().for_each(|file| drop(state.admit_file(file))),
+            Some(Only::Cluster(_, files, inputs)) => {
+                files.iter().for_each(|file| drop(state.admit_file(file)));
+                state.inputs = inputs;
+            }
             None => {}
         }
     }
@@ -99,7 +104,9 @@ impl Consent {
     #[must_use]
     pub fn in_use() -> Option<Consent> {
         let state = state();
-        let cluster = || Some(Only::Cluster(state.cluster?, state.files.keys().cloned().collect()));
+        let cluster = || {
+            Some(Only::Cluster(state.cluster?, state.files.keys().cloned().collect(), state.inputs.clone()))
+        };
         let only = state.admitted.keys().next().cloned().map(Only::Program).or_else(cluster)?;
         Some(Consent { only: Some(only), ..state.consent.clone() })
     }
@@ -110,7 +117,7 @@ impl Consent {
 pub fn identity() -> Option<u64> {
     let state = state();
     // The same binaries may be in other folders elsewhere.
-    let of_clusters: BTreeSet<u64> = state.files.values().copied().collect();
+    let of_clusters: BTreeSet<u64> = state.files.values().chain(&state.inputs).copied().collect();
     let hashes: Vec<u64> = state.admitted.values().map(|admitted| admitted.hash).chain(of_clusters).collect();
     (!hashes.is_empty()).then(|| content_hash(&hashes))
 }
@@ -147,6 +154,11 @@ pub fn admit_file(path: &Path) -> Result<u64, String> {
     state().admit_file(path)
 }
 
+/// Adds the hash of another input of an admitted cluster to the [`identity`].
+pub fn admit_input(hash: u64) {
+    state().inputs.insert(hash);
+}
+
 /// Returns the command that runs for these settings, or the reason why none may. Each node sets its folder and seed.
 pub(crate) fn admit(program: &Program) -> Result<Command, String> {
     state()
@@ -162,7 +174,7 @@ impl State {
         is_simple: bool,
     ) -> Result<Option<String>, String> {
         let Consent { bin, is_trusted, env, only } = &self.consent;
-        if only.as_ref().is_some_and(|only| !matches!(only, Only::Cluster(own, _) if *own == settings)) {
+        if only.as_ref().is_some_and(|only| !matches!(only, Only::Cluster(own, ..) if *own == settings)) {
             return Err("a page cannot change the settings of servers".into());
         }
         if !(*is_trusted || bin.is_some() && is_simple) {
@@ -301,8 +313,8 @@ mod tests {
         assert!(!admits(Consent::default(), true) && admits(Consent::new(None, true), false));
         assert!(admits(bin.clone(), true) && !admits(bin, false));
         assert!(
-            admits(page(Only::Cluster(1, Vec::new())), false)
-                && !admits(page(Only::Cluster(2, Vec::new())), false)
+            admits(page(Only::Cluster(1, Vec::new(), [].into())), false)
+                && !admits(page(Only::Cluster(2, Vec::new(), [].into())), false)
         );
         assert!(!admits(page(Only::Program((FILE.into(), Vec::new(), [].into()))), true));
     }

@@ -6,7 +6,6 @@ use sim_core::{Peer, SimDuration, Time, Violation};
 use supervisor::{End, Limits};
 
 use crate::config::ProgramLimits;
-use crate::exception;
 use crate::state::Breach;
 
 /// Maximum number of characters of a program's line in a diagnosis.
@@ -74,14 +73,13 @@ impl Diagnosis {
         (node, name, at): (Peer, &str, Time),
         limits: &ProgramLimits,
         last_input: &str,
+        exception: Option<&str>,
         last_errors: &[&str],
     ) -> Violation {
         let (property, what, advice) = self.words(limits);
         let mut detail = format!("at {:.3} s, {name} {what}", at.as_secs_f64());
-        // Writing to a string does not fail.
-        if let Some(message) =
-            exception::message_in(last_errors.iter().copied()).filter(|_| property == CRASH)
-        {
+        if let Some(message) = exception.filter(|_| property == CRASH) {
+            // Writing to a string does not fail.
             _ = write!(detail, " ({})", shortened(message, QUOTE_MAX));
         }
         advice.iter().for_each(|line| _ = write!(detail, "\n{line}"));

@@ -42,12 +42,6 @@ impl ExceptionReader {
     }
 }
 
-/// Returns the message of the exception in the last lines of a log.
-pub(crate) fn message_in<'l>(lines: impl IntoIterator<Item = &'l str>) -> Option<&'l str> {
-    let mut reader = ExceptionReader::default();
-    lines.into_iter().filter_map(|line| reader.read(line)).last()
-}
-
 /// Recognises `TypeError: x is null` and `AssertionError [ERR_ASSERTION]: no` of JavaScript, and the first line of Go and Java.
 fn is_error(line: &str) -> bool {
     let Some((kind, _)) = line.split_once(": ") else { return false };
@@ -59,7 +53,12 @@ fn is_error(line: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::message_in;
+    use super::ExceptionReader;
+
+    fn message_in<'l>(lines: impl Iterator<Item = &'l str>) -> Option<&'l str> {
+        let mut reader = ExceptionReader::default();
+        lines.filter_map(|line| reader.read(line)).last()
+    }
 
     #[test]
     fn the_message_is_found_and_no_line_of_source() {

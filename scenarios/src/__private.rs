@@ -12,7 +12,7 @@ pub use crate::campaigns::{Candidate, MARK_PREFIX, Progress, RunKey, RunSummary,
 pub use crate::catalog::field_paths::FieldPath;
 pub use crate::catalog::{GLOSSARY, Item, Kind, Term};
 #[cfg(not(target_arch = "wasm32"))]
-pub use crate::conversion::{FileKind, Notation, convert, source_text};
+pub use crate::conversion::{FileKind, Notation, convert, rewrite, source_text};
 pub use crate::decide::advise::requirements::Subject;
 pub use crate::decide::advise::requirements_file::Consistency;
 pub use crate::decide::advise::result::Evidence;

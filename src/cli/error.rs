@@ -59,3 +59,13 @@ pub fn file_error(path: &Path, reason: impl Display) -> CliError {
 pub fn cli_error(message: impl Display) -> CliError {
     CliError::CannotRun(anyhow::anyhow!("{message}"))
 }
+
+#[cfg(any(feature = "services", feature = "programs"))]
+impl From<import::ImportError> for CliError {
+    fn from(import::ImportError { file, line, reason }: import::ImportError) -> CliError {
+        match file {
+            Some(file) => CliError::CannotRun(FileError { file, line, reason }.into()),
+            None => cli_error(reason),
+        }
+    }
+}

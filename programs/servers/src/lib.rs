@@ -1,7 +1,7 @@
 //! Runs unmodified servers as the nodes of a simulation, with Squall's network, disk and clocks.
 //!
-//! `config` has the settings, `plan` turns them into each node's commands, and `run` hosts the processes and their
-//! clients. `antithesis` has what Squall knows of that product's tests. Scenario files are the interface; this crate has no API.
+//! `config` has the settings, `plan` turns them into each node's commands, with the values from `outside`, and `run`
+//! hosts the processes and their clients. `antithesis` has what Squall knows of that product's tests. Scenario files are the interface; this crate has no API.
 #![cfg_attr(
     not(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64"))),
     expect(dead_code, unused_imports, reason = "this platform reads the settings, but runs no server")
@@ -14,6 +14,7 @@ mod keys;
 mod lookup;
 mod model;
 mod operation;
+mod outside;
 mod plan;
 #[cfg_attr(
     not(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64"))),
@@ -28,3 +29,12 @@ pub use crate::{
     bank::Bank,
     config::Servers,
 };
+
+/// The parts that the import of Compose files shares.
+#[doc(hidden)]
+pub mod __private {
+    pub use crate::config::recipes::{RECIPES, Recipe};
+    pub use crate::lookup::command;
+    pub use crate::outside::{env_file, environment, interpolation};
+    pub use crate::plan::Installed;
+}

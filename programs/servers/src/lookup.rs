@@ -16,6 +16,17 @@ pub(crate) fn folders(group: &ServerGroup) -> Vec<PathBuf> {
 
 /// Returns the absolute path of a program or file.
 pub(crate) fn find(name: &str, group: &ServerGroup) -> Result<PathBuf, String> {
+    file(name, group).map(|path| supervisor::behind(&path).unwrap_or(path))
+}
+
+/// Returns the file of a command in `PATH` or in a folder of servers. It starts no program.
+#[must_use]
+pub fn command(name: &str) -> Option<PathBuf> {
+    file(name, &ServerGroup::empty("n")).ok().filter(|path| supervisor::is_program(path))
+}
+
+/// Like [`find`], but returns the shim of a version manager, which it would have to ask.
+pub(crate) fn file(name: &str, group: &ServerGroup) -> Result<PathBuf, String> {
     let command = || {
         let mut others = folders(group).into_iter().map(|folder| folder.join(name));
         supervisor::in_path(name)
@@ -23,7 +34,7 @@ pub(crate) fn find(name: &str, group: &ServerGroup) -> Result<PathBuf, String> {
             .filter(|_| !name.contains('/'))
     };
     let found = command().or_else(|| Path::new(name).is_file().then(|| path::absolute(name).ok())?);
-    found.map(|path| supervisor::behind(&path).unwrap_or(path)).ok_or_else(|| match &group.packages[..] {
+    found.ok_or_else(|| match &group.packages[..] {
         _ if group.files.contains_key(name.trim_start_matches("./")) => {
             format!("{name} is one of `files`; start it through its interpreter, as in `sh {name}`")
         }

@@ -1,13 +1,15 @@
 //! Jinja templates and expressions, through which a scenario names nodes and describes requests.
 
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use minijinja::syntax::SyntaxConfig;
-use minijinja::value::Serde;
+use minijinja::value::{Serde, merge_maps};
 use minijinja::{Environment, Error, ErrorKind, UndefinedBehavior, Value};
 use serde_json::{Map, Value as Json};
+
+use crate::outside::Outside;
 
 /// The variables of a template, by name.
 pub(crate) type Variables = Map<String, Json>;
@@ -18,6 +20,11 @@ const INSTRUCTIONS_MAX: u64 = 10_000_000;
 /// In a template, a missing value is a mistake. In the expression for a reply, it is an absent key.
 static TEMPLATES: LazyLock<Environment> = LazyLock::new(|| environment(UndefinedBehavior::Strict));
 static EXPRESSIONS: LazyLock<Environment> = LazyLock::new(|| environment(UndefinedBehavior::Chainable));
+
+/// The error of the function `todo`, which marks what the user must fill in.
+#[derive(Debug, thiserror::Error)]
+#[error("replace this `todo` with {0}")]
+struct Todo(String);
 
 fn environment(undefined: UndefinedBehavior) -> Environment<'static> {
     let mut environment = Environment::new();
@@ -32,6 +39,12 @@ fn environment(undefined: UndefinedBehavior) -> Environment<'static> {
             .map_err(|_| Error::new(ErrorKind::InvalidOperation, "not base64"))?;
         Ok::<_, Error>(Value::from(String::from_utf8_lossy(&bytes).into_owned()))
     });
+    environment.add_filter("quote", |value: String| {
+        shlex::Quoter::new().allow_nul(true).quote(&value).unwrap_or_default().into_owned()
+    });
+    environment.add_function("todo", |what: String| {
+        Err::<Value, _>(Error::new(ErrorKind::InvalidOperation, "unfinished").with_source(Todo(what)))
+    });
     environment
 }
 
@@ -42,12 +55,43 @@ pub(crate) fn variables(object: Json) -> Variables {
 
 /// Fills in a template. One that begins with a line break loses that and its indentation.
 pub(crate) fn render(source: &str, variables: &Variables) -> Result<String, String> {
+    render_with(source, variables, &[], &|| None)
+}
+
+/// Like [`render`], for a setting of a group. That may also use `env` and `file`.
+pub(crate) fn render_setting(
+    source: &str,
+    variables: &Variables,
+    outside: &Arc<Outside>,
+) -> Result<String, String> {
+    let reader = outside.clone();
+    let further = [
+        ("env", Value::from_dyn_object(outside.clone())),
+        ("file", Value::from_function(move |name: &str| reader.file(name))),
+    ];
+    outside.forget_missing();
+    let text = render_with(source, variables, &further, &|| outside.missing());
+    outside.failure().cloned().map_or(text, Err)
+}
+
+/// `undefined` may know the reason for an undefined value.
+fn render_with(
+    source: &str,
+    variables: &Variables,
+    further: &[(&str, Value)],
+    undefined: &dyn Fn() -> Option<String>,
+) -> Result<String, String> {
     let source = dedented(source);
     let template = TEMPLATES.template_from_str(&source).map_err(|error| describe(&error, &source))?;
-    template.render(Serde(variables)).map_err(|error| {
-        let known = variables.keys().map(String::as_str).collect::<Vec<_>>();
+    let context = merge_maps([Value::from(Serde(variables)), Value::from_pairs(further.iter().cloned())]);
+    template.render(context).map_err(|error| {
+        let known =
+            Vec::from_iter(variables.keys().map(String::as_str).chain(further.iter().map(|own| own.0)));
+        let todo = std::error::Error::source(&error).and_then(|cause| cause.downcast_ref::<Todo>());
         check_names(template.undeclared_variables(false), &known)
             .err()
+            .or_else(|| todo.map(Todo::to_string))
+            .or_else(|| undefined().filter(|_| error.kind() == ErrorKind::UndefinedError))
             .unwrap_or_else(|| describe(&error, &source))
     })
 }

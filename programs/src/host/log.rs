@@ -9,6 +9,7 @@ use sim_core::{SimDuration, Time};
 
 use super::{Ctx, Timer};
 use crate::diagnosis::{Diagnosis, shortened};
+use crate::exception::ExceptionReader;
 use crate::signs::{Sign, is_of_traceback, report_of};
 use crate::state::{self, MARKER};
 
@@ -25,6 +26,8 @@ const STATE_BYTES_MAX: usize = 16 << 20;
 const FILE_BYTES: u64 = 80;
 /// The time that a tool gets to finish its report.
 const REPORT_TIME: SimDuration = SimDuration::ms(500);
+/// The time that a runtime may take to exit after an uncaught exception.
+const EXIT_TIME: SimDuration = SimDuration::ms(20);
 
 #[derive(Default)]
 pub(super) struct Log {
@@ -33,6 +36,10 @@ pub(super) struct Log {
     /// The tool that has begun a report, and the lines since.
     report: Option<(String, Vec<String>)>,
     traceback_at: Option<Time>,
+    /// The message of the latest exception, and the time of its line.
+    exception: Option<(String, Time)>,
+    /// It has read the lines of one instant.
+    exceptions: (ExceptionReader, Time),
 }
 
 impl Log {
@@ -61,6 +68,12 @@ impl Log {
         } else if is_of_traceback(&line) && self.traceback_at.replace(ctx.now()) != Some(ctx.now()) {
             ctx.mark(Sign::Traceback.mark());
         }
+        if self.exceptions.1 != ctx.now() {
+            self.exceptions = (ExceptionReader::default(), ctx.now());
+        }
+        if let Some(message) = self.exceptions.0.read(&line) {
+            self.exception = Some((message.into(), ctx.now()));
+        }
         // Only the latest state line stays, so that they crowd out no others.
         if line.contains(MARKER) {
             self.last_lines.retain(|earlier| !earlier.contains(MARKER));
@@ -70,6 +83,14 @@ impl Log {
         }
         self.last_lines.push_back(line.clone());
         ctx.log(line);
+    }
+
+    /// Returns the message of an exception that may have ended the program at `end`. It has survived an earlier one.
+    pub(super) fn last_exception(&self, end: Time) -> Option<&str> {
+        self.exception
+            .as_ref()
+            .filter(|(_, at)| end.since(*at) <= EXIT_TIME)
+            .map(|(message, _)| message.as_str())
     }
 
     /// Returns the last line other than a state line.
@@ -86,6 +107,7 @@ impl Log {
         let (tool, mut lines) = self.report.take()?;
         lines.truncate(lines.iter().position(|line| ends_report(line)).map_or(REPORT_LINES, |last| last + 1));
         self.last_lines.clear();
+        self.exception = None;
         Some(Diagnosis::Reported { tool, lines })
     }
 }

@@ -117,6 +117,7 @@ impl Host {
             (self.me, self.name(), at),
             limits,
             &self.last_input,
+            self.log.last_exception(at),
             &Vec::from_iter(self.log.last_lines.iter().map(String::as_str)),
         ))
     }

@@ -3,6 +3,9 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+/// The `PATH` of a program in virtual time.
+pub const COMMANDS: &str = "/squall-bin";
+
 /// A program and everything that determines its behaviour, except its input.
 #[derive(Clone, Debug)]
 #[non_exhaustive]

@@ -26,6 +26,8 @@ mod windows;
 #[doc(hidden)]
 pub use availability::leak;
 pub use availability::{Unavailable, virtual_time};
+#[doc(hidden)]
+pub use command::COMMANDS;
 pub use command::{Command, Limits};
 pub use executable::SpawnError;
 #[doc(hidden)]

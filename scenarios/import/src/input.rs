@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use serde::Serialize;
 use sim_core::__private::counted;
 
+use crate::document;
 use crate::error::ImportError;
-use crate::manifests;
 use crate::metrics::Scrape;
 use crate::spans::{self, Spans};
 use crate::zstd;
@@ -31,7 +31,7 @@ pub struct FileCounts {
 #[derive(Default)]
 pub struct Input {
     pub spans: Spans,
-    pub(crate) manifests: Vec<manifests::File>,
+    pub(crate) manifests: Vec<document::File>,
     pub(crate) metrics: Vec<Scrape>,
     /// The files and folders as the user named them.
     pub(crate) names: Vec<String>,
@@ -143,7 +143,7 @@ impl Input {
         {
             return Scrape::of_text(name, &text).map(|scrape| self.metrics.push(scrape));
         } else if text.contains("apiVersion") {
-            return manifests::File::parse(name, &text).map(|file| self.manifests.push(file));
+            return document::File::of_manifests(name, &text).map(|file| self.manifests.push(file));
         } else if text.trim().is_empty() {
             "this file is empty"
         } else if text.lines().any(|line| line.starts_with("services:")) {

@@ -2,11 +2,16 @@
 //!
 //! `files → Spans → Recording → capacities → Graph → manifests laid over it → ranges → YAML`
 //!
-//! The crate serves the commands `squall import` and `squall validate`, and has no stable API. It runs no simulation.
+//! `compose` turns a Compose file into a scenario of real servers.
+//!
+//! The crate serves the commands `squall import`, `squall validate` and `squall new`, and has no stable API. It runs no simulation.
 
 #![doc(hidden)]
 
 mod capacity;
+#[cfg(feature = "compose")]
+pub mod compose;
+mod document;
 mod environments;
 mod error;
 mod fit;

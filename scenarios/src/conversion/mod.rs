@@ -136,6 +136,20 @@ pub fn convert(
     }
     let kind = FileKind::of(text, name);
     kind.validate(text, name)?;
+    rewrite(text, name, kind, notation, schema)
+}
+
+/// Like [`convert`], for a file that need not be valid yet.
+///
+/// # Errors
+/// The file has invalid syntax.
+pub fn rewrite(
+    text: &str,
+    name: &str,
+    kind: FileKind,
+    notation: Notation,
+    schema: Option<&str>,
+) -> Result<String, ScenarioError> {
     let document = Document::parse(text, name, kind.shape(), &[])?;
     let (comment, mut data) = (document.opening_comment(), Data::of(document.root(), kind.shape()));
     Ok(match notation {

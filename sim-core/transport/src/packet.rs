@@ -110,7 +110,10 @@ impl Packet {
         (!self.payload().is_empty()).then_some(reset)
     }
 
-    fn payload(&self) -> &[u8] {
+    /// Returns the bytes of the application.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn payload(&self) -> &[u8] {
         match &self.body {
             Body::Tcp(_, Segment::Stream(Stream { data, .. })) | Body::Datagram(data) => data,
             _ => &[],

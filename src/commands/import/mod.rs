@@ -57,7 +57,7 @@ pub fn import(args: &ImportArgs) -> Result<ExitCode, CliError> {
         }
     }
     let input = reading::read(&args.inputs)?;
-    let imported = import::import(input, args.sampling.share()).map_err(reading::error)?;
+    let imported = import::import(input, args.sampling.share())?;
     let text = match args.out.as_deref().and_then(Path::extension).and_then(|ending| ending.to_str()) {
         Some("json") => convert(&imported.text, "imported.yaml", Notation::Json, None)?,
         Some("ron") => convert(&imported.text, "imported.yaml", Notation::Ron, None)?,

@@ -3,12 +3,11 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use import::{ImportError, Input};
+use import::Input;
 use sim_core::__private::rough_bytes;
 use sim_core::Ratio;
 
-use crate::cli::error::{CliError, cli_error};
-use crate::input::file_error::FileError;
+use crate::cli::error::CliError;
 use crate::terminal::progress_format::{REFRESH_INTERVAL, Update, clear, has_line, is_json, now};
 
 const BAR_WIDTH: usize = 30;
@@ -42,7 +41,7 @@ pub(super) fn read(paths: &[PathBuf]) -> Result<Input, CliError> {
         }
     });
     clear(has_line());
-    input.map_err(error)
+    Ok(input?)
 }
 
 fn bar(done: u64, total: Option<u64>) -> String {
@@ -50,11 +49,4 @@ fn bar(done: u64, total: Option<u64>) -> String {
     let share = done as f64 / total.max(1) as f64;
     let filled = "#".repeat((share * BAR_WIDTH as f64) as usize);
     format!("reading [{filled:BAR_WIDTH$}] {:.0}% of {}", 100.0 * share, rough_bytes(total as f64))
-}
-
-pub(super) fn error(ImportError { file, line, reason }: ImportError) -> CliError {
-    match file {
-        Some(file) => CliError::CannotRun(FileError { file, line, reason }.into()),
-        None => cli_error(reason),
-    }
 }

@@ -95,7 +95,7 @@ pub fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     let service = args.service.as_ref().or(only_entry).map(String::as_str);
     let choice = HistogramChoice { metric: args.metric.as_deref(), service, services: &services };
     let input = reading::read(&args.against)?;
-    let observation = Observation::of(input, args.sampling.share(), &choice).map_err(reading::error)?;
+    let observation = Observation::of(input, args.sampling.share(), &choice)?;
     let folder = campaign::folder_or_defer(args.out.as_deref(), None)?;
     crate::cli::notes::short_names([&loaded]);
     let recorded = observation.load.as_ref().filter(|_| !args.keep_load);

@@ -1,5 +1,7 @@
-//! `squall new`: copies a library scenario to a new file, or starts a crate or a node.
+//! `squall new`: copies a scenario or translates a Compose file, or starts a crate or a node.
 
+#[cfg(feature = "programs")]
+mod from_compose;
 mod new_crate;
 #[cfg(feature = "programs")]
 mod new_node;
@@ -28,7 +30,8 @@ pub struct NewArgs {
     /// name. With --crate or --node: the folder
     #[arg(value_name = "NAME", value_hint = ValueHint::FilePath)]
     pub name: PathBuf,
-    /// Scenario to copy: from the library, a file, a capsule or a link
+    /// Scenario to copy: from the library, a file, a capsule or a link. Or a Compose file or its folder, whose
+    /// services become real servers
     #[arg(long, value_name = "SCENARIO", default_value = STARTER)]
     pub from: String,
     /// Create a Rust crate with a sample protocol, a scenario and a test. The crate depends on the source directory
@@ -62,6 +65,12 @@ pub fn new(args: &NewArgs) -> Result<ExitCode, CliError> {
         name.push(".ron");
         name.into()
     };
+    #[cfg(feature = "programs")]
+    if let Some(compose) =
+        import::compose::find(Path::new(&args.from)).filter(|_| library::either(&args.from).is_none())
+    {
+        return from_compose::from_compose(&compose, &path, notation.unwrap_or(Notation::Ron));
+    }
     let text = &match library::either(&args.from) {
         Some(text) => text.into(),
         None => convert(&source_text(&args.from)?, &args.from, Notation::Ron, None)?,
@@ -69,12 +78,7 @@ pub fn new(args: &NewArgs) -> Result<ExitCode, CliError> {
     // The copy is RON by now, whatever the ending of its source.
     let origin = format!("{}.ron", args.from);
     let kind = FileKind::of(text, &origin);
-    if path.exists() {
-        return Err(cli_error(format!("{}: this file exists; choose another name", path.display())));
-    }
-    if let Some(dir) = path.parent().filter(|dir| !dir.as_os_str().is_empty()) {
-        atomic_write::make_dir(dir)?;
-    }
+    make_room(&path)?;
     let text = if args.from == STARTER { discarding_late_replies(text) } else { text.to_string() };
     let text = match notation {
         None | Some(Notation::Ron) => text,
@@ -99,6 +103,17 @@ pub fn new(args: &NewArgs) -> Result<ExitCode, CliError> {
         file_argument(&path.display().to_string())
     ))?;
     Ok(ExitCode::SUCCESS)
+}
+
+/// Creates the folder of a new file, unless the file exists.
+fn make_room(path: &Path) -> Result<(), CliError> {
+    if path.exists() {
+        return Err(cli_error(format!("{}: this file exists; choose another name", path.display())));
+    }
+    if let Some(dir) = path.parent().filter(|dir| !dir.as_os_str().is_empty()) {
+        atomic_write::make_dir(dir)?;
+    }
+    Ok(())
 }
 
 /// Writes the schema of `kind` beside the file at `path`, and returns its relative path. Renews a schema that an earlier

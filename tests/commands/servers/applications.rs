@@ -170,7 +170,7 @@ fn a_failed_start_names_its_node_its_output_and_a_remedy() {
     for (file, script, parts) in [
         (
             "migrate.sh",
-            "echo connection to localhost refused; exit 3",
+            "echo localhost: connection refused; exit 3",
             ["on web0, sh exited with status 3 in `migrate`", "`localhost` is the node itself"],
         ),
         (

@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 use sim_core::__private::{Record, counted};
 use sim_core::{Describe, Peer, SimDuration, Violation};
 
-use super::template::Phase;
-use super::{EVALUATED, FINALLY_SKIPPED, Kind, MALFORMED, STARTED, UNFINISHED};
+use super::template::{CHECK, LOAD, Phase};
+use super::{EVALUATED, FINALLY_SKIPPED, Kind, MALFORMED, REPEATED, STARTED, UNFINISHED};
 
 /// The time after the last fault in which commands must finish. TCP alone may wait two minutes.
 const TIME_MAX: SimDuration = SimDuration::secs(300);
@@ -55,8 +55,22 @@ impl Check for Commands {
             (None, 0) => {
                 unknown("no test command has finished; the model needs a `load`, or a group a `template`")
             }
-            (None, count) => pass(format!("{} exited with status 0", counted(count, "command"))),
+            (None, count) => {
+                pass(format!("{} exited with status 0{}", counted(count, "command"), remark(run.record)))
+            }
         }
+    }
+}
+
+/// Returns the end of the sentence for a passed run, if an application's `check` is absent or has failed at first.
+fn remark(record: &Record) -> String {
+    let has_passed = |name: &str| record.marks.contains_key(&Kind::Command.name(name));
+    match record.marks.get(REPEATED) {
+        Some(failed) => format!("; {CHECK} passed after {}", counted(*failed, "failed attempt")),
+        None if has_passed(LOAD) && !has_passed(CHECK) => {
+            format!("; no `{CHECK}` has judged the final state")
+        }
+        None => String::new(),
     }
 }
 

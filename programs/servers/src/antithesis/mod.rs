@@ -16,6 +16,9 @@ pub(crate) const FINISHED: &str = "test finished";
 /// The mark of a run in which a killed command has ruled out `finally_`.
 pub(crate) const FINALLY_SKIPPED: &str = "finally skipped";
 
+/// The mark of a failed attempt of `check` that another follows.
+pub(crate) const REPEATED: &str = "check repeated";
+
 /// The beginning of the mark of a command that starts.
 pub(crate) const STARTED: &str = "started ";
 

@@ -41,6 +41,10 @@ pub enum ServerMount {
     Disk,
     /// A folder of another node, read-only, as (node, path on that node).
     Node(String, String),
+    /// A link to this file or folder of the node's copy of the `project`.
+    Project(String),
+    /// A read-only file with this text. It is not on the node's disk.
+    Text(String),
 }
 
 impl Default for Antithesis {
@@ -110,7 +114,7 @@ impl ServerGroup {
     /// Checks the settings that only a group with a template may omit, or one of a model that `has_load`.
     pub(super) fn check_server(&self, has_load: bool) -> Result<(), ConfigError> {
         match (&self.command, &self.ready, &self.template) {
-            (None, _, None) if !self.runs_load => {
+            (None, _, None) if !self.runs_load && self.migrate.is_none() => {
                 Err(invalid("command", "add the server's `command`, a `recipe` or a `template`"))
             }
             (Some(_), None, None) if !has_load => {

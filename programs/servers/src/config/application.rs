@@ -2,7 +2,7 @@
 
 use sim_core::{ConfigError, SimDuration};
 
-use super::{ServerGroup, Servers, invalid, recipes};
+use super::{ServerGroup, ServerMount, Servers, invalid, recipes};
 use crate::template;
 
 /// The group of the node that runs `load` and `check`.
@@ -20,7 +20,7 @@ impl Servers {
         }
         for group in &mut full.groups {
             match group.recipe.as_deref().map(recipes::named) {
-                Some(recipe) => recipe.into_iter().for_each(|recipe| group.follow(recipe)),
+                Some(recipe) => recipe.into_iter().for_each(|recipe| group.follow(recipe.group.clone())),
                 None => group.env = self.env.clone().into_iter().chain(group.env.clone()).collect(),
             }
         }
@@ -59,6 +59,16 @@ impl Servers {
             }
             None => {}
         }
+        if group.recipe.is_some() && !group.options.is_empty() {
+            return Err(("options", "`command` replaces that of the recipe; add the options to it".into()));
+        }
+        let has_link = group.mounts.values().any(|mount| matches!(mount, ServerMount::Project(_)));
+        if has_link && self.project_of(group).is_none() {
+            return Err((
+                "mounts",
+                "`Project` requires the model's `project` or `load`, and a group without a `recipe`".into(),
+            ));
+        }
         if self.load.is_some() && group.template.is_some() {
             return Err(("template", "use either a `template` or the model's `load`".into()));
         }
@@ -95,7 +105,7 @@ impl Servers {
 
 impl ServerGroup {
     /// Returns a group with the default of each setting.
-    pub(super) fn empty(name: &str) -> ServerGroup {
+    pub(crate) fn empty(name: &str) -> ServerGroup {
         serde_json::from_value(serde_json::json!({ "name": name })).expect("each setting has a default")
     }
 }

@@ -3,7 +3,7 @@
 mod antithesis;
 mod application;
 mod client;
-mod recipes;
+pub(crate) mod recipes;
 mod survival;
 
 use std::collections::BTreeMap;
@@ -20,7 +20,7 @@ pub use models::__private::FileSystem;
 const COUNT_MAX: u32 = 64;
 
 /// Real servers, unmodified, on Squall's network, disk and clocks. They start only with `--allow-programs`. Commands,
-/// variables and files are Jinja templates with `name`, `address`, `index`, `nodes`, `groups` and `folder`.
+/// variables and files are Jinja templates with `name`, `address`, `index`, `nodes`, `groups`, `folder` and `env`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Describe)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
@@ -80,6 +80,9 @@ pub struct Servers {
     /// Environment variables of each node without a `recipe`. Default: none.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) env: BTreeMap<String, String>,
+    /// File of the project with the variables for `{{ env.NAME }}` that the environment lacks. Default: `.env`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) dotenv: Option<String>,
 }
 
 /// Nodes that run the same commands.
@@ -109,7 +112,8 @@ pub struct ServerGroup {
     #[serde(skip)]
     pub(crate) runs_load: bool,
     /// Command of the server, with a shell's quotes but without a shell. A word that names a file becomes its absolute
-    /// path, unless the node has the `project`. Default: that of the `recipe`, or none for a group with a `template`.
+    /// path, unless the node has the `project`. Default: that of the `recipe`, or none for a group with a `template`
+    /// or a `migrate`.
     #[serde(default, skip_serializing_if = "Option::is_none", serialize_with = "bare")]
     pub command: Option<String>,
     /// Commands of further servers on each node. They start when the node is ready. Default: none.
@@ -124,6 +128,12 @@ pub struct ServerGroup {
     /// Environment variables of all commands. Default: none.
     #[serde(default)]
     pub env: BTreeMap<String, String>,
+    /// Files of the project with further variables, in the format of Compose. `env` takes precedence. Default: none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) env_files: Vec<String>,
+    /// Folder in which the commands run: one of the project, or one of the `mounts`. Default: the node's folder.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) workdir: Option<String>,
     /// Files in each node's folder at its first start: name and text. Default: none.
     #[serde(default)]
     pub files: BTreeMap<String, String>,

@@ -1,22 +1,28 @@
 //! The commands and files of each node, with their templates filled in.
 
+mod filler;
+mod installed;
+mod job;
 mod project;
 mod surroundings;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
-use std::path::{self, Path, PathBuf};
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
 use serde_json::json;
 use sim_core::__private::content_hash;
 use sim_core::{ConfigError, SimDuration};
-use supervisor::Command;
 
-use crate::config::{Readiness, ServerClient, ServerGroup, Servers, invalid};
+use crate::config::{ServerGroup, Servers, invalid};
 use crate::lookup;
+use crate::outside::{Outside, Secrets};
 use crate::template::{self, Variables};
+use filler::Filler;
+pub use installed::Installed;
+pub(crate) use job::Job;
+use job::View;
 use project::Project;
 pub(crate) use surroundings::{OUTPUT, Source, TestCommand};
 
@@ -27,6 +33,9 @@ pub(crate) struct Plan {
     pub(crate) nodes: Vec<NodePlan>,
     /// The binaries and other files that the commands use, by the scenario's names for them. Empty without consent.
     pub(crate) binaries: BTreeMap<String, u64>,
+    /// Whether a template refers to a value from outside the scenario.
+    pub(crate) has_references: bool,
+    pub(crate) secrets: Arc<Secrets>,
 }
 
 pub(crate) struct NodePlan {
@@ -54,22 +63,19 @@ pub(crate) struct NodePlan {
     pub(crate) tests: Vec<TestCommand>,
     /// `None` without consent.
     pub(crate) project: Option<Arc<Project>>,
+    /// The absolute path of its commands' folder, if that is not [`FOLDER`].
+    workdir: Option<PathBuf>,
     /// The name of its group.
     group_name: String,
 }
 
-/// A command, and the setting that it comes from.
-#[derive(Clone, Debug)]
-pub(crate) struct Job {
-    /// The program as the scenario names it.
-    pub(crate) name: String,
-    setting: String,
-    pub(crate) command: Command,
-}
-
 impl Plan {
-    /// Fills in the templates. The commands cannot start yet.
+    /// Fills in the templates, except for values from outside the scenario. The commands cannot start.
     pub(crate) fn new(settings: &Servers, nodes: u32) -> Result<Plan, ConfigError> {
+        Plan::filled(settings, nodes, &Outside::unread())
+    }
+
+    fn filled(settings: &Servers, nodes: u32, outside: &Arc<Outside>) -> Result<Plan, ConfigError> {
         settings.check(nodes)?;
         let mut all = Vec::new();
         for (number, (group, count)) in settings.groups.iter().zip(settings.counts(nodes)).enumerate() {
@@ -94,53 +100,75 @@ impl Plan {
             let mut variables =
                 template::variables(json!({ "nodes": everyone, "groups": groups, "folder": FOLDER }));
             variables.extend(template::variables(fields.clone()));
-            Filler { settings, group: *group, variables }.node(name, *address, &hosts)
+            Filler { settings, outside, group: *group, variables }.node(name, *address, &hosts)
         };
-        let plan = Plan { nodes: all.iter().map(plan).collect::<Result<_, _>>()?, binaries: BTreeMap::new() };
+        let nodes = all.iter().map(plan).collect::<Result<_, _>>()?;
+        let has_references = outside.is_consulted();
+        let plan = Plan { nodes, binaries: BTreeMap::new(), has_references, secrets: Arc::default() };
         plan.check_surroundings().map(|()| plan)
     }
 
     /// Returns a plan whose commands may start, or the reason why they may not.
     pub(crate) fn admitted(settings: &Servers, nodes: u32) -> Result<Plan, ConfigError> {
-        let mut plan = Plan::new(settings, nodes)?;
+        let text = serde_json::to_string(settings).unwrap_or_default();
+        let replacement = Plan::new(settings, nodes)?.ask_consent(settings, content_hash(&text))?;
+        let outside = Outside::of(settings);
+        let mut plan = Plan::filled(settings, nodes, &outside)?;
+        plan.admit_project(settings)?;
+        plan.admit_programs(settings, replacement.as_deref())?;
+        plan.admit_surroundings(settings, &outside)?;
+        outside.hash().into_iter().for_each(programs::__private::admit_input);
+        plan.secrets = Arc::new(outside.secrets(&text));
+        plan.nodes.iter_mut().flat_map(NodePlan::jobs).for_each(|job| job.secrets = plan.secrets.clone());
+        Ok(plan)
+    }
+
+    /// Returns the program that replaces the first server's. `digest` is a hash of the settings.
+    fn ask_consent(mut self, settings: &Servers, digest: u64) -> Result<Option<String>, ConfigError> {
         supervisor::virtual_time()
             .map_err(|reason| invalid("groups", format!("servers run only in virtual time, but {reason}")))?;
-        let server = plan.nodes[0].versions.first().map(|(_, job)| job.name.clone());
         let mut names: BTreeSet<String> =
-            plan.nodes.iter_mut().flat_map(NodePlan::jobs).map(|job| job.name.clone()).collect();
+            self.nodes.iter_mut().flat_map(NodePlan::jobs).map(|job| job.name.clone()).collect();
         names.extend(
             settings.groups.iter().filter_map(|group| Some(format!("{}/*", group.template.as_ref()?))),
         );
         // A mount can replace a library.
-        let is_plain =
-            |group: &ServerGroup| group.env.is_empty() && group.mounts.is_empty() && group.template.is_none();
+        let is_plain = |group: &ServerGroup| {
+            group.env.is_empty()
+                && group.env_files.is_empty()
+                && group.mounts.is_empty()
+                && group.template.is_none()
+        };
         let is_simple = names.len() == 1
             && settings.project.is_none()
             && settings.load.is_none()
-            && settings.groups.iter().all(is_plain);
-        let digest = content_hash(&serde_json::to_string(settings).unwrap_or_default());
+            && settings.groups.iter().all(is_plain)
+            && !self.has_references;
         let replacement = programs::__private::admit_cluster(digest, &names, is_simple)
             .map_err(|message| invalid("groups[0].command", message))?;
-        if replacement.is_some() && server.is_none() {
+        if replacement.is_some() && self.nodes[0].versions.is_empty() {
             return Err(invalid(
                 "groups[0]",
                 "--bin replaces the program of `command`, which this group lacks",
             ));
         }
-        plan.admit_project(settings)?;
-        for node in &mut plan.nodes {
-            let (number, group, project) = (node.group, &settings.groups[node.group], node.project.clone());
+        Ok(replacement)
+    }
+
+    fn admit_programs(&mut self, settings: &Servers, replacement: Option<&str>) -> Result<(), ConfigError> {
+        let server = self.nodes[0].versions.first().map(|(_, job)| job.name.clone());
+        for node in &mut self.nodes {
+            let (number, group, view) = (node.group, &settings.groups[node.group], View::of(node));
             let mut record = |name: &str, path: &Path| {
-                plan.binaries.insert(name.into(), programs::__private::admit_file(path)?);
+                self.binaries.insert(name.into(), programs::__private::admit_file(path)?);
                 Ok(())
             };
             for job in node.jobs() {
                 let name = replacement
-                    .as_deref()
                     .filter(|_| Some(&job.name) == server.as_ref())
                     .unwrap_or(&job.name)
                     .to_owned();
-                job.resolve(&name, group, project.as_deref(), &mut record)
+                job.resolve(&name, group, &view, &mut record)
                     .map_err(|message| invalid(&job.setting, message))?;
             }
             for (index, name) in group.requires.iter().enumerate() {
@@ -149,7 +177,7 @@ impl Plan {
                     .map_err(|message| invalid(format!("groups[{number}].requires[{index}]"), message))?;
             }
         }
-        plan.admit_surroundings(settings).map(|()| plan)
+        Ok(())
     }
 
     fn admit_project(&mut self, settings: &Servers) -> Result<(), ConfigError> {
@@ -157,6 +185,7 @@ impl Plan {
             return Ok(());
         };
         let project = Project::of(folder).map_err(|reason| invalid("project", reason))?;
+        programs::__private::admit_input(content_hash(&project.hashes));
         for node in
             self.nodes.iter_mut().filter(|node| settings.project_of(&settings.groups[node.group]).is_some())
         {
@@ -167,6 +196,7 @@ impl Plan {
             let mounts = Vec::from_iter(project.mounts().filter(is_free));
             node.mounts.extend(mounts);
             node.project = Some(project.clone());
+            node.check_project_paths(&project)?;
         }
         Ok(())
     }
@@ -174,7 +204,8 @@ impl Plan {
     /// Returns a hash of each program, and of each entry of the project.
     pub(crate) fn hashes(&self) -> BTreeMap<String, u64> {
         let project = self.nodes.iter().find_map(|node| node.project.as_deref());
-        self.binaries.clone().into_iter().chain(project.iter().flat_map(|own| own.hashes.clone())).collect()
+        let binaries = self.binaries.iter().map(|(name, hash)| (self.secrets.hidden(name.clone()), *hash));
+        binaries.chain(project.iter().flat_map(|own| own.hashes.clone())).collect()
     }
 }
 
@@ -190,171 +221,5 @@ impl NodePlan {
             .chain(&mut self.migration)
             .chain(&mut self.probe)
             .chain(&mut self.client)
-    }
-}
-
-impl Job {
-    /// Makes the paths absolute, because each node runs in a folder of its own.
-    fn resolve(
-        &mut self,
-        program: &str,
-        group: &ServerGroup,
-        project: Option<&Project>,
-        record: &mut impl FnMut(&str, &Path) -> Result<(), String>,
-    ) -> Result<(), String> {
-        let command = &mut self.command;
-        command.program =
-            project.and_then(|own| own.program(program)).map_or_else(|| lookup::find(program, group), Ok)?;
-        command.check().map_err(|error| error.to_string())?;
-        record(&self.name, &command.program)?;
-        // A script finds the files beside it by its own path, so the node's copy must run.
-        if project.is_some_and(|own| own.has_copy(&command.program)) {
-            command.program = lookup::find("env", group)?;
-            command.args.insert(0, program.into());
-        }
-        // A node has its own copy of the project's files.
-        let is_copied =
-            |arg: &str| project.is_some() && Path::new(arg).is_relative() && !arg.starts_with("..");
-        let is_real = |arg: &str| {
-            !group.files.contains_key(arg.trim_start_matches("./"))
-                && !is_copied(arg)
-                && Path::new(arg).is_file()
-        };
-        for arg in command.args.iter_mut().filter(|arg| is_real(arg)) {
-            let absolute = path::absolute(&arg).map_err(|error| format!("{arg}: {error}"))?;
-            record(arg, &absolute)?;
-            *arg = absolute.to_string_lossy().into_owned();
-        }
-        command.path = lookup::folders(group);
-        command.env.splice(..0, project.map(Project::variables).unwrap_or_default());
-        // Python finds the packages of `pip install --user` through the home folder, which is now the node's.
-        command.env.insert(0, ("PYTHONUSERBASE".into(), "/squall-home/.local".into()));
-        Ok(())
-    }
-}
-
-/// Fills in the templates of one node.
-struct Filler<'a> {
-    settings: &'a Servers,
-    group: usize,
-    variables: Variables,
-}
-
-impl Filler<'_> {
-    fn node(
-        self,
-        name: &str,
-        address: Ipv4Addr,
-        hosts: &[(&str, Ipv4Addr)],
-    ) -> Result<NodePlan, ConfigError> {
-        let (group, at) =
-            (&self.settings.groups[self.group], |field: &str| format!("groups[{}].{field}", self.group));
-        let list = |setting: String, sources: &[String]| -> Result<Vec<Job>, ConfigError> {
-            sources
-                .iter()
-                .enumerate()
-                .map(|(index, source)| self.job(format!("{setting}[{index}]"), source))
-                .collect()
-        };
-        let find = |setting: String, wanted: &str| {
-            let known: Vec<&str> = hosts.iter().map(|(name, _)| *name).chain(["localhost"]).collect();
-            let mut all = hosts.iter().chain(&[("localhost", Ipv4Addr::LOCALHOST)]);
-            let found = all.find(|(name, address)| *name == wanted || address.to_string() == wanted);
-            found
-                .map(|(_, address)| *address)
-                .ok_or_else(|| invalid(setting, template::unknown("node", wanted, &known)))
-        };
-        for (index, (node, ..)) in group.disk_full.iter().enumerate() {
-            find(at(&format!("disk_full[{index}]")), node)?;
-        }
-        let mut versions = Vec::new();
-        if let Some(source) = &group.command {
-            versions.push((SimDuration::ZERO, self.job(at("command"), source)?));
-        }
-        for (index, (from, source)) in group.upgrades.iter().enumerate() {
-            versions.push((*from, self.job(at(&format!("upgrades[{index}]")), source)?));
-        }
-        versions.sort_by_key(|(from, _)| *from);
-        let setting = format!("client.{}", self.settings.client.name());
-        let (server, client) = match &self.settings.client {
-            ServerClient::Absent => (address, None),
-            ServerClient::Program(source) => (address, Some(self.job(setting, source)?)),
-            client => {
-                let setting = format!("{setting}.host");
-                (find(setting.clone(), &self.text(&setting, client.host().unwrap_or(name))?)?, None)
-            }
-        };
-        let probe = match &group.ready {
-            Some(Readiness::Command(source)) => Some(self.job(at("ready"), source)?),
-            _ => None,
-        };
-        Ok(NodePlan {
-            name: name.into(),
-            address,
-            group: self.group,
-            versions,
-            sidecars: list(at("sidecars"), &group.sidecars)?,
-            setup: list(at("setup"), &group.setup)?,
-            commands: self.named_jobs(&at("commands"), &group.commands)?,
-            migration: group.migrate.as_ref().map(|source| self.job(at("migrate"), source)).transpose()?,
-            probe,
-            init: if address == hosts[0].1 { list("init".into(), &self.settings.init)? } else { Vec::new() },
-            client,
-            server,
-            files: self.texts(&at("files"), &group.files)?,
-            hosts: self.hosts()?,
-            mounts: self.mounts(&Vec::from_iter(hosts.iter().map(|(name, _)| *name)))?,
-            tests: self.load_and_check()?,
-            project: None,
-            group_name: group.name.clone(),
-            variables: self.variables,
-        })
-    }
-
-    fn named_jobs(&self, setting: &str, sources: &BTreeMap<String, String>) -> Result<Vec<Job>, ConfigError> {
-        sources.iter().map(|(name, source)| self.job(format!("{setting}.{name}"), source)).collect()
-    }
-
-    fn job(&self, setting: String, source: &str) -> Result<Job, ConfigError> {
-        let words = shlex::split(&self.text(&setting, source)?);
-        let mut words = words.ok_or_else(|| invalid(&setting, "a quote is not closed"))?.into_iter();
-        let name = words.next().ok_or_else(|| invalid(&setting, "the command is empty"))?;
-        self.job_of(setting, name, words.collect())
-    }
-
-    fn job_of(&self, setting: String, name: String, args: Vec<String>) -> Result<Job, ConfigError> {
-        let (group, limits) = (&self.settings.groups[self.group], self.settings.limits);
-        let mut command = Command::new(PathBuf::new(), std::env::temp_dir(), 0);
-        command.args = args;
-        if let Some(word) =
-            command.args.iter().find(|word| ["&&", "||", "|", ">", ">>", "2>&1"].contains(&word.as_str()))
-        {
-            return Err(invalid(
-                setting,
-                format!("`{word}` needs a shell; write the command as `sh -c '…'`"),
-            ));
-        }
-        let fixed = [("HOME", FOLDER), ("TMPDIR", "/tmp"), ("USER", "squall"), ("LOGNAME", "squall")];
-        command.env = fixed.map(|(name, value)| (name.into(), value.into())).into();
-        command.env.extend(self.texts(&format!("groups[{}].env", self.group), &group.env)?);
-        (command.cpus, command.limits.cpu, command.limits.memory) =
-            (group.cpus, Duration::from(limits.cpu), limits.memory.0);
-        Ok(Job { name, setting, command })
-    }
-
-    fn texts(
-        &self,
-        setting: &str,
-        sources: &BTreeMap<String, String>,
-    ) -> Result<Vec<(String, String)>, ConfigError> {
-        let render = |(name, source): (&String, &String)| {
-            let text = template::render(source, &self.variables);
-            Ok((name.clone(), text.map_err(|message| invalid(setting, format!("{name}: {message}")))?))
-        };
-        sources.iter().map(render).collect()
-    }
-
-    fn text(&self, setting: &str, source: &str) -> Result<String, ConfigError> {
-        template::render(source, &self.variables).map_err(|message| invalid(setting, message))
     }
 }

@@ -1,31 +1,32 @@
-//! The files of the user's project that a node gets, and the folders of its installed packages.
+//! The files of the user's project that a node gets.
 
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
-use std::fs::{self, Permissions};
-use std::io;
+use std::fs::{self, File, Permissions};
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use sim_core::__private::content_hash;
 
+use super::installed::{self, NODE_MODULES, is_environment};
 use super::{FOLDER, Source};
 
 /// A file or folder is too large to copy for each run if it has more entries or bytes than this.
 const ENTRIES_MAX: usize = 1_000;
 const BYTES_MAX: usize = 16 << 20;
-const NODE_MODULES: &str = "node_modules";
+/// The hash of a read-only entry covers its files until it has read this many files or bytes.
+const HASHED_FILES_MAX: usize = 20_000;
+const HASHED_BYTES_MAX: usize = 256 << 20;
 
 /// The project as it was when this process first read it. So an edit during a hunt changes no run.
 #[derive(Debug)]
 pub(crate) struct Project {
-    root: PathBuf,
+    pub(super) root: PathBuf,
     /// Each with its path within the project. A folder precedes its entries.
     entries: Vec<(PathBuf, Entry)>,
-    /// A hash of each entry of the root, if a part of it is copied.
+    /// A hash of each entry of the root that has a file which is not hidden.
     pub(crate) hashes: Vec<(String, u64)>,
-    /// The virtual environment of Python.
-    environment: Option<PathBuf>,
 }
 
 #[derive(Debug)]
@@ -49,20 +50,22 @@ impl Project {
     }
 
     fn read(root: PathBuf) -> io::Result<Project> {
-        let names = names_in(&root, Path::new(""))?;
-        let environment = names.iter().map(|name| root.join(name)).find(|real| is_environment(real));
-        let mut project = Project { root, entries: Vec::new(), hashes: Vec::new(), environment };
-        for name in names {
+        let mut project = Project { entries: Vec::new(), hashes: Vec::new(), root };
+        for name in names_in(&project.root, Path::new(""))? {
             let entries = entries_of(&project.root, &name);
-            let slash = match &entries[0].1 {
-                Entry::File(bytes, _) if is_scenario(&name, bytes) => continue,
-                Entry::File(..) => Some(""),
-                Entry::Folder => Some("/"),
-                Entry::Shared => None,
+            if entries[0].1.bytes().is_some_and(|bytes| is_scenario(&name, bytes)) {
+                continue;
+            }
+            let hash_of = |(path, entry): &(PathBuf, Entry)| match entry {
+                Entry::Folder => None,
+                Entry::File(bytes, _) => Some(content_hash(&(path, bytes))),
+                Entry::Shared => shared_hash(&project.root, path),
             };
-            let files = entries.iter().filter_map(|(path, entry)| Some((path, entry.bytes()?)));
-            let hash = content_hash(&Vec::from_iter(files));
-            project.hashes.extend(slash.map(|slash| (format!("{}{slash}", name.display()), hash)));
+            let hashes = Vec::from_iter(entries.iter().filter_map(hash_of));
+            if !hashes.is_empty() {
+                let slash = if project.root.join(&name).is_dir() { "/" } else { "" };
+                project.hashes.push((format!("{}{slash}", name.display()), content_hash(&hashes)));
+            }
             project.entries.extend(entries);
         }
         Ok(project)
@@ -89,25 +92,6 @@ impl Project {
     pub(super) fn has_copy(&self, real: &Path) -> bool {
         self.entries.iter().any(|(path, entry)| entry.bytes().is_some() && self.root.join(path) == real)
     }
-
-    /// Returns the real file of a program that the project has or has installed.
-    pub(super) fn program(&self, name: &str) -> Option<PathBuf> {
-        let folders = if name.contains('/') { vec![self.root.clone()] } else { self.command_folders() };
-        folders.iter().map(|folder| folder.join(name)).find(|path| path.is_file())
-    }
-
-    /// Returns the variables that an activated environment sets.
-    pub(super) fn variables(&self) -> Vec<(String, String)> {
-        let text = |path: &PathBuf| path.to_string_lossy().into_owned();
-        let folders = Vec::from_iter(self.command_folders().iter().map(text).chain(["/squall-bin".into()]));
-        let environment = self.environment.iter().map(|folder| ("VIRTUAL_ENV".into(), text(folder)));
-        environment.chain([("PATH".into(), folders.join(":"))]).collect()
-    }
-
-    fn command_folders(&self) -> Vec<PathBuf> {
-        let all = self.environment.iter().map(|folder| folder.join("bin"));
-        all.chain([self.root.join(NODE_MODULES).join(".bin")]).filter(|folder| folder.is_dir()).collect()
-    }
 }
 
 impl Entry {
@@ -116,14 +100,46 @@ impl Entry {
     }
 }
 
-fn is_environment(real: &Path) -> bool {
-    real.join("pyvenv.cfg").is_file()
+fn is_hidden(path: &Path) -> bool {
+    path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."))
 }
 
+/// Recognises a scenario of servers in any notation, and the schema that `squall new` writes beside it.
 fn is_scenario(name: &Path, bytes: &[u8]) -> bool {
-    let has_ending =
-        ["ron", "yaml", "yml", "json"].iter().any(|own| name.extension() == Some(OsStr::new(own)));
-    has_ending && String::from_utf8_lossy(bytes).contains("Servers")
+    if !["ron", "yaml", "yml", "json"].iter().any(|own| name.extension() == Some(OsStr::new(own))) {
+        return false;
+    }
+    let text = files::text(bytes).unwrap_or_default();
+    let code = text.lines().filter_map(|line| line.split(['#', '/']).next());
+    let bare: String =
+        code.flat_map(str::chars).filter(|own| !own.is_whitespace() && !"\"'{".contains(*own)).collect();
+    bare.contains("model:Servers") || name == Path::new("squall-scenario.schema.json")
+}
+
+/// Returns a hash of an entry that is not copied, unless it is hidden or a cache.
+fn shared_hash(root: &Path, path: &Path) -> Option<u64> {
+    let mut hashes = Vec::new();
+    let mut bytes = 0;
+    let mut open = vec![path.to_owned()];
+    for _ in 0..HASHED_FILES_MAX {
+        let Some(path) = open.pop().filter(|_| bytes < HASHED_BYTES_MAX) else { break };
+        let real = root.join(&path);
+        if let Some(versions) = installed::versions_in(&real) {
+            hashes.push(content_hash(&versions));
+            continue;
+        }
+        if is_hidden(&path) || real.is_symlink() || real.join("CACHEDIR.TAG").is_file() {
+            continue;
+        }
+        if real.is_dir() {
+            open.extend(names_in(root, &path).unwrap_or_default());
+        } else if let Ok(file) = File::open(&real) {
+            let mut contents = Vec::new();
+            bytes += file.take(HASHED_BYTES_MAX as u64).read_to_end(&mut contents).unwrap_or(0);
+            hashes.push(content_hash(&(path, contents)));
+        }
+    }
+    (!hashes.is_empty()).then(|| content_hash(&hashes))
 }
 
 /// Recognises a capsule, and a folder that `--out` has written.
@@ -131,7 +147,8 @@ fn is_output(real: &Path) -> bool {
     let has = |name: &str| real.join(name).is_file();
     real.extension().is_some_and(|ending| ending == "capsule" || ending == "capsules")
         || has("servers/report.json")
-        || has("report.html") && (has("record.json") || has("runs.csv"))
+        || has("report.html") && has("record.json")
+        || ["runs.jsonl", "worlds.jsonl", "hunts.jsonl", "advise.jsonl"].into_iter().any(has)
 }
 
 /// Returns the paths of a folder's entries in order, without those that no program needs.
@@ -157,8 +174,7 @@ fn entries_of(root: &Path, path: &Path) -> Vec<(PathBuf, Entry)> {
 fn copy_of(root: &Path, path: &Path) -> Option<Vec<(PathBuf, Entry)>> {
     let real = root.join(path);
     let metadata = real.symlink_metadata().ok()?;
-    let is_hidden = path.file_name()?.as_encoded_bytes().starts_with(b".");
-    if is_hidden || metadata.is_symlink() || path.ends_with(NODE_MODULES) || is_environment(&real) {
+    if is_hidden(path) || metadata.is_symlink() || path.ends_with(NODE_MODULES) || is_environment(&real) {
         return None;
     }
     if metadata.is_file() {

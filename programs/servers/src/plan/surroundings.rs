@@ -2,12 +2,16 @@
 
 use std::net::Ipv4Addr;
 use std::path::{Component, Path, PathBuf};
+use std::sync::Arc;
 
 use sim_core::ConfigError;
 
-use super::{Filler, Job, NodePlan, Plan};
+use super::job::{View, followed};
+use super::project::Project;
+use super::{FOLDER, Filler, Job, NodePlan, Plan};
 use crate::antithesis::template::{CHECK, LOAD, Phase, Template};
 use crate::config::{ServerMount, Servers, invalid};
+use crate::outside::Outside;
 use crate::template;
 
 /// The folder of the SDKs' output on each node, and its file.
@@ -20,6 +24,15 @@ pub(crate) enum Source {
     Real(PathBuf),
     Disk,
     Node(usize, PathBuf),
+    /// A symbolic link to this path in the node's folder.
+    Link(PathBuf),
+    Text(String),
+}
+
+impl Source {
+    pub(super) fn is_link(&self) -> bool {
+        matches!(self, Source::Link(_))
+    }
 }
 
 pub(crate) struct TestCommand {
@@ -78,6 +91,17 @@ impl Filler<'_> {
             let source = match mount {
                 ServerMount::Real(path) => Source::Real(self.text(&setting, path)?.into()),
                 ServerMount::Disk => Source::Disk,
+                ServerMount::Text(text) => Source::Text(self.text(&setting, text)?),
+                ServerMount::Project(path) => {
+                    let target = followed(&Path::new(FOLDER).join(self.text(&setting, path)?), &[]);
+                    if !target.starts_with(FOLDER) {
+                        return Err(invalid(
+                            &setting,
+                            format!("{path} is not within the project; use `Real`"),
+                        ));
+                    }
+                    Source::Link(target)
+                }
                 ServerMount::Node(node, path) => {
                     let node = self.text(&setting, node)?;
                     let index = nodes.iter().position(|name| *name == node);
@@ -87,7 +111,14 @@ impl Filler<'_> {
             };
             Ok((absolute(at)?, source))
         };
-        self.settings.groups[self.group].mounts.iter().map(mount).collect()
+        let mut mounts = Vec::new();
+        // An outer mount comes first. One below a link belongs where the link leads.
+        for source in &self.settings.groups[self.group].mounts {
+            let (at, source) = mount(source)?;
+            mounts.push((followed(&at, &mounts), source));
+        }
+        mounts.retain(|(at, source)| !matches!(source, Source::Link(target) if target == at));
+        Ok(mounts)
     }
 }
 
@@ -145,7 +176,11 @@ impl Plan {
     }
 
     /// Finds the real files of the mounts and templates, and tells the programs where their SDKs write.
-    pub(super) fn admit_surroundings(&mut self, settings: &Servers) -> Result<(), ConfigError> {
+    pub(super) fn admit_surroundings(
+        &mut self,
+        settings: &Servers,
+        outside: &Arc<Outside>,
+    ) -> Result<(), ConfigError> {
         for node in &mut self.nodes {
             for (_, source) in &mut node.mounts {
                 if let Source::Real(path) = source {
@@ -160,7 +195,7 @@ impl Plan {
                 self.binaries.insert(name.into(), programs::__private::admit_file(path)?);
                 Ok(())
             };
-            node.admit_templates(settings, &setting, &mut record)
+            node.admit_templates(settings, outside, &setting, &mut record)
                 .map_err(|reason| invalid(setting, reason))?;
             if settings.antithesis().is_some() {
                 node.connect_sdks();
@@ -180,15 +215,30 @@ impl Plan {
 }
 
 impl NodePlan {
+    /// Checks that the project has the node's working folder, and the target of each of its links.
+    pub(super) fn check_project_paths(&self, project: &Project) -> Result<(), ConfigError> {
+        let view = View::of(self);
+        let links = self.mounts.iter().filter(|(_, source)| source.is_link()).map(|(at, _)| ("mounts", at));
+        for (setting, path) in links.chain(self.workdir.iter().map(|path| ("workdir", path))) {
+            if let Some(missing) = view.in_project(path).filter(|inner| !project.root.join(inner).exists()) {
+                let reason = format!("the project has no {}", missing.display());
+                return Err(invalid(format!("groups[{}].{setting}", self.group), reason));
+            }
+        }
+        Ok(())
+    }
+
     fn admit_templates(
         &mut self,
         settings: &Servers,
+        outside: &Arc<Outside>,
         setting: &str,
         record: &mut impl FnMut(&str, &Path) -> Result<(), String>,
     ) -> Result<(), String> {
         let group = &settings.groups[self.group];
         let Some(folder) = &group.template else { return Ok(()) };
-        let filler = Filler { settings, group: self.group, variables: self.variables.clone() };
+        let filler = Filler { settings, outside, group: self.group, variables: self.variables.clone() };
+        let view = View::of(self);
         for template in Template::all_in(folder)? {
             for file in template.files()? {
                 record(&format!("{}/{}", template.name, file.display()), &template.folder.join(file))?;
@@ -197,12 +247,7 @@ impl NodePlan {
                 let name = format!("{}/{file}", template.name);
                 let mut job =
                     filler.job_of(setting.into(), name.clone(), Vec::new()).map_err(|error| error.message)?;
-                job.resolve(
-                    &template.folder.join(file).to_string_lossy(),
-                    group,
-                    self.project.as_deref(),
-                    record,
-                )?;
+                job.resolve(&template.folder.join(file).to_string_lossy(), group, &view, record)?;
                 self.tests.push(TestCommand { template: template.name.clone(), phase, name, job });
             }
             if self.mounts.iter().all(|(at, _)| *at != template.home()) {

@@ -22,13 +22,15 @@ pub(super) struct Diagnosis {
     headline: String,
     /// Advice and evidence.
     lines: Vec<String>,
+    /// The remedy for the mistake that the program's output suggests.
+    remedy: Option<&'static str>,
     /// See [`Breach::entry`].
     pub(super) entry: Option<u64>,
 }
 
 impl Diagnosis {
     pub(super) fn new(name: &'static str, headline: String) -> Diagnosis {
-        Diagnosis { name, headline, lines: Vec::new(), entry: None }
+        Diagnosis { name, headline, lines: Vec::new(), remedy: None, entry: None }
     }
 
     pub(super) fn cannot_start(headline: String) -> Diagnosis {
@@ -70,10 +72,8 @@ impl Diagnosis {
             .map(|line| format!("  {}", shortened(line, QUOTE_MAX)))
             .collect();
         Some(Diagnosis {
-            name: CRASH,
-            headline: format!("{} has a bug that {tool} reports", process.name),
             lines,
-            entry: None,
+            ..Diagnosis::new(CRASH, format!("{} has a bug that {tool} reports", process.name))
         })
     }
 
@@ -81,10 +81,9 @@ impl Diagnosis {
     pub(super) fn of_state(program: &str, breach: &Breach, line: &str) -> Diagnosis {
         let lines = [format!("  {}", shortened(line, QUOTE_MAX))].into_iter().chain(breach.rule()).collect();
         Diagnosis {
-            name: breach.property,
-            headline: format!("{program} {}", breach.what),
             lines,
             entry: breach.entry,
+            ..Diagnosis::new(breach.property, format!("{program} {}", breach.what))
         }
     }
 
@@ -107,14 +106,19 @@ impl Diagnosis {
     pub(super) fn with_output(mut self, excerpt: &[String]) -> Diagnosis {
         if excerpt.iter().any(|line| line.to_lowercase().contains("read-only file system")) {
             self.lines.push(
-                "A server can write only to its own folder, which is `{{ folder }}`, and to /tmp. There, the hidden, linked and \
-                 very large entries of a `project` are read-only."
+                "A server can write only to its own folder, which is `{{ folder }}`, to /tmp, and to a `Disk` among its group's \
+                 `mounts`. If it has a `project`, the hidden, linked and very large entries of that are read-only."
                     .into(),
             );
         }
+        self.remedy = self.remedy.or_else(|| remedies::for_output(excerpt));
         self.lines.extend((!excerpt.is_empty()).then(|| "Its output ends with:".into()));
         self.lines.extend(excerpt.iter().map(|line| format!("  {}", shortened(line, QUOTE_MAX))));
         self
+    }
+
+    pub(super) fn with_remedy(self, remedy: &'static str) -> Diagnosis {
+        Diagnosis { remedy: Some(remedy), ..self }
     }
 
     pub(super) fn headline(&self) -> &str {
@@ -139,7 +143,7 @@ impl Diagnosis {
         let mut lines = vec![format!("at {:.3} s {}", at.as_secs_f64(), self.headline)];
         lines.extend(self.lines.clone());
         // Under faults, the same errors are normal.
-        lines.extend(remedies::for_output(&lines).filter(|_| self.name == CANNOT_START).map(String::from));
+        lines.extend(self.remedy.filter(|_| self.name == CANNOT_START).map(String::from));
         Violation { at, node, property: self.name.into(), detail: lines.join("\n") }
     }
 }

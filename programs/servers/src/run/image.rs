@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
+use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
@@ -64,8 +65,19 @@ pub(super) fn installed(
 }
 
 fn empty(plan: &Plan, index: usize, root: &Path, mut mounts: Vec<Mount>) -> Result<Machine, Diagnosis> {
-    for (at, source) in &plan.nodes[index].mounts {
+    let own = root.join("mounted");
+    for (number, (at, source)) in plan.nodes[index].mounts.iter().enumerate() {
+        let file = own.join(number.to_string());
         let source = match source {
+            // The link leads nowhere on the real machine, so it is mounted itself.
+            Source::Link(target) => {
+                fs::create_dir_all(&own).and_then(|()| symlink(target, &file))?;
+                MountSource::Real(file)
+            }
+            Source::Text(text) => {
+                fs::create_dir_all(&own).and_then(|()| fs::write(&file, text))?;
+                MountSource::Real(file)
+            }
             Source::Real(path) => MountSource::Real(path.clone()),
             Source::Disk => MountSource::Disk,
             Source::Node(..) => continue,
@@ -92,8 +104,8 @@ fn with_files(plan: &Plan, index: usize, root: &Path, of_others: Vec<Mount>) -> 
 /// Returns the start of what a program prints for `--version`, on a machine of its own.
 pub(super) fn version(plan: &Plan, job: &Job) -> Option<String> {
     let folder = TempDir::with_prefix("squall-").ok()?;
-    let (machine, mut job) = (empty(plan, 0, folder.path(), Vec::new()).ok()?, job.clone());
-    job.command.args = vec!["--version".into()];
+    let (machine, job) =
+        (empty(plan, 0, folder.path(), Vec::new()).ok()?, job.alone(vec!["--version".into()]));
     let lines = run(&machine, &job, 0, VERSION_TIME_MAX).ok()?.last_output.excerpt();
     Some(lines[..lines.len().min(VERSION_LINES)].join("\n")).filter(|text| text.contains(char::is_numeric))
 }

@@ -50,6 +50,8 @@ pub struct Message {
     packet: Packet,
     /// Whether the receiver's kernel runs while the node is down. It does after a kill, but not after a power loss.
     is_powered: Arc<AtomicBool>,
+    /// Whether its payload has a value from outside the scenario, so that no trace may show it.
+    has_secret: bool,
 }
 
 /// One life of a node.
@@ -94,10 +96,9 @@ impl Site {
 
     fn message(&self, packet: Packet) -> Option<(Peer, Message)> {
         let index = self.plan.nodes.iter().position(|node| node.address == *packet.to().ip())?;
-        Some((
-            Peer::node(index as u32),
-            Message { packet, is_powered: self.session.is_powered[index].clone() },
-        ))
+        let has_secret = self.plan.secrets.occur_in(packet.payload());
+        let is_powered = self.session.is_powered[index].clone();
+        Some((Peer::node(index as u32), Message { packet, is_powered, has_secret }))
     }
 }
 
@@ -332,7 +333,7 @@ impl Node for Host {
 
     fn refusal(message: &Message) -> Option<Message> {
         let packet = message.packet.refusal().filter(|_| message.is_powered.load(Relaxed))?;
-        Some(Message { packet, is_powered: Arc::default() })
+        Some(Message { packet, is_powered: Arc::default(), has_secret: false })
     }
 
     fn progress(&self) -> u64 {
@@ -357,7 +358,9 @@ impl Hash for Message {
 
 impl fmt::Debug for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.packet.fmt(f)
+        let Message { packet, has_secret: true, .. } = self else { return self.packet.fmt(f) };
+        let (from, to, bytes) = (packet.from().port(), packet.to().port(), packet.payload().len());
+        write!(f, "{} :{from} > :{to}, {bytes} bytes with a secret", packet.kind())
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::mem;
 use std::net::Ipv4Addr;
+use std::sync::Arc;
 
 use programs::__private::inspection::{self, Subject};
 use programs::__private::take_log_lines;
@@ -9,6 +10,7 @@ use supervisor::{Clocks, End, Machine, Process, Stalled};
 
 use super::diagnosis::Diagnosis;
 use super::last_output::LastOutput;
+use crate::outside::Secrets;
 use crate::plan::Job;
 
 /// Maximum number of characters in a line of the log.
@@ -24,6 +26,7 @@ pub(super) struct Supervised {
     pub(super) subject: Option<Subject>,
     wake_at: Option<u64>,
     input: String,
+    secrets: Arc<Secrets>,
     /// The unfinished last lines of standard output and standard error.
     unfinished: [Vec<u8>; 2],
     pub(super) last_output: LastOutput,
@@ -46,15 +49,16 @@ impl Supervised {
         now: Clocks,
         is_server: bool,
     ) -> Result<Supervised, Diagnosis> {
-        let mut command = job.command.clone();
+        let mut command = job.launched();
         command.seed = seed;
         let process = Process::spawn_on(machine, &command, now, is_server);
         Ok(Supervised {
-            name: job.name.rsplit('/').next().unwrap_or_default().into(),
+            name: job.secrets.hidden(job.name.rsplit('/').next().unwrap_or_default().into()),
             process: process.map_err(|error| Diagnosis::cannot_start(error.to_string()))?,
             subject: None,
             wake_at: Some(0),
             input: String::new(),
+            secrets: job.secrets.clone(),
             unfinished: Default::default(),
             last_output: LastOutput::default(),
             refused: Vec::new(),
@@ -105,7 +109,9 @@ impl Supervised {
             if !unfinished.is_empty() && (step.end.is_some() || unfinished.len() > LINE_BYTES_MAX) {
                 lines.push(mem::take(unfinished));
             }
-            lines.iter().map(|line| String::from_utf8_lossy(line).trim_end().to_owned()).collect::<Vec<_>>()
+            let text =
+                |line: &Vec<u8>| self.secrets.hidden(String::from_utf8_lossy(line).trim_end().to_owned());
+            Vec::from_iter(lines.iter().map(text))
         });
         stdout.iter().chain(&stderr).for_each(|line| self.last_output.push(line, now.monotonic));
         Some(Output { stdout, stderr, end: step.end })

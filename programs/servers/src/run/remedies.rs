@@ -18,11 +18,11 @@ const REMEDIES: [(&[&[&str]], &str); 6] = [
         "A node knows only the names of the groups and their nodes, such as db and db0. A group's `hosts` adds others.",
     ),
     (
-        &[&["refused", "error 111", "error 99"], &["localhost", "127.0.0.1"]],
+        &[&["connection refused", "econnrefused", "error 111", "error 99"], &["localhost", "127.0.0.1"]],
         "`localhost` is the node itself. To reach another group, use its name as the host.",
     ),
     (
-        &[&["refused", "error 111"]],
+        &[&["connection refused", "econnrefused", "error 111"]],
         "The server that it calls must listen on 0.0.0.0. If it starts later, name its group in this group's `after`.",
     ),
     (
@@ -31,10 +31,12 @@ const REMEDIES: [(&[&[&str]], &str); 6] = [
     ),
     (
         &[&["no such file", "cannot open", "can't open"]],
-        "A node runs in a folder of its own, which has the files of the model's `project`. With a `load`, that is by default \
-         the folder in which you start Squall.",
+        "A node runs in a folder of its own. That has the group's `files`, and those of the model's `project` if there is one.",
     ),
 ];
+
+pub(super) const ENDED_EARLY: &str =
+    "A `command` must keep running. One that is meant to end belongs in `migrate`.";
 
 /// Returns the remedy for the first mistake that one of these lines shows.
 pub(super) fn for_output(lines: &[String]) -> Option<&'static str> {

@@ -2,17 +2,18 @@
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::{fs, io};
 
 use serde_json::{Value as Json, json};
-use sim_core::Time;
+use sim_core::{ConfigError, Time};
 use supervisor::{Image, Loss, Lost, Machine};
 use tempfile::TempDir;
 
 use super::{damage, image, nanoseconds};
 use crate::config::Servers;
+use crate::outside::Secrets;
 use crate::plan::{FOLDER, Job, NodePlan, Plan};
 
 /// The place where a run leaves its machines. An ordinary run has none.
@@ -82,17 +83,31 @@ impl Servers {
     /// If a file cannot be written.
     pub fn write_evidence(&self, nodes: u32, preface: &str, folder: &Path) -> io::Result<()> {
         let full = self.expanded();
-        let plan = Plan::admitted(&full, nodes).map_err(|error| io::Error::other(error.message))?;
+        let invalid = |error: ConfigError| io::Error::other(error.message);
+        let plan = Plan::admitted(&full, nodes).map_err(invalid)?;
         let Some(kept) = self.keeper.kept() else { return Ok(()) };
+        let mut erased = Vec::new();
+        let mut write_disk = |image: &Image, index: usize, name: &str| {
+            let disk = Path::new(&plan.nodes[index].name).join(name);
+            image.write_to(&folder.join(&disk))?;
+            erase_secrets(&plan.secrets, folder, disk, &mut erased)
+        };
         for (index, (machine, _)) in &kept.machines {
-            machine.image()?.write_to(&folder.join(&plan.nodes[*index].name).join("disk"))?;
+            write_disk(&machine.image()?, *index, "disk")?;
         }
         for (index, image) in &kept.images {
-            image.write_to(&folder.join(&plan.nodes[*index].name).join("disk-after-power-loss"))?;
+            write_disk(image, *index, "disk-after-power-loss")?;
         }
         let programs = programs_of(&plan);
+        // The commands keep their references.
+        let plan = if plan.has_references { Plan::new(&full, nodes).map_err(invalid)? } else { plan };
         let mut text = String::from(preface);
         full.describe(&plan, &programs, &kept, &mut text).map_err(io::Error::other)?;
+        if !erased.is_empty() {
+            erased.sort();
+            text += "\nFiles in which asterisks replace values from outside the scenario, which may break their checksums\n";
+            text.extend(erased.iter().map(|path| format!("  {}\n", path.display())));
+        }
         fs::write(folder.join("README.txt"), text)?;
         let program = |Program { name, path, hash, version }: &Program| json!({ "name": name, "path": path, "hash": format!("{hash:016x}"), "version": version });
         let loss = |(index, at, losses): &(usize, Time, Vec<Loss>)| json!({ "node": plan.nodes[*index].name, "restart_ns": at, "lost": Json::from_iter(losses.iter().map(loss_json)) });
@@ -124,11 +139,14 @@ impl Servers {
         writeln!(text, "\nCommands, in the folder {FOLDER}")?;
         for node in &plan.nodes {
             writeln!(text, "  {} ({})", node.name, node.address)?;
-            let (own, first) = (&self.groups[node.group].env, jobs_of(node).next());
-            for (name, value) in
-                first.iter().flat_map(|(_, job)| &job.command.env).filter(|(name, _)| own.contains_key(name))
-            {
+            let (group, first) = (&self.groups[node.group], jobs_of(node).next());
+            // The last value of a variable applies.
+            let variables = BTreeMap::from_iter(first.iter().flat_map(|(_, job)| job.command.env.clone()));
+            for (name, value) in variables.iter().filter(|(name, _)| group.env.contains_key(*name)) {
                 writeln!(text, "    environment: {name}={}", quoted([value.as_str()]))?;
+            }
+            for file in &group.env_files {
+                writeln!(text, "    environment from: {file}")?;
             }
             for (purpose, job) in jobs_of(node) {
                 writeln!(text, "    {purpose}: {}", quoted(words(job)))?;
@@ -162,6 +180,34 @@ impl Servers {
     }
 }
 
+/// Erases the secrets in the files at or below `path` within `folder`, and adds those files to `erased`.
+fn erase_secrets(
+    secrets: &Secrets,
+    folder: &Path,
+    path: PathBuf,
+    erased: &mut Vec<PathBuf>,
+) -> io::Result<()> {
+    let real = folder.join(&path);
+    if secrets.is_empty() || real.is_symlink() {
+        return Ok(());
+    }
+    if real.is_dir() {
+        return fs::read_dir(real)?
+            .try_for_each(|entry| erase_secrets(secrets, folder, path.join(entry?.file_name()), erased));
+    }
+    let mut bytes = if real.is_file() { fs::read(&real)? } else { Vec::new() };
+    if secrets.occur_in(&bytes) {
+        secrets.erase(&mut bytes);
+        // The file may be read-only.
+        let permissions = real.metadata()?.permissions();
+        fs::remove_file(&real)?;
+        fs::write(&real, bytes)?;
+        fs::set_permissions(&real, permissions)?;
+        erased.push(path);
+    }
+    Ok(())
+}
+
 /// A binary or a script that the commands use.
 struct Program {
     name: String,
@@ -173,7 +219,7 @@ struct Program {
 fn programs_of(plan: &Plan) -> Vec<Program> {
     let program = |(name, hash): (&String, &u64)| {
         let job = plan.nodes.iter().flat_map(jobs_of).map(|(_, job)| job).find(|job| job.name == *name);
-        let path = job.map(|job| job.command.program.display().to_string());
+        let path = job.map(|job| plan.secrets.hidden(job.command.program.display().to_string()));
         Program {
             name: name.clone(),
             path,

@@ -12,7 +12,7 @@ use supervisor::End;
 use super::diagnosis::Diagnosis;
 use super::process::{LINE_CHARS_MAX, Supervised};
 use super::start::{Delay, Turn};
-use super::{Ctx, Site};
+use super::{Ctx, Site, remedies};
 use crate::config::Readiness;
 use crate::plan::Job;
 
@@ -208,7 +208,7 @@ impl Services {
                 ));
                 return Err(match self.server() {
                     Some(server) => late.with_log(server),
-                    None => late.with_lines(self.last_words.iter().map(|line| format!("  {line}"))),
+                    None => late.with_output(&self.last_words),
                 });
             }
             (Phase::Stopping, _) if self.running.is_empty() => ctx.exit(),
@@ -257,6 +257,10 @@ impl Services {
 
     fn launch(&mut self, role: Role, site: &Site, ctx: Ctx<'_, '_>) -> Result<(), Diagnosis> {
         let node = site.node();
+        if role == Role::Probe && site.turn() != Turn::Serve {
+            self.planned.push((role, site.after(RETRY_DELAY)));
+            return Ok(());
+        }
         if role == Role::Server {
             // The time for a first start counts from the end of its wait.
             if let (Phase::Starting { deadline: Some(deadline) }, true) =
@@ -343,7 +347,10 @@ impl Services {
         site: &Site,
         ctx: Ctx<'_, '_>,
     ) -> Result<(), Diagnosis> {
-        let diagnosis = Diagnosis::ended(process, end);
+        let mut diagnosis = Diagnosis::ended(process, end);
+        if role == Role::Server && *end == End::Exited(0) && site.session.settings.load.is_some() {
+            diagnosis = diagnosis.with_remedy(remedies::ENDED_EARLY);
+        }
         self.has_disk_error |= site.machine.take_disk_error();
         let (has_been_ready, is_wiped) = {
             let shared = site.session.shared();
@@ -352,7 +359,7 @@ impl Services {
         match (role, end) {
             (_, End::Cpu | End::Memory | End::Output | End::Unsupported { .. }) => return Err(diagnosis),
             _ if self.phase == Phase::Stopping => {}
-            (Role::Probe, End::Exited(0)) if site.turn() == Turn::Serve => self.become_ready(site, ctx),
+            (Role::Probe, End::Exited(0)) => self.become_ready(site, ctx),
             (Role::Probe, _) => self.planned.push((role, site.after(RETRY_DELAY))),
             (Role::Init, End::Exited(0)) => {
                 site.session.shared().init_steps += 1;

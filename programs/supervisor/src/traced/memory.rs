@@ -15,11 +15,15 @@ use super::tracee::{PAGE_BYTES, Tracee};
 const MAPPING_BYTES_MAX: u64 = 256 << 30;
 const PAGES_AT_ONCE: u64 = 1024;
 
-/// A readable mapping.
 pub(super) struct Mapping {
-    range: Range<u64>,
+    pub(super) range: Range<u64>,
+    is_readable: bool,
     pub(super) is_writable: bool,
     pub(super) is_code: bool,
+    is_shared: bool,
+    /// The device and the inode of its file, and its position there.
+    pub(super) identity: (String, u64),
+    pub(super) offset: u64,
     pub(super) file: Option<PathBuf>,
 }
 
@@ -32,30 +36,39 @@ pub(super) struct Span {
     pub(super) has_file: bool,
 }
 
-/// Returns the files of the shared mappings in a range of addresses, even of those that cannot be read.
-pub(super) fn shared_files(tracee: Tracee, addresses: Range<u64>) -> io::Result<Vec<PathBuf>> {
-    let parse = |line: &str| {
-        let (range, rest) = line.split_once(' ')?;
-        let (start, end) = range.split_once('-')?;
-        let (start, end) = (u64::from_str_radix(start, 16).ok()?, u64::from_str_radix(end, 16).ok()?);
-        let is_wanted = rest.get(3..4) == Some("s") && start < addresses.end && addresses.start < end;
-        rest.find('/').filter(|_| is_wanted).map(|start| rest[start..].into())
-    };
-    Ok(String::from_utf8_lossy(&fs::read(tracee.proc("maps"))?).lines().filter_map(parse).collect())
+/// Returns the shared mappings that overlap a range of addresses, even those that cannot be read.
+pub(super) fn shared(tracee: Tracee, addresses: Range<u64>) -> io::Result<Vec<Mapping>> {
+    select(tracee, |own| own.is_shared && own.range.start < addresses.end && addresses.start < own.range.end)
 }
 
+/// Returns the readable mappings.
 pub(super) fn mappings(tracee: Tracee) -> io::Result<Vec<Mapping>> {
+    select(tracee, |own| own.is_readable)
+}
+
+fn select(tracee: Tracee, is_wanted: impl Fn(&Mapping) -> bool) -> io::Result<Vec<Mapping>> {
+    let hex = |text: &str| u64::from_str_radix(text, 16).ok();
     let parse = |line: &str| {
-        let (range, rest) = line.split_once(" r")?;
+        let mut fields = line.split(' ');
+        let (range, access, offset) = (fields.next()?, fields.next()?, fields.next()?);
+        let (device, inode) = (fields.next()?, fields.next()?);
         let (start, end) = range.split_once('-')?;
         Some(Mapping {
-            range: u64::from_str_radix(start, 16).ok()?..u64::from_str_radix(end, 16).ok()?,
-            is_writable: rest.starts_with('w'),
-            is_code: rest.get(1..2) == Some("x"),
-            file: rest.find('/').map(|start| rest[start..].into()),
+            range: hex(start)?..hex(end)?,
+            is_readable: access.contains('r'),
+            is_writable: access.contains('w'),
+            is_code: access.contains('x'),
+            is_shared: access.contains('s'),
+            identity: (device.into(), inode.parse().ok()?),
+            offset: hex(offset)?,
+            file: line.find('/').map(|start| line[start..].into()),
         })
     };
-    Ok(String::from_utf8_lossy(&fs::read(tracee.proc("maps"))?).lines().filter_map(parse).collect())
+    Ok(String::from_utf8_lossy(&fs::read(tracee.proc("maps"))?)
+        .lines()
+        .filter_map(parse)
+        .filter(is_wanted)
+        .collect())
 }
 
 pub(super) fn spans(tracee: Tracee, is_wanted: fn(&Mapping) -> bool) -> io::Result<Vec<Span>> {

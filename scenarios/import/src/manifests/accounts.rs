@@ -6,7 +6,7 @@ use sim_core::__private::counted;
 
 use super::autoscalers;
 use super::cluster::{App, Cluster, WORKLOADS};
-use super::document::Node;
+use crate::document::Node;
 
 /// Lists whose items a note calls by their names.
 const NAMED_ITEMS: [&str; 4] = ["containers", "initContainers", "http", "subsets"];

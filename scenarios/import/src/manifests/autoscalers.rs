@@ -6,7 +6,7 @@
 
 use super::cluster::Cluster;
 use super::containers::{containers, cpu_request};
-use super::document::Node;
+use crate::document::Node;
 use crate::error::ImportError;
 use crate::scenario::yaml::Yaml;
 use crate::scenario::{Service, set};

@@ -1,6 +1,6 @@
 //! Tells the container of the application from the others in its pod.
 
-use super::document::Node;
+use crate::document::Node;
 use crate::error::ImportError;
 use crate::sidecars::is_sidecar;
 

@@ -9,11 +9,11 @@ use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
 use super::cluster::{App, Cluster};
-use super::document::Node;
 use super::hosts::Host;
 use super::scope::Caller;
 use super::sidecar::{self, Callee, TrafficPolicy};
 use super::split::Version;
+use crate::document::Node;
 use crate::error::ImportError;
 use crate::scenario::{Edge, Graph, Step};
 

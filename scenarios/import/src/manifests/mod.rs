@@ -4,9 +4,9 @@ mod accounts;
 mod autoscalers;
 mod cluster;
 mod containers;
-mod document;
 mod hosts;
 mod istio;
+mod objects;
 mod pods;
 mod scope;
 mod sidecar;
@@ -20,7 +20,6 @@ use crate::error::{ImportError, nearest};
 use crate::scenario::{Graph, Topic};
 use cluster::App;
 pub(crate) use cluster::Cluster;
-pub(crate) use document::File;
 use scope::Caller;
 
 /// What the manifests contain.

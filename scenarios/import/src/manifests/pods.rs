@@ -8,7 +8,7 @@ use sim_core::__private::counted;
 use super::autoscalers::{Autoscaler, Pods};
 use super::cluster::Cluster;
 use super::containers::{containers, cpu_settings};
-use super::document::Node;
+use crate::document::Node;
 use crate::error::ImportError;
 use crate::scenario::yaml::{Yaml, item};
 use crate::scenario::{Service, set};

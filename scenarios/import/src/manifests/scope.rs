@@ -7,8 +7,8 @@
 use std::cmp::Reverse;
 
 use super::cluster::{App, Cluster};
-use super::document::Node;
 use super::hosts::Host;
+use crate::document::Node;
 
 /// Istio's default root namespace, whose rules apply to the whole mesh.
 const ROOT: &str = "istio-system";

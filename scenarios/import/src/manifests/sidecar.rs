@@ -5,8 +5,8 @@
 //! (`getDefaultCircuitBreakerThresholds`, `applyConnectionPool`, `applyRetryBudget`, `applyOutlierDetection`,
 //! `applyLoadBalancer`). `DefaultMeshConfig` in `pkg/config/mesh/mesh.go` has the connect timeout.
 
-use super::document::Node;
 use super::istio::Route;
+use crate::document::Node;
 use crate::error::ImportError;
 use crate::scenario::yaml::{Item, Yaml, item};
 use crate::scenario::{Edge, set};

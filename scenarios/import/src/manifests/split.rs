@@ -1,8 +1,8 @@
 //! Traffic splits: each subset of a service becomes a service of its own, and each call a choice between them.
 
 use super::cluster::App;
-use super::document::Node;
 use super::istio::Rules;
+use crate::document::Node;
 use crate::error::ImportError;
 use crate::scenario::{Edge, Entry, Graph, Service, Step};
 

@@ -1,32 +1,72 @@
 //! The recipes: groups for well-known servers, as data.
 
+use std::path::PathBuf;
+use std::sync::LazyLock;
+
 use ron::extensions::Extensions;
+use serde::Deserialize;
 
 use super::ServerGroup;
-use crate::template;
+use crate::{lookup, template};
 
-const RECIPES: [(&str, &str); 5] = [
-    ("etcd", include_str!("etcd.ron")),
-    ("mysql", include_str!("mysql.ron")),
-    ("postgres", include_str!("postgres.ron")),
-    ("rabbitmq", include_str!("rabbitmq.ron")),
-    ("redis", include_str!("redis.ron")),
+const FILES: [&str; 5] = [
+    include_str!("etcd.ron"),
+    include_str!("mysql.ron"),
+    include_str!("postgres.ron"),
+    include_str!("rabbitmq.ron"),
+    include_str!("redis.ron"),
 ];
 
-/// Returns the group of a recipe, or the reason why there is none.
-pub(super) fn named(name: &str) -> Result<ServerGroup, String> {
-    let missing = || template::unknown("recipe", name, &RECIPES.map(|(name, _)| name));
-    let (_, text) = RECIPES.iter().find(|(own, _)| *own == name).ok_or_else(missing)?;
+/// All recipes.
+pub static RECIPES: LazyLock<[Recipe; 5]> = LazyLock::new(|| {
     let reader = ron::Options::default().with_default_extension(Extensions::IMPLICIT_SOME);
-    Ok(reader.from_str(text).expect("the tests read each recipe"))
+    FILES.map(|text| reader.from_str(text).expect("the tests read each recipe"))
+});
+
+/// The settings of a server, and the container images that it stands in for.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Recipe {
+    /// The value of a group's `recipe`.
+    pub name: String,
+    /// The names of the images, without a registry, an owner or a tag.
+    pub images: Vec<String>,
+    /// The commands with which those images start the server. The first is the recipe's own.
+    pub programs: Vec<String>,
+    /// The images' variables that the recipe applies, or that need no effect.
+    #[serde(default)]
+    pub variables: Vec<String>,
+    /// The option that names a further configuration file, if the images take one as their first argument.
+    #[serde(default)]
+    pub include: Option<String>,
+    pub(crate) group: ServerGroup,
+}
+
+/// Returns a recipe, or the reason why there is none.
+pub(super) fn named(name: &str) -> Result<&'static Recipe, String> {
+    let missing =
+        || template::unknown("recipe", name, &RECIPES.each_ref().map(|recipe| recipe.name.as_str()));
+    RECIPES.iter().find(|recipe| recipe.name == name).ok_or_else(missing)
+}
+
+impl Recipe {
+    /// Returns the file of the server on this machine, without starting a program.
+    ///
+    /// # Errors
+    /// A sentence that names its package.
+    pub fn server(&self) -> Result<PathBuf, String> {
+        lookup::file(&self.programs[0], &self.group)
+    }
 }
 
 impl ServerGroup {
-    /// Adds the settings of a recipe to this group's own, which take precedence.
+    /// Adds the settings of a recipe to this group's own, which take precedence. `options` remains only if it has no effect.
     pub(super) fn follow(&mut self, recipe: ServerGroup) {
         let ServerGroup { command, ready, env, files, roles, setup, path, packages, .. } = recipe;
-        let command = command.map(|start| format!("{} {}", start.trim_end(), self.options));
-        self.command = self.command.take().or(command);
+        if self.command.is_none() {
+            let options = std::mem::take(&mut self.options);
+            self.command = command.map(|start| format!("{} {options}", start.trim_end()));
+        }
         if self.setup.is_empty() {
             self.setup = setup;
         }
@@ -42,16 +82,17 @@ impl ServerGroup {
 
 #[cfg(test)]
 mod tests {
-    use super::{RECIPES, named};
+    use super::{RECIPES, Recipe, named};
     use crate::config::ServerGroup;
 
     #[test]
     fn a_group_gets_every_setting_of_its_recipe() {
-        for (name, _) in RECIPES {
-            let (recipe, mut group) = (named(name).unwrap(), ServerGroup::empty("n"));
+        for Recipe { group: recipe, programs, .. } in RECIPES.iter() {
+            let mut group = ServerGroup::empty("n");
+            assert!(recipe.command.as_ref().is_some_and(|own| own.trim().starts_with(&programs[0])));
             group.follow(recipe.clone());
             assert_eq!(group.command.as_deref().map(str::trim), recipe.command.as_deref().map(str::trim));
-            assert_eq!(ServerGroup { command: recipe.command.clone(), ..group }, recipe);
+            assert_eq!(ServerGroup { command: recipe.command.clone(), ..group }, *recipe);
         }
         assert_eq!(
             named("postgress").unwrap_err(),

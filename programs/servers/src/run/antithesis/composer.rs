@@ -8,7 +8,7 @@ use super::retries::Retries;
 use super::schedule::{Schedule, Stage, Test};
 use super::{Evidence, satisfy};
 use crate::antithesis::template::{CHECK, Phase};
-use crate::antithesis::{FINALLY_SKIPPED, FINISHED, KILLED, Kind, STARTED};
+use crate::antithesis::{FINALLY_SKIPPED, FINISHED, KILLED, Kind, REPEATED, STARTED};
 use crate::config::{Antithesis, SetupSign};
 use crate::run::diagnosis::Diagnosis;
 use crate::run::process::{LINE_CHARS_MAX, Supervised};
@@ -110,6 +110,7 @@ impl Composer {
             satisfy(property, site, ctx);
         } else if has_exited && self.retries.as_mut().is_some_and(|own| own.plan_another(site.now.monotonic))
         {
+            ctx.mark(REPEATED);
             return Ok(());
         } else if !(may_go_on && site.session.shared().reports.ignores(&property)) {
             return Err(Diagnosis::ended(process, end).violating(intern(&property)));

@@ -42,6 +42,7 @@ impl Sink {
             let unread = shared.evidence.unread.entry(site.index).or_default();
             unread.extend((unread.len() > LINE_BYTES_MAX).then_some(b'\n'));
             unread.extend(&bytes);
+            site.plan.secrets.erase(unread);
             output::take(unread)
         };
         for message in messages {

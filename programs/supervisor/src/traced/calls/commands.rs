@@ -7,6 +7,7 @@ use std::path::{self, Path, PathBuf};
 
 use nix::errno::Errno;
 
+use crate::command::COMMANDS;
 use crate::executable::is_executable;
 use crate::shims::{self, Choice};
 use crate::traced::Program;
@@ -14,9 +15,6 @@ use crate::traced::arguments::{Address, Fd};
 use crate::traced::machine::Input;
 use crate::traced::tracee::{PAGE_BYTES, Result};
 use crate::traced::vdso::SCRATCH;
-
-/// The `PATH` of a program.
-pub(super) const COMMANDS: &str = "/squall-bin";
 
 /// Returns the folders of Squall's own `PATH`, and then `more`.
 fn folders(more: &[PathBuf]) -> Vec<PathBuf> {

@@ -8,6 +8,7 @@ use super::time::Spin;
 use crate::traced::Program;
 use crate::traced::arguments::Address;
 use crate::traced::clock::Deadline;
+use crate::traced::memory;
 use crate::traced::state::{Id, Next, State, Thread, Wait};
 use crate::traced::tracee::{CallError, Result, TIMESPEC, Tracee};
 
@@ -97,14 +98,6 @@ impl Program {
 
 /// Returns the device and inode of the file behind an address in shared memory, and the offset.
 pub(super) fn locate(tracee: Tracee, Address(address): Address) -> Option<((String, u64), u64)> {
-    let maps = std::fs::read_to_string(tracee.proc("maps")).ok()?;
-    let hex = |text| u64::from_str_radix(text, 16).ok();
-    maps.lines().find_map(|line| {
-        let [range, access, offset, device, inode] = *line.split(' ').collect::<Vec<&str>>().first_chunk()?;
-        let (start, end) = range.split_once('-')?;
-        let (start, end, offset) = (hex(start)?, hex(end)?, hex(offset)?);
-        let is_shared = (start..end).contains(&address) && access.ends_with('s');
-        let inode = inode.parse().ok().filter(|_| is_shared)?;
-        Some(((device.into(), inode), offset + (address - start)))
-    })
+    let mapping = memory::shared(tracee, address..address.saturating_add(1)).ok()?.pop()?;
+    Some((mapping.identity, mapping.offset + (address - mapping.range.start)))
 }

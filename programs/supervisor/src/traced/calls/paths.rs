@@ -9,7 +9,7 @@ use nix::errno::Errno;
 use nix::libc;
 
 use super::Outcome;
-use super::commands::COMMANDS;
+use crate::command::COMMANDS;
 use crate::command::Command;
 use crate::environment;
 use crate::traced::Program;

@@ -5,6 +5,7 @@ use std::ffi::OsString;
 use std::io;
 use std::path::{Component, Path, PathBuf};
 
+use crate::command::COMMANDS;
 use crate::traced::calls::FOLDER;
 
 /// Each name that all machines have, and the real name below the root.
@@ -24,7 +25,7 @@ const BUILT_IN: [(&str, &str); 12] = [
 ];
 
 /// The supervisor makes up the contents of these.
-const RESERVED: [&str; 4] = ["/proc", "/sys", "/squall-bin", "/squall-home"];
+const RESERVED: [&str; 4] = ["/proc", "/sys", COMMANDS, "/squall-home"];
 
 /// A file or folder that a machine's programs see under a name of their own.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -46,7 +46,8 @@ impl Program {
     /// Handles an `mprotect` that allows writes.
     pub(in crate::traced) fn unprotect(&mut self, start: Address, length: u64) -> Result<Outcome> {
         let handle = self.handle(None);
-        for path in memory::shared_files(self.tracee(), start.0..start.0.saturating_add(length))? {
+        let shared = memory::shared(self.tracee(), start.0..start.0.saturating_add(length))?;
+        for path in shared.into_iter().filter_map(|mapping| mapping.file) {
             // A deleted file has nothing to lose.
             let Ok(file) = path.metadata() else { continue };
             if self.machine().layout.place(&path) == Place::Disk {

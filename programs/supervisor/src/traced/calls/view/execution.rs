@@ -10,10 +10,10 @@ use std::path::{Path, PathBuf};
 use nix::errno::Errno;
 
 use super::Last;
+use crate::command::COMMANDS;
 use crate::executable::{HEAD_BYTES, is_executable};
 use crate::traced::Program;
 use crate::traced::arguments::{Address, Fd};
-use crate::traced::calls::commands::COMMANDS;
 use crate::traced::machine::Place;
 use crate::traced::tracee::{PAGE_BYTES, Result};
 use crate::traced::vdso::SCRATCH;

@@ -15,8 +15,8 @@ use nix::errno::Errno;
 use nix::libc;
 
 use super::Outcome;
-use super::commands::COMMANDS;
 use super::paths::{FOLDER, HOME, OWN_ENTRIES, reject_shared_state};
+use crate::command::COMMANDS;
 use crate::traced::Program;
 use crate::traced::arguments::{Address, Fd};
 use crate::traced::machine::{Input, Key, Place, Walk};

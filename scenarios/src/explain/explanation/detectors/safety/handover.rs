@@ -90,9 +90,13 @@ impl<'a> Replication<'a> {
 fn read_step<'a>(case: &Case<'a>) -> Option<&'a Line> {
     let run = case.run;
     let reply = case.read()?.reply?;
-    let is_told =
-        |line: &&Line| line.is_arrival() && run.is_broadcast(line.name) && run.question(line).is_none();
-    run.inputs_of(reply).into_iter().find(is_told).and_then(|arrival| run.cause(arrival)).or(Some(reply))
+    let told = run.inputs_of(reply).into_iter().find(|line| is_told(run, line));
+    told.and_then(|arrival| run.cause(arrival)).or(Some(reply))
+}
+
+/// Returns whether a line is the arrival of a broadcast that answers no question.
+fn is_told(run: &Index<'_>, line: &Line) -> bool {
+    line.is_arrival() && run.is_broadcast(line.name) && run.question(line).is_none()
 }
 
 /// Returns a write's arrival at a leader and the first copy, if the node that the client asks works out the result itself.
@@ -126,8 +130,7 @@ fn copying_kind<'a>(
     let deciding = Lines::from_iter(inputs.filter(|line| line.is_arrival()));
     let asked = deciding.iter().filter_map(|answer| run.question(answer)).chain(write.onward(run));
     // A follower acknowledges on the word of its leader.
-    let told =
-        deciding.iter().copied().filter(|line| run.is_broadcast(line.name) && run.question(line).is_none());
+    let told = deciding.iter().copied().filter(|line| is_told(run, line));
     let kinds = asked.chain(told).filter(|line| is_replica(line.peer.id)).map(|line| line.name);
     let count = |kind: &str| run.lines.iter().filter(|line| line.is_send() && line.name == kind).count();
     BTreeSet::from_iter(kinds).into_iter().max_by_key(|kind| (run.is_broadcast(kind), count(kind)))

@@ -1,0 +1,188 @@
+//! Values that a scenario only refers to: variables of the environment and of `.env`, files of variables, and secrets' files.
+
+pub mod env_file;
+pub mod interpolation;
+mod secrets;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::{fmt, io};
+
+use minijinja::value::Object;
+use minijinja::{Error, ErrorKind, Value};
+use sim_core::__private::content_hash;
+
+use crate::config::Servers;
+use env_file::Values;
+pub(crate) use secrets::Secrets;
+
+/// The source of a plan's references. In a template, it is the variable `env`.
+pub(crate) struct Outside {
+    /// `None` without consent. Each value is then its own reference.
+    project: Option<PathBuf>,
+    dotenv_name: String,
+    dotenv: Result<Values, String>,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    /// Each reference that a template has used, with its value.
+    used: BTreeSet<(String, String)>,
+    /// Whether a template has asked for a value.
+    is_consulted: bool,
+    /// The last variable that a template has not found.
+    missing: Option<String>,
+}
+
+/// Returns a variable of Squall's own environment.
+#[must_use]
+#[expect(clippy::disallowed_methods, reason = "a scenario that may start programs refers to it")]
+pub fn environment(name: &str) -> Option<String> {
+    // `var` panics on these.
+    std::env::var(Some(name).filter(|name| !name.is_empty() && !name.contains(['=', '\0']))?).ok()
+}
+
+impl Outside {
+    /// Returns a source that reads nothing.
+    pub(crate) fn unread() -> Arc<Outside> {
+        let dotenv = Ok(Values::new());
+        Arc::new(Outside { project: None, dotenv_name: String::new(), dotenv, state: Mutex::default() })
+    }
+
+    /// Requires consent. An invalid `.env` is an error only if a template needs it.
+    pub(crate) fn of(settings: &Servers) -> Arc<Outside> {
+        let project = PathBuf::from(settings.project.as_deref().unwrap_or("."));
+        let dotenv_name = settings.dotenv.clone().unwrap_or(".env".into());
+        let mut values = Values::new();
+        let is_absent = settings.dotenv.is_none() && !project.join(&dotenv_name).is_file();
+        let read =
+            if is_absent { Ok(()) } else { add_variables(&project, &dotenv_name, &environment, &mut values) };
+        let outside = Outside {
+            project: Some(project),
+            dotenv_name,
+            dotenv: read.map(|()| values),
+            state: Mutex::default(),
+        };
+        // An application may read the file itself.
+        if settings.groups.iter().any(|group| settings.project_of(group).is_some()) {
+            outside.dotenv.iter().for_each(|values| outside.note_all(values));
+        }
+        Arc::new(outside)
+    }
+
+    /// Returns the variables of these files. A later file takes precedence.
+    pub(crate) fn variables_in(&self, files: &[String]) -> Result<Values, String> {
+        let mut values = Values::new();
+        if let Some(project) = &self.project {
+            files.iter().try_for_each(|name| {
+                add_variables(project, name, &|name| self.variable(name), &mut values)
+            })?;
+        }
+        self.note_all(&values);
+        Ok(values)
+    }
+
+    /// The function `file` of templates.
+    pub(crate) fn file(&self, name: &str) -> Result<String, Error> {
+        let reference = format!("${{{name}}}");
+        self.state().is_consulted = true;
+        let Some(project) = &self.project else { return Ok(reference) };
+        let unreadable =
+            |error| Error::new(ErrorKind::InvalidOperation, format!("cannot read {name}: {error}"));
+        let bytes = read_once(&project.join(name)).map_err(unreadable)?;
+        let text =
+            String::from_utf8(bytes).map_err(|_| unreadable(io::Error::other("it is not text in UTF-8")))?;
+        self.state().used.insert((reference, text.clone()));
+        Ok(text)
+    }
+
+    pub(crate) fn forget_missing(&self) {
+        self.state().missing = None;
+    }
+
+    /// Explains an undefined value, if a variable was missing.
+    pub(crate) fn missing(&self) -> Option<String> {
+        let name = self.state().missing.clone()?;
+        Some(format!("the variable {name} is missing; set it in the environment or in {}", self.dotenv_name))
+    }
+
+    /// Returns the reason why `.env` cannot be read, if a template may have needed it.
+    pub(crate) fn failure(&self) -> Option<&String> {
+        self.dotenv.as_ref().err().filter(|_| self.state().missing.is_some())
+    }
+
+    pub(crate) fn is_consulted(&self) -> bool {
+        self.state().is_consulted
+    }
+
+    /// Returns a hash of the values that are in use, if there are any.
+    pub(crate) fn hash(&self) -> Option<u64> {
+        let used = &self.state().used;
+        (!used.is_empty()).then(|| content_hash(used))
+    }
+
+    /// `settings` is the text of the model's settings.
+    pub(crate) fn secrets(&self, settings: &str) -> Secrets {
+        Secrets::new(self.state().used.iter(), settings)
+    }
+
+    fn variable(&self, name: &str) -> Option<String> {
+        let value = environment(name).or_else(|| self.dotenv.as_ref().ok()?.get(name).cloned())?;
+        self.state().used.insert((format!("${{{name}}}"), value.clone()));
+        Some(value)
+    }
+
+    fn note_all(&self, values: &Values) {
+        self.state().used.extend(values.iter().map(|(name, value)| (format!("${{{name}}}"), value.clone())));
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Object for Outside {
+    fn get_value(self: &Arc<Outside>, key: &Value) -> Option<Value> {
+        let name = key.as_str()?;
+        self.state().is_consulted = true;
+        if self.project.is_none() {
+            return Some(format!("${{{name}}}").into());
+        }
+        let value = self.variable(name);
+        if value.is_none() {
+            self.state().missing = Some(name.into());
+        }
+        value.map(Value::from)
+    }
+}
+
+/// A template can print this, so it has no value.
+impl fmt::Debug for Outside {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("env")
+    }
+}
+
+fn add_variables(
+    project: &Path,
+    name: &str,
+    lookup: &dyn Fn(&str) -> Option<String>,
+    values: &mut Values,
+) -> Result<(), String> {
+    let unreadable = |error| format!("cannot read {name}: {error}");
+    let bytes = read_once(&project.join(name)).map_err(unreadable)?;
+    let text = files::text(&bytes).map_err(unreadable)?;
+    env_file::read(&text, lookup, values).map_err(|(line, reason)| format!("{name}:{line}: {reason}"))
+}
+
+/// Returns a file as it was when this process first read it. So an edit during a hunt changes no run.
+fn read_once(path: &Path) -> io::Result<Vec<u8>> {
+    static KNOWN: Mutex<BTreeMap<PathBuf, Vec<u8>>> = Mutex::new(BTreeMap::new());
+    let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
+    if !known.contains_key(path) {
+        known.insert(path.into(), std::fs::read(path)?);
+    }
+    Ok(known[path].clone())
+}

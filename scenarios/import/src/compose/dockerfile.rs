@@ -1,0 +1,216 @@
+//! The settings of an image that its Dockerfile states. No instruction runs.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use indexmap::IndexMap;
+use parse_dockerfile::{Command, Flag, HealthcheckArguments, Instruction, Source, Stage};
+
+use super::project::normalized;
+use super::variables::evaluated;
+
+/// An image, as far as it comes from the Dockerfile and the build context.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Image {
+    /// The image that it builds on.
+    pub(super) base: String,
+    pub(super) workdir: Option<PathBuf>,
+    pub(super) env: IndexMap<String, String>,
+    /// Each absolute path of the image with the real file or folder that is copied there, in order.
+    pub(super) copies: Vec<(PathBuf, PathBuf)>,
+    pub(super) entrypoint: Vec<String>,
+    pub(super) command: Vec<String>,
+    pub(super) health: Vec<String>,
+    pub(super) ports: Vec<u16>,
+}
+
+/// The inputs of a build.
+pub(super) struct Build<'a> {
+    pub(super) context: &'a Path,
+    pub(super) target: Option<&'a str>,
+    pub(super) args: BTreeMap<&'a str, String>,
+}
+
+type Named = Vec<(Option<String>, Image)>;
+
+impl Build<'_> {
+    /// Returns the image of the target, or an invalid line with the reason.
+    pub(super) fn image(&self, text: &str) -> Result<Image, (usize, String)> {
+        let file = parse_dockerfile::parse(text).map_err(|error| (error.line(), error.to_string()))?;
+        let mut globals = BTreeMap::new();
+        file.global_args().for_each(|own| self.declare(&own.arguments.value, &BTreeMap::new(), &mut globals));
+        let mut stages = Named::new();
+        for stage in file.stages() {
+            let name = stage.from.as_.as_ref().map(|(_, name)| name.value.to_lowercase());
+            stages.push((name, self.stage(&stage, &globals, &stages)));
+        }
+        let found = match self.target {
+            Some(target) => find(&stages, target),
+            None => stages.last().map(|(_, image)| image),
+        };
+        found.cloned().ok_or_else(|| (0, format!("it has no stage `{}`", self.target.unwrap_or_default())))
+    }
+
+    fn stage(&self, stage: &Stage<'_, '_>, globals: &BTreeMap<String, String>, earlier: &Named) -> Image {
+        let base = evaluated(&stage.from.image.value, &|name| globals.get(name).cloned());
+        let mut image = find(earlier, &base).cloned().unwrap_or(Image { base, ..Image::default() });
+        let mut args = BTreeMap::new();
+        let mut has_own_command = false;
+        for instruction in stage.instructions {
+            let known: BTreeMap<String, String> = args.clone().into_iter().chain(image.env.clone()).collect();
+            let filled = |text: &str| evaluated(text, &|name| known.get(name).cloned());
+            match instruction {
+                Instruction::Arg(own) => self.declare(&own.arguments.value, globals, &mut args),
+                Instruction::Env(own) => {
+                    let pairs = assignments(&own.arguments.value).into_iter();
+                    image.env.extend(pairs.map(|(name, value)| (name, filled(&value.unwrap_or_default()))));
+                }
+                Instruction::Workdir(own) => {
+                    image.workdir = Some(image.path(filled(&own.arguments.value).trim_matches('"')))
+                }
+                Instruction::Add(own) => {
+                    self.copy(&mut image, (&own.options, &own.src, &own.dest.value), &filled, earlier)
+                }
+                Instruction::Copy(own) => {
+                    self.copy(&mut image, (&own.options, &own.src, &own.dest.value), &filled, earlier)
+                }
+                Instruction::Cmd(own) => {
+                    image.command = words(&own.arguments);
+                    has_own_command = true;
+                }
+                Instruction::Entrypoint(own) => {
+                    image.entrypoint = words(&own.arguments);
+                    image.command.retain(|_| has_own_command);
+                }
+                Instruction::Healthcheck(own) => {
+                    image.health = match &own.arguments {
+                        HealthcheckArguments::Cmd { arguments, .. } => words(arguments),
+                        _ => Vec::new(),
+                    };
+                }
+                Instruction::Expose(own) => {
+                    image.ports.extend(own.arguments.iter().filter_map(|port| tcp_port(&filled(&port.value))))
+                }
+                _ => {}
+            }
+        }
+        image
+    }
+
+    /// Handles `ARG`.
+    fn declare(&self, text: &str, globals: &BTreeMap<String, String>, args: &mut BTreeMap<String, String>) {
+        for (name, default) in assignments(text) {
+            let default = default.map(|text| evaluated(&text, &|name| args.get(name).cloned()));
+            let value =
+                self.args.get(name.as_str()).cloned().or(default).or_else(|| globals.get(&name).cloned());
+            args.extend(value.map(|value| (name, value)));
+        }
+    }
+
+    /// Handles `COPY` and `ADD`. A file that only a `RUN` creates is missing.
+    fn copy(
+        &self,
+        image: &mut Image,
+        (flags, sources, target): (&[Flag<'_>], &[Source<'_>], &str),
+        filled: &dyn Fn(&str) -> String,
+        earlier: &Named,
+    ) {
+        let from = flags.iter().find(|flag| flag.name.value == "from").and_then(|flag| flag.value.as_ref());
+        let target = filled(target);
+        let at = image.path(&target);
+        for source in sources {
+            let Source::Path(source) = source else { continue };
+            let source = filled(&source.value);
+            let reals = match from {
+                None => matches(&normalized(&self.context.join(source.trim_start_matches('/')))),
+                Some(stage) => find(earlier, &filled(&stage.value))
+                    .map(|own| own.real(&Path::new("/").join(&source)))
+                    .unwrap_or_default(),
+            };
+            for real in reals {
+                let is_into = target.ends_with(['/', '.']) || image.is_folder(&at);
+                let name = real.file_name().filter(|_| is_into && !real.is_dir());
+                image.copies.push((name.map_or(at.clone(), |name| at.join(name)), real));
+            }
+        }
+    }
+}
+
+impl Image {
+    /// Returns the absolute form of a path in an instruction.
+    fn path(&self, text: &str) -> PathBuf {
+        normalized(&self.workdir.as_deref().unwrap_or(Path::new("/")).join(text))
+    }
+
+    fn is_folder(&self, path: &Path) -> bool {
+        self.workdir.as_ref().is_some_and(|own| own.starts_with(path))
+            || self.real(path).iter().any(|real| real.is_dir())
+            || path.ends_with("bin")
+            || ["/tmp", "/opt", "/etc"].iter().any(|own| Path::new(own) == path)
+    }
+
+    /// Returns the real files behind a path of the image.
+    fn real(&self, path: &Path) -> Vec<PathBuf> {
+        let behind =
+            |(at, real): &(PathBuf, PathBuf)| Some(normalized(&real.join(path.strip_prefix(at).ok()?)));
+        self.copies
+            .iter()
+            .rev()
+            .filter_map(behind)
+            .map(|real| matches(&real))
+            .find(|all| !all.is_empty())
+            .unwrap_or_default()
+    }
+}
+
+/// Returns a stage by its name or number.
+fn find<'n>(stages: &'n Named, name: &str) -> Option<&'n Image> {
+    let named =
+        stages.iter().rfind(|(own, _)| own.as_ref().is_some_and(|own| own.eq_ignore_ascii_case(name)));
+    named.or_else(|| stages.get(name.parse::<usize>().ok()?)).map(|(_, image)| image)
+}
+
+/// Returns the number in `8000` or `8000/tcp`.
+pub(super) fn tcp_port(text: &str) -> Option<u16> {
+    text.trim_end_matches("/tcp").parse().ok()
+}
+
+/// Splits `A=1 B="two words" C`, and the old form `A two words`.
+fn assignments(text: &str) -> Vec<(String, Option<String>)> {
+    let words = shlex::split(text).unwrap_or_default();
+    if let [name, value @ ..] = &words[..]
+        && !name.contains('=')
+        && !value.is_empty()
+    {
+        return vec![(name.clone(), Some(value.join(" ")))];
+    }
+    let pair = |word: &String| {
+        word.split_once('=').map_or((word.clone(), None), |(name, value)| (name.into(), Some(value.into())))
+    };
+    words.iter().map(pair).collect()
+}
+
+fn words(command: &Command<'_>) -> Vec<String> {
+    match command {
+        Command::Exec(words) => words.value.iter().map(|word| word.value.to_string()).collect(),
+        Command::Shell(text) => vec!["sh".into(), "-c".into(), text.value.replace("\\\n", "")],
+        _ => Vec::new(),
+    }
+}
+
+/// Returns the files that a path names. Its last part may have one `*`.
+fn matches(pattern: &Path) -> Vec<PathBuf> {
+    let name = pattern.file_name().unwrap_or_default().to_string_lossy();
+    let Some((start, end)) = name.split_once('*') else {
+        return Vec::from_iter(pattern.exists().then(|| pattern.into()));
+    };
+    let entries =
+        pattern.parent().and_then(|folder| fs::read_dir(folder).ok()).into_iter().flatten().flatten();
+    let fits = |name: &str| name.strip_prefix(start).is_some_and(|rest| rest.ends_with(end));
+    let mut paths = Vec::from_iter(
+        entries.filter(|entry| fits(&entry.file_name().to_string_lossy())).map(|entry| entry.path()),
+    );
+    paths.sort();
+    paths
+}

@@ -1,0 +1,284 @@
+//! The group of nodes for one service.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use indexmap::IndexMap;
+use servers::__private::{RECIPES, Recipe};
+
+use super::command::{Line, Ready};
+use super::dockerfile::{Build, Image};
+use super::files::Layer;
+use super::mounts::Mounts;
+use super::project::text_of;
+use super::service::Service;
+use super::variables::escaped;
+use super::{Context, Remarks, stand_in};
+use crate::error::ImportError;
+
+/// A cluster has at most 64 nodes, and one runs the load.
+const REPLICAS_MAX: u32 = 63;
+/// These lead to the image's programs. Squall sets them for the local ones.
+const OWN_VARIABLES: [&str; 2] = ["PATH", "VIRTUAL_ENV"];
+
+pub(super) struct Group<'a> {
+    pub(super) service: &'a Service<'a>,
+    /// The module `names` sets these three.
+    pub(super) name: String,
+    pub(super) hosts: Vec<String>,
+    pub(super) after: Vec<String>,
+    /// The image that it runs or builds on, with `${NAME}` for each variable that is set.
+    pub(super) image: String,
+    pub(super) recipe: Option<&'static Recipe>,
+    pub(super) start: Start,
+    /// Whether another service waits for its command to end.
+    pub(super) is_job: bool,
+    pub(super) count: u32,
+    pub(super) ready: Option<Ready>,
+    pub(super) restarts: bool,
+    /// The values are templates.
+    pub(super) env: IndexMap<String, String>,
+    pub(super) env_files: Vec<PathBuf>,
+    pub(super) mounts: Mounts,
+}
+
+pub(super) enum Start {
+    /// The command of the recipe, with further arguments.
+    Options(Line),
+    Command(Line),
+    /// Only the image knows the program. These are the service's arguments for it.
+    Unknown(Line),
+}
+
+impl<'a> Group<'a> {
+    pub(super) fn of(
+        service: &'a Service<'a>,
+        context: &Context<'a>,
+        remarks: &mut Remarks,
+    ) -> Result<Group<'a>, ImportError> {
+        let variables = context.variables;
+        let (image, shown) = image_of(service, context, remarks)?;
+        let line = Line::of(service, &image, variables)?;
+        let (recipe, start) = start_of(&image, line);
+        let is_job = recipe.is_none() && is_awaited_job(service, context);
+        let mut group = Group {
+            service,
+            name: String::new(),
+            hosts: Vec::new(),
+            after: Vec::new(),
+            image: shown,
+            recipe,
+            start,
+            is_job,
+            count: count_of(service, context)?,
+            ready: None,
+            restarts: !is_job && restarts(service, context),
+            env: IndexMap::new(),
+            env_files: Vec::new(),
+            mounts: Mounts::default(),
+        };
+        group.add_variables(&image, context, remarks)?;
+        group.mounts = Mounts::of(&group, &image, context, remarks)?;
+        if let Start::Command(line) = &mut group.start {
+            group.mounts.locate_program(line);
+        }
+        if recipe.is_none() && !is_job {
+            group.ready = Ready::of(service, &image, group.line(), variables)?;
+        }
+        stand_in::describe(&group, &image, context, remarks);
+        Ok(group)
+    }
+
+    pub(super) fn line(&self) -> &Line {
+        let (Start::Options(line) | Start::Command(line) | Start::Unknown(line)) = &self.start;
+        line
+    }
+
+    /// The service's `environment` overrides its files of variables, which override the image.
+    fn add_variables(
+        &mut self,
+        image: &Image,
+        context: &Context<'a>,
+        remarks: &mut Remarks,
+    ) -> Result<(), ImportError> {
+        let (name, variables) = (self.service.name, context.variables);
+        let of_files = self.add_env_files(context, remarks)?;
+        let of_image = image
+            .env
+            .iter()
+            .filter(|(own, _)| !of_files.contains(*own) && !OWN_VARIABLES.contains(&own.as_str()));
+        self.env.extend(of_image.map(|(own, value)| (own.clone(), escaped(value))));
+        let (mut unset, mut ignored) = (Vec::new(), Vec::new());
+        for (own, (text, node)) in self.service.pairs("environment") {
+            if node.children().next().is_some() {
+                return Err(node.error(format!("{own}: expected a text or a number")));
+            }
+            node.apply();
+            let is_ignored = match (self.recipe, &self.start) {
+                (Some(recipe), Start::Options(_)) => !recipe.variables.iter().any(|known| known == own),
+                _ => OWN_VARIABLES.contains(&own),
+            };
+            match text {
+                _ if is_ignored => ignored.push(own),
+                Some(text) => _ = self.env.insert(own.into(), variables.template(text, node)?),
+                None if variables.is_set(own) => _ = self.env.insert(own.into(), variables.reference(own)),
+                None => {
+                    self.env.shift_remove(own);
+                    unset.push(own);
+                }
+            }
+        }
+        if !unset.is_empty() {
+            remarks.notes.push(format!(
+                "{name}: `environment` passes on {}. None of them is set now, so the group lacks them.",
+                unset.join(", ")
+            ));
+        }
+        if !ignored.is_empty() {
+            let reason = if self.recipe.is_some() {
+                "its recipe does not read them"
+            } else {
+                "Squall finds the local programs"
+            };
+            remarks.notes.push(format!(
+                "{name}: these variables of `environment` are left out, because {reason}: {}.",
+                ignored.join(", ")
+            ));
+        }
+        Ok(())
+    }
+
+    /// Returns the names of the files' variables.
+    fn add_env_files(
+        &mut self,
+        context: &Context<'a>,
+        remarks: &mut Remarks,
+    ) -> Result<BTreeSet<String>, ImportError> {
+        let mut names = BTreeSet::new();
+        for item in self.service.items("env_file") {
+            let (value, required) = (item.short_or("path").node, item.get("required").node);
+            let path =
+                context.variables.constant(value).and_then(|text| context.project.within(item.folder, text));
+            let Some(path) = path.filter(|_| !item.get("format").node.exists()) else { continue };
+            item.node.apply();
+            let (real, shown) =
+                (context.project.root.join(&path), text_of(&context.project.name.join(&path)));
+            if real.is_file() {
+                names.extend(context.variables.in_file(&real, &shown)?.into_keys());
+            } else if context.variables.peek(required) == "false" {
+                remarks.notes.push(format!(
+                    "{}: the optional `env_file` {shown} does not exist, and is left out.",
+                    self.service.name
+                ));
+                continue;
+            } else {
+                let example = ["example", "sample", "template", "dist"]
+                    .into_iter()
+                    .find(|ending| real.with_added_extension(ending).is_file());
+                let hint = example
+                    .map(|ending| format!(", perhaps as a copy of {shown}.{ending}"))
+                    .unwrap_or_default();
+                remarks.todo(format!("Create {shown}{hint}."));
+            }
+            self.env_files.push(path);
+        }
+        Ok(names)
+    }
+}
+
+/// Returns the name of an image without its registry, owner, tag and digest.
+pub(super) fn short_name(image: &str) -> &str {
+    let named = image.split('@').next().unwrap_or(image);
+    named.rsplit('/').next().and_then(|last| last.split(':').next()).unwrap_or(named)
+}
+
+/// Returns the recipe of a known image, unless the service only uses that image's client.
+fn start_of(image: &Image, line: Line) -> (Option<&'static Recipe>, Start) {
+    let known = RECIPES.iter().find(|recipe| recipe.images.iter().any(|own| own == short_name(&image.base)));
+    match known.map(|recipe| (recipe, line.options_for(recipe))) {
+        Some((recipe, Some(options))) => (Some(recipe), Start::Options(options)),
+        Some((recipe, None)) if line.starts(recipe) => (Some(recipe), Start::Command(line)),
+        _ if line.words.first().is_none_or(|first| first.starts_with('-')) => (None, Start::Unknown(line)),
+        _ => (None, Start::Command(line)),
+    }
+}
+
+/// Returns a service's image, and the name of its base to print. Another service may build it.
+fn image_of(
+    service: &Service<'_>,
+    context: &Context<'_>,
+    remarks: &mut Remarks,
+) -> Result<(Image, String), ImportError> {
+    let (variables, named) = (context.variables, service.last("image").node);
+    named.apply();
+    let builds_it = |other: &&Service<'_>| {
+        other.context_value().is_some() && variables.peek(other.last("image").node) == variables.peek(named)
+    };
+    let with_name = |image: Image| (image.clone(), image.base);
+    if service.context_value().is_some() {
+        return Ok(with_name(built(service, context, remarks)));
+    }
+    if !named.is_scalar() {
+        return Err(service.error("a service needs an `image` or a `build`"));
+    }
+    match context.services.iter().find(builds_it) {
+        Some(builder) => Ok(with_name(built(builder, context, &mut Remarks::default()))),
+        None => Ok((Image { base: variables.peek(named), ..Image::default() }, variables.shown(named))),
+    }
+}
+
+/// Reads the Dockerfile. Without a readable one, the service still gets a group.
+fn built(service: &Service<'_>, context: &Context<'_>, remarks: &mut Remarks) -> Image {
+    let Context { variables, project, .. } = context;
+    let Some(folder) =
+        service.build_context(variables).filter(|folder| project.within(folder, ".").is_some())
+    else {
+        remarks.notes.push(format!(
+            "{}: the context of its `build` is no folder of the project, so its Dockerfile is not read.",
+            service.name
+        ));
+        return Image::default();
+    };
+    service.each("build").iter().for_each(|build| build.short_or("context").node.apply());
+    let constant = |path| {
+        let node = service.last(path).node;
+        variables.constant(node).inspect(|_| node.apply())
+    };
+    let mut build = Build { context: &folder, target: None, args: [].into() };
+    let target = constant("build.target");
+    build.target = target.as_deref().filter(|name| !name.is_empty());
+    for (name, (text, node)) in service.pairs("build.args") {
+        let value = text.and_then(|text| variables.constant_part(text));
+        build.args.extend(value.inspect(|_| node.apply()).map(|value| (name, value)));
+    }
+    let real = folder.join(constant("build.dockerfile").as_deref().unwrap_or("Dockerfile"));
+    let name = text_of(&project.name.join(project.within(Path::new(""), &real).unwrap_or(real.clone())));
+    let text = constant("build.dockerfile_inline").map_or_else(|| files::read(&real), Ok);
+    let image = text.map_err(|error| (0, error.to_string())).and_then(|text| build.image(&text));
+    image.unwrap_or_else(|(line, reason)| {
+        let place = ImportError::at(&name, line, reason).placed();
+        remarks.notes.push(format!("{}: its Dockerfile is not applied: {place}.", service.name));
+        Image::default()
+    })
+}
+
+fn is_awaited_job(service: &Service<'_>, context: &Context<'_>) -> bool {
+    let mut all = context.services.iter().flat_map(|other| other.each("depends_on")).flat_map(Layer::fields);
+    all.any(|own| {
+        own.node.key() == service.name && own.node.get("condition").text() == "service_completed_successfully"
+    })
+}
+
+fn count_of(service: &Service<'_>, context: &Context<'_>) -> Result<u32, ImportError> {
+    let node = service.replicas();
+    let Some(text) = context.variables.constant(node) else { return Ok(1) };
+    node.apply();
+    let count = text.parse().ok().filter(|count| (1..=REPLICAS_MAX).contains(count));
+    count.ok_or_else(|| node.invalid(format!("a number from 0 to {REPLICAS_MAX}")))
+}
+
+fn restarts(service: &Service<'_>, context: &Context<'_>) -> bool {
+    let policies = ["restart", "deploy.restart_policy.condition"].map(|path| service.last(path).node);
+    policies.iter().for_each(|node| node.apply());
+    policies.iter().any(|node| !["", "no", "none", "false"].contains(&context.variables.peek(*node).as_str()))
+}

@@ -1,0 +1,331 @@
+//! The files of a service's container: what its image copies, its volumes, its secrets and its configs.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use super::command::Line;
+use super::dockerfile::Image;
+use super::files::Layer;
+use super::group::Group;
+use super::project::{normalized, text_of};
+use super::variables::string;
+use super::{Context, Remarks};
+use crate::error::ImportError;
+
+/// A mount there would hide programs of this machine.
+const SYSTEM_FOLDERS: [&str; 16] = [
+    "/",
+    "/bin",
+    "/etc",
+    "/home",
+    "/lib",
+    "/opt",
+    "/root",
+    "/run",
+    "/sbin",
+    "/tmp",
+    "/usr",
+    "/usr/bin",
+    "/usr/local",
+    "/usr/local/bin",
+    "/usr/sbin",
+    "/var",
+];
+/// The images of databases run its scripts in their first start, and so do the recipes.
+const INIT_FOLDER: &str = "/docker-entrypoint-initdb.d";
+
+#[derive(Default)]
+pub(super) struct Mounts {
+    /// By the absolute path on the node.
+    pub(super) table: BTreeMap<PathBuf, Mount>,
+    /// An absolute path on the node, or a path within the project.
+    pub(super) workdir: Option<PathBuf>,
+    /// The named volumes, and the folders of the project that only Compose would create.
+    volumes: Vec<String>,
+}
+
+#[derive(Clone, PartialEq, Eq)]
+pub(super) enum Mount {
+    /// A path within the project.
+    Project(PathBuf),
+    Disk,
+    /// A template.
+    Text(String),
+}
+
+enum Volume {
+    Bind(PathBuf),
+    /// An anonymous volume has no name.
+    Named(Option<String>),
+}
+
+impl Mounts {
+    pub(super) fn of(
+        group: &Group<'_>,
+        image: &Image,
+        context: &Context<'_>,
+        remarks: &mut Remarks,
+    ) -> Result<Mounts, ImportError> {
+        let (service, project) = (group.service, context.project);
+        let mut mounts = Mounts::default();
+        let copies = image.copies.iter().filter_map(|(at, real)| Some((at, project.within(real, ".")?)));
+        copies.for_each(|(at, source)| mounts.copy(at, source, &project.root));
+        let stated = service.last("working_dir").node;
+        let stated =
+            context.variables.constant(stated).filter(|_| group.recipe.is_none()).inspect(|_| stated.apply());
+        let workdir = stated
+            .map(|text| normalized(&Path::new("/").join(text)))
+            .or(image.workdir.clone())
+            .unwrap_or("/".into());
+        mounts.join_copies(&workdir);
+        mounts.add_volumes(group, context, remarks);
+        if group.recipe.is_some() {
+            mounts.table.retain(|at, _| is_for_recipe(at, group));
+        } else {
+            mounts.settle(&workdir, &project.root);
+        }
+        for (kind, folder) in [("secrets", "/run/secrets"), ("configs", "/")] {
+            for item in service.items(kind) {
+                mounts.add_file(item, kind, Path::new(folder), context, remarks)?;
+            }
+        }
+        Ok(mounts)
+    }
+
+    /// Returns the path within the project that a path of the container leads to.
+    pub(super) fn in_project(&self, path: &Path) -> Option<PathBuf> {
+        let path = normalized(&self.workdir.as_deref().unwrap_or(Path::new("")).join(path));
+        if path.is_relative() {
+            return Some(path);
+        }
+        match self.holder(&path)? {
+            (at, Mount::Project(source)) => Some(normalized(&source.join(path.strip_prefix(at).ok()?))),
+            _ => None,
+        }
+    }
+
+    /// Gives the program its path, if the image has it in a folder of `PATH`.
+    pub(super) fn locate_program(&self, line: &mut Line) {
+        let Some((name, arguments)) = line.words.first().zip(line.arguments()) else { return };
+        let mut paths =
+            ["/usr/local/bin", "/usr/bin", "/bin"].into_iter().map(|folder| Path::new(folder).join(name));
+        if let Some(path) = paths.find(|path| self.table.contains_key(path)) {
+            *line = Line::literal(&[text_of(&path)]).then(arguments);
+        }
+    }
+
+    /// Returns the innermost mount at or above a path.
+    fn holder<'p>(&self, path: &'p Path) -> Option<(&'p Path, &Mount)> {
+        path.ancestors().find_map(|at| Some((at, self.table.get(at)?)))
+    }
+
+    /// Two folders that are copied to one place merge.
+    fn copy(&mut self, at: &Path, source: PathBuf, root: &Path) {
+        let is_taken = self.table.get(at).is_some_and(|earlier| *earlier != Mount::Project(source.clone()));
+        if is_taken && root.join(&source).is_dir() {
+            self.table.extend(
+                entries(root, &source).map(|name| (at.join(&name), Mount::Project(source.join(name)))),
+            );
+        } else {
+            self.table.insert(at.into(), Mount::Project(source));
+        }
+    }
+
+    /// A Dockerfile often copies a folder piece by piece. The whole folder also has the installed packages.
+    fn join_copies(&mut self, workdir: &Path) {
+        let whole = self.table.iter().find_map(|(at, mount)| {
+            let (Mount::Project(source), Ok(rest)) = (mount, at.strip_prefix(workdir)) else { return None };
+            source
+                .ancestors()
+                .nth(rest.components().count())
+                .filter(|_| source.ends_with(rest))
+                .map(Path::to_owned)
+        });
+        if let Some(whole) = whole {
+            self.table.entry(workdir.into()).or_insert(Mount::Project(whole));
+        }
+    }
+
+    fn add_volumes(&mut self, group: &Group<'_>, context: &Context<'_>, remarks: &mut Remarks) {
+        let root = &context.project.root;
+        // Of two volumes with one target, the later one counts. An outer one comes first.
+        let mut volumes = BTreeMap::new();
+        for item in group.service.items("volumes") {
+            let Some((at, volume)) = volume(item, context) else { continue };
+            volumes.insert(at, (volume, item.node)).into_iter().for_each(|(_, earlier)| earlier.apply());
+        }
+        for item in group.service.items("tmpfs") {
+            let at = context
+                .variables
+                .constant(item.node)
+                .and_then(|text| text.split(':').next().map(PathBuf::from));
+            self.table.extend(at.filter(|at| at.has_root() && !is_system(at)).map(|at| (at, Mount::Disk)));
+        }
+        for (at, (volume, node)) in volumes {
+            match volume {
+                Volume::Bind(source) if root.join(&source).exists() => {
+                    if group.recipe.is_some() && !is_for_recipe(&at, group) {
+                        let (name, source) = (group.service.name, text_of(&source));
+                        remarks.notes.push(format!("{name}: its recipe starts with empty data and its own settings, so it does not read the volume {source}."));
+                    }
+                    self.table.retain(|inner, _| !inner.starts_with(&at));
+                    self.table.insert(at, Mount::Project(source));
+                }
+                _ if is_system(&at) => continue,
+                Volume::Bind(source) => self.add_disk(at, Some(text_of(&source)), root),
+                Volume::Named(name) => self.add_disk(at, name, root),
+            }
+            node.apply();
+        }
+    }
+
+    /// A new volume begins with what the image has there.
+    fn add_disk(&mut self, at: PathBuf, name: Option<String>, root: &Path) {
+        let is_installed = at.ends_with("node_modules") || at.ends_with(".venv");
+        if !is_installed {
+            self.volumes.extend(name);
+        }
+        if !is_installed && !self.in_project(&at).is_some_and(|source| root.join(source).exists()) {
+            self.table.insert(at, Mount::Disk);
+        }
+    }
+
+    /// Sets the working folder, and removes the mounts that are needless or would hide the machine's own files.
+    fn settle(&mut self, workdir: &Path, root: &Path) {
+        self.workdir = match self.in_project(workdir) {
+            Some(source)
+                if is_system(workdir) || self.holder(workdir).is_some_and(|(at, _)| is_system(at)) =>
+            {
+                Some(source)
+            }
+            None if is_system(workdir) => None,
+            Some(source) if root.join(&source).exists() => Some(workdir.into()),
+            _ => {
+                self.table.insert(workdir.into(), Mount::Disk);
+                Some(workdir.into())
+            }
+        };
+        self.workdir.take_if(|own| own.as_os_str().is_empty());
+        for (at, mount) in std::mem::take(&mut self.table) {
+            match mount {
+                Mount::Project(source) if is_system(&at) => {
+                    let is_used = at == workdir || at.ends_with("bin");
+                    let files = entries(root, &source)
+                        .filter(|name| is_used && root.join(&source).join(name).is_file());
+                    let scripts = files.filter(|name| {
+                        at.ends_with("bin") || name.extension().is_some_and(|ending| ending == "sh")
+                    });
+                    self.table
+                        .extend(scripts.map(|name| (at.join(&name), Mount::Project(source.join(name)))));
+                }
+                Mount::Project(source) if self.in_project(&at).as_ref() == Some(&source) => {}
+                mount => _ = self.table.insert(at, mount),
+            }
+        }
+    }
+
+    /// Adds a secret or a config. `folder` is the default place of that kind.
+    fn add_file(
+        &mut self,
+        item: Layer<'_>,
+        kind: &'static str,
+        folder: &Path,
+        context: &Context<'_>,
+        remarks: &mut Remarks,
+    ) -> Result<(), ImportError> {
+        let Context { variables, project, files, .. } = context;
+        let (source, target) = (item.short_or("source").node, item.get("target").node);
+        let name = variables.shown(source);
+        let Some(definition) = files.definition(kind, &name) else {
+            return Err(item.node.error(format!("`{name}` is not among the top-level `{kind}`")));
+        };
+        let [file, variable, content] =
+            ["file", "environment", "content"].map(|key| definition.get(key).node);
+        let path = variables.constant(file).and_then(|text| project.within(definition.folder, text));
+        let mount = match path {
+            Some(path) => {
+                if !project.root.join(&path).exists() {
+                    remarks.todo(format!("Create {}.", text_of(&project.name.join(&path))));
+                }
+                file.apply();
+                if kind == "secrets" {
+                    Mount::Text(format!("{{{{ file({}) }}}}", string(&text_of(&path))))
+                } else {
+                    Mount::Project(path)
+                }
+            }
+            None if variable.is_scalar() => Mount::Text(variables.reference(variable.applied())),
+            None if content.is_scalar() => Mount::Text(variables.template(content.text(), content)?),
+            None => {
+                remarks.todo(format!("Fill in `{name}` of the `{kind}`, which is not in the project."));
+                Mount::Text(format!(
+                    "{{{{ todo({}) }}}}",
+                    string(&format!("the text of {name}, as in env.NAME or file(\"PATH\")"))
+                ))
+            }
+        };
+        let at = folder.join(variables.constant(target).inspect(|_| target.apply()).unwrap_or(name));
+        source.apply();
+        self.table.insert(normalized(&at), mount);
+        Ok(())
+    }
+}
+
+pub(super) fn note_shared_volumes(groups: &[Group<'_>], remarks: &mut Remarks) {
+    let mut users: BTreeMap<&str, Vec<&Group<'_>>> = BTreeMap::new();
+    for group in groups {
+        group.mounts.volumes.iter().for_each(|volume| users.entry(volume).or_default().push(group));
+    }
+    for (volume, mut groups) in users {
+        groups.dedup_by_key(|group| group.service.name);
+        if groups.iter().map(|group| group.count).sum::<u32>() > 1 {
+            let names = Vec::from_iter(groups.iter().map(|group| group.service.name)).join(", ");
+            remarks.notes.push(format!("The volume {volume} is not shared: each node of {names} has its own. A `Node` among the `mounts` can read another node's folder."));
+        }
+    }
+}
+
+/// Returns the target and the source of a volume, unless that is outside the project or has a variable.
+fn volume(item: Layer<'_>, context: &Context<'_>) -> Option<(PathBuf, Volume)> {
+    let text = |key| context.variables.shown(item.get(key).node);
+    let (source, target, kind) = if item.node.is_scalar() {
+        let whole = context.variables.shown(item.node);
+        let (source, rest) =
+            whole.split_once(':').filter(|(_, rest)| rest.starts_with('/')).unwrap_or(("", &whole));
+        (source.to_owned(), rest.split(':').next()?.to_owned(), String::new())
+    } else {
+        (text("source"), text("target"), text("type"))
+    };
+    if source.contains("${")
+        || target.contains("${")
+        || !target.starts_with('/')
+        || !["", "bind", "volume"].contains(&kind.as_str())
+    {
+        return None;
+    }
+    let volume = if kind == "bind" || kind.is_empty() && source.starts_with(['.', '/', '~']) {
+        Volume::Bind(context.project.within(item.folder, source)?)
+    } else {
+        Volume::Named(Some(source).filter(|name| !name.is_empty()))
+    };
+    Some((normalized(Path::new(&target)), volume))
+}
+
+/// A recipe has its own data folder. It reads only the scripts of its first start, and the files that its service names.
+fn is_for_recipe(at: &Path, group: &Group<'_>) -> bool {
+    let mut texts = group
+        .line()
+        .words
+        .iter()
+        .chain(group.env.iter().filter(|(name, _)| name.ends_with("_FILE")).map(|(_, path)| path));
+    at.starts_with(INIT_FOLDER) || !is_system(at) && texts.any(|text| text.contains(&text_of(at)))
+}
+
+fn is_system(at: &Path) -> bool {
+    SYSTEM_FOLDERS.iter().any(|own| Path::new(own) == at)
+}
+
+fn entries(root: &Path, folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+    fs::read_dir(root.join(folder)).into_iter().flatten().flatten().map(|entry| entry.file_name().into())
+}

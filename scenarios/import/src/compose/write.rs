@@ -1,0 +1,126 @@
+//! Writes the groups as a scenario in YAML.
+
+use std::path::Path;
+
+use super::Remarks;
+use super::command::Ready;
+use super::group::{Group, Start};
+use super::mounts::Mount;
+use super::project::{Project, text_of};
+use super::variables::{escaped, string};
+use crate::scenario::yaml::{Item, Yaml, item, write_comment};
+
+const LOAD: &str = "a command that uses the application while faults happen, such as load.py";
+const CHECK: &str = "a command that checks the result, such as test_orders.py";
+
+/// Adds the steps that every scenario requires to the `remarks`. `origin` is the name of the Compose file.
+pub(super) fn scenario(
+    origin: &str,
+    groups: &[Group<'_>],
+    project: &Project,
+    remarks: &mut Remarks,
+) -> String {
+    remarks.todo(format!("Fill in `load`: {LOAD}."));
+    remarks.todo(format!("Fill in `check`: {CHECK}."));
+    let mut model = vec![item(
+        "groups",
+        Yaml::List(groups.iter().map(|own| item("", group(own, project), "")).collect()),
+        "",
+    )];
+    if !project.name.as_os_str().is_empty() {
+        model.push(item("project", Yaml::text(&text_of(&project.name)), ""));
+    }
+    model.extend(project.dotenv.iter().map(|path| item("dotenv", Yaml::text(&text_of(path)), "")));
+    model.push(item(
+        "start",
+        Yaml::word("5s"),
+        "All groups must be ready by then. The load and the faults begin.",
+    ));
+    model.push(item("load", todo(LOAD, ""), "TODO"));
+    model.push(item("check", todo(CHECK, ""), "TODO"));
+    let document = Yaml::map([
+        ("model", Yaml::variant("Servers", Yaml::Map(model))),
+        ("run", Yaml::map([("duration", Yaml::word("15s")), ("recovery", Yaml::word("40s"))])),
+        ("checks", Yaml::list([Yaml::word("Commands")])),
+    ]);
+    let mut text = String::new();
+    write_comment(
+        &format!("The services of {origin}, as real servers on a simulated network and disk."),
+        0,
+        &mut text,
+    );
+    for (heading, sentences) in remarks.sections() {
+        text += &format!("#\n# {heading}:\n");
+        sentences.iter().for_each(|sentence| write_comment(&format!("- {sentence}"), 0, &mut text));
+    }
+    document.write(0, &mut text);
+    text
+}
+
+fn group(group: &Group<'_>, project: &Project) -> Yaml {
+    let texts = |all: &[String]| Yaml::list(all.iter().map(|text| Yaml::text(text)));
+    let path = |path: &Path| Yaml::text(&escaped(&text_of(path)));
+    let mut fields: Vec<Item> = Vec::new();
+    let mut add = |key: &str, value: Yaml, comment: &str| {
+        if !matches!(&value, Yaml::List(items) | Yaml::Map(items) if items.is_empty()) {
+            fields.push(item(key, value, comment));
+        }
+    };
+    add("name", Yaml::text(&group.name), "");
+    add("hosts", texts(&group.hosts), "");
+    if group.count > 1 {
+        add("count", Yaml::word(group.count), "");
+    }
+    if let Some(recipe) = group.recipe {
+        add("recipe", Yaml::text(&recipe.name), "");
+    }
+    add("after", texts(&group.after), "");
+    let key = if group.is_job { "migrate" } else { "command" };
+    match &group.start {
+        Start::Options(line) if line.template.is_empty() => {}
+        Start::Options(line) => add("options", Yaml::text(&line.template), ""),
+        Start::Command(line) => add(key, Yaml::text(&line.template), ""),
+        Start::Unknown(line) => {
+            add(key, todo(&format!("the command that starts {}", group.service.name), &line.template), "TODO")
+        }
+    }
+    match &group.ready {
+        Some(Ready::Command(line)) => add("ready", Yaml::variant("Command", Yaml::text(&line.template)), ""),
+        Some(Ready::Port(port)) => add("ready", Yaml::variant("Port", Yaml::word(port)), ""),
+        None => {}
+    }
+    if group.restarts {
+        add("restarts", Yaml::word(true), "");
+    }
+    add("env_files", Yaml::list(group.env_files.iter().map(|own| Yaml::text(&text_of(own)))), "");
+    add("env", Yaml::map(group.env.iter().map(|(name, value)| (name.as_str(), Yaml::text(value)))), "");
+    if let Some(workdir) = &group.mounts.workdir {
+        add("workdir", path(workdir), "");
+    }
+    let source = |mount: &Mount| match mount {
+        // A node with a recipe has no copy of the project.
+        Mount::Project(source) if group.recipe.is_some() => {
+            Yaml::variant("Real", path(&project.name.join(source)))
+        }
+        Mount::Project(source) => Yaml::variant("Project", path(source)),
+        Mount::Disk => Yaml::word("Disk"),
+        Mount::Text(template) => Yaml::variant("Text", Yaml::text(template)),
+    };
+    add(
+        "mounts",
+        Yaml::Map(
+            group
+                .mounts
+                .table
+                .iter()
+                .map(|(at, mount)| item(&escaped(&text_of(at)), source(mount), ""))
+                .collect(),
+        ),
+        "",
+    );
+    Yaml::Map(fields)
+}
+
+fn todo(what: &str, arguments: &str) -> Yaml {
+    Yaml::text(format!("{{{{ todo({}) }}}} {arguments}", string(what)).trim_end())
+}
