@@ -18,18 +18,20 @@ use crate::testbed::{Testbed, beside_busy_loop, cpu};
 const SERVERS: [&str; 6] = ["etcd", "redis-sentinel", "nats-jetstream", "postgres", "mysql", "zookeeper"];
 
 /// Scenarios, with their options, that no seed may fail.
-const SOUND: [&str; 6] = [
+const SOUND: [&str; 7] = [
     "etcd",
     "etcd --set cluster.nodes=1",
     r#"redis-everysec --set 'model.Servers.groups[0].files={"redis.conf":"appendfsync always"}' --set expect=Holds"#,
+    "redis-cluster --set faults=[] --set expect=Holds",
     "postgres",
     "sqlite",
     "leveldb",
 ];
 
-const UNSOUND: [&str; 5] = [
+const UNSOUND: [&str; 6] = [
     "etcd-serializable-reads",
     "redis-sentinel",
+    "redis-cluster",
     "redis-everysec",
     "postgres-async-commit",
     "nats-jetstream",
