@@ -93,7 +93,7 @@ fn assert_says(output: &Output, status: i32, text: &str) {
 fn the_library_s_servers_can_be_read_but_not_started_without_consent() {
     let names: Vec<_> =
         library::listed().into_iter().filter(|name| !library::names().contains(name)).collect();
-    assert_eq!(names.len(), 22);
+    assert_eq!(names.len(), 25);
     let listing = out(&squall(&["list", "scenarios"]));
     let can_run = has_virtual_time();
     for name in names {

@@ -55,7 +55,7 @@ pub struct Options {
     /// A binary of etcd 3.4.16, for the part `published`
     #[arg(long, value_name = "FILE")]
     old_etcd: Option<PathBuf>,
-    /// Run the release check's sample, which needs only etcd and Redis
+    /// Run the release check's sample, which needs only etcd, Redis and Python
     #[arg(long)]
     quick: bool,
 }

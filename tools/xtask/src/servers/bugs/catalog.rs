@@ -5,7 +5,7 @@ use std::fs;
 use anyhow::{Context, Result};
 
 use crate::project;
-use Package::{Conda, Debian};
+use Package::{Conda, Debian, Npm, Pip};
 
 pub struct Bug {
     /// The scenario in `server/` that shows the bug. Its opening comment has the source and the fix.
@@ -30,10 +30,18 @@ pub struct Bug {
 pub enum Package {
     Conda(&'static str, &'static str),
     Debian(&'static str, &'static str),
+    /// A library in a project of its own. The last field has the project's other requirements.
+    Pip(&'static str, &'static str, &'static [&'static str]),
+    Npm(&'static str, &'static str, &'static [&'static str]),
 }
 
 const POWER_LOSS: &str = "Crash(LoseUnsynced)";
+const KILL: &str = "Crash(KeepAll)";
 const ETCD: Package = Debian("etcd-server", "3.4.23");
+const REDIS: Package = Debian("redis-server", "7.0");
+const VENV: Package = Debian("python3-venv", "3.11");
+const CELERY: &[&str] = &["celery==5.4.0", "redis==5.0.8"];
+const IOREDIS: &[&str] = &["ioredis@5.11.1"];
 
 const PLAIN: Bug = Bug {
     scenario: "",
@@ -48,7 +56,7 @@ const PLAIN: Bug = Bug {
     budget_seconds: 600,
 };
 
-pub static BUGS: [Bug; 9] = [
+pub static BUGS: [Bug; 12] = [
     Bug {
         scenario: "bug-etcd-stale-read",
         title: "stale read after a pause",
@@ -137,6 +145,41 @@ pub static BUGS: [Bug; 9] = [
         permits: &[POWER_LOSS],
         anomalies: &["lost element"],
         evidence: &["the power loss took"],
+        ..PLAIN
+    },
+    Bug {
+        scenario: "bug-celery-stuck-worker",
+        title: "a worker stops consuming after restarts of Redis",
+        affected: "Kombu 5.3.7",
+        fix: Ok("5.4.2"),
+        packages: &[REDIS, VENV, Pip("kombu", "5.3.7", CELERY), Pip("kombu", "5.4.2", CELERY)],
+        permits: &[KILL],
+        anomalies: &["Command: check"],
+        evidence: &["Cannot connect to redis", "tasks wait in the queue"],
+        budget_seconds: 300,
+        ..PLAIN
+    },
+    Bug {
+        scenario: "bug-bullmq-stuck-worker",
+        title: "a worker never resumes after an outage of Redis",
+        affected: "BullMQ 6.1.0",
+        fix: Ok("6.9.0"),
+        packages: &[REDIS, Npm("bullmq", "6.1.0", IOREDIS), Npm("bullmq", "6.9.0", IOREDIS)],
+        permits: &[KILL],
+        anomalies: &["Command: check"],
+        evidence: &["main: ready, blocking: reconnecting", "the new job is waiting"],
+        budget_seconds: 300,
+        ..PLAIN
+    },
+    Bug {
+        scenario: "bug-redis-py-wrong-reply",
+        title: "the reply to a cancelled call goes to the next one",
+        affected: "redis-py 4.5.1",
+        fix: Ok("5.0.8"),
+        packages: &[REDIS, VENV, Pip("redis", "4.5.1", &[]), Pip("redis", "5.0.8", &[])],
+        anomalies: &["Command: load"],
+        evidence: &["cancelled the read", "got the profile of"],
+        budget_seconds: 300,
         ..PLAIN
     },
 ];

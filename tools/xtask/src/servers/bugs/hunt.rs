@@ -108,8 +108,7 @@ impl<'a> Bench<'a> {
         ]);
         command.args(options.by.iter().map(|by| format!("--by={by}")));
         command.stdout(File::create(&stdout)?).stderr(File::create(&stderr)?);
-        let capsule =
-            |anomaly: &&str| out.join(format!("{}.capsule", anomaly.to_lowercase().replace(' ', "-")));
+        let capsule = |anomaly: &&str| out.join(capsule_name(anomaly));
         let has_find = || self.bug.anomalies.iter().map(capsule).any(|path| path.exists());
         let seconds = meter::run_until(&mut command, |seconds| seconds >= budget || has_find())?;
         let stdout = fs::read(stdout)?;
@@ -169,6 +168,11 @@ fn copy(name: &str, folder: &Path) -> Result<String> {
     let path = folder.join(format!("{name}.ron"));
     fs::write(&path, scenario_text(name)?)?;
     Ok(path.display().to_string())
+}
+
+/// Returns the name of the file that `hunt --out` writes for an anomaly.
+fn capsule_name(anomaly: &str) -> String {
+    anomaly.to_lowercase().replace(|letter: char| !letter.is_ascii_alphanumeric(), "-") + ".capsule"
 }
 
 fn column(options: &Options) -> &str {

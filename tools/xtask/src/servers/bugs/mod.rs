@@ -26,10 +26,10 @@ pub struct Options {
     /// The binary to test [default: target/release/squall]
     #[arg(long, value_name = "FILE")]
     squall: Option<PathBuf>,
-    /// The folder in which Squall runs, and whose `servers` has conda's packages [default: target]
+    /// The folder in which Squall runs, and whose `servers` has the packages of conda, pip and npm [default: target]
     #[arg(long, value_name = "DIR")]
     folder: Option<PathBuf>,
-    /// CPU seconds after which a hunt is a miss [default: 600, and 3600 for etcd's stale read]
+    /// CPU seconds after which a hunt is a miss [default: 600; 300 for a library, 3600 for etcd's stale read]
     #[arg(long, value_name = "SECONDS")]
     budget: Option<u32>,
     /// The only strategy of the hunts, such as chaos
@@ -102,6 +102,17 @@ fn install(sh: &Shell, package: &Package, folder: &Path) -> Result<()> {
             }
             let found = installed().with_context(|| format!("{name} is not installed"))?;
             ensure!(found.starts_with(version), "{name} is {found}, but the bug needs Debian 12's {version}");
+        }
+        Package::Pip(name, version, others) => {
+            let environment = folder.join(format!("servers/{name}-{version}/.venv"));
+            cmd!(sh, "/usr/bin/python3 -m venv {environment}").run()?;
+            cmd!(sh, "{environment}/bin/pip install --quiet {name}=={version} {others...}").run()?;
+        }
+        Package::Npm(name, version, others) => {
+            let prefix = folder.join(format!("servers/{name}-{version}"));
+            cmd!(sh, "npm install --ignore-scripts --prefix {prefix} {name}@{version} {others...}")
+                .run()
+                .with_context(|| format!("cannot install {name}, which requires Node.js and npm"))?;
         }
     }
     Ok(())
