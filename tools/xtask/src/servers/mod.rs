@@ -18,18 +18,20 @@ use crate::testbed::{Testbed, beside_busy_loop, cpu};
 const SERVERS: [&str; 6] = ["etcd", "redis-sentinel", "nats-jetstream", "postgres", "mysql", "zookeeper"];
 
 /// Scenarios, with their options, that no seed may fail.
-const SOUND: [&str; 6] = [
+const SOUND: [&str; 7] = [
     "etcd",
     "etcd --set cluster.nodes=1",
     r#"redis-everysec --set 'model.Servers.groups[0].files={"redis.conf":"appendfsync always"}' --set expect=Holds"#,
+    "redis-cluster --set faults=[] --set expect=Holds",
     "postgres",
     "sqlite",
     "leveldb",
 ];
 
-const UNSOUND: [&str; 5] = [
+const UNSOUND: [&str; 6] = [
     "etcd-serializable-reads",
     "redis-sentinel",
+    "redis-cluster",
     "redis-everysec",
     "postgres-async-commit",
     "nats-jetstream",
@@ -53,7 +55,7 @@ pub struct Options {
     /// A binary of etcd 3.4.16, for the part `published`
     #[arg(long, value_name = "FILE")]
     old_etcd: Option<PathBuf>,
-    /// Run the release check's sample, which needs only etcd and Redis
+    /// Run the release check's sample, which needs only etcd, Redis and Python
     #[arg(long)]
     quick: bool,
 }
