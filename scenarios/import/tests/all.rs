@@ -3,6 +3,7 @@
 mod autoscalers;
 mod capacity;
 mod common;
+mod compose;
 mod formats;
 mod load;
 mod manifests;

@@ -22,6 +22,11 @@ pub(crate) fn scenario_document(
 ) -> Result<Document, Box<Diagnostic>> {
     let own: Vec<String> = overrides.iter().filter(|line| teaching_field(line).is_none()).cloned().collect();
     let mut document = Document::parse(text, name, FILE_SHAPE, &[])?;
+    if document.field("services").is_some() && document.field("model").is_none() {
+        let advice =
+            "this is no scenario; for a Compose file, write one with `squall new app.yaml --from FILE`";
+        return Err(document.error_at("services", advice, &[]));
+    }
     short_forms::expand(&mut document, &own)?;
     document.reject_unknown_fields()?;
     Ok(document.with_fields_of(Scenario::SHAPE))

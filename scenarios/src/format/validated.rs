@@ -266,11 +266,6 @@ fn read(
     }
     let set: Vec<String> = overrides.iter().map(|line| presets::expanded(line).into_owned()).collect();
     let document = scenario_document(name, text, &set)?.expand("faults", presets::lines)?;
-    if document.field("services").is_some() && document.field("model").is_none() {
-        let advice =
-            "this is no scenario; for a Compose file, write one with `squall new app.yaml --from FILE`";
-        return Err(document.error_at("services", advice, &[]));
-    }
     let mut scenario = document.read::<Scenario>()?;
     if scenario.cluster.nodes == 0 && scenario.model.get().size().is_none() && replaces_model(overrides) {
         // The new model runs on the nodes that the file's own model derived.

@@ -22,10 +22,10 @@ run: {duration: 6s, recovery: 10s}
 checks: [Commands]
 "#;
 
-struct Application(PathBuf);
+pub(super) struct Application(pub(super) PathBuf);
 
 impl Application {
-    fn new(name: &str) -> Option<Application> {
+    pub(super) fn new(name: &str) -> Option<Application> {
         let application = Application(folder(&format!("servers/application-{name}")));
         for (file, text) in [
             ("file.yaml", SCENARIO),
@@ -40,18 +40,24 @@ impl Application {
         has_virtual_time().then_some(application)
     }
 
-    fn write(&self, file: &str, text: &str) {
+    pub(super) fn write(&self, file: &str, text: &str) {
         let path = self.0.join(file);
         fs::create_dir_all(path.parent().expect("a folder")).expect("a folder");
         fs::write(path, text).expect("a file");
     }
 
-    fn run(&self, sets: &[&str]) -> Output {
+    pub(super) fn write_program(&self, file: &str, text: &str) {
+        self.write(file, text);
+        let mode = std::os::unix::fs::PermissionsExt::from_mode(0o755);
+        fs::set_permissions(self.0.join(file), mode).expect("a mode");
+    }
+
+    pub(super) fn run(&self, sets: &[&str]) -> Output {
         in_folder(&self.0, "run file.yaml", sets)
     }
 
     /// Returns the whole second and the node of each line of the logs that ends with `text`.
-    fn logs(&self, text: &str) -> Vec<String> {
+    pub(super) fn logs(&self, text: &str) -> Vec<String> {
         let trace = out(&in_folder(&self.0, "replay file.yaml", &[]));
         let lines = trace.lines().filter(|line| line.contains(" log ") && line.ends_with(text));
         let words = lines.map(|line| Vec::from_iter(line.split(['.', ' ']).filter(|word| !word.is_empty())));
@@ -89,9 +95,7 @@ fn a_node_changes_its_own_copy_of_the_project() {
     application.write("data/orders", "old");
     application.write(".env", "SECRET=1");
     application.write("env/pyvenv.cfg", "");
-    application.write("env/bin/tool", "#!/bin/sh\necho $GREETING from the environment");
-    let mode = std::os::unix::fs::PermissionsExt::from_mode(0o755);
-    fs::set_permissions(application.0.join("env/bin/tool"), mode).expect("a mode");
+    application.write_program("env/bin/tool", "#!/bin/sh\necho $GREETING from the environment");
     application.write("load.sh", "set -e; tool; echo new >> data/orders; cat .env; echo; ! (: > .env)");
     application.write("check.sh", "cat data/orders");
     assert_eq!(application.logs("hello from the environment"), ["5 test0"]);
@@ -104,10 +108,9 @@ fn a_node_changes_its_own_copy_of_the_project() {
 #[test]
 fn a_script_of_the_project_runs_from_the_nodes_copy() {
     let Some(application) = Application::new("script") else { return };
-    application.write("bin/tool", "#!/bin/sh\nset -e; : > $(dirname $0)/written; cat bin/large > /dev/null");
+    application
+        .write_program("bin/tool", "#!/bin/sh\nset -e; : > $(dirname $0)/written; cat bin/large > /dev/null");
     application.write("bin/large", &"x".repeat(17 << 20));
-    let mode = std::os::unix::fs::PermissionsExt::from_mode(0o755);
-    fs::set_permissions(application.0.join("bin/tool"), mode).expect("a mode");
     assert_says(&application.run(&["model.load=./bin/tool"]), 0, "2 commands");
 }
 
@@ -139,6 +142,70 @@ fn a_capsule_notices_a_change_of_any_file_of_the_project() {
 }
 
 #[test]
+fn stored_runs_do_not_outlive_a_change_of_the_project_or_of_a_variable() {
+    let Some(application) = Application::new("stored") else { return };
+    application.write("load.sh", ". ./status.sh; exit $((STATUS + EXTRA))");
+    let sets = [r#"model.env={"EXTRA": "{{ env.EXTRA }}"}"#];
+    for (status, extra, code) in [(0, 0, 0), (1, 0, 1), (0, 0, 0), (0, 1, 1)] {
+        application.write("status.sh", &format!("STATUS={status}"));
+        application.write(".env", &format!("EXTRA={extra}"));
+        let output = in_folder(&application.0, "explore file.yaml --seeds 1 --out stored", &sets);
+        assert_eq!(output.status.code(), Some(code), "{output:?}");
+    }
+}
+
+#[test]
+fn a_capsule_notices_other_packages_and_a_change_of_a_large_folder() {
+    let Some(application) = Application::new("packages") else { return };
+    application.write("load.sh", "exit 1");
+    application.write(".venv/pyvenv.cfg", "");
+    application.write("node_modules/.package-lock.json", "1");
+    application.write("large/file", &"x".repeat(17 << 20));
+    in_folder(&application.0, "shrink file.yaml --max-time 1s --out small.capsule", &[]);
+    application.write(".venv/lib/python3/site-packages/flask-3.0.dist-info/RECORD", "");
+    application.write("node_modules/.package-lock.json", "2");
+    application.write("large/file", &"y".repeat(17 << 20));
+    let notes = crate::common::err(&in_folder(&application.0, "replay small.capsule", &[]));
+    [".venv/", "node_modules/", "large/"]
+        .iter()
+        .for_each(|name| assert!(notes.contains(&format!("{name} is not the")), "{notes}"));
+}
+
+#[test]
+fn a_node_sees_a_configuration_that_only_mentions_servers() {
+    let Some(application) = Application::new("configuration") else { return };
+    application.write("settings.yaml", "Servers: [db]");
+    application.write("load.sh", "test -f settings.yaml && ! test -f file.yaml");
+    assert_says(&application.run(&[]), 0, "2 commands");
+}
+
+#[test]
+fn a_group_finds_the_modules_and_commands_of_its_own_folder() {
+    let Some(application) = Application::new("modules").filter(|_| has_program("node")) else { return };
+    application.write("api/node_modules/answer/index.js", "module.exports = 42");
+    application.write(
+        "api/main.js",
+        "console.log(require('answer'), 'in', process.cwd()); setInterval(() => {}, 1e6)",
+    );
+    application.write_program("api/node_modules/.bin/serve", "#!/bin/sh\nexec node main.js");
+    application.write(
+        "file.yaml",
+        &SCENARIO.replace("migrate: sh migrate.sh, command: sh web.sh", "workdir: api, command: serve"),
+    );
+    assert_eq!(application.logs("42 in /squall-node/api").len(), 2);
+}
+
+#[test]
+fn a_wiped_node_does_not_migrate_again() {
+    let Some(application) = Application::new("wipe") else { return };
+    let fault =
+        "faults: [{when: {At: 5500ms}, target: {Nodes: [web0]}, fault: {Crash: Wipe}, duration: 200ms}]";
+    application.write("file.yaml", &format!("{SCENARIO}{fault}"));
+    assert_eq!(application.logs("migrated"), ["2 web0"]);
+    assert_eq!(application.logs("serving"), ["2 web0", "2 web1", "5 web0"]);
+}
+
+#[test]
 fn the_story_of_a_failed_command_suggests_no_debugger_for_it() {
     let Some(application) = Application::new("story") else { return };
     application.write("load.sh", "echo no order; exit 1");
@@ -151,7 +218,9 @@ fn a_check_is_repeated_until_its_deadline() {
     let Some(application) = Application::new("deadline") else { return };
     application.write("check.sh", "echo . >> tries; echo trying; [ $(wc -l < tries) = 3 ]");
     assert_eq!(application.logs("trying"), ["6 test0", "7 test0", "9 test0"]);
-    assert_says(&application.run(&[]), 0, "2 commands");
+    assert_says(&application.run(&[]), 0, "check passed after 2 failed attempts");
+    let unchecked = application.run(&["model.check=None", "model.deadline=None"]);
+    assert_says(&unchecked, 0, "no `check` has judged the final state");
 
     application.write("check.sh", "echo trying; echo fatal: unpaid; false");
     assert_eq!(application.logs("trying").len(), 4);
@@ -194,6 +263,12 @@ fn a_failed_start_names_its_node_its_output_and_a_remedy() {
         let output = application.run(&[]);
         parts.into_iter().chain(["UNKNOWN"]).for_each(|part| assert_says(&output, 1, part));
     }
+    let Some(application) = Application::new("remedies") else { return };
+    application.write("web.sh", "echo the schema was refused");
+    let output = application.run(&[]);
+    assert_says(&output, 1, "One that is meant to end belongs in `migrate`");
+    application.write("web.sh", "echo the schema was refused; exit 1");
+    assert!(!out(&application.run(&[])).contains("0.0.0.0"));
     let Some(application) = Application::new("init") else { return };
     let output = application.run(&[r#"model.init=["sh -c 'echo no such table; exit 1'"]"#]);
     ["on db0, a command of `init` fails", "no such table"]
@@ -221,9 +296,18 @@ fn a_mistake_in_the_short_form_names_the_nearest_valid_value() {
         ("model.groups[1].name=test", "choose another name"),
         ("model.project=absent", "cannot read absent"),
         ("model.deadline=0s", "use a value above 0"),
+        ("model.groups[1].workdir=absent", "the project has no absent"),
+        (r#"model.groups[1].mounts={"/app": Project("..")}"#, "is not within the project"),
+        (r#"model.groups[1].env_files=["absent.env"]"#, "cannot read absent.env"),
+        (
+            r#"model.env={"A": "{{ env.ABSENT }}"}"#,
+            "the variable ABSENT is missing; set it in the environment or in .env",
+        ),
     ] {
         assert_says(&application.run(&[set]), 2, message);
     }
+    let both = application.run(&["model.groups[0].recipe=redis", "model.groups[0].options=--fast"]);
+    assert_says(&both, 2, "`command` replaces that of the recipe");
 }
 
 #[test]

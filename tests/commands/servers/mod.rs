@@ -4,6 +4,7 @@
 
 mod antithesis;
 mod applications;
+mod compose;
 mod faults;
 mod hunts;
 mod reports;

@@ -30,6 +30,8 @@ pub(crate) struct Outside {
 struct State {
     /// Each reference that a template has used, with its value.
     used: BTreeSet<(String, String)>,
+    /// The real paths of the files that it has read.
+    files: BTreeSet<PathBuf>,
     /// Whether a template has asked for a value.
     is_consulted: bool,
     /// The last variable that a template has not found.
@@ -55,16 +57,18 @@ impl Outside {
     pub(crate) fn of(settings: &Servers) -> Arc<Outside> {
         let project = PathBuf::from(settings.project.as_deref().unwrap_or("."));
         let dotenv_name = settings.dotenv.clone().unwrap_or(".env".into());
-        let mut values = Values::new();
         let is_absent = settings.dotenv.is_none() && !project.join(&dotenv_name).is_file();
-        let read =
-            if is_absent { Ok(()) } else { add_variables(&project, &dotenv_name, &environment, &mut values) };
-        let outside = Outside {
+        let mut outside = Outside {
             project: Some(project),
             dotenv_name,
-            dotenv: read.map(|()| values),
+            dotenv: Ok(Values::new()),
             state: Mutex::default(),
         };
+        if !is_absent {
+            let mut values = Values::new();
+            outside.dotenv =
+                outside.add_variables(&outside.dotenv_name, &environment, &mut values).map(|()| values);
+        }
         // An application may read the file itself.
         if settings.groups.iter().any(|group| settings.project_of(group).is_some()) {
             outside.dotenv.iter().for_each(|values| outside.note_all(values));
@@ -75,10 +79,8 @@ impl Outside {
     /// Returns the variables of these files. A later file takes precedence.
     pub(crate) fn variables_in(&self, files: &[String]) -> Result<Values, String> {
         let mut values = Values::new();
-        if let Some(project) = &self.project {
-            files.iter().try_for_each(|name| {
-                add_variables(project, name, &|name| self.variable(name), &mut values)
-            })?;
+        for name in files.iter().filter(|_| self.project.is_some()) {
+            self.add_variables(name, &|name| self.variable(name), &mut values)?;
         }
         self.note_all(&values);
         Ok(values)
@@ -88,10 +90,12 @@ impl Outside {
     pub(crate) fn file(&self, name: &str) -> Result<String, Error> {
         let reference = format!("${{{name}}}");
         self.state().is_consulted = true;
-        let Some(project) = &self.project else { return Ok(reference) };
+        if self.project.is_none() {
+            return Ok(reference);
+        }
         let unreadable =
             |error| Error::new(ErrorKind::InvalidOperation, format!("cannot read {name}: {error}"));
-        let bytes = read_once(&project.join(name)).map_err(unreadable)?;
+        let bytes = self.read(name).map_err(unreadable)?;
         let text =
             String::from_utf8(bytes).map_err(|_| unreadable(io::Error::other("it is not text in UTF-8")))?;
         self.state().used.insert((reference, text.clone()));
@@ -126,6 +130,29 @@ impl Outside {
     /// `settings` is the text of the model's settings.
     pub(crate) fn secrets(&self, settings: &str) -> Secrets {
         Secrets::new(self.state().used.iter(), settings)
+    }
+
+    /// Returns the real paths of the files that values come from.
+    pub(crate) fn files(&self) -> BTreeSet<PathBuf> {
+        self.state().files.clone()
+    }
+
+    fn add_variables(
+        &self,
+        name: &str,
+        lookup: &dyn Fn(&str) -> Option<String>,
+        values: &mut Values,
+    ) -> Result<(), String> {
+        let unreadable = |error| format!("cannot read {name}: {error}");
+        let bytes = self.read(name).map_err(unreadable)?;
+        let text = files::text(&bytes).map_err(unreadable)?;
+        env_file::read(&text, lookup, values).map_err(|(line, reason)| format!("{name}:{line}: {reason}"))
+    }
+
+    fn read(&self, name: &str) -> io::Result<Vec<u8>> {
+        let path = self.project.clone().unwrap_or_default().join(name);
+        self.state().files.extend(path.canonicalize());
+        read_once(&path)
     }
 
     fn variable(&self, name: &str) -> Option<String> {
@@ -163,18 +190,6 @@ impl fmt::Debug for Outside {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("env")
     }
-}
-
-fn add_variables(
-    project: &Path,
-    name: &str,
-    lookup: &dyn Fn(&str) -> Option<String>,
-    values: &mut Values,
-) -> Result<(), String> {
-    let unreadable = |error| format!("cannot read {name}: {error}");
-    let bytes = read_once(&project.join(name)).map_err(unreadable)?;
-    let text = files::text(&bytes).map_err(unreadable)?;
-    env_file::read(&text, lookup, values).map_err(|(line, reason)| format!("{name}:{line}: {reason}"))
 }
 
 /// Returns a file as it was when this process first read it. So an edit during a hunt changes no run.

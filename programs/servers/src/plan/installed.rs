@@ -17,7 +17,7 @@ impl Installed {
     /// Looks in each of the project's folders `homes`, and above it up to the `root`. The first find counts.
     #[must_use]
     pub fn near(root: &Path, homes: &[PathBuf]) -> Installed {
-        let above = homes.iter().flat_map(|home| home.ancestors().filter(|folder| *folder != Path::new("")));
+        let above = homes.iter().flat_map(|home| home.ancestors());
         let places = Vec::from_iter(above.map(|folder| root.join(folder)).chain([root.into()]));
         let environment_in = |place: &PathBuf| {
             let entries = fs::read_dir(place).ok()?.flatten().map(|entry| entry.path());

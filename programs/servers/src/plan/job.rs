@@ -96,16 +96,20 @@ impl Job {
 }
 
 impl View {
-    pub(super) fn of(node: &NodePlan) -> View {
+    /// The node also looks for installed packages in the project's folders `further_homes`.
+    pub(super) fn of(node: &NodePlan, further_homes: &[PathBuf]) -> View {
         let (project, workdir, mounts) = (node.project.clone(), node.workdir.clone(), node.mounts.clone());
         let mut view = View { project, installed: Installed::default(), workdir, mounts };
         if let Some(project) = &view.project {
-            let places =
-                view.workdir.iter().chain(view.mounts.iter().filter(|own| own.1.is_link()).map(|own| &own.0));
-            let homes = Vec::from_iter(places.filter_map(|place| view.in_project(place)));
-            view.installed = Installed::near(&project.root, &homes);
+            view.installed = Installed::near(&project.root, &[&view.homes(), further_homes].concat());
         }
         view
+    }
+
+    /// Returns the paths within the project at which the node works, or to which it has a link.
+    pub(super) fn homes(&self) -> Vec<PathBuf> {
+        let links = self.mounts.iter().filter(|(_, source)| source.is_link()).map(|(at, _)| at.as_path());
+        [Path::new(".")].into_iter().chain(links).filter_map(|place| self.in_project(place)).collect()
     }
 
     /// Returns the real file of a program that the project has or has installed.

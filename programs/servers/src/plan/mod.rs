@@ -114,7 +114,7 @@ impl Plan {
         let replacement = Plan::new(settings, nodes)?.ask_consent(settings, content_hash(&text))?;
         let outside = Outside::of(settings);
         let mut plan = Plan::filled(settings, nodes, &outside)?;
-        plan.admit_project(settings)?;
+        plan.admit_project(settings, &outside)?;
         plan.admit_programs(settings, replacement.as_deref())?;
         plan.admit_surroundings(settings, &outside)?;
         outside.hash().into_iter().for_each(programs::__private::admit_input);
@@ -157,8 +157,11 @@ impl Plan {
 
     fn admit_programs(&mut self, settings: &Servers, replacement: Option<&str>) -> Result<(), ConfigError> {
         let server = self.nodes[0].versions.first().map(|(_, job)| job.name.clone());
+        // The load and the check may need the packages of any group.
+        let homes = Vec::from_iter(self.nodes.iter().flat_map(|node| View::of(node, &[]).homes()));
         for node in &mut self.nodes {
-            let (number, group, view) = (node.group, &settings.groups[node.group], View::of(node));
+            let (number, group) = (node.group, &settings.groups[node.group]);
+            let view = View::of(node, if group.runs_load { &homes } else { &[] });
             let mut record = |name: &str, path: &Path| {
                 self.binaries.insert(name.into(), programs::__private::admit_file(path)?);
                 Ok(())
@@ -180,11 +183,11 @@ impl Plan {
         Ok(())
     }
 
-    fn admit_project(&mut self, settings: &Servers) -> Result<(), ConfigError> {
+    fn admit_project(&mut self, settings: &Servers, outside: &Outside) -> Result<(), ConfigError> {
         let Some(folder) = settings.groups.iter().find_map(|group| settings.project_of(group)) else {
             return Ok(());
         };
-        let project = Project::of(folder).map_err(|reason| invalid("project", reason))?;
+        let project = Project::of(folder, outside.files()).map_err(|reason| invalid("project", reason))?;
         programs::__private::admit_input(content_hash(&project.hashes));
         for node in
             self.nodes.iter_mut().filter(|node| settings.project_of(&settings.groups[node.group]).is_some())

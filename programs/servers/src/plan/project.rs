@@ -1,6 +1,6 @@
 //! The files of the user's project that a node gets.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
 use std::fs::{self, File, Permissions};
 use std::io::{self, Read};
@@ -29,6 +29,13 @@ pub(crate) struct Project {
     pub(crate) hashes: Vec<(String, u64)>,
 }
 
+/// The real folder of a project.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Tree {
+    root: PathBuf,
+    private: BTreeSet<PathBuf>,
+}
+
 #[derive(Debug)]
 enum Entry {
     Folder,
@@ -38,32 +45,33 @@ enum Entry {
 }
 
 impl Project {
-    pub(super) fn of(folder: &str) -> Result<Arc<Project>, String> {
-        static KNOWN: Mutex<BTreeMap<PathBuf, Arc<Project>>> = Mutex::new(BTreeMap::new());
+    /// `private` has the real paths of files with secrets. They are neither copied nor hashed.
+    pub(super) fn of(folder: &str, private: BTreeSet<PathBuf>) -> Result<Arc<Project>, String> {
+        static KNOWN: Mutex<BTreeMap<Tree, Arc<Project>>> = Mutex::new(BTreeMap::new());
         let unreadable = |error: io::Error| format!("cannot read {folder}: {error}");
-        let root = Path::new(folder).canonicalize().map_err(unreadable)?;
+        let tree = Tree { root: Path::new(folder).canonicalize().map_err(unreadable)?, private };
         let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
-        if !known.contains_key(&root) {
-            known.insert(root.clone(), Arc::new(Project::read(root.clone()).map_err(unreadable)?));
+        if !known.contains_key(&tree) {
+            known.insert(tree.clone(), Arc::new(Project::read(&tree).map_err(unreadable)?));
         }
-        Ok(known[&root].clone())
+        Ok(known[&tree].clone())
     }
 
-    fn read(root: PathBuf) -> io::Result<Project> {
-        let mut project = Project { entries: Vec::new(), hashes: Vec::new(), root };
-        for name in names_in(&project.root, Path::new(""))? {
-            let entries = entries_of(&project.root, &name);
+    fn read(tree: &Tree) -> io::Result<Project> {
+        let mut project = Project { root: tree.root.clone(), entries: Vec::new(), hashes: Vec::new() };
+        for name in names_in(&tree.root, Path::new(""))? {
+            let entries = entries_of(tree, &name);
             if entries[0].1.bytes().is_some_and(|bytes| is_scenario(&name, bytes)) {
                 continue;
             }
             let hash_of = |(path, entry): &(PathBuf, Entry)| match entry {
                 Entry::Folder => None,
                 Entry::File(bytes, _) => Some(content_hash(&(path, bytes))),
-                Entry::Shared => shared_hash(&project.root, path),
+                Entry::Shared => shared_hash(tree, path),
             };
             let hashes = Vec::from_iter(entries.iter().filter_map(hash_of));
             if !hashes.is_empty() {
-                let slash = if project.root.join(&name).is_dir() { "/" } else { "" };
+                let slash = if tree.root.join(&name).is_dir() { "/" } else { "" };
                 project.hashes.push((format!("{}{slash}", name.display()), content_hash(&hashes)));
             }
             project.entries.extend(entries);
@@ -100,8 +108,13 @@ impl Entry {
     }
 }
 
-fn is_hidden(path: &Path) -> bool {
-    path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."))
+impl Tree {
+    /// A report has the nodes' disks, so it must lack a link, a hidden file such as `.env`, and a private one.
+    fn may_be_secret(&self, path: &Path) -> bool {
+        let real = self.root.join(path);
+        let is_hidden = path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."));
+        is_hidden || real.is_symlink() || self.private.contains(&real)
+    }
 }
 
 /// Recognises a scenario of servers in any notation, and the schema that `squall new` writes beside it.
@@ -116,8 +129,9 @@ fn is_scenario(name: &Path, bytes: &[u8]) -> bool {
     bare.contains("model:Servers") || name == Path::new("squall-scenario.schema.json")
 }
 
-/// Returns a hash of an entry that is not copied, unless it is hidden or a cache.
-fn shared_hash(root: &Path, path: &Path) -> Option<u64> {
+/// Returns a hash of an entry that is not copied, unless it may be secret or is a cache.
+fn shared_hash(tree: &Tree, path: &Path) -> Option<u64> {
+    let root = &tree.root;
     let mut hashes = Vec::new();
     let mut bytes = 0;
     let mut open = vec![path.to_owned()];
@@ -128,7 +142,7 @@ fn shared_hash(root: &Path, path: &Path) -> Option<u64> {
             hashes.push(content_hash(&versions));
             continue;
         }
-        if is_hidden(&path) || real.is_symlink() || real.join("CACHEDIR.TAG").is_file() {
+        if tree.may_be_secret(&path) || real.join("CACHEDIR.TAG").is_file() {
             continue;
         }
         if real.is_dir() {
@@ -165,16 +179,16 @@ fn names_in(root: &Path, folder: &Path) -> io::Result<Vec<PathBuf>> {
 }
 
 /// Returns an entry, and all below it if it is copied.
-fn entries_of(root: &Path, path: &Path) -> Vec<(PathBuf, Entry)> {
-    copy_of(root, path).unwrap_or_else(|| vec![(path.into(), Entry::Shared)])
+fn entries_of(tree: &Tree, path: &Path) -> Vec<(PathBuf, Entry)> {
+    copy_of(tree, path).unwrap_or_else(|| vec![(path.into(), Entry::Shared)])
 }
 
-/// Returns `None` for what is installed, too large or unreadable. A report has the nodes' disks, so that also goes for a
-/// link or a hidden file such as `.env`, which may hold secrets.
-fn copy_of(root: &Path, path: &Path) -> Option<Vec<(PathBuf, Entry)>> {
+/// Returns `None` for what is installed, too large, unreadable or perhaps secret.
+fn copy_of(tree: &Tree, path: &Path) -> Option<Vec<(PathBuf, Entry)>> {
+    let root = &tree.root;
     let real = root.join(path);
     let metadata = real.symlink_metadata().ok()?;
-    if is_hidden(path) || metadata.is_symlink() || path.ends_with(NODE_MODULES) || is_environment(&real) {
+    if tree.may_be_secret(path) || path.ends_with(NODE_MODULES) || is_environment(&real) {
         return None;
     }
     if metadata.is_file() {
@@ -183,7 +197,7 @@ fn copy_of(root: &Path, path: &Path) -> Option<Vec<(PathBuf, Entry)>> {
     }
     let mut entries = vec![(path.into(), Entry::Folder)];
     for name in names_in(root, path).ok()? {
-        entries.extend(entries_of(root, &name));
+        entries.extend(entries_of(tree, &name));
         let bytes: usize = entries.iter().filter_map(|(_, entry)| Some(entry.bytes()?.len())).sum();
         if entries.len() > ENTRIES_MAX || bytes > BYTES_MAX {
             return None;

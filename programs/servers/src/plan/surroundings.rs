@@ -217,7 +217,7 @@ impl Plan {
 impl NodePlan {
     /// Checks that the project has the node's working folder, and the target of each of its links.
     pub(super) fn check_project_paths(&self, project: &Project) -> Result<(), ConfigError> {
-        let view = View::of(self);
+        let view = View::of(self, &[]);
         let links = self.mounts.iter().filter(|(_, source)| source.is_link()).map(|(at, _)| ("mounts", at));
         for (setting, path) in links.chain(self.workdir.iter().map(|path| ("workdir", path))) {
             if let Some(missing) = view.in_project(path).filter(|inner| !project.root.join(inner).exists()) {
@@ -238,7 +238,7 @@ impl NodePlan {
         let group = &settings.groups[self.group];
         let Some(folder) = &group.template else { return Ok(()) };
         let filler = Filler { settings, outside, group: self.group, variables: self.variables.clone() };
-        let view = View::of(self);
+        let view = View::of(self, &[]);
         for template in Template::all_in(folder)? {
             for file in template.files()? {
                 record(&format!("{}/{}", template.name, file.display()), &template.folder.join(file))?;

@@ -1,6 +1,5 @@
 //! A node that hosts a machine: it steps the processes, and carries their packets and syncs through the engine.
 
-mod antithesis;
 mod client;
 mod damage;
 mod diagnosis;
@@ -14,6 +13,7 @@ mod report;
 mod services;
 mod session;
 mod start;
+mod test_commands;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -31,13 +31,13 @@ use transport::Packet;
 
 use crate::config::ServerGroup;
 use crate::plan::{NodePlan, Plan};
-use antithesis::Tests;
 use client::Client;
 use diagnosis::Diagnosis;
 use faults::Faults;
 pub use report::Keeper;
 use services::Services;
 pub use session::Session;
+use test_commands::Tests;
 
 /// The time in which one process of a machine wakes another.
 const WAKEUP_NS: u64 = 20_000;

@@ -145,6 +145,9 @@ impl Servers {
             for (name, value) in variables.iter().filter(|(name, _)| group.env.contains_key(*name)) {
                 writeln!(text, "    environment: {name}={}", quoted([value.as_str()]))?;
             }
+            if let Some(folder) = &group.workdir {
+                writeln!(text, "    folder: {folder}")?;
+            }
             for file in &group.env_files {
                 writeln!(text, "    environment from: {file}")?;
             }
@@ -244,7 +247,9 @@ fn jobs_of(node: &NodePlan) -> impl Iterator<Item = (String, &Job)> {
     ];
     let others =
         lists.into_iter().flat_map(|(purpose, jobs)| jobs.iter().map(move |job| (purpose.into(), job)));
-    node.setup.iter().map(|job| ("setup".into(), job)).chain(versions).chain(others)
+    let tests =
+        node.tests.iter().filter(|test| test.template.is_empty()).map(|test| (test.name.clone(), &test.job));
+    node.setup.iter().map(|job| ("setup".into(), job)).chain(versions).chain(others).chain(tests)
 }
 
 fn words(job: &Job) -> Vec<&str> {

@@ -12,9 +12,9 @@ use sim_core::{Crash, SimDuration};
 use supervisor::{Machine, Mount, MountSource, PowerLoss};
 use tempfile::TempDir;
 
-use super::antithesis::Evidence;
 use super::diagnosis::Diagnosis;
 use super::start::Delay;
+use super::test_commands::Evidence;
 use super::{Ctx, damage, image};
 use crate::config::{FileSystem, Servers};
 use crate::plan::{Plan, Source};

@@ -20,7 +20,10 @@ const SERVICE_KEYS: &str = "annotations attach blkio_config build cap_add cap_dr
 
 /// The keys of a service whose loss can matter, with the reason.
 const REASONS: [(&str, &str); 12] = [
-    ("ports expose", "Nothing is published. The load calls a service by its name and its container's port."),
+    (
+        "ports expose",
+        "Nothing is published on this machine. Call a service by its name and its container's port.",
+    ),
     ("networks", "All nodes share one network."),
     (
         "network_mode",

@@ -51,7 +51,11 @@ pub(super) fn scenario(
     );
     for (heading, sentences) in remarks.sections() {
         text += &format!("#\n# {heading}:\n");
-        sentences.iter().for_each(|sentence| write_comment(&format!("- {sentence}"), 0, &mut text));
+        for sentence in sentences {
+            let mut lines = String::new();
+            write_comment(&format!("- {sentence}"), 0, &mut lines);
+            text += &lines.replace("\n# ", "\n#   ");
+        }
     }
     document.write(0, &mut text);
     text

@@ -1,5 +1,5 @@
-//! Runs tests that were written for Antithesis. Each node has a `sink` for the SDKs' output, and a `composer` that
-//! starts its test commands when the run's `schedule` allows.
+//! Runs an application's `load` and `check`, and tests that were written for Antithesis. Each node has a `sink` for the
+//! SDKs' output, and a `composer` that starts its test commands when the run's `schedule` allows.
 
 mod composer;
 mod retries;

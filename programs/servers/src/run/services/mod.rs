@@ -1,12 +1,13 @@
 //! The commands that run on a node, in their order: the server, its probe, its sidecars, and those that form the cluster.
 
+mod readiness;
+
 use std::collections::BTreeMap;
 
 use programs::__private::ReportedState;
 use programs::__private::inspection::Subject;
 use programs::{intern, shortened};
-use sim_core::__private::Unready;
-use sim_core::{Peer, SimDuration, Time};
+use sim_core::SimDuration;
 use supervisor::End;
 
 use super::diagnosis::Diagnosis;
@@ -22,9 +23,6 @@ pub(super) const RETRY_DELAY: SimDuration = SimDuration::ms(250);
 
 /// The interval at which a node looks whether the groups of its `after` are ready.
 const WAIT_DELAY: SimDuration = SimDuration::ms(50);
-
-/// Number of exits within `limits.ready` that make a crash loop.
-const CRASH_LOOP_EXITS: usize = 3;
 
 pub(super) struct Services {
     running: Vec<(Role, Supervised)>,
@@ -84,36 +82,6 @@ impl Services {
             failed_init: None,
         };
         services.launch(Role::Server, site, ctx).map(|()| services)
-    }
-
-    /// Returns the reason why the node cannot take an operation.
-    pub(super) fn obstacle(&self, site: &Site) -> Option<String> {
-        match self.phase {
-            Phase::Starting { .. } => Some(format!("the server is not ready: {}", missing(site))),
-            Phase::Stopping => Some("the server is stopping".into()),
-            Phase::Left => Some("the server has exited".into()),
-            Phase::Ready if site.session.is_initialized() => None,
-            Phase::Ready => {
-                let delay = site.session.shared().first_delay(&site.plan).map(|(reason, _)| reason);
-                Some(delay.unwrap_or("the nodes are still starting".into()))
-            }
-        }
-    }
-
-    /// Describes the node if its server has not become ready, or crashes in a loop.
-    pub(super) fn unready(&self, node: Peer, site: &Site, at: Time) -> Option<Unready> {
-        let limit = site.session.settings.limits.ready;
-        let exits = self.exits.iter().filter(|exit| exit.saturating_add(limit.0) > at.0).count();
-        let (reason, log) = match (self.phase, self.server()) {
-            _ if exits >= CRASH_LOOP_EXITS => (
-                format!("the server crashes in a loop, {exits} times in the last {limit}"),
-                self.last_words.clone(),
-            ),
-            (Phase::Starting { .. }, Some(server)) => (missing(site), server.last_output.excerpt()),
-            (Phase::Starting { .. }, None) => (missing(site), self.last_words.clone()),
-            _ => return None,
-        };
-        Some(Unready { node, limit, reason, log })
     }
 
     /// Returns whether this is the first node, and all nodes and all commands of `init` have done their part.
@@ -195,43 +163,12 @@ impl Services {
                 self.become_ready(site, ctx);
             }
             (Phase::Starting { deadline: Some(deadline) }, _) if deadline <= site.now.monotonic => {
-                let limit = site.session.settings.limits.ready;
-                if let Some(migration) = self.process(Role::Migration) {
-                    let reason = format!(
-                        "`migrate` has not ended within {limit}; if it needs longer, raise model.Servers.limits.ready"
-                    );
-                    return Err(Diagnosis::cannot_start(reason).with_log(migration));
-                }
-                let late = Diagnosis::cannot_start(format!(
-                    "the server is not ready within {limit}: {}",
-                    missing(site)
-                ));
-                return Err(match self.server() {
-                    Some(server) => late.with_log(server),
-                    None => late.with_output(&self.last_words),
-                });
+                return Err(self.late(site));
             }
             (Phase::Stopping, _) if self.running.is_empty() => ctx.exit(),
             _ => {}
         }
         Ok(())
-    }
-
-    /// Says what this node lacks for the cluster to form.
-    fn delay(&self, site: &Site) -> Option<Delay> {
-        let running = |role: Role, reason: String| {
-            self.process(role).map(|process| Delay { reason, log: process.last_output.excerpt() })
-        };
-        if self.phase == Phase::Ready {
-            let unfinished = || running(Role::Init, "a command of `init` has not ended".into());
-            return self.failed_init.clone().or_else(unfinished);
-        }
-        let reason = format!("the server is not ready: {}", missing(site));
-        let ended =
-            (!self.exits.is_empty()).then(|| Delay { reason: reason.clone(), log: self.last_words.clone() });
-        running(Role::Migration, "`migrate` has not ended".into())
-            .or(ended)
-            .or_else(|| running(Role::Server, reason))
     }
 
     /// Starts one of the group's `commands` in the next step, if the group has it.
@@ -405,14 +342,5 @@ impl Services {
             _ => return Err(diagnosis.before_start("before it was ready")),
         }
         Ok(())
-    }
-}
-
-fn missing(site: &Site) -> String {
-    let Some(sign) = &site.group().ready else { return "it has not started".into() };
-    match sign {
-        Readiness::Port(port) => format!("nothing listens on port {port}"),
-        Readiness::Log(text) => format!("no line of its output has {text:?}"),
-        Readiness::Command(_) => "the command of `ready` has not succeeded".into(),
     }
 }

@@ -1,0 +1,286 @@
+//! Compose files. The merged values agree with `docker compose config`.
+
+#![cfg(feature = "compose")]
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use import::ImportError;
+use import::compose::{Translation, translate};
+use serde_json::{Value, json};
+
+/// Writes the files into a folder of their own. The first is the Compose file.
+fn translated(name: &str, files: &[(&str, &str)]) -> Result<Translation, ImportError> {
+    let folder = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("compose").join(name);
+    _ = fs::remove_dir_all(&folder);
+    for (file, text) in files {
+        fs::create_dir_all(folder.join(file).parent().expect("a folder")).expect("a folder");
+        fs::write(folder.join(file), text).expect("a file");
+    }
+    translate(Path::new(files[0].0), &folder)
+}
+
+/// Returns the model's settings, and the text of the scenario with its remarks.
+fn model(name: &str, files: &[(&str, &str)]) -> (Value, String) {
+    let Translation { text, remarks } = translated(name, files).expect("a scenario");
+    let scenario: Value = serde_saphyr::from_str(&text).expect("YAML");
+    let sentences = Vec::from_iter(remarks.sections().flat_map(|(_, sentences)| sentences).cloned());
+    (scenario["model"]["Servers"].clone(), text + &sentences.join("\n"))
+}
+
+#[track_caller]
+fn assert_has(text: &str, parts: &[&str]) {
+    parts.iter().for_each(|part| assert!(text.contains(part), "{part:?} is missing in\n{text}"));
+}
+
+#[test]
+fn a_known_image_becomes_a_recipe_unless_only_its_client_runs() {
+    let compose = r#"
+services:
+  db: {image: "docker.io/postgis/postgis:16-3.4", command: -c fsync=on, environment: {POSTGRES_DB: shop, TZ: UTC}}
+  cache: {image: "redis@sha256:1", command: [redis-server, /etc/redis/my.conf], volumes: ["./my.conf:/etc/redis/my.conf", "data:/data"]}
+  queue: {image: valkey/valkey, command: "sh -c 'exec redis-server --port 1'"}
+  seed: {image: postgres, command: psql -U postgres}
+  mail: {image: "mailhog/mailhog:${TAG:-v1}", command: --quiet}
+"#;
+    let (model, text) = model("images", &[("compose.yaml", compose), ("my.conf", "")]);
+    let expected = json!([
+        {"name": "db", "recipe": "postgres", "options": "-c fsync=on", "env": {"POSTGRES_DB": "shop"}},
+        {"name": "cache", "recipe": "redis", "options": "--include /etc/redis/my.conf", "mounts": {"/etc/redis/my.conf": {"Real": "my.conf"}}},
+        {"name": "queue", "recipe": "redis", "command": "sh -c 'exec redis-server --port 1'"},
+        {"name": "seed", "command": "psql -U postgres"},
+        {"name": "mail", "command": "{{ todo('the command that starts mail') }} --quiet"},
+    ]);
+    assert_eq!(model["groups"], expected);
+    assert_has(
+        &text,
+        &["does not read them: TZ", "nothing stands in for mailhog/mailhog:v1", "Fill in `load`"],
+    );
+}
+
+#[test]
+fn the_dockerfile_gives_what_the_service_does_not_state() {
+    let dockerfile = r#"
+ARG VERSION=3.11
+FROM python:${VERSION} AS base
+ARG PORT=1
+ENV PORT=$PORT MODE="a b" PATH=/venv/bin:$PATH
+ENV OLD old form
+WORKDIR /srv/app
+COPY requirements.txt main.py ./
+COPY entry.sh /usr/local/bin/
+EXPOSE $PORT
+ENTRYPOINT ["entry.sh"]
+CMD python main.py \
+    --port $PORT
+FROM base AS checked
+HEALTHCHECK CMD ["true"]
+FROM scratch
+"#;
+    let compose = "
+services:
+  web: {build: {context: api, target: base, args: [PORT=8000, VERSION=3.12]}, image: shop, env_file: web.env}
+  worker: {image: shop, command: work}
+  other: {build: {context: api, target: checked}, entrypoint: sleep 9, working_dir: /data}
+";
+    let files = [
+        ("compose.yaml", compose),
+        ("web.env", "MODE=other"),
+        ("api/Dockerfile", dockerfile),
+        ("api/requirements.txt", ""),
+        ("api/main.py", ""),
+        ("api/entry.sh", ""),
+    ];
+    let (model, text) = model("dockerfile", &files);
+    let web = json!({
+        "name": "web",
+        "command": "/usr/local/bin/entry.sh sh -c 'python main.py     --port $PORT'",
+        "ready": {"Port": 8000},
+        "env_files": ["web.env"],
+        "env": {"PORT": "8000", "OLD": "old form"},
+        "workdir": "/srv/app",
+        "mounts": {"/srv/app": {"Project": "api"}, "/usr/local/bin/entry.sh": {"Project": "api/entry.sh"}},
+    });
+    let [worker, other] = [&model["groups"][1], &model["groups"][2]];
+    assert_eq!(model["groups"][0], web);
+    assert_eq!(
+        (&worker["command"], &worker["ready"]),
+        (&json!("/usr/local/bin/entry.sh work"), &Value::Null)
+    );
+    assert_eq!(worker["env"]["MODE"], "a b");
+    assert_eq!((&other["command"], &other["ready"]), (&json!("sleep 9"), &json!({"Command": "true"})));
+    assert_eq!((&other["workdir"], &other["mounts"]["/data"]), (&json!("/data"), &json!("Disk")));
+    assert_has(&text, &["python:3.12"]);
+}
+
+#[test]
+fn layers_merge_by_the_specification() {
+    let compose = "
+include: [infra/db.yaml]
+services:
+  web:
+    extends: {file: infra/base.yaml, service: app}
+    environment: [B=main, C=main, D=main]
+    depends_on: [db]
+    hostname: front
+  debug: {image: alpine, profiles: [tools]}
+";
+    let base = "services: {app: {image: alpine, command: old, environment: {A: base, B: base}, volumes: ['./data:/data'], ports: [1]}}";
+    let overrides = "
+services:
+  web:
+    command: [new, two words]
+    environment: {C: override, D: !reset null}
+    ports: !override ['80:2']
+    hostname: !reset null
+";
+    let files = [
+        ("compose.yaml", compose),
+        ("compose.override.yaml", overrides),
+        ("infra/base.yaml", base),
+        ("infra/db.yaml", "services: {db: {image: redis}}"),
+        ("infra/data/file", ""),
+    ];
+    let (model, text) = model("layers", &files);
+    let web = json!({
+        "name": "web",
+        "after": ["db"],
+        "command": "new 'two words'",
+        "ready": {"Port": 2},
+        "env": {"A": "base", "B": "main", "C": "override"},
+        "mounts": {"/data": {"Project": "infra/data"}},
+    });
+    assert_eq!(model["groups"], json!([{"name": "db", "recipe": "redis"}, web]));
+    assert_has(&text, &["compose.override.yaml is merged in", "debug is left out"]);
+}
+
+#[test]
+fn each_service_keeps_its_host_names_and_a_job_comes_last() {
+    let compose = "
+services:
+  setup: {image: alpine, command: migrate}
+  test: {image: alpine, command: a, container_name: my_test, links: ['s3:files']}
+  s3: {image: alpine, command: b, networks: {back: {aliases: [s3.local]}}}
+  Web_App: {image: alpine, command: c, deploy: {replicas: 2}, depends_on: {setup: {condition: service_completed_successfully}}}
+";
+    let expected = json!([
+        {"name": "test-one", "hosts": ["my_test"], "after": ["s-three"], "command": "a"},
+        {"name": "s-three", "hosts": ["s3", "s3.local", "files"], "command": "b"},
+        {"name": "web-app", "hosts": ["Web_App{{ '-' ~ index if index else '' }}"], "count": 2, "after": ["setup"], "command": "c"},
+        {"name": "setup", "migrate": "migrate"},
+    ]);
+    let mut groups = model("names", &[("compose.yaml", compose)]).0["groups"].clone();
+    assert_eq!(groups[0]["hosts"].as_array_mut().map(|hosts| hosts.remove(0)), Some(json!("test")));
+    assert_eq!(groups, expected);
+}
+
+#[test]
+fn each_key_without_an_effect_is_named_with_its_line() {
+    let compose = "version: '3'
+services:
+  web:
+    image: alpine
+    command: serve
+    user: root
+    future_key: 1
+    healthcheck: {test: probe, retries: 3}
+    networks: {front: }
+    volumes:
+      - .:/app
+      - ../outside:/outside
+      - ~/.ssh:/keys
+      - /var/run/docker.sock:/var/run/docker.sock
+    secrets: [key]
+secrets: {key: {file: /etc/hostname}}
+";
+    let (model, text) = model("leftovers", &[("compose.yaml", compose)]);
+    let mounts = model["groups"][0]["mounts"].as_object().expect("mounts");
+    assert_eq!(Vec::from_iter(mounts.keys()), ["/app", "/run/secrets/key"]);
+    assert!(mounts["/run/secrets/key"]["Text"].as_str().is_some_and(|text| text.starts_with("{{ todo(")));
+    assert_has(
+        &text,
+        &[
+            "`version` (compose.yaml:1)",
+            "`user` (compose.yaml:6), `future_key` (compose.yaml:7)",
+            "`healthcheck.retries` (compose.yaml:8)",
+            "`networks` (compose.yaml:9)",
+            "`volumes` (compose.yaml:12, 13, 14)",
+        ],
+    );
+}
+
+#[test]
+fn no_value_from_outside_reaches_the_scenario_or_a_remark() {
+    let compose = "
+services:
+  db: {image: '${IMAGE}', environment: [POSTGRES_PASSWORD], ports: ['${PORT}:${PORT}']}
+  web:
+    build: {context: ., args: {TOKEN: '${POSTGRES_PASSWORD}'}}
+    command: [serve, '--key=${POSTGRES_PASSWORD}']
+    hostname: ${POSTGRES_PASSWORD}
+    working_dir: /${POSTGRES_PASSWORD}
+    ports: ['${PORT}:${PORT}']
+    volumes: ['./${POSTGRES_PASSWORD}:/data']
+    environment: {URL: 'x:${POSTGRES_PASSWORD:-other}', NEEDED: '${ABSENT:?}'}
+    env_file: [web.env, {path: absent.env, required: false}, needed.env]
+";
+    let files = [
+        ("compose.yaml", compose),
+        (".env", "IMAGE=hunter/postgres\nPOSTGRES_PASSWORD=hunter2\nPORT=54321"),
+        ("web.env", "KEY=hunter3"),
+        ("needed.env.example", ""),
+        ("Dockerfile", "FROM alpine\nARG TOKEN\nENV TOKEN=$TOKEN"),
+    ];
+    let (model, text) = model("references", &files);
+    assert!(!text.contains("hunter") && !text.contains("54321"), "{text}");
+    assert_eq!(model["groups"][0]["recipe"], "postgres");
+    assert_eq!(model["groups"][1]["env_files"], json!(["web.env", "needed.env"]));
+    assert_has(
+        &text,
+        &["Set ABSENT in", "Create needed.env, perhaps as a copy of needed.env.example", "`build.args`"],
+    );
+}
+
+#[test]
+fn the_project_includes_a_build_context_above_the_compose_file() {
+    let files = [
+        ("deploy/compose.yaml", "services: {web: {build: .., env_file: web.env}}"),
+        ("deploy/.env", ""),
+        ("deploy/web.env", ""),
+        ("Dockerfile", "FROM alpine\nCOPY . .\nCMD [\"serve\"]"),
+    ];
+    let (model, _) = model("above", &files);
+    assert_eq!(
+        model["groups"],
+        json!([{"name": "web", "command": "serve", "env_files": ["deploy/web.env"]}])
+    );
+    assert_eq!((&model["dotenv"], &model["project"]), (&json!("deploy/.env"), &Value::Null));
+}
+
+#[test]
+fn a_mistake_has_its_line_and_the_nearest_valid_value() {
+    for (services, line, reason) in [
+        ("a: {image: x}\n  b: {image: x, enviroment: []}", 3, "did you mean `environment`?"),
+        ("web: {image: x, depends_on: [wbe]}", 2, "did you mean `web`?"),
+        (
+            "a: {image: x, depends_on: [b]}\n  b: {image: x, depends_on: [a]}",
+            2,
+            "`depends_on` leads in a circle",
+        ),
+        ("a: {extends: a}", 2, "`extends` leads in a circle"),
+        ("a: {extends: {file: absent.yaml, service: a}}", 2, "cannot read absent.yaml"),
+        ("a: {command: x}", 2, "needs an `image` or a `build`"),
+        ("a: {image: x, command: 'echo ${A'}", 2, "write `$$` for a dollar sign"),
+        ("a: {image: x, command: \"echo 'a\"}", 2, "a quote is not closed"),
+        ("a: {image: x, healthcheck: {test: [curl]}}", 2, "must begin with CMD"),
+        ("a: {image: x, scale: many}", 2, "expected a number"),
+        ("a: {image: x, secrets: [key]}", 2, "not among the top-level `secrets`"),
+        ("a: x", 2, "expected the settings of a service"),
+    ] {
+        let error = translated("mistakes", &[("compose.yaml", &format!("services:\n  {services}"))]).err();
+        let error = error.unwrap_or_else(|| panic!("{services} is accepted"));
+        assert!(error.line == Some(line) && error.reason.contains(reason), "{services}: {error:?}");
+    }
+    let old = translated("mistakes", &[("compose.yaml", "web: {image: x}")]).err();
+    assert!(old.is_some_and(|error| error.reason.contains("version 1")));
+}
