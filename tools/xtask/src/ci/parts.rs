@@ -15,7 +15,7 @@ pub enum Part {
     Packages,
     /// Other targets, few features, API documentation, the workflows and the container's recipe
     Platforms,
-    /// Nodes of all runtimes, etcd and Redis, Antithesis' SDKs, and stories
+    /// Nodes of all runtimes, etcd and Redis, Antithesis' SDKs, the tutorial of an application, and stories
     Programs,
     /// Whole sweeps of the library, three golden seeds, published figures, real products, and all released scenarios
     Evidence,
@@ -32,7 +32,7 @@ impl Part {
             Part::Wheel => &[Step::Engine, Step::Install, Step::Wheel, Step::Book],
             Part::Packages => &[Step::Engine, Step::Outside],
             Part::Platforms => &[Step::Platforms, Step::Features, Step::Doc],
-            Part::Programs => &[Step::Install, Step::Nodes, Step::Servers, Step::Stories],
+            Part::Programs => &[Step::Install, Step::Nodes, Step::Servers, Step::Tutorial, Step::Stories],
             Part::Evidence => &[Step::Install, Step::Sweeps, Step::Figures, Step::Products, Step::Compat],
             Part::Assertions => &[Step::Assertions],
             Part::Tools => &[Step::Install, Step::Bench, Step::Cluster, Step::Readers, Step::Editor],
@@ -64,7 +64,8 @@ impl Part {
                 tools/xtask/src/ci/features.rs tools/xtask/src/platforms"
             }
             Part::Programs => {
-                "programs scenarios/library/server scenarios/src/explain scenarios/src/search sim-core/disk
+                "book/src/applications.md programs scenarios/import/src/compose scenarios/library/server
+                scenarios/src/explain scenarios/src/search sim-core/disk
                 sim-core/transport src/commands/test tests/stories tools/xtask/antithesis
                 tools/xtask/src/nodes tools/xtask/src/servers tools/xtask/src/testbed"
             }

@@ -73,6 +73,8 @@ pub enum Step {
     Nodes,
     /// The scenarios of etcd and Redis, and the SDKs of Antithesis
     Servers,
+    /// The tutorial of an application, from its first run to its fixes
+    Tutorial,
     /// The claims in the stories of 40 failing runs
     Stories,
     /// Tests of the benchmarks, lints of the async ones, and the answers of the peers
@@ -165,6 +167,7 @@ impl Step {
                 T::Etcd,
             ],
             Step::Servers => &[T::Python, T::Redis, T::Etcd],
+            Step::Tutorial => &[T::Python, T::Redis, T::Postgres],
             Step::Bench => &[T::Python, T::Peers],
             Step::Cluster => &[T::Python, T::Kill, T::Slurm],
             Step::Readers => &[T::Python, T::Node, T::PlayerPackages, T::Chromium],
@@ -225,6 +228,7 @@ impl Step {
                 servers::run(sh, &squall()?, &servers::Options::quick())?;
                 servers::antithesis::run(sh, &squall()?)
             }
+            Step::Tutorial => servers::tutorial::run(sh, &squall()?),
             Step::Stories => nodes::stories::run(sh, &squall()?, 40),
             Step::Bench => benchmarks::check(sh, &squall()?),
             Step::Cluster => cluster::run(sh, &squall()?),

@@ -4,6 +4,7 @@
 pub mod bugs;
 
 pub mod antithesis;
+pub mod tutorial;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
