@@ -55,7 +55,7 @@ pub(crate) fn variables(object: Json) -> Variables {
 
 /// Fills in a template. One that begins with a line break loses that and its indentation.
 pub(crate) fn render(source: &str, variables: &Variables) -> Result<String, String> {
-    render_with(source, variables, &[], &|| None)
+    render_with(source, variables, &[], &|_| None)
 }
 
 /// Like [`render`], for a setting of a group. That may also use `env` and `file`.
@@ -69,30 +69,29 @@ pub(crate) fn render_setting(
         ("env", Value::from_dyn_object(outside.clone())),
         ("file", Value::from_function(move |name: &str| reader.file(name))),
     ];
-    outside.forget_missing();
-    let text = render_with(source, variables, &further, &|| outside.missing());
+    outside.begin_template();
+    let text = render_with(source, variables, &further, &|kind| outside.recover(kind));
     outside.failure().cloned().map_or(text, Err)
 }
 
-/// `undefined` may know the reason for an undefined value.
+/// `recover` may know the result of a template whose evaluation has failed, or a better reason.
 fn render_with(
     source: &str,
     variables: &Variables,
     further: &[(&str, Value)],
-    undefined: &dyn Fn() -> Option<String>,
+    recover: &dyn Fn(ErrorKind) -> Option<Result<String, String>>,
 ) -> Result<String, String> {
     let source = dedented(source);
     let template = TEMPLATES.template_from_str(&source).map_err(|error| describe(&error, &source))?;
     let context = merge_maps([Value::from(Serde(variables)), Value::from_pairs(further.iter().cloned())]);
-    template.render(context).map_err(|error| {
+    template.render(context).or_else(|error| {
         let known =
             Vec::from_iter(variables.keys().map(String::as_str).chain(further.iter().map(|own| own.0)));
-        let todo = std::error::Error::source(&error).and_then(|cause| cause.downcast_ref::<Todo>());
-        check_names(template.undeclared_variables(false), &known)
-            .err()
-            .or_else(|| todo.map(Todo::to_string))
-            .or_else(|| undefined().filter(|_| error.kind() == ErrorKind::UndefinedError))
-            .unwrap_or_else(|| describe(&error, &source))
+        check_names(template.undeclared_variables(false), &known)?;
+        if let Some(todo) = std::error::Error::source(&error).and_then(|cause| cause.downcast_ref::<Todo>()) {
+            return Err(todo.to_string());
+        }
+        recover(error.kind()).unwrap_or_else(|| Err(describe(&error, &source)))
     })
 }
 

@@ -8,6 +8,8 @@ use serde_saphyr::{Spanned, Tagged};
 
 use crate::error::ImportError;
 
+const DEPTH_MAX: usize = 96;
+
 /// A YAML value. A scalar is its text. Each `Cell` holds whether the import has applied the value.
 enum Value {
     Null(Cell<bool>),
@@ -49,6 +51,12 @@ impl<'de> Visitor<'de> for ValueVisitor {
     fn visit_i64<E: Error>(self, value: i64) -> Result<Value, E> {
         self.visit_str(&value.to_string())
     }
+    fn visit_u128<E: Error>(self, value: u128) -> Result<Value, E> {
+        self.visit_str(&value.to_string())
+    }
+    fn visit_i128<E: Error>(self, value: i128) -> Result<Value, E> {
+        self.visit_str(&value.to_string())
+    }
     fn visit_f64<E: Error>(self, value: f64) -> Result<Value, E> {
         self.visit_str(&value.to_string())
     }
@@ -68,7 +76,20 @@ pub(crate) struct File {
 
 impl File {
     pub(crate) fn parse(name: &str, text: &str) -> Result<File, ImportError> {
-        let options = serde_saphyr::options! { with_snippet: false, strict_booleans: true, budget: None };
+        // A file may be of any size, but each level takes stack.
+        let budget = serde_saphyr::budget! {
+            max_depth: DEPTH_MAX,
+            max_events: usize::MAX,
+            max_aliases: usize::MAX,
+            max_anchors: usize::MAX,
+            max_documents: usize::MAX,
+            max_nodes: usize::MAX,
+            max_total_scalar_bytes: usize::MAX,
+            max_merge_keys: usize::MAX,
+            enforce_alias_anchor_ratio: false,
+        };
+        // Like Compose and Kubernetes, it reads 0755 as an octal number.
+        let options = serde_saphyr::options! { with_snippet: false, strict_booleans: true, legacy_octal_numbers: true, budget: budget };
         let documents = serde_saphyr::from_multiple_with_options(text, options).map_err(|error| {
             ImportError::at(name, error.location().map_or(0, |at| at.line() as usize), error)
         })?;
@@ -224,9 +245,9 @@ impl<'a> Node<'a> {
         }
     }
 
-    /// Returns its file and line, as in `compose.yaml:3`.
+    /// Returns its file and line, as in `compose.yaml:3`. That of an alias is where its anchor has it.
     pub(crate) fn place(self) -> String {
-        format!("{}:{}", self.file, self.line())
+        format!("{}:{}", self.file, self.value.map_or(0, |value| value.defined.line()))
     }
 
     pub(crate) fn error(self, reason: impl Display) -> ImportError {

@@ -1,4 +1,4 @@
-//! Compose files. The merged values agree with `docker compose config`.
+//! The scenarios and remarks for Compose files.
 
 #![cfg(feature = "compose")]
 
@@ -39,16 +39,18 @@ fn a_known_image_becomes_a_recipe_unless_only_its_client_runs() {
 services:
   db: {image: "docker.io/postgis/postgis:16-3.4", command: -c fsync=on, environment: {POSTGRES_DB: shop, TZ: UTC}}
   cache: {image: "redis@sha256:1", command: [redis-server, /etc/redis/my.conf], volumes: ["./my.conf:/etc/redis/my.conf", "data:/data"]}
-  queue: {image: valkey/valkey, command: "sh -c 'exec redis-server --port 1'"}
-  seed: {image: postgres, command: psql -U postgres}
+  queue: {image: valkey/valkey, command: "sh -c 'exec valkey-server --port 1'"}
+  data: {image: redis, command: redis-server my.conf --dir /data, volumes: [".:/data", "./my.conf:/data/my.conf"]}
+  seed: {image: postgres, command: sh -c 'psql -U postgres '}
   mail: {image: "mailhog/mailhog:${TAG:-v1}", command: --quiet}
 "#;
     let (model, text) = model("images", &[("compose.yaml", compose), ("my.conf", "")]);
     let expected = json!([
         {"name": "db", "recipe": "postgres", "options": "-c fsync=on", "env": {"POSTGRES_DB": "shop"}},
         {"name": "cache", "recipe": "redis", "options": "--include /etc/redis/my.conf", "mounts": {"/etc/redis/my.conf": {"Real": "my.conf"}}},
-        {"name": "queue", "recipe": "redis", "command": "sh -c 'exec redis-server --port 1'"},
-        {"name": "seed", "command": "psql -U postgres"},
+        {"name": "queue", "recipe": "redis", "command": "sh -c 'exec redis-server redis.conf --protected-mode no --port 1'"},
+        {"name": "data", "recipe": "redis", "options": "--include /data/my.conf --dir /data", "mounts": {"/data": "Disk", "/data/my.conf": {"Real": "my.conf"}}},
+        {"name": "seed", "command": "sh -c 'psql -U postgres '"},
         {"name": "mail", "command": "{{ todo('the command that starts mail') }} --quiet"},
     ]);
     assert_eq!(model["groups"], expected);
@@ -136,7 +138,7 @@ services:
 ";
     let files = [
         ("compose.yaml", compose),
-        ("compose.override.yaml", overrides),
+        ("docker-compose.override.yml", overrides),
         ("infra/base.yaml", base),
         ("infra/db.yaml", "services: {db: {image: redis}}"),
         ("infra/data/file", ""),
@@ -151,7 +153,7 @@ services:
         "mounts": {"/data": {"Project": "infra/data"}},
     });
     assert_eq!(model["groups"], json!([{"name": "db", "recipe": "redis"}, web]));
-    assert_has(&text, &["compose.override.yaml is merged in", "debug is left out"]);
+    assert_has(&text, &["docker-compose.override.yml is merged in", "debug is left out"]);
 }
 
 #[test]
@@ -186,7 +188,7 @@ services:
     healthcheck: {test: probe, retries: 3}
     networks: {front: }
     volumes:
-      - .:/app
+      - .:/app:ro
       - ../outside:/outside
       - ~/.ssh:/keys
       - /var/run/docker.sock:/var/run/docker.sock
@@ -204,7 +206,10 @@ secrets: {key: {file: /etc/hostname}}
             "`user` (compose.yaml:6), `future_key` (compose.yaml:7)",
             "`healthcheck.retries` (compose.yaml:8)",
             "`networks` (compose.yaml:9)",
-            "`volumes` (compose.yaml:12, 13, 14)",
+            "even a read-only one is writable (compose.yaml:11)",
+            "`volumes` (compose.yaml:12), because it is outside the project",
+            "`volumes` (compose.yaml:13), because it is outside the project",
+            "`volumes` (compose.yaml:14), because it is outside the project",
         ],
     );
 }
@@ -234,11 +239,34 @@ services:
     let (model, text) = model("references", &files);
     assert!(!text.contains("hunter") && !text.contains("54321"), "{text}");
     assert_eq!(model["groups"][0]["recipe"], "postgres");
+    assert_eq!(model["groups"][1]["env"]["TOKEN"], "{{ env.POSTGRES_PASSWORD }}");
+    assert_eq!(model["private"], json!(["absent.env", "needed.env", "web.env"]));
     assert_eq!(model["groups"][1]["env_files"], json!(["web.env", "needed.env"]));
-    assert_has(
-        &text,
-        &["Set ABSENT in", "Create needed.env, perhaps as a copy of needed.env.example", "`build.args`"],
+    assert_has(&text, &["Set ABSENT in", "Create needed.env, perhaps as a copy of needed.env.example"]);
+}
+
+/// The values are those of `docker compose config`.
+#[test]
+fn an_unusual_value_arrives_whole() {
+    let long = format!("postgres://db:5432/{}?a=b", "x".repeat(200));
+    let compose = format!(
+        "name: shop
+services:
+  a:
+    image: alpine
+    command: echo '{long} &&' a#b #c && lost
+    restart: always
+    deploy: {{restart_policy: {{condition: none}}}}
+    environment: {{URL: '{long}', MODE: 0755, ID: 12345678901234567890123, NAME: '$COMPOSE_PROJECT_NAME'}}"
     );
+    let (model, text) =
+        model("values", &[("compose.yaml", &compose.replace("command: echo", "command: >\n      echo"))]);
+    let env = json!({"URL": long, "MODE": "493", "ID": "12345678901234567890123", "NAME": "{{ 'shop' }}"});
+    assert_eq!(
+        model["groups"][0],
+        json!({"name": "a", "command": format!("echo '{long} &&' a\\#b \\#c"), "env": env})
+    );
+    assert_has(&text, &["its command ends at the first of"]);
 }
 
 #[test]

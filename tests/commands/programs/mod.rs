@@ -230,6 +230,21 @@ fn on_the_wall_clock_a_run_says_that_it_does_not_repeat() {
 }
 
 #[test]
+fn the_headline_of_a_crash_omits_an_exception_that_the_program_has_survived() {
+    for (pause, is_quoted) in [(":", true), ("read -r line", false)] {
+        let project =
+            Project::with_script("survived", &format!("{INIT}\necho 'TypeError: old' >&2; {pause}; exit 1"));
+        if has_virtual_time() {
+            let text = out(&project.test("--rate 2"));
+            assert!(
+                text.contains("exit status 1") && text.contains("(TypeError: old)") == is_quoted,
+                "{text}"
+            );
+        }
+    }
+}
+
+#[test]
 fn on_the_wall_clock_a_campaign_says_so_once() {
     let project = Project::with_script("wall-clock-campaigns", "exit 1");
     assert_eq!(code(&project.test("--write-scenario ids.ron")), 0);

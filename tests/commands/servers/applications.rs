@@ -172,10 +172,11 @@ fn a_capsule_notices_other_packages_and_a_change_of_a_large_folder() {
 }
 
 #[test]
-fn a_node_sees_a_configuration_that_only_mentions_servers() {
+fn a_node_sees_the_files_that_only_resemble_those_of_squall() {
     let Some(application) = Application::new("configuration") else { return };
     application.write("settings.yaml", "Servers: [db]");
-    application.write("load.sh", "test -f settings.yaml && ! test -f file.yaml");
+    application.write("load.sh", "test -f settings.yaml && test -f data/runs.jsonl && ! test -f file.yaml");
+    application.write("data/runs.jsonl", r#"{"run": 1}"#);
     assert_says(&application.run(&[]), 0, "2 commands");
 }
 

@@ -100,28 +100,72 @@ services:
   web:
     image: alpine
     command: bash web.sh ${WORD}
-    environment: {SHORT: '${PIN}'}
+    environment: {SHORT: '${PIN}', URL: '${URL}'}
     env_file: web.env
     secrets: [token]
+  unused: {image: alpine, profiles: [other], env_file: unused.env}
 secrets: {token: {file: token.txt}}
 ";
     let Some(application) = translated("secrets", compose, |application| {
-        application.write(".env", "WORD=hunter-one\nPIN=q7q7");
+        application.write(".env", "WORD=#hunter-one\nPIN=q7q7\nURL=x://me:hunter-url@db");
+        application.write("unused.env", "KEY=hunter-four");
         application.write("web.env", "KEY=hunter-two\nSMALL=q7q7");
         application.write("token.txt", "hunter-three\n");
-        let script = "all=\"$1 $KEY $(cat /run/secrets/token)\"; echo $all > kept; echo $all > /dev/udp/test0/9; sleep 6; echo fatal: $all; exit 1";
+        let script = "all=\"$1 $KEY $(cat /run/secrets/token)\"; echo $all > kept; echo $all > /dev/udp/test0/9; ln -s $KEY link; : > $KEY; sleep 6; echo fatal: $all ${URL:7:10}; exit 1";
         application.write("web.sh", script);
     }) else {
         return;
     };
     let run = in_folder(&application.0, "run file.yaml --out report", &FILLED);
-    assert_says(&run, 1, "fatal: ${WORD} ${KEY} ${token.txt}");
+    assert_says(&run, 1, "fatal: ${WORD} ${KEY} ${token.txt} (password in ${URL})");
+    for name in ["link", "hunter-two"] {
+        assert!(application.0.join("report/servers/web0/disk/node").join(name).symlink_metadata().is_err());
+    }
     let trace = out(&in_folder(&application.0, "replay report/run.capsule", &[]));
     assert!(trace.contains("bytes with a secret") && !trace.contains("hunter"), "{trace}");
     for (path, text) in [("report", "hunter"), ("report", "q7q7"), ("file.yaml", "hunter")] {
         assert_eq!(files_with(&application.0.join(path), text), [""; 0]);
     }
     assert_eq!(files_with(&application.0.join("report"), "********** **********").len(), 1);
+}
+
+#[test]
+fn a_reference_needs_consent_and_may_have_any_filter() {
+    let Some(application) = Application::new("compose-consent") else { return };
+    application.write(".env", "N=41\nPROGRAM=hunter-bin");
+    application.write("load.sh", "test $N = 42");
+    assert_says(&application.run(&[r#"model.env={"N": "{{ env.N | int + 1 }}"}"#]), 0, "2 commands");
+    assert_says(
+        &application.run(&[r#"model.load="{{ env.PROGRAM }}""#]),
+        2,
+        "there is no program ${PROGRAM}",
+    );
+    for group in [
+        "command: 'sh {{ env.PROGRAM }}'",
+        "command: \"sh {{ file('absent') }}\"",
+        "command: sh, env_files: [absent]",
+    ] {
+        let scenario = format!(
+            "model: {{Servers: {{groups: [{{count: 1, ready: {{Log: up}}, {group}}}]}}}}\nrun: {{duration: 1s}}"
+        );
+        application.write("one.yaml", &scenario);
+        let mut command = Command::new(env!("CARGO_BIN_EXE_squall"));
+        let output = command.args(["run", "one.yaml", "--bin", "sh"]).current_dir(&application.0).output();
+        assert_says(&output.expect("an output"), 2, "if you trust it, add --allow-programs");
+    }
+}
+
+#[test]
+fn a_value_from_outside_does_not_garble_an_assertion() {
+    let Some(application) = Application::new("compose-assertion") else { return };
+    application.write(".env", "RESTART=always\nLIMIT=100000");
+    let assertion = r#"{"antithesis_assert": {"assert_type": "always", "display_type": "Always", "message": "paid", "id": "paid", "hit": true, "must_hit": true, "condition": false, "details": {"n": 100000}}}"#;
+    application.write("load.sh", &format!("echo '{assertion}' > $ANTITHESIS_SDK_LOCAL_OUTPUT"));
+    assert_says(
+        &application.run(&["checks=[Assertions]"]),
+        1,
+        r#"Always "paid" fails details: {"n":${LIMIT}}"#,
+    );
 }
 
 #[test]
@@ -139,21 +183,25 @@ fn writing_the_scenario_runs_nothing_and_names_the_local_version() {
     }
     assert!(!application.0.join("started").exists());
     assert!(err(&in_folder(&application.0, "run compose.yaml", &[])).contains("squall new app.yaml --from"));
+    application.write("compose.yaml", &format!("services: {}{}", "[".repeat(200), "]".repeat(200)));
+    assert_says(&in_folder(&application.0, "new deep.yaml --from .", &[]), 2, "compose.yaml:1");
 }
 
 #[test]
 #[cfg_attr(debug_assertions, ignore = "long; runs with --release")]
 fn a_database_runs_the_scripts_of_its_first_start() {
-    for (server, service, load) in [
+    for (server, service, load, client) in [
         (
             "/usr/lib/postgresql",
             "image: postgres, environment: {POSTGRES_DB_FILE: /run/secrets/name}",
             "psql -h db -U postgres -c",
+            "psql -U $POSTGRES_USER $POSTGRES_DB",
         ),
         (
             "/usr/sbin/mariadbd",
-            "image: mariadb, environment: {MARIADB_DATABASE_FILE: /run/secrets/name}",
-            "mariadb -h db -u root -e",
+            "image: mariadb, environment: {MARIADB_DATABASE_FILE: /run/secrets/name, MYSQL_ROOT_PASSWORD: pw}",
+            "mariadb -h db -u root -ppw -e",
+            "mariadb -uroot -p$MARIADB_ROOT_PASSWORD $MARIADB_DATABASE",
         ),
     ] {
         if !Path::new(server).exists() {
@@ -165,7 +213,8 @@ fn a_database_runs_the_scripts_of_its_first_start() {
         );
         let Some(application) = translated("init", &compose, |application| {
             application.write("name", "shop\n");
-            application.write("init/1.sql", "create table seeds (id int); insert into seeds values (6 * 7);");
+            application.write("init/1.sql", "create table seeds (id int);");
+            application.write("init/2.sh", &format!("echo 'insert into seeds values (6 * 7)' | {client}"));
             application.write("load.sh", &format!("{load} 'select id from seeds' shop | grep 42"));
         }) else {
             return;

@@ -83,6 +83,9 @@ pub struct Servers {
     /// File of the project with the variables for `{{ env.NAME }}` that the environment lacks. Default: `.env`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) dotenv: Option<String>,
+    /// Files and folders of the project that have secrets. Nodes can read them, but no report has a copy. Default: none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) private: Vec<String>,
 }
 
 /// Nodes that run the same commands.

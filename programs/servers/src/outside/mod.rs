@@ -32,9 +32,10 @@ struct State {
     used: BTreeSet<(String, String)>,
     /// The real paths of the files that it has read.
     files: BTreeSet<PathBuf>,
-    /// Whether a template has asked for a value.
-    is_consulted: bool,
-    /// The last variable that a template has not found.
+    /// The number of values that templates have asked for: so far, and before the current one.
+    requests: u64,
+    earlier_requests: u64,
+    /// The last variable that the current template has not found.
     missing: Option<String>,
 }
 
@@ -89,7 +90,7 @@ impl Outside {
     /// The function `file` of templates.
     pub(crate) fn file(&self, name: &str) -> Result<String, Error> {
         let reference = format!("${{{name}}}");
-        self.state().is_consulted = true;
+        self.state().requests += 1;
         if self.project.is_none() {
             return Ok(reference);
         }
@@ -102,14 +103,23 @@ impl Outside {
         Ok(text)
     }
 
-    pub(crate) fn forget_missing(&self) {
-        self.state().missing = None;
+    pub(crate) fn begin_template(&self) {
+        let mut state = self.state();
+        state.missing = None;
+        state.earlier_requests = state.requests;
     }
 
-    /// Explains an undefined value, if a variable was missing.
-    pub(crate) fn missing(&self) -> Option<String> {
-        let name = self.state().missing.clone()?;
-        Some(format!("the variable {name} is missing; set it in the environment or in {}", self.dotenv_name))
+    /// Handles an error of the current template. Without consent, a filter such as `int` fails on a mere reference.
+    pub(crate) fn recover(&self, kind: ErrorKind) -> Option<Result<String, String>> {
+        let state = self.state();
+        if self.project.is_none() {
+            return (state.requests > state.earlier_requests).then(|| Ok("${…}".into()));
+        }
+        let name = state.missing.as_ref().filter(|_| kind == ErrorKind::UndefinedError)?;
+        Some(Err(format!(
+            "the variable {name} is missing; set it in the environment or in {}",
+            self.dotenv_name
+        )))
     }
 
     /// Returns the reason why `.env` cannot be read, if a template may have needed it.
@@ -118,7 +128,7 @@ impl Outside {
     }
 
     pub(crate) fn is_consulted(&self) -> bool {
-        self.state().is_consulted
+        self.state().requests > 0
     }
 
     /// Returns a hash of the values that are in use, if there are any.
@@ -173,7 +183,7 @@ impl Outside {
 impl Object for Outside {
     fn get_value(self: &Arc<Outside>, key: &Value) -> Option<Value> {
         let name = key.as_str()?;
-        self.state().is_consulted = true;
+        self.state().requests += 1;
         if self.project.is_none() {
             return Some(format!("${{{name}}}").into());
         }

@@ -14,19 +14,18 @@ const PUBLIC: &str = "localhost 127.0.0.1 0.0.0.0";
 pub(crate) struct Secrets(Vec<(String, String)>);
 
 impl Secrets {
-    /// Omits the values that the text of the `settings` shows anyway. Each line of a value counts by itself.
+    /// Omits the values that the text of the `settings` shows anyway. Each line of a value counts by itself, and so does
+    /// the password in a URL.
     pub(super) fn new<'v>(values: impl Iterator<Item = &'v (String, String)>, settings: &str) -> Secrets {
         let mut all = Vec::new();
         for (reference, value) in values {
             let is_secret =
                 |line: &&str| line.len() >= BYTES_MIN && !settings.contains(line) && !PUBLIC.contains(line);
-            all.extend(
-                value
-                    .lines()
-                    .map(str::trim)
-                    .filter(is_secret)
-                    .map(|line| (line.to_owned(), reference.clone())),
-            );
+            let whole = value.lines().map(str::trim).map(|line| (line, reference.clone()));
+            let password =
+                password_in(value).map(|password| (password, format!("(password in {reference})")));
+            let secret = whole.chain(password).filter(|(text, _)| is_secret(text));
+            all.extend(secret.map(|(text, reference)| (text.to_owned(), reference)));
         }
         all.sort_by_key(|(value, _)| Reverse(value.len()));
         Secrets(all)
@@ -59,4 +58,9 @@ impl Secrets {
     pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
+}
+
+fn password_in(url: &str) -> Option<&str> {
+    let (user, _) = url.split_once("://")?.1.rsplit_once('@')?;
+    Some(user.split_once(':')?.1)
 }

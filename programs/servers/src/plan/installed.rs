@@ -36,6 +36,12 @@ impl Installed {
         self.folders.iter().map(|folder| folder.join(name)).find(|path| path.is_file())
     }
 
+    /// Returns whether there are none.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.folders.is_empty()
+    }
+
     /// Returns the variables that an activated environment sets.
     pub(super) fn variables(&self) -> Vec<(String, String)> {
         let text = |path: &PathBuf| path.to_string_lossy().into_owned();

@@ -113,10 +113,14 @@ impl Plan {
         let text = serde_json::to_string(settings).unwrap_or_default();
         let replacement = Plan::new(settings, nodes)?.ask_consent(settings, content_hash(&text))?;
         let outside = Outside::of(settings);
-        let mut plan = Plan::filled(settings, nodes, &outside)?;
-        plan.admit_project(settings, &outside)?;
-        plan.admit_programs(settings, replacement.as_deref())?;
-        plan.admit_surroundings(settings, &outside)?;
+        let complete = |mut plan: Plan| {
+            plan.admit_project(settings, &outside)?;
+            plan.admit_programs(settings, replacement.as_deref())?;
+            plan.admit_surroundings(settings, &outside).map(|()| plan)
+        };
+        let mut plan = Plan::filled(settings, nodes, &outside)
+            .and_then(complete)
+            .map_err(|error| invalid(error.path, outside.secrets(&text).hidden(error.message)))?;
         outside.hash().into_iter().for_each(programs::__private::admit_input);
         plan.secrets = Arc::new(outside.secrets(&text));
         plan.nodes.iter_mut().flat_map(NodePlan::jobs).for_each(|job| job.secrets = plan.secrets.clone());
@@ -187,7 +191,10 @@ impl Plan {
         let Some(folder) = settings.groups.iter().find_map(|group| settings.project_of(group)) else {
             return Ok(());
         };
-        let project = Project::of(folder, outside.files()).map_err(|reason| invalid("project", reason))?;
+        let named =
+            settings.private.iter().filter_map(|name| Path::new(folder).join(name).canonicalize().ok());
+        let project = Project::of(folder, named.chain(outside.files()).collect())
+            .map_err(|reason| invalid("project", reason))?;
         programs::__private::admit_input(content_hash(&project.hashes));
         for node in
             self.nodes.iter_mut().filter(|node| settings.project_of(&settings.groups[node.group]).is_some())

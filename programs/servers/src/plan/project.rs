@@ -18,6 +18,8 @@ const BYTES_MAX: usize = 16 << 20;
 /// The hash of a read-only entry covers its files until it has read this many files or bytes.
 const HASHED_FILES_MAX: usize = 20_000;
 const HASHED_BYTES_MAX: usize = 256 << 20;
+/// The first bytes of a log of stored runs.
+const LOG_START: &[u8] = br#"{"scenario":""#;
 
 /// The project as it was when this process first read it. So an edit during a hunt changes no run.
 #[derive(Debug)]
@@ -48,7 +50,9 @@ impl Project {
     /// `private` has the real paths of files with secrets. They are neither copied nor hashed.
     pub(super) fn of(folder: &str, private: BTreeSet<PathBuf>) -> Result<Arc<Project>, String> {
         static KNOWN: Mutex<BTreeMap<Tree, Arc<Project>>> = Mutex::new(BTreeMap::new());
-        let unreadable = |error: io::Error| format!("cannot read {folder}: {error}");
+        let unreadable = |error: io::Error| {
+            format!("cannot read {folder}: {error}; the path counts from the current folder")
+        };
         let tree = Tree { root: Path::new(folder).canonicalize().map_err(unreadable)?, private };
         let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
         if !known.contains_key(&tree) {
@@ -159,10 +163,17 @@ fn shared_hash(tree: &Tree, path: &Path) -> Option<u64> {
 /// Recognises a capsule, and a folder that `--out` has written.
 fn is_output(real: &Path) -> bool {
     let has = |name: &str| real.join(name).is_file();
+    // A campaign creates its log before its first run ends.
+    let has_log = |name: &str| {
+        let mut start = Vec::new();
+        let read = File::open(real.join(name))
+            .and_then(|file| file.take(LOG_START.len() as u64).read_to_end(&mut start));
+        read.is_ok() && LOG_START.starts_with(&start)
+    };
     real.extension().is_some_and(|ending| ending == "capsule" || ending == "capsules")
         || has("servers/report.json")
         || has("report.html") && has("record.json")
-        || ["runs.jsonl", "worlds.jsonl", "hunts.jsonl", "advise.jsonl"].into_iter().any(has)
+        || ["runs.jsonl", "worlds.jsonl", "hunts.jsonl", "advise.jsonl"].into_iter().any(has_log)
 }
 
 /// Returns the paths of a folder's entries in order, without those that no program needs.

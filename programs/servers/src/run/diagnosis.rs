@@ -69,7 +69,7 @@ impl Diagnosis {
         let lines = lines[first..]
             .iter()
             .take(REPORT_LINES)
-            .map(|line| format!("  {}", shortened(line, QUOTE_MAX)))
+            .map(|line| format!("  {}", shortened(&process.shown(line), QUOTE_MAX)))
             .collect();
         Some(Diagnosis {
             lines,

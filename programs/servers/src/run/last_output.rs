@@ -3,10 +3,7 @@
 use std::collections::VecDeque;
 
 use programs::__private::ExceptionReader;
-use programs::shortened;
 use sim_core::SimDuration;
-
-use super::process::LINE_CHARS_MAX;
 
 const LAST_LINES: usize = 12;
 /// Lines belong to one burst while the gaps between them, and the whole, are shorter than this.
@@ -44,7 +41,7 @@ impl LastOutput {
         if line.is_empty() {
             return;
         }
-        let line = shortened(line, LINE_CHARS_MAX);
+        let line = line.to_owned();
         match &mut self.burst {
             Some((start, end)) if now - *end < GAP_MAX.0 && now - *start < BURST_MAX.0 => *end = now,
             _ => {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use programs::__private::inspection::{self, Subject};
 use programs::__private::take_log_lines;
+use programs::shortened;
 use supervisor::{Clocks, End, Machine, Process, Stalled};
 
 use super::diagnosis::Diagnosis;
@@ -34,7 +35,7 @@ pub(super) struct Supervised {
     pub(super) refused: Vec<String>,
 }
 
-/// The result of a step.
+/// The result of a step. Only [`Supervised::shown`] makes a line fit to print.
 pub(super) struct Output {
     pub(super) stdout: Vec<String>,
     pub(super) stderr: Vec<String>,
@@ -68,6 +69,11 @@ impl Supervised {
     /// Returns the time of the next step. It may have passed.
     pub(super) fn wake_at(&self) -> Option<u64> {
         if self.process.is_woken() { Some(0) } else { self.wake_at }
+    }
+
+    /// Returns a line of its output for a log or a message.
+    pub(super) fn shown(&self, line: &str) -> String {
+        shortened(&self.secrets.hidden(line.into()), LINE_CHARS_MAX)
     }
 
     pub(super) fn write_line(&mut self, line: &str) {
@@ -109,11 +115,11 @@ impl Supervised {
             if !unfinished.is_empty() && (step.end.is_some() || unfinished.len() > LINE_BYTES_MAX) {
                 lines.push(mem::take(unfinished));
             }
-            let text =
-                |line: &Vec<u8>| self.secrets.hidden(String::from_utf8_lossy(line).trim_end().to_owned());
-            Vec::from_iter(lines.iter().map(text))
+            lines.iter().map(|line| String::from_utf8_lossy(line).trim_end().to_owned()).collect::<Vec<_>>()
         });
-        stdout.iter().chain(&stderr).for_each(|line| self.last_output.push(line, now.monotonic));
+        for line in stdout.iter().chain(&stderr) {
+            self.last_output.push(&self.shown(line), now.monotonic);
+        }
         Some(Output { stdout, stderr, end: step.end })
     }
 }

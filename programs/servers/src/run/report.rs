@@ -191,7 +191,19 @@ fn erase_secrets(
     erased: &mut Vec<PathBuf>,
 ) -> io::Result<()> {
     let real = folder.join(&path);
-    if secrets.is_empty() || real.is_symlink() {
+    if secrets.is_empty() {
+        return Ok(());
+    }
+    let names = [path.file_name().unwrap_or_default().into(), fs::read_link(&real).unwrap_or_default()];
+    if names.iter().any(|name: &PathBuf| secrets.occur_in(name.as_os_str().as_encoded_bytes())) {
+        erased.push(format!("{} (left out)", secrets.hidden(path.display().to_string())).into());
+        return if real.symlink_metadata()?.is_dir() {
+            fs::remove_dir_all(real)
+        } else {
+            fs::remove_file(real)
+        };
+    }
+    if real.is_symlink() {
         return Ok(());
     }
     if real.is_dir() {

@@ -1,11 +1,15 @@
 //! The commands of a service: the one that it runs, and the sign that it is ready.
 
+use std::path::Path;
+
 use servers::__private::Recipe;
 
 use super::dockerfile::{Image, tcp_port};
 use super::files::Layer;
+use super::project::{normalized, text_of};
 use super::service::Service;
 use super::variables::{self, Variables};
+use super::words::Scanner;
 use crate::document::Node;
 use crate::error::ImportError;
 
@@ -15,6 +19,8 @@ pub(super) struct Line {
     pub(super) template: String,
     /// Its words, with `${NAME}` for each variable that is set.
     pub(super) words: Vec<String>,
+    /// Whether the file has more, after an operator at which Compose stops.
+    pub(super) is_cut: bool,
 }
 
 pub(super) enum Ready {
@@ -37,7 +43,7 @@ impl Line {
 
     pub(super) fn literal(words: &[String]) -> Line {
         let template = Vec::from_iter(words.iter().map(|word| variables::word(word))).join(" ");
-        Line { template, words: words.into() }
+        Line { template, words: words.into(), is_cut: false }
     }
 
     /// Returns the file name of its program.
@@ -48,26 +54,43 @@ impl Line {
     /// Returns the line without its first word, unless that is quoted or has a variable.
     pub(super) fn arguments(&self) -> Option<Line> {
         let (first, words) = self.words.split_first()?;
-        Some(Line { template: self.template.strip_prefix(first)?.trim_start().into(), words: words.into() })
+        let template = self.template.strip_prefix(first)?.trim_start().into();
+        Some(Line { template, words: words.into(), is_cut: self.is_cut })
     }
 
     pub(super) fn then(self, next: Line) -> Line {
         let template = format!("{} {}", self.template, next.template).trim().into();
-        Line { template, words: [self.words, next.words].concat() }
+        Line { template, words: [self.words, next.words].concat(), is_cut: self.is_cut || next.is_cut }
     }
 
-    /// Returns whether it starts the server of a recipe, perhaps through a shell.
-    pub(super) fn starts(&self, recipe: &Recipe) -> bool {
+    /// Returns a shell's line with the recipe's command in place of the server's, if its script starts that.
+    pub(super) fn around(&self, recipe: &Recipe) -> Option<Line> {
+        let template = self.template.replace("docker-entrypoint.sh ", "");
         // `psql -U postgres` only names a user.
-        let commands = self
-            .words
-            .iter()
-            .skip(1)
-            .filter(|word| word.contains(' '))
-            .flat_map(|script| script.split([';', '&', '\n']));
-        let inner = commands.filter_map(|command| command.split_whitespace().find(|word| *word != "exec"));
-        let mut programs = inner.filter_map(|word| word.rsplit('/').next()).chain(self.program());
-        programs.any(|program| recipe.programs.iter().any(|own| own == program))
+        let is_command = |(start, program): &(usize, &str)| {
+            let before = template[..*start].trim_end_matches(|own: char| own == '/' || own.is_alphanumeric());
+            let is_whole = before.len() == *start || template[..*start].ends_with('/');
+            let before =
+                before.trim_end_matches([' ', '\t']).trim_end_matches("exec").trim_end_matches([' ', '\t']);
+            let after = &template[start + program.len()..];
+            is_whole
+                && before.ends_with(['"', '\'', ';', '&', '\n'])
+                && after.starts_with([' ', '\n', '"', '\''])
+        };
+        let (start, program) =
+            recipe.programs.iter().flat_map(|own| template.match_indices(own.as_str())).find(is_command)?;
+        let before = template[..start].trim_end_matches(|own: char| own == '/' || own.is_alphanumeric());
+        let after = &template[start + program.len()..];
+        let option = recipe
+            .include
+            .as_ref()
+            .filter(|_| after.starts_with(" /"))
+            .map(|(option, _)| format!(" {option}"));
+        let command = Vec::from_iter(recipe.command().split_whitespace()).join(" ");
+        Some(Line {
+            template: format!("{before}{command}{}{after}", option.unwrap_or_default()),
+            ..self.clone()
+        })
     }
 
     /// Returns the arguments for a recipe's command, if that is all that this line adds.
@@ -80,9 +103,10 @@ impl Line {
             self.program().is_some_and(|program| recipe.programs.iter().any(|own| own == program));
         let is_argument = first.starts_with('-') || first.ends_with(".conf");
         let options = if is_server { self.arguments()? } else { is_argument.then(|| self.clone())? };
-        let names_file = options.words.first().is_some_and(|word| word.starts_with('/'));
-        let include = if names_file { recipe.include.as_slice() } else { &[] };
-        Some(Line::literal(include).then(options))
+        let file = options.words.first().filter(|word| !word.starts_with('-'));
+        let Some(((option, folder), file)) = recipe.include.as_ref().zip(file) else { return Some(options) };
+        let path = text_of(&normalized(&Path::new(folder).join(file)));
+        Some(Line::literal(&[option.clone(), path]).then(options.arguments()?))
     }
 
     /// Reads a command in either form. As in Compose, a string is split after its variables are filled in.
@@ -96,9 +120,10 @@ impl Line {
         if !node.is_scalar() {
             return node.exists().then(|| Line::listed(node.items(), variables)).transpose();
         }
-        let words = shlex::split(&variables.shown(node))
+        let words = shlex::split(&Scanner::default().take(&variables.shown(node)))
             .ok_or_else(|| node.error(format!("{}: a quote is not closed", node.key())))?;
-        Ok(Some(Line { template: variables.template(node.text().trim(), node)?, words }))
+        let (template, is_cut) = variables.line(node)?;
+        Ok(Some(Line { template, words, is_cut }))
     }
 
     fn listed<'n>(
@@ -107,7 +132,11 @@ impl Line {
     ) -> Result<Line, ImportError> {
         let templates: Vec<String> =
             items.clone().map(|item| variables.word(item)).collect::<Result<_, _>>()?;
-        Ok(Line { template: templates.join(" "), words: items.map(|item| variables.shown(item)).collect() })
+        Ok(Line {
+            template: templates.join(" "),
+            words: items.map(|item| variables.shown(item)).collect(),
+            is_cut: false,
+        })
     }
 }
 

@@ -23,6 +23,8 @@ pub(super) struct Image {
     pub(super) command: Vec<String>,
     pub(super) health: Vec<String>,
     pub(super) ports: Vec<u16>,
+    /// Whether a `RUN` of any stage may install or build something.
+    pub(super) has_run: bool,
 }
 
 /// The inputs of a build.
@@ -49,7 +51,10 @@ impl Build<'_> {
             Some(target) => find(&stages, target),
             None => stages.last().map(|(_, image)| image),
         };
-        found.cloned().ok_or_else(|| (0, format!("it has no stage `{}`", self.target.unwrap_or_default())))
+        let has_run = file.instructions.iter().any(|own| matches!(own, Instruction::Run(_)));
+        found
+            .map(|image| Image { has_run, ..image.clone() })
+            .ok_or_else(|| (0, format!("it has no stage `{}`", self.target.unwrap_or_default())))
     }
 
     fn stage(&self, stage: &Stage<'_, '_>, globals: &BTreeMap<String, String>, earlier: &Named) -> Image {
@@ -146,8 +151,10 @@ impl Image {
     fn is_folder(&self, path: &Path) -> bool {
         self.workdir.as_ref().is_some_and(|own| own.starts_with(path))
             || self.real(path).iter().any(|real| real.is_dir())
-            || path.ends_with("bin")
-            || ["/tmp", "/opt", "/etc"].iter().any(|own| Path::new(own) == path)
+            // The base image is unknown, but has these.
+            || ["bin", "html"].iter().any(|name| path.ends_with(name))
+            || path.extension().is_some_and(|ending| ending == "d")
+            || ["/tmp", "/opt", "/etc", "/srv", "/home", "/root", "/etc/nginx"].iter().any(|own| Path::new(own) == path)
     }
 
     /// Returns the real files behind a path of the image.

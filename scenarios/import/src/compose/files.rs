@@ -10,6 +10,12 @@ use crate::error::ImportError;
 
 /// The default names, in the order in which Compose tries them.
 const NAMES: [&str; 4] = ["compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"];
+const OVERRIDES: [&str; 4] = [
+    "compose.override.yml",
+    "compose.override.yaml",
+    "docker-compose.override.yml",
+    "docker-compose.override.yaml",
+];
 
 pub(super) struct Files(Vec<Source>);
 
@@ -59,11 +65,10 @@ impl Files {
         let real = normalized(&current.join(path));
         loader.add(&real, true, None)?;
         // Compose merges the override only into a file with a default name.
-        let stem = NAMES.iter().find(|name| real.ends_with(name)).and_then(|name| name.split('.').next());
-        let overrides = stem
-            .into_iter()
-            .flat_map(|stem| ["yml", "yaml"].map(|ending| format!("{stem}.override.{ending}")));
-        if let Some(name) = overrides.into_iter().find(|name| real.with_file_name(name).is_file()) {
+        let has_default_name = NAMES.iter().any(|name| real.ends_with(name));
+        if let Some(name) =
+            OVERRIDES.iter().find(|name| has_default_name && real.with_file_name(name).is_file())
+        {
             loader.remarks.notes.push(format!("{name} is merged in, as in `docker compose up`."));
             loader.add(&real.with_file_name(name), true, None)?;
         }
@@ -73,6 +78,11 @@ impl Files {
     /// Returns the project's documents. A later one overrides an earlier one.
     pub(super) fn members(&self) -> impl Iterator<Item = Layer<'_>> {
         self.0.iter().filter(|source| source.is_member).flat_map(Source::documents)
+    }
+
+    /// Returns the documents of all files.
+    pub(super) fn all(&self) -> impl Iterator<Item = Layer<'_>> {
+        self.0.iter().flat_map(Source::documents)
     }
 
     /// Returns the documents of a file that `extends` names.
@@ -155,11 +165,12 @@ impl Loader<'_> {
                 .map(|path| (path, true))
                 .chain(bases.map(|path| (path, false)));
             for (path, is_member) in all.filter(|(path, _)| path.node.exists()) {
-                let text = self.variables.constant(path.node).filter(|text| !text.contains("://"));
-                let text = text.ok_or_else(|| {
-                    path.node
-                        .error("Squall reads only a local file whose path has no variable; write its path")
-                })?;
+                let text = self.variables.peek(path.node);
+                if text.contains("://") {
+                    return Err(path
+                        .node
+                        .error("Squall reads only local files; download this one, and write its path"));
+                }
                 path.node.apply();
                 others.push((normalized(&path.folder.join(text)), is_member, path.node.line()));
             }

@@ -12,7 +12,6 @@ use super::files::Layer;
 use super::mounts::Mounts;
 use super::project::text_of;
 use super::service::Service;
-use super::variables::escaped;
 use super::{Context, Remarks, stand_in};
 use crate::error::ImportError;
 
@@ -59,6 +58,12 @@ impl<'a> Group<'a> {
         let variables = context.variables;
         let (image, shown) = image_of(service, context, remarks)?;
         let line = Line::of(service, &image, variables)?;
+        if line.is_cut {
+            remarks.notes.push(format!(
+                "{}: as in Compose, its command ends at the first of `; & | < >`. Those need `sh -c`.",
+                service.name
+            ));
+        }
         let (recipe, start) = start_of(&image, line);
         let is_job = recipe.is_none() && is_awaited_job(service, context);
         let mut group = Group {
@@ -72,7 +77,7 @@ impl<'a> Group<'a> {
             is_job,
             count: count_of(service, context)?,
             ready: None,
-            restarts: !is_job && restarts(service, context),
+            restarts: restarts(service, context) && !is_job,
             env: IndexMap::new(),
             env_files: Vec::new(),
             mounts: Mounts::default(),
@@ -107,7 +112,7 @@ impl<'a> Group<'a> {
             .env
             .iter()
             .filter(|(own, _)| !of_files.contains(*own) && !OWN_VARIABLES.contains(&own.as_str()));
-        self.env.extend(of_image.map(|(own, value)| (own.clone(), escaped(value))));
+        self.env.extend(of_image.map(|(own, value)| (own.clone(), variables.restored(value))));
         let (mut unset, mut ignored) = (Vec::new(), Vec::new());
         for (own, (text, node)) in self.service.pairs("environment") {
             if node.children().next().is_some() {
@@ -158,9 +163,17 @@ impl<'a> Group<'a> {
         for item in self.service.items("env_file") {
             let (value, required) = (item.short_or("path").node, item.get("required").node);
             let path =
-                context.variables.constant(value).and_then(|text| context.project.within(item.folder, text));
-            let Some(path) = path.filter(|_| !item.get("format").node.exists()) else { continue };
+                match context.variables.constant(value).map(|text| context.project.within(item.folder, text))
+                {
+                    Some(Some(path)) if !item.get("format").node.exists() => Ok(path),
+                    Some(Some(_)) => Err("Squall reads no other `format`"),
+                    Some(None) => Err("it is outside the project"),
+                    None => Err("its path has a variable"),
+                };
             item.node.apply();
+            let Ok(path) = path.inspect_err(|reason| remarks.omit("env_file", item.node, reason)) else {
+                continue;
+            };
             let (real, shown) =
                 (context.project.root.join(&path), text_of(&context.project.name.join(&path)));
             if real.is_file() {
@@ -197,7 +210,7 @@ fn start_of(image: &Image, line: Line) -> (Option<&'static Recipe>, Start) {
     let known = RECIPES.iter().find(|recipe| recipe.images.iter().any(|own| own == short_name(&image.base)));
     match known.map(|recipe| (recipe, line.options_for(recipe))) {
         Some((recipe, Some(options))) => (Some(recipe), Start::Options(options)),
-        Some((recipe, None)) if line.starts(recipe) => (Some(recipe), Start::Command(line)),
+        Some((recipe, None)) if let Some(line) = line.around(recipe) => (Some(recipe), Start::Command(line)),
         _ if line.words.first().is_none_or(|first| first.starts_with('-')) => (None, Start::Unknown(line)),
         _ => (None, Start::Command(line)),
     }
@@ -248,8 +261,9 @@ fn built(service: &Service<'_>, context: &Context<'_>, remarks: &mut Remarks) ->
     let target = constant("build.target");
     build.target = target.as_deref().filter(|name| !name.is_empty());
     for (name, (text, node)) in service.pairs("build.args") {
-        let value = text.and_then(|text| variables.constant_part(text));
-        build.args.extend(value.inspect(|_| node.apply()).map(|value| (name, value)));
+        node.apply();
+        let value = text.map_or_else(|| variables.placeholder(name), |text| Some(variables.shown_part(text)));
+        build.args.extend(value.map(|value| (name, value)));
     }
     let real = folder.join(constant("build.dockerfile").as_deref().unwrap_or("Dockerfile"));
     let name = text_of(&project.name.join(project.within(Path::new(""), &real).unwrap_or(real.clone())));
@@ -280,5 +294,6 @@ fn count_of(service: &Service<'_>, context: &Context<'_>) -> Result<u32, ImportE
 fn restarts(service: &Service<'_>, context: &Context<'_>) -> bool {
     let policies = ["restart", "deploy.restart_policy.condition"].map(|path| service.last(path).node);
     policies.iter().for_each(|node| node.apply());
-    policies.iter().any(|node| !["", "no", "none", "false"].contains(&context.variables.peek(*node).as_str()))
+    let policy = policies.into_iter().rfind(|node| node.exists());
+    policy.is_some_and(|node| !["", "no", "none", "false"].contains(&context.variables.peek(node).as_str()))
 }

@@ -24,7 +24,7 @@ const REASONS: [(&str, &str); 12] = [
         "ports expose",
         "Nothing is published on this machine. Call a service by its name and its container's port.",
     ),
-    ("networks", "All nodes share one network."),
+    ("networks", ONE_NETWORK),
     (
         "network_mode",
         "Each node has its own address, so `localhost` is only that node. Use the services' names.",
@@ -32,16 +32,14 @@ const REASONS: [(&str, &str); 12] = [
     ("extra_hosts external_links dns dns_opt dns_search", "A node reaches only the other nodes."),
     ("healthcheck", "Squall probes every 250 ms until the first success, and a recipe has its own sign."),
     ("build", "Squall builds no image."),
-    (
-        "volumes env_file",
-        "The source is outside the project, has a variable, or is of a kind that Squall lacks.",
-    ),
     ("volumes_from", "Each node has its own disk."),
     ("tmpfs", "These folders are on the node's disk, so they outlive a restart."),
     ("stop_grace_period stop_signal", "A restart sends SIGTERM, and SIGKILL after `limits.stop`."),
     ("post_start pre_stop", "Hooks do not run. `migrate` and `sidecars` can replace some."),
-    ("scale hostname container_name working_dir", "The value has a variable, or a recipe has its own."),
+    ("scale hostname container_name", "The value has a variable."),
+    ("working_dir", "A recipe has its own folder, and no other can have a variable."),
 ];
+const ONE_NETWORK: &str = "All nodes share one network.";
 const NO_EFFECT: &str = "A node has no such settings.";
 
 /// Each reason with its keys, and each key with its places.
@@ -62,11 +60,11 @@ pub(super) fn note(context: &Context<'_>, remarks: &mut Remarks) -> Result<(), I
             "services" => {}
             // A bare name only declares the volume.
             "volumes" => {
-                let with_settings = field.fields().filter(|volume| volume.exists());
-                with_settings
-                    .for_each(|own| collect(own, &format!("volumes.{}", own.key()), NO_EFFECT, &mut all));
+                for setting in field.fields().flat_map(Node::fields) {
+                    collect(setting, &format!("volumes.*.{}", setting.key()), NO_EFFECT, &mut all);
+                }
             }
-            "networks" => collect(field, "networks", REASONS[1].1, &mut all),
+            "networks" => collect(field, "networks", ONE_NETWORK, &mut all),
             key if key.starts_with("x-") => {
                 collect(field, key, "An extension counts only through its anchors.", &mut all)
             }

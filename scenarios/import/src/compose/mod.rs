@@ -14,12 +14,15 @@ mod project;
 mod service;
 mod stand_in;
 mod variables;
+mod volumes;
+mod words;
 mod write;
 
 use std::path::Path;
 
 pub use files::find;
 
+use crate::document::Node;
 use crate::error::ImportError;
 use files::Files;
 use group::Group;
@@ -54,6 +57,15 @@ struct Context<'a> {
 }
 
 impl Remarks {
+    /// Notes an item of a service's list that has no effect.
+    fn omit(&mut self, key: &str, item: Node<'_>, reason: &str) {
+        item.apply();
+        let sentence = format!("Not applied: an item of `{key}` ({}), because {reason}.", item.place());
+        if !self.notes.contains(&sentence) {
+            self.notes.push(sentence);
+        }
+    }
+
     /// Adds a step, unless another service has asked for it.
     fn todo(&mut self, sentence: String) {
         if !self.todos.contains(&sentence) {
@@ -78,8 +90,13 @@ impl Remarks {
 /// Fails on a file that Compose rejects too, or that starts no service.
 pub fn translate(path: &Path, current: &Path) -> Result<Translation, ImportError> {
     let mut remarks = Remarks::default();
-    let variables = Variables::beside(path, current)?;
+    let mut variables = Variables::beside(path, current)?;
     let files = Files::load(path, current, &variables, &mut remarks)?;
+    if let Some(name) =
+        files.members().filter_map(|document| variables.constant(document.get("name").node)).last()
+    {
+        variables.project_name = name;
+    }
     let services = Service::all(&files, &variables, &mut remarks)?;
     let project = Project::around(path, current, &services, &variables);
     let context = Context { files: &files, services: &services, project: &project, variables: &variables };
@@ -93,6 +110,6 @@ pub fn translate(path: &Path, current: &Path) -> Result<Translation, ImportError
     groups.sort_by_key(|group| group.is_job);
     variables.remark(&mut remarks);
     leftovers::note(&context, &mut remarks)?;
-    let text = write::scenario(&path.display().to_string(), &groups, &project, &mut remarks);
+    let text = write::scenario(&path.display().to_string(), &groups, &context, &mut remarks);
     Ok(Translation { text, remarks })
 }

@@ -10,6 +10,7 @@ use super::files::Layer;
 use super::group::Group;
 use super::project::{normalized, text_of};
 use super::variables::string;
+use super::volumes::{self, Source, Volume};
 use super::{Context, Remarks};
 use crate::error::ImportError;
 
@@ -52,12 +53,6 @@ pub(super) enum Mount {
     Disk,
     /// A template.
     Text(String),
-}
-
-enum Volume {
-    Bind(PathBuf),
-    /// An anonymous volume has no name.
-    Named(Option<String>),
 }
 
 impl Mounts {
@@ -149,12 +144,6 @@ impl Mounts {
 
     fn add_volumes(&mut self, group: &Group<'_>, context: &Context<'_>, remarks: &mut Remarks) {
         let root = &context.project.root;
-        // Of two volumes with one target, the later one counts. An outer one comes first.
-        let mut volumes = BTreeMap::new();
-        for item in group.service.items("volumes") {
-            let Some((at, volume)) = volume(item, context) else { continue };
-            volumes.insert(at, (volume, item.node)).into_iter().for_each(|(_, earlier)| earlier.apply());
-        }
         for item in group.service.items("tmpfs") {
             let at = context
                 .variables
@@ -162,21 +151,34 @@ impl Mounts {
                 .and_then(|text| text.split(':').next().map(PathBuf::from));
             self.table.extend(at.filter(|at| at.has_root() && !is_system(at)).map(|at| (at, Mount::Disk)));
         }
-        for (at, (volume, node)) in volumes {
-            match volume {
-                Volume::Bind(source) if root.join(&source).exists() => {
-                    if group.recipe.is_some() && !is_for_recipe(&at, group) {
-                        let (name, source) = (group.service.name, text_of(&source));
-                        remarks.notes.push(format!("{name}: its recipe starts with empty data and its own settings, so it does not read the volume {source}."));
-                    }
-                    self.table.retain(|inner, _| !inner.starts_with(&at));
-                    self.table.insert(at, Mount::Project(source));
+        let mut options = Vec::new();
+        for (at, Volume { source, node, has_options }) in volumes::of(group.service, context, remarks) {
+            let is_read = group.recipe.is_none() || is_for_recipe(&at, group);
+            match source {
+                // A recipe can only read the project, and a folder that its command names is for its data.
+                Source::Bind(path)
+                    if group.recipe.is_some()
+                        && (!is_read || is_named(&at, group) && root.join(&path).is_dir()) =>
+                {
+                    remarks.omit("volumes", node, "a recipe starts with empty data and its own settings");
+                    self.table.insert(at, Mount::Disk);
                 }
-                _ if is_system(&at) => continue,
-                Volume::Bind(source) => self.add_disk(at, Some(text_of(&source)), root),
-                Volume::Named(name) => self.add_disk(at, name, root),
+                Source::Bind(path) if root.join(&path).exists() => {
+                    self.table.retain(|inner, _| !inner.starts_with(&at));
+                    self.table.insert(at, Mount::Project(path));
+                }
+                _ if is_system(&at) => remarks.omit("volumes", node, "it would hide a folder of the node"),
+                Source::Bind(path) => self.add_disk(at, Some(text_of(&path)), root),
+                Source::Named(name) => self.add_disk(at, name, root),
             }
-            node.apply();
+            options.extend((has_options && group.recipe.is_none()).then(|| node.place()));
+        }
+        if !options.is_empty() {
+            let name = group.service.name;
+            remarks.notes.push(format!(
+                "{name}: options of `volumes` have no effect, so even a read-only one is writable ({}).",
+                options.join(", ")
+            ));
         }
     }
 
@@ -249,7 +251,9 @@ impl Mounts {
                     remarks.todo(format!("Create {}.", text_of(&project.name.join(&path))));
                 }
                 file.apply();
-                if kind == "secrets" {
+                let is_binary =
+                    fs::read(project.root.join(&path)).is_ok_and(|bytes| str::from_utf8(&bytes).is_err());
+                if kind == "secrets" && !is_binary {
                     Mount::Text(format!("{{{{ file({}) }}}}", string(&text_of(&path))))
                 } else {
                     Mount::Project(path)
@@ -286,32 +290,6 @@ pub(super) fn note_shared_volumes(groups: &[Group<'_>], remarks: &mut Remarks) {
     }
 }
 
-/// Returns the target and the source of a volume, unless that is outside the project or has a variable.
-fn volume(item: Layer<'_>, context: &Context<'_>) -> Option<(PathBuf, Volume)> {
-    let text = |key| context.variables.shown(item.get(key).node);
-    let (source, target, kind) = if item.node.is_scalar() {
-        let whole = context.variables.shown(item.node);
-        let (source, rest) =
-            whole.split_once(':').filter(|(_, rest)| rest.starts_with('/')).unwrap_or(("", &whole));
-        (source.to_owned(), rest.split(':').next()?.to_owned(), String::new())
-    } else {
-        (text("source"), text("target"), text("type"))
-    };
-    if source.contains("${")
-        || target.contains("${")
-        || !target.starts_with('/')
-        || !["", "bind", "volume"].contains(&kind.as_str())
-    {
-        return None;
-    }
-    let volume = if kind == "bind" || kind.is_empty() && source.starts_with(['.', '/', '~']) {
-        Volume::Bind(context.project.within(item.folder, source)?)
-    } else {
-        Volume::Named(Some(source).filter(|name| !name.is_empty()))
-    };
-    Some((normalized(Path::new(&target)), volume))
-}
-
 /// A recipe has its own data folder. It reads only the scripts of its first start, and the files that its service names.
 fn is_for_recipe(at: &Path, group: &Group<'_>) -> bool {
     let mut texts = group
@@ -320,6 +298,12 @@ fn is_for_recipe(at: &Path, group: &Group<'_>) -> bool {
         .iter()
         .chain(group.env.iter().filter(|(name, _)| name.ends_with("_FILE")).map(|(_, path)| path));
     at.starts_with(INIT_FOLDER) || !is_system(at) && texts.any(|text| text.contains(&text_of(at)))
+}
+
+/// Returns whether a group's command has this very path.
+fn is_named(at: &Path, group: &Group<'_>) -> bool {
+    let mut words = group.line().words.iter().flat_map(|word| word.split([' ', '=']));
+    words.any(|word| Path::new(word) == at)
 }
 
 fn is_system(at: &Path) -> bool {

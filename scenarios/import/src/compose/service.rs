@@ -194,7 +194,8 @@ fn with_bases<'a>(
     }
     extends.node.apply();
     let name = variables.shown(extends.short_or("service").node);
-    let path = match variables.constant(extends.get("file").node) {
+    let file = extends.get("file").node;
+    let path = match file.exists().then(|| variables.peek(file)) {
         Some(path) => files.known(&normalized(&layer.folder.join(path))),
         None => files.path_of(layer.node),
     };

@@ -22,47 +22,45 @@ const RUNTIMES: [(&str, &str); 7] = [
     ("bun", "bun"),
 ];
 
+/// These only hand their arguments on, so they stand in for no image.
+const LAUNCHERS: [&str; 4] = ["sh", "bash", "env", "sleep"];
+
 pub(super) fn describe(group: &Group<'_>, image: &Image, context: &Context<'_>, remarks: &mut Remarks) {
-    let name = group.service.name;
+    let (name, project) = (group.service.name, context.project);
     let shown = if group.image.is_empty() { "its image" } else { &group.image };
     let finder = Finder::of(group, context);
-    let found = match (group.recipe, &group.start) {
-        (Some(recipe), _) => {
-            recipe.server().inspect_err(|reason| remarks.todo(format!("{name}: {reason}."))).ok()
-        }
+    let missing = format!("{name}: nothing stands in for {shown} yet.");
+    let local = |path: PathBuf| {
+        let version = version(&path).unwrap_or("of unknown version".into());
+        let place = path.strip_prefix(&project.root).map_or(path.clone(), |own| project.name.join(own));
+        format!("{name}: {} ({version}) stands in for {shown}.", place.display())
+    };
+    let sentence = match (group.recipe, &group.start) {
+        (Some(recipe), _) => recipe
+            .server()
+            .inspect_err(|reason| remarks.todo(format!("{name}: {reason}.")))
+            .map_or(missing, local),
         (None, Start::Command(line)) => {
-            let program = finder.program(line);
-            if program.is_none() {
-                let first = &line.words[0];
-                remarks.todo(format!("{name}: this machine lacks `{first}`. Install or build it, or change the command. Squall runs no `RUN`, and knows no other image's entrypoint."));
-            }
+            finder.note_missing(line, image, remarks);
             let runtime = RUNTIMES
                 .iter()
                 .find(|(images, _)| images.split(' ').any(|own| own == short_name(&image.base)));
-            runtime.map_or(program, |(_, runtime)| finder.command(runtime))
+            let is_launcher =
+                line.program().is_some_and(|own| LAUNCHERS.contains(&own)) || finder.is_own(line);
+            match runtime {
+                Some((_, runtime)) => finder.command(runtime).map_or(missing, local),
+                None if is_launcher => {
+                    format!("{name}: its command uses this machine's programs in place of those of {shown}.")
+                }
+                None => finder.program(line).map_or(missing, local),
+            }
         }
         (None, _) => {
             remarks.todo(format!("{name}: Squall does not know the command of {shown}. Fill in a local one, or delete the group."));
-            None
+            missing
         }
     };
-    if let Some(Ready::Command(probe)) = &group.ready
-        && matches!(group.start, Start::Command(_))
-        && finder.program(probe).is_none()
-    {
-        remarks
-            .todo(format!("{name}: this machine lacks `{}`. Install it, or change `ready`.", probe.words[0]));
-    }
-    remarks.stand_ins.push(match found {
-        Some(path) => {
-            let version = version(&path).unwrap_or("of unknown version".into());
-            let place = path
-                .strip_prefix(&context.project.root)
-                .map_or(path.clone(), |own| context.project.name.join(own));
-            format!("{name}: {} ({version}) stands in for {shown}.", place.display())
-        }
-        None => format!("{name}: nothing stands in for {shown} yet."),
-    });
+    remarks.stand_ins.push(sentence);
 }
 
 /// Finds programs as the group's nodes will.
@@ -85,6 +83,36 @@ impl<'a> Finder<'a> {
             root: &context.project.root,
             installed: Installed::near(&context.project.root, &homes),
         }
+    }
+
+    /// Adds the steps for the programs that `line` and the group's probe need.
+    fn note_missing(&self, line: &Line, image: &Image, remarks: &mut Remarks) {
+        let name = self.group.service.name;
+        let lacked = |line: &Line| {
+            line.words.first().filter(|first| !first.contains("${") && self.program(line).is_none()).cloned()
+        };
+        match lacked(line) {
+            Some(first) if image.has_run => remarks.todo(format!("{name}: install or build `{first}`, since Squall runs no `RUN` of its Dockerfile.")),
+            Some(first) => remarks.todo(format!(
+                "{name}: this machine has no program `{first}`. Install it, or if it is an argument for the image's entrypoint, add that."
+            )),
+            None if image.has_run && self.installed.is_empty() => {
+                remarks.todo(format!("{name}: install or build here what the `RUN` lines of its Dockerfile do, unless you have."));
+            }
+            None => {}
+        }
+        if let Some(Ready::Command(probe)) = &self.group.ready {
+            remarks.todos.extend(lacked(probe).map(|first| {
+                format!("{name}: this machine has no program `{first}`. Install it, or change `ready`.")
+            }));
+        }
+    }
+
+    /// Returns whether a line starts a file of the project.
+    fn is_own(&self, line: &Line) -> bool {
+        line.words.first().is_some_and(|first| {
+            first.contains('/') && self.group.mounts.in_project(Path::new(first)).is_some()
+        })
     }
 
     fn command(&self, name: &str) -> Option<PathBuf> {

@@ -9,13 +9,18 @@ use servers::__private::environment;
 use servers::__private::interpolation::{self, Part, Rule, Variable};
 
 use super::Remarks;
+use super::project::normalized;
+use super::words::Scanner;
 use crate::document::Node;
 use crate::error::ImportError;
 
 pub(super) const DOTENV: &str = ".env";
+const PROJECT_NAME: &str = "COMPOSE_PROJECT_NAME";
 
 pub(super) struct Variables {
     dotenv: Values,
+    /// The value of [`PROJECT_NAME`] if nothing sets it.
+    pub(super) project_name: String,
     /// Each variable that has neither a value nor a default, and whether the file requires one.
     unset: RefCell<BTreeMap<String, bool>>,
 }
@@ -23,7 +28,10 @@ pub(super) struct Variables {
 impl Variables {
     /// Reads the `.env` beside a Compose file.
     pub(super) fn beside(path: &Path, current: &Path) -> Result<Variables, ImportError> {
-        let mut variables = Variables { dotenv: Values::new(), unset: RefCell::default() };
+        let folder = normalized(&current.join(path).with_file_name(""));
+        let mut project_name = folder.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
+        project_name.retain(|own| own.is_ascii_alphanumeric() || "-_".contains(own));
+        let mut variables = Variables { dotenv: Values::new(), project_name, unset: RefCell::default() };
         let name = path.with_file_name(DOTENV);
         if current.join(&name).is_file() {
             variables.dotenv = variables.in_file(&current.join(&name), &name.display().to_string())?;
@@ -46,7 +54,7 @@ impl Variables {
 
     /// Returns a value as Compose sees it. It serves a decision, and nothing may print it.
     pub(super) fn peek(&self, node: Node<'_>) -> String {
-        evaluated(node.text(), &|name| self.value(name))
+        evaluated(node.text(), &|name| self.built_in(name).or_else(|| self.value(name)))
     }
 
     /// Returns a value with its defaults filled in, and `${NAME}` for each variable that is set.
@@ -54,24 +62,32 @@ impl Variables {
         self.shown_part(node.text())
     }
 
-    fn shown_part(&self, text: &str) -> String {
-        evaluated(text, &|name| match self.value(name) {
-            _ if name == "PWD" => Some(".".into()),
-            value => value.map(|value| if value.is_empty() { value } else { format!("${{{name}}}") }),
-        })
+    pub(super) fn shown_part(&self, text: &str) -> String {
+        evaluated(text, &|name| self.built_in(name).or_else(|| self.placeholder(name)))
+    }
+
+    /// Returns `${NAME}` for a variable that is set and not empty.
+    pub(super) fn placeholder(&self, name: &str) -> Option<String> {
+        self.value(name).map(|value| if value.is_empty() { value } else { format!("${{{name}}}") })
+    }
+
+    /// Returns the template for a text that may have placeholders.
+    pub(super) fn restored(&self, mut rest: &str) -> String {
+        let mut template = String::new();
+        while let Some((before, (name, after))) =
+            rest.split_once("${").and_then(|(before, own)| Some((before, own.split_once('}')?)))
+        {
+            template += &escaped(before);
+            template +=
+                &if self.is_set(name) { self.reference(name) } else { escaped(&format!("${{{name}}}")) };
+            rest = after;
+        }
+        template + &escaped(rest)
     }
 
     /// Returns a value that needs no variable which is set.
     pub(super) fn constant(&self, node: Node<'_>) -> Option<String> {
-        self.constant_part(node.text()).filter(|_| node.is_scalar())
-    }
-
-    pub(super) fn constant_part(&self, text: &str) -> Option<String> {
-        // Only a variable that is set makes the two differ.
-        let without = evaluated(text, &|name| {
-            self.value(name).filter(|value| value.is_empty()).or((name == "PWD").then(|| ".".into()))
-        });
-        Some(self.shown_part(text)).filter(|shown| *shown == without || !shown.contains("${"))
+        Some(self.shown(node)).filter(|text| node.is_scalar() && !text.contains("${"))
     }
 
     /// Returns the template for a variable that must be set.
@@ -100,6 +116,29 @@ impl Variables {
         Ok(if text.is_empty() { word("") } else { text })
     }
 
+    /// Returns the template for a command that is one string, and whether it ends early. Compose splits it like a shell,
+    /// but stops at an operator such as `&&`, and has no comments.
+    pub(super) fn line(&self, node: Node<'_>) -> Result<(String, bool), ImportError> {
+        node.apply();
+        let (mut template, mut scanner) = (String::new(), Scanner::default());
+        for part in interpolation::parse(node.text().trim()).map_err(|reason| node.error(reason))? {
+            match &part {
+                _ if scanner.has_ended => {}
+                Part::Text(text) => template += &escaped(&scanner.take(text)),
+                Part::Variable(variable) => {
+                    let value =
+                        interpolation::evaluate(std::slice::from_ref(&part), &|name| self.value(name));
+                    let is_word = value.is_ok_and(|value| {
+                        !value.is_empty() && !value.contains([' ', '\t', '\n', '"', '\'', '\\'])
+                    });
+                    let filter = if is_word && scanner.is_bare() { " | quote" } else { "" };
+                    template += &format!("{{{{ {}{filter} }}}}", self.expression(variable, true));
+                }
+            }
+        }
+        Ok((template.trim_end().into(), scanner.has_ended))
+    }
+
     pub(super) fn remark(&self, remarks: &mut Remarks) {
         let unset = self.unset.borrow();
         let names = |is_required: bool| {
@@ -112,6 +151,15 @@ impl Variables {
         remarks.notes.extend(names(false).map(|names| {
             format!("These variables are not set, and count as empty until they are: {names}.")
         }));
+    }
+
+    /// Returns a variable that Compose or the shell provides. It is no secret.
+    fn built_in(&self, name: &str) -> Option<String> {
+        match name {
+            "PWD" => Some(".".into()),
+            PROJECT_NAME if !self.is_set(name) => Some(self.project_name.clone()),
+            _ => None,
+        }
     }
 
     fn value(&self, name: &str) -> Option<String> {
@@ -136,6 +184,9 @@ impl Variables {
 
     /// A variable that `is_outermost` and set now must also be set in each run, so that a lost `.env` is an error.
     fn expression(&self, Variable { name, rule, needs_text }: &Variable, is_outermost: bool) -> String {
+        if name == PROJECT_NAME && !self.is_set(name) && !matches!(rule, Rule::Alternative(_)) {
+            return string(&self.project_name);
+        }
         let is_missing = self.value(name).is_none_or(|value| *needs_text && value.is_empty());
         if is_missing && is_outermost && matches!(rule, Rule::Plain | Rule::Required) {
             *self.unset.borrow_mut().entry(name.clone()).or_default() |= *rule == Rule::Required;

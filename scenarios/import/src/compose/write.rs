@@ -1,13 +1,14 @@
 //! Writes the groups as a scenario in YAML.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
-use super::Remarks;
 use super::command::Ready;
 use super::group::{Group, Start};
 use super::mounts::Mount;
 use super::project::{Project, text_of};
 use super::variables::{escaped, string};
+use super::{Context, Remarks};
 use crate::scenario::yaml::{Item, Yaml, item, write_comment};
 
 const LOAD: &str = "a command that uses the application while faults happen, such as load.py";
@@ -17,9 +18,10 @@ const CHECK: &str = "a command that checks the result, such as test_orders.py";
 pub(super) fn scenario(
     origin: &str,
     groups: &[Group<'_>],
-    project: &Project,
+    context: &Context<'_>,
     remarks: &mut Remarks,
 ) -> String {
+    let project = context.project;
     remarks.todo(format!("Fill in `load`: {LOAD}."));
     remarks.todo(format!("Fill in `check`: {CHECK}."));
     let mut model = vec![item(
@@ -31,6 +33,14 @@ pub(super) fn scenario(
         model.push(item("project", Yaml::text(&text_of(&project.name)), ""));
     }
     model.extend(project.dotenv.iter().map(|path| item("dotenv", Yaml::text(&text_of(path)), "")));
+    let private = private_files(context);
+    if !private.is_empty() {
+        model.push(item(
+            "private",
+            Yaml::list(private.iter().map(|path| Yaml::text(path))),
+            "No report has a copy of these.",
+        ));
+    }
     model.push(item(
         "start",
         Yaml::word("5s"),
@@ -59,6 +69,24 @@ pub(super) fn scenario(
     }
     document.write(0, &mut text);
     text
+}
+
+/// Returns the files of variables and secrets, even of a service that is left out or that the user deletes.
+fn private_files(context: &Context<'_>) -> BTreeSet<String> {
+    let mut paths = Vec::new();
+    for document in context.files.all() {
+        let env_files = document.get("services").fields().flat_map(|service| service.get("env_file").items());
+        paths.extend(env_files.map(|item| item.short_or("path")));
+        paths.extend(document.get("secrets").fields().map(|secret| secret.get("file")));
+    }
+    let inner = paths
+        .iter()
+        .filter_map(|path| context.project.within(path.folder, context.variables.constant(path.node)?));
+    // A hidden file is private anyway.
+    inner
+        .map(|path| text_of(&path))
+        .filter(|path| !path.split('/').any(|part| part.starts_with('.')))
+        .collect()
 }
 
 fn group(group: &Group<'_>, project: &Project) -> Yaml {

@@ -104,7 +104,9 @@ impl Yaml {
             let mut line = format!("{:indent$}{head}", "");
             // A list of quantiles is easier to read on one long line than on twenty.
             let is_table = |text: &String| text.starts_with("{Quantiles: ") || !text.contains(':');
-            let flow = value.flow().filter(|text| line.len() + text.len() < WIDTH || is_table(text));
+            let is_scalar = matches!(value, Yaml::Scalar(_));
+            let flow =
+                value.flow().filter(|text| is_scalar || line.len() + text.len() < WIDTH || is_table(text));
             flow.iter().for_each(|text| _ = write!(line, " {text}"));
             let comment = printable(comment);
             if line.len() + comment.len() + 3 > WIDTH {

@@ -36,9 +36,10 @@ pub struct Recipe {
     /// The images' variables that the recipe applies, or that need no effect.
     #[serde(default)]
     pub variables: Vec<String>,
-    /// The option that names a further configuration file, if the images take one as their first argument.
+    /// If the images take a configuration file as their first argument: the option that reads a further one, and the
+    /// folder from which its path counts.
     #[serde(default)]
-    pub include: Option<String>,
+    pub include: Option<(String, String)>,
     pub(crate) group: ServerGroup,
 }
 
@@ -50,6 +51,12 @@ pub(super) fn named(name: &str) -> Result<&'static Recipe, String> {
 }
 
 impl Recipe {
+    /// Returns the template of the server's command.
+    #[must_use]
+    pub fn command(&self) -> &str {
+        self.group.command.as_deref().unwrap_or_default().trim()
+    }
+
     /// Returns the file of the server on this machine, without starting a program.
     ///
     /// # Errors

@@ -10,7 +10,7 @@ use super::{Completion, Line, broken};
 use crate::operation::Function;
 use crate::plan::Job;
 use crate::run::diagnosis::Diagnosis;
-use crate::run::process::{LINE_CHARS_MAX, Supervised};
+use crate::run::process::Supervised;
 use crate::run::{Ctx, Site};
 use crate::template::Variables;
 
@@ -48,7 +48,7 @@ impl ClientProgram {
             broken(format!(
                 "{} wrote `{}`: {reason}; its log belongs on standard error",
                 self.process.name,
-                shortened(line, 100)
+                shortened(&self.process.shown(line), 100)
             ))
         };
         let Answer { r#type, value, error } =
@@ -57,7 +57,7 @@ impl ClientProgram {
             return Err(wrong("no operation was waiting".into()));
         }
         self.is_busy = false;
-        let error = error.as_str().map_or_else(|| error.to_string(), String::from);
+        let error = self.process.shown(&error.as_str().map_or_else(|| error.to_string(), String::from));
         Ok(match r#type {
             Kind::Ok => Completion::Ok(value),
             Kind::Fail => Completion::Fail(error),
@@ -75,7 +75,7 @@ impl Line for ClientProgram {
 
     fn poll(&mut self, site: &Site, ctx: Ctx<'_, '_>) -> Result<Option<Completion>, Diagnosis> {
         let Some(output) = self.process.step(site.now) else { return Ok(None) };
-        output.stderr.iter().for_each(|line| ctx.log(format!("client: {}", shortened(line, LINE_CHARS_MAX))));
+        output.stderr.iter().for_each(|line| ctx.log(format!("client: {}", self.process.shown(line))));
         if let Some(end) = output.end {
             return Err(Diagnosis::ended(&self.process, &end)
                 .before_start("as the client, which must keep reading operations"));

@@ -6,12 +6,12 @@ use std::collections::BTreeMap;
 
 use programs::__private::ReportedState;
 use programs::__private::inspection::Subject;
-use programs::{intern, shortened};
+use programs::intern;
 use sim_core::SimDuration;
 use supervisor::End;
 
 use super::diagnosis::Diagnosis;
-use super::process::{LINE_CHARS_MAX, Supervised};
+use super::process::Supervised;
 use super::start::{Delay, Turn};
 use super::{Ctx, Site, remedies};
 use crate::config::Readiness;
@@ -123,13 +123,13 @@ impl Services {
                 process.refused.retain(|call| !site.session.shared().needless_calls.contains(call));
             }
             for line in output.iter().flat_map(|output| output.stdout.iter().chain(&output.stderr)) {
-                self.read(role, &process.name, line, site, ctx);
+                self.read(role, &process, line, site, ctx);
                 let reports = &mut site.session.shared().reports;
                 self.states
                     .entry(role)
                     .or_default()
                     .read(line, &site.node().name, reports, |role, term| ctx.status(role, term))
-                    .map_err(|breach| Diagnosis::of_state(&process.name, &breach, line))?;
+                    .map_err(|breach| Diagnosis::of_state(&process.name, &breach, &process.shown(line)))?;
             }
             output
                 .iter()
@@ -247,9 +247,9 @@ impl Services {
         site.node().init.get(shared.init_steps - 1)
     }
 
-    fn read(&mut self, role: Role, program: &str, line: &str, site: &Site, ctx: Ctx<'_, '_>) {
-        let shown = shortened(line, LINE_CHARS_MAX);
-        ctx.log(if role == Role::Server { shown } else { format!("{program}: {shown}") });
+    fn read(&mut self, role: Role, process: &Supervised, line: &str, site: &Site, ctx: Ctx<'_, '_>) {
+        let shown = process.shown(line);
+        ctx.log(if role == Role::Server { shown } else { format!("{}: {shown}", process.name) });
         if role != Role::Server {
             return;
         }

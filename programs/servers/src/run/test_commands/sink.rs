@@ -42,7 +42,6 @@ impl Sink {
             let unread = shared.evidence.unread.entry(site.index).or_default();
             unread.extend((unread.len() > LINE_BYTES_MAX).then_some(b'\n'));
             unread.extend(&bytes);
-            site.plan.secrets.erase(unread);
             output::take(unread)
         };
         for message in messages {
@@ -52,9 +51,10 @@ impl Sink {
                     ctx.mark("setup complete");
                     site.session.shared().evidence.is_setup_complete = true;
                 }
-                Message::Event(event) => ctx.log(format!("event: {}", shortened(&event, LINE_CHARS_MAX))),
+                Message::Event(event) => ctx.log(format!("event: {}", shown(event, site))),
                 Message::Ignored => {}
                 Message::Malformed(line) => {
+                    let line = shown(line, site);
                     ctx.log(format!("squall: malformed output of an SDK: {line}"));
                     let line = format!("on {}, {line}", site.node().name);
                     site.session.shared().evidence.first_malformed.get_or_insert(line);
@@ -66,7 +66,7 @@ impl Sink {
 }
 
 fn judge(assertion: &Assertion, site: &Site, ctx: Ctx<'_, '_>) -> Result<(), Diagnosis> {
-    let (kind, message) = (assertion.kind(), assertion.message());
+    let (kind, message) = (assertion.kind(), site.plan.secrets.hidden(assertion.message()));
     let name = kind.name(&message);
     if assertion.hit {
         ctx.mark(EVALUATED);
@@ -84,6 +84,10 @@ fn judge(assertion: &Assertion, site: &Site, ctx: Ctx<'_, '_>) -> Result<(), Dia
         assertion.location().map(|location| format!("location: {location}")),
         details.map(|details| format!("details: {details}")),
     ];
-    let lines = lines.into_iter().flatten().map(|line| shortened(&line, LINE_CHARS_MAX));
+    let lines = lines.into_iter().flatten().map(|line| shown(line, site));
     Err(Diagnosis::new(intern(&name), format!("{kind:?} \"{message}\" fails")).with_lines(lines))
+}
+
+fn shown(text: String, site: &Site) -> String {
+    shortened(&site.plan.secrets.hidden(text), LINE_CHARS_MAX)
 }
