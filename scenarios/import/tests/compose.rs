@@ -47,7 +47,7 @@ services:
     let (model, text) = model("images", &[("compose.yaml", compose), ("my.conf", "")]);
     let expected = json!([
         {"name": "db", "recipe": "postgres", "options": "-c fsync=on", "env": {"POSTGRES_DB": "shop"}},
-        {"name": "cache", "recipe": "redis", "options": "--include /etc/redis/my.conf", "mounts": {"/etc/redis/my.conf": {"Real": "my.conf"}}},
+        {"name": "cache", "recipe": "redis", "options": "--include /etc/redis/my.conf", "mounts": {"/data": "Disk", "/etc/redis/my.conf": {"Real": "my.conf"}}},
         {"name": "queue", "recipe": "redis", "command": "sh -c 'exec redis-server redis.conf --protected-mode no --port 1'"},
         {"name": "data", "recipe": "redis", "options": "--include /data/my.conf --dir /data", "mounts": {"/data": "Disk", "/data/my.conf": {"Real": "my.conf"}}},
         {"name": "seed", "command": "sh -c 'psql -U postgres '"},
@@ -113,6 +113,43 @@ services:
     assert_eq!((&other["command"], &other["ready"]), (&json!("sleep 9"), &json!({"Command": "true"})));
     assert_eq!((&other["workdir"], &other["mounts"]["/data"]), (&json!("/data"), &json!("Disk")));
     assert_has(&text, &["python:3.12"]);
+}
+
+#[test]
+fn a_guess_about_a_dockerfile_gets_a_note() {
+    let dockerfile = "FROM php
+ARG EMPTY
+ENV INI=$PHP_INI_DIR/x MORE=$MORE:/a$EMPTY
+COPY a.js $PHP_INI_DIR/
+COPY a.js /dist
+WORKDIR /dist
+EXPOSE 2345
+CMD [\"serve\"]";
+    let compose = "
+services:
+  web: {build: {context: ., dockerfile: $FILE}}
+  db: {build: {context: ., dockerfile_inline: \"FROM postgres\\nRUN install\"}}
+  init: {image: alpine, command: prepare}
+";
+    let files = [
+        ("compose.yaml", compose),
+        (".env", "FILE=Other"),
+        ("Other", dockerfile),
+        ("Dockerfile", ""),
+        ("a.js", ""),
+    ];
+    let (model, text) = model("guesses", &files);
+    let web = &model["groups"][0];
+    assert_eq!((&web["env"], &web["mounts"]), (&json!({"MORE": ":/a"}), &json!({"/dist": {"Project": "."}})));
+    assert_has(
+        &text,
+        &[
+            "that use PHP_INI_DIR",
+            "guesses that it listens on port 2345",
+            "add to the server",
+            "init: if its command",
+        ],
+    );
 }
 
 #[test]

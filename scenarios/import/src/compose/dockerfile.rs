@@ -1,11 +1,14 @@
 //! The settings of an image that its Dockerfile states. No instruction runs.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use indexmap::IndexMap;
-use parse_dockerfile::{Command, Flag, HealthcheckArguments, Instruction, Source, Stage};
+use parse_dockerfile::{
+    AddInstruction, Command, CopyInstruction, Flag, HealthcheckArguments, Instruction, Source, Stage,
+};
+use servers::__private::interpolation::{self, Part, Rule, Variable};
 
 use super::project::normalized;
 use super::variables::evaluated;
@@ -25,6 +28,8 @@ pub(super) struct Image {
     pub(super) ports: Vec<u16>,
     /// Whether a `RUN` of any stage may install or build something.
     pub(super) has_run: bool,
+    /// The variables of the base image that an instruction needs. It has no effect.
+    pub(super) unknown: BTreeSet<String>,
 }
 
 /// The inputs of a build.
@@ -54,7 +59,7 @@ impl Build<'_> {
         let has_run = file.instructions.iter().any(|own| matches!(own, Instruction::Run(_)));
         found
             .map(|image| Image { has_run, ..image.clone() })
-            .ok_or_else(|| (0, format!("it has no stage `{}`", self.target.unwrap_or_default())))
+            .ok_or_else(|| (0, "it lacks the stage that `target` names".into()))
     }
 
     fn stage(&self, stage: &Stage<'_, '_>, globals: &BTreeMap<String, String>, earlier: &Named) -> Image {
@@ -66,10 +71,20 @@ impl Build<'_> {
             let known: BTreeMap<String, String> = args.clone().into_iter().chain(image.env.clone()).collect();
             let filled = |text: &str| evaluated(text, &|name| known.get(name).cloned());
             match instruction {
+                Instruction::Add(AddInstruction { dest, .. })
+                | Instruction::Copy(CopyInstruction { dest, .. })
+                    if !image.knows(&dest.value, &known, "") => {}
+                Instruction::Workdir(own) if !image.knows(&own.arguments.value, &known, "") => {}
                 Instruction::Arg(own) => self.declare(&own.arguments.value, globals, &mut args),
                 Instruction::Env(own) => {
-                    let pairs = assignments(&own.arguments.value).into_iter();
-                    image.env.extend(pairs.map(|(name, value)| (name, filled(&value.unwrap_or_default()))));
+                    for (name, value) in assignments(&own.arguments.value) {
+                        // `A=$A:more` only extends the base image's value.
+                        if let Some(value) =
+                            value.filter(|value| name == "PATH" || image.knows(value, &known, &name))
+                        {
+                            image.env.insert(name, filled(&value));
+                        }
+                    }
                 }
                 Instruction::Workdir(own) => {
                     image.workdir = Some(image.path(filled(&own.arguments.value).trim_matches('"')))
@@ -109,7 +124,7 @@ impl Build<'_> {
             let default = default.map(|text| evaluated(&text, &|name| args.get(name).cloned()));
             let value =
                 self.args.get(name.as_str()).cloned().or(default).or_else(|| globals.get(&name).cloned());
-            args.extend(value.map(|value| (name, value)));
+            args.insert(name, value.unwrap_or_default());
         }
     }
 
@@ -143,6 +158,21 @@ impl Build<'_> {
 }
 
 impl Image {
+    /// Returns whether each variable of a text is `known`, has a default, or is the `spared` one. Records the others.
+    fn knows(&mut self, text: &str, known: &BTreeMap<String, String>, spared: &str) -> bool {
+        let mut is_known = true;
+        for part in interpolation::parse(text).unwrap_or_default() {
+            if let Part::Variable(Variable { name, rule: Rule::Plain, .. }) = part
+                && !known.contains_key(&name)
+                && name != spared
+            {
+                self.unknown.insert(name);
+                is_known = false;
+            }
+        }
+        is_known
+    }
+
     /// Returns the absolute form of a path in an instruction.
     fn path(&self, text: &str) -> PathBuf {
         normalized(&self.workdir.as_deref().unwrap_or(Path::new("/")).join(text))

@@ -1,14 +1,15 @@
 //! The group of nodes for one service.
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use indexmap::IndexMap;
 use servers::__private::{RECIPES, Recipe};
 
 use super::command::{Line, Ready};
-use super::dockerfile::{Build, Image};
+use super::dockerfile::Image;
 use super::files::Layer;
+use super::image::{self, short_name};
 use super::mounts::Mounts;
 use super::project::text_of;
 use super::service::Service;
@@ -19,6 +20,8 @@ use crate::error::ImportError;
 const REPLICAS_MAX: u32 = 63;
 /// These lead to the image's programs. Squall sets them for the local ones.
 const OWN_VARIABLES: [&str; 2] = ["PATH", "VIRTUAL_ENV"];
+/// Parts of the names of services that usually run once.
+const JOB_WORDS: [&str; 4] = ["migrat", "init", "setup", "seed"];
 
 pub(super) struct Group<'a> {
     pub(super) service: &'a Service<'a>,
@@ -56,7 +59,7 @@ impl<'a> Group<'a> {
         remarks: &mut Remarks,
     ) -> Result<Group<'a>, ImportError> {
         let variables = context.variables;
-        let (image, shown) = image_of(service, context, remarks)?;
+        let (image, shown) = image::of(service, context, remarks)?;
         let line = Line::of(service, &image, variables)?;
         if line.is_cut {
             remarks.notes.push(format!(
@@ -90,6 +93,7 @@ impl<'a> Group<'a> {
         if recipe.is_none() && !is_job {
             group.ready = Ready::of(service, &image, group.line(), variables)?;
         }
+        group.note_guesses(remarks);
         stand_in::describe(&group, &image, context, remarks);
         Ok(group)
     }
@@ -97,6 +101,27 @@ impl<'a> Group<'a> {
     pub(super) fn line(&self) -> &Line {
         let (Start::Options(line) | Start::Command(line) | Start::Unknown(line)) = &self.start;
         line
+    }
+
+    /// Notes what Compose does not state about a command: when it is ready, and whether it ends.
+    fn note_guesses(&self, remarks: &mut Remarks) {
+        let (None, Start::Command(line), false) = (self.recipe, &self.start, self.is_job) else { return };
+        let name = self.service.name;
+        let has_ports = !self.service.items("ports").is_empty() || !self.service.items("expose").is_empty();
+        let note = match self.ready {
+            Some(Ready::Port(port)) if !line.template.contains(&port.to_string()) => {
+                format!("`ready` guesses that it listens on port {port}.")
+            }
+            None if has_ports => {
+                "its port is not evident, so it counts as ready at once. Add `ready` to wait for it.".into()
+            }
+            None if JOB_WORDS.iter().any(|word| name.contains(word)) => {
+                "if its command is meant to end, change `command` to `migrate`, and make it the last group."
+                    .into()
+            }
+            _ => return,
+        };
+        remarks.notes.push(format!("{name}: {note}"));
     }
 
     /// The service's `environment` overrides its files of variables, which override the image.
@@ -199,12 +224,6 @@ impl<'a> Group<'a> {
     }
 }
 
-/// Returns the name of an image without its registry, owner, tag and digest.
-pub(super) fn short_name(image: &str) -> &str {
-    let named = image.split('@').next().unwrap_or(image);
-    named.rsplit('/').next().and_then(|last| last.split(':').next()).unwrap_or(named)
-}
-
 /// Returns the recipe of a known image, unless the service only uses that image's client.
 fn start_of(image: &Image, line: Line) -> (Option<&'static Recipe>, Start) {
     let known = RECIPES.iter().find(|recipe| recipe.images.iter().any(|own| own == short_name(&image.base)));
@@ -214,66 +233,6 @@ fn start_of(image: &Image, line: Line) -> (Option<&'static Recipe>, Start) {
         _ if line.words.first().is_none_or(|first| first.starts_with('-')) => (None, Start::Unknown(line)),
         _ => (None, Start::Command(line)),
     }
-}
-
-/// Returns a service's image, and the name of its base to print. Another service may build it.
-fn image_of(
-    service: &Service<'_>,
-    context: &Context<'_>,
-    remarks: &mut Remarks,
-) -> Result<(Image, String), ImportError> {
-    let (variables, named) = (context.variables, service.last("image").node);
-    named.apply();
-    let builds_it = |other: &&Service<'_>| {
-        other.context_value().is_some() && variables.peek(other.last("image").node) == variables.peek(named)
-    };
-    let with_name = |image: Image| (image.clone(), image.base);
-    if service.context_value().is_some() {
-        return Ok(with_name(built(service, context, remarks)));
-    }
-    if !named.is_scalar() {
-        return Err(service.error("a service needs an `image` or a `build`"));
-    }
-    match context.services.iter().find(builds_it) {
-        Some(builder) => Ok(with_name(built(builder, context, &mut Remarks::default()))),
-        None => Ok((Image { base: variables.peek(named), ..Image::default() }, variables.shown(named))),
-    }
-}
-
-/// Reads the Dockerfile. Without a readable one, the service still gets a group.
-fn built(service: &Service<'_>, context: &Context<'_>, remarks: &mut Remarks) -> Image {
-    let Context { variables, project, .. } = context;
-    let Some(folder) =
-        service.build_context(variables).filter(|folder| project.within(folder, ".").is_some())
-    else {
-        remarks.notes.push(format!(
-            "{}: the context of its `build` is no folder of the project, so its Dockerfile is not read.",
-            service.name
-        ));
-        return Image::default();
-    };
-    service.each("build").iter().for_each(|build| build.short_or("context").node.apply());
-    let constant = |path| {
-        let node = service.last(path).node;
-        variables.constant(node).inspect(|_| node.apply())
-    };
-    let mut build = Build { context: &folder, target: None, args: [].into() };
-    let target = constant("build.target");
-    build.target = target.as_deref().filter(|name| !name.is_empty());
-    for (name, (text, node)) in service.pairs("build.args") {
-        node.apply();
-        let value = text.map_or_else(|| variables.placeholder(name), |text| Some(variables.shown_part(text)));
-        build.args.extend(value.map(|value| (name, value)));
-    }
-    let real = folder.join(constant("build.dockerfile").as_deref().unwrap_or("Dockerfile"));
-    let name = text_of(&project.name.join(project.within(Path::new(""), &real).unwrap_or(real.clone())));
-    let text = constant("build.dockerfile_inline").map_or_else(|| files::read(&real), Ok);
-    let image = text.map_err(|error| (0, error.to_string())).and_then(|text| build.image(&text));
-    image.unwrap_or_else(|(line, reason)| {
-        let place = ImportError::at(&name, line, reason).placed();
-        remarks.notes.push(format!("{}: its Dockerfile is not applied: {place}.", service.name));
-        Image::default()
-    })
 }
 
 fn is_awaited_job(service: &Service<'_>, context: &Context<'_>) -> bool {

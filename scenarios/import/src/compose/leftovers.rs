@@ -64,6 +64,9 @@ pub(super) fn note(context: &Context<'_>, remarks: &mut Remarks) -> Result<(), I
                     collect(setting, &format!("volumes.*.{}", setting.key()), NO_EFFECT, &mut all);
                 }
             }
+            key @ ("secrets" | "configs") => {
+                collect(field, key, "No group gets a file from these.", &mut all)
+            }
             "networks" => collect(field, "networks", ONE_NETWORK, &mut all),
             key if key.starts_with("x-") => {
                 collect(field, key, "An extension counts only through its anchors.", &mut all)

@@ -7,6 +7,7 @@ mod command;
 mod dockerfile;
 mod files;
 mod group;
+mod image;
 mod leftovers;
 mod mounts;
 mod names;

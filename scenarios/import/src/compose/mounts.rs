@@ -73,10 +73,17 @@ impl Mounts {
             .map(|text| normalized(&Path::new("/").join(text)))
             .or(image.workdir.clone())
             .unwrap_or("/".into());
+        mounts.enter_folders(&workdir, &project.root);
         mounts.join_copies(&workdir);
         mounts.add_volumes(group, context, remarks);
-        if group.recipe.is_some() {
+        if let Some(recipe) = group.recipe {
             mounts.table.retain(|at, _| is_for_recipe(at, group));
+            // A configuration for the image may name its folder.
+            if let Some((_, folder)) =
+                recipe.include.as_ref().filter(|(option, _)| group.line().template.contains(option))
+            {
+                mounts.table.entry(folder.into()).or_insert(Mount::Disk);
+            }
         } else {
             mounts.settle(&workdir, &project.root);
         }
@@ -124,6 +131,19 @@ impl Mounts {
             );
         } else {
             self.table.insert(at.into(), Mount::Project(source));
+        }
+    }
+
+    /// A file that is copied to the working folder, or above another copy, has gone into an existing folder.
+    fn enter_folders(&mut self, workdir: &Path, root: &Path) {
+        for (at, mount) in self.table.clone() {
+            let Mount::Project(source) = &mount else { continue };
+            let is_folder = workdir.starts_with(&at)
+                || self.table.keys().any(|inner| inner.starts_with(&at) && *inner != at);
+            if let Some(name) = source.file_name().filter(|_| is_folder && root.join(source).is_file()) {
+                self.table.remove(&at);
+                self.table.insert(at.join(name), mount.clone());
+            }
         }
     }
 

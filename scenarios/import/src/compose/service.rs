@@ -1,5 +1,6 @@
 //! A service as the layers that define it, merged by the specification's "Merge and override" and "extends".
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use indexmap::IndexMap;
@@ -58,6 +59,9 @@ impl<'a> Service<'a> {
             ));
         }
         let profiles = variables.profiles();
+        let all_profiles = services.iter().flat_map(|service| service.items("profiles"));
+        let known =
+            Vec::from_iter(BTreeSet::from_iter(all_profiles.map(|own| variables.shown(own.node)))).join(", ");
         services.retain(|service| {
             let obstacle = service.obstacle(&profiles, variables);
             remarks.notes.extend(
@@ -68,7 +72,9 @@ impl<'a> Service<'a> {
             obstacle.is_none()
         });
         if services.is_empty() {
-            let reason = "no service starts by default; set COMPOSE_PROFILES to the profiles to test";
+            let reason = format!(
+                "no service starts by default; set COMPOSE_PROFILES to some of its profiles: {known}"
+            );
             return Err(ImportError::in_file(files.main_name(), reason));
         }
         Ok(services)

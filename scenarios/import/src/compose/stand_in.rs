@@ -7,7 +7,8 @@ use servers::__private::{Installed, command};
 
 use super::command::{Line, Ready};
 use super::dockerfile::Image;
-use super::group::{Group, Start, short_name};
+use super::group::{Group, Start};
+use super::image::short_name;
 use super::mounts::Mount;
 use super::{Context, Remarks};
 
@@ -35,6 +36,9 @@ pub(super) fn describe(group: &Group<'_>, image: &Image, context: &Context<'_>, 
         let place = path.strip_prefix(&project.root).map_or(path.clone(), |own| project.name.join(own));
         format!("{name}: {} ({version}) stands in for {shown}.", place.display())
     };
+    if group.recipe.is_some() && image.has_run {
+        remarks.todo(format!("{name}: install here what the `RUN` lines of its Dockerfile add to the server, if the test needs that."));
+    }
     let sentence = match (group.recipe, &group.start) {
         (Some(recipe), _) => recipe
             .server()
