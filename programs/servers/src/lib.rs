@@ -33,8 +33,10 @@ pub use crate::{
 /// The parts that the import of Compose files shares.
 #[doc(hidden)]
 pub mod __private {
+    pub use supervisor::is_program;
+
     pub use crate::config::recipes::{RECIPES, Recipe};
     pub use crate::lookup::command;
-    pub use crate::outside::{env_file, environment, interpolation};
+    pub use crate::outside::{DOTENV, env_file, environment, interpolation};
     pub use crate::plan::Installed;
 }

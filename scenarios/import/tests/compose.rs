@@ -194,6 +194,45 @@ services:
 }
 
 #[test]
+fn an_included_file_has_its_own_variables() {
+    let files = [
+        ("compose.yaml", "include: [{path: web/compose.yaml, env_file: web/web.env}, db/compose.yaml]"),
+        ("web/compose.yaml", "services: {web: {image: alpine, command: serve, depends_on: [$STORE]}}"),
+        ("web/web.env", "STORE=db"),
+        ("db/compose.yaml", "services: {db: {image: $IMAGE}}"),
+        ("db/.env", "IMAGE=redis\nSTORE=other"),
+    ];
+    let (model, text) = model("include", &files);
+    assert_eq!(
+        model["groups"],
+        json!([{"name": "web", "after": ["db"], "command": "serve"}, {"name": "db", "recipe": "redis"}])
+    );
+    assert_eq!(model["dotenv"], json!(["web/web.env", "db/.env"]));
+    assert_has(&text, &["overrides these of db/.env: STORE"]);
+}
+
+#[test]
+fn a_file_that_is_copied_to_the_root_comes_alone() {
+    let compose = "
+services:
+  a: {build: ., command: /run.sh, volumes: ['./.git:/git'], depends_on: {job: {condition: service_completed_successfully}}}
+  b: {build: ., command: sh run.sh --inspect=1, ports: [1, 2], depends_on: {a: {condition: service_healthy}}}
+  job: {image: alpine, command: migrate, restart: on-failure}
+";
+    let files = [
+        ("compose.yaml", compose),
+        ("Dockerfile", "FROM alpine\nCOPY bin/run.sh /"),
+        ("bin/run.sh", ""),
+        ("bin/other.sh", ""),
+    ];
+    let (model, text) = model("root", &files);
+    let [a, b] = [&model["groups"][0], &model["groups"][1]];
+    assert_eq!((&a["mounts"], &a["workdir"]), (&json!({"/run.sh": {"Project": "bin/run.sh"}}), &Value::Null));
+    assert_eq!((&b["workdir"], &b["ready"]), (&json!("/"), &Value::Null));
+    assert_has(&text, &["does not see .git", "`restart` (compose.yaml:5)", "a: add `ready`"]);
+}
+
+#[test]
 fn each_service_keeps_its_host_names_and_a_job_comes_last() {
     let compose = "
 services:
@@ -319,7 +358,7 @@ fn the_project_includes_a_build_context_above_the_compose_file() {
         model["groups"],
         json!([{"name": "web", "command": "serve", "env_files": ["deploy/web.env"]}])
     );
-    assert_eq!((&model["dotenv"], &model["project"]), (&json!("deploy/.env"), &Value::Null));
+    assert_eq!((&model["dotenv"], &model["project"]), (&json!(["deploy/.env"]), &Value::Null));
 }
 
 #[test]

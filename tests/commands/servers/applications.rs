@@ -197,6 +197,40 @@ fn a_group_finds_the_modules_and_commands_of_its_own_folder() {
 }
 
 #[test]
+fn a_group_that_sends_nothing_under_load_is_a_caveat() {
+    let Some(application) = Application::new("silent") else { return };
+    application.write("web.sh", "exec bash -c 'while sleep 1; do echo > /dev/udp/test0/9; done'");
+    application.write("db.sh", "bash -c 'echo > /dev/udp/test0/9'; echo up; exec sleep 9999");
+    assert_says(&application.run(&[]), 0, " db sent no packet after the load began");
+    assert!(!out(&application.run(&[])).contains("web sent"));
+}
+
+#[test]
+fn a_failed_check_names_a_server_that_has_restarted() {
+    let Some(application) = Application::new("restarted") else { return };
+    application.write(
+        "db.sh",
+        "echo up; [ -e ran ] && exec sleep 9999; : > ran; sleep 5; echo fatal: reset; exit 3",
+    );
+    application.write("check.sh", "false");
+    let output = application.run(&["model.groups[0].restarts=true"]);
+    assert_says(
+        &output,
+        1,
+        "on db0, sh exited with status 3 (fatal: reset), and started again. If the application only",
+    );
+}
+
+#[test]
+fn a_mutex_with_priority_inheritance_is_refused_so_that_a_server_can_do_without() {
+    let Some(application) = Application::new("mutex").filter(|_| has_program("python3")) else { return };
+    let script = "from ctypes import *\nc = CDLL(None)\nattributes, mutex = create_string_buffer(64), create_string_buffer(64)\n\
+        c.pthread_mutexattr_setprotocol(attributes, 1)\nassert c.pthread_mutex_init(mutex, attributes) == 95";
+    application.write("load.py", script);
+    assert_says(&application.run(&["model.load=load.py"]), 0, "2 commands");
+}
+
+#[test]
 fn a_wiped_node_does_not_migrate_again() {
     let Some(application) = Application::new("wipe") else { return };
     let fault =

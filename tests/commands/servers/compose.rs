@@ -71,9 +71,9 @@ services:
     let Some(application) = translated("files", compose, |application| {
         application.write(
             "api/Dockerfile",
-            "FROM alpine\nWORKDIR /app\nCOPY . .\nCOPY start /start\nCMD [\"/start\"]",
+            "FROM alpine\nWORKDIR /app\nCOPY . .\nCOPY start /start\nRUN chmod +x /start\nCMD [\"/start\"]",
         );
-        application.write_program(
+        application.write(
             "api/start",
             "#!/bin/sh\nset -e; cat conf/a >> /app/own; cat own; : > /var/lib/shop/up; sleep 9999",
         );
@@ -111,7 +111,7 @@ secrets: {token: {file: token.txt}}
         application.write("unused.env", "KEY=hunter-four");
         application.write("web.env", "KEY=hunter-two\nSMALL=q7q7");
         application.write("token.txt", "hunter-three\n");
-        let script = "all=\"$1 $KEY $(cat /run/secrets/token)\"; echo $all > kept; echo $all > /dev/udp/test0/9; ln -s $KEY link; : > $KEY; sleep 6; echo fatal: $all ${URL:7:10}; exit 1";
+        let script = "all=\"$1 $KEY $(cat /run/secrets/token)\"; echo $all > kept; echo $all > /dev/udp/test0/9; ln -s $KEY link; : > $KEY; sleep 11; echo fatal: $all ${URL:7:10}; exit 1";
         application.write("web.sh", script);
     }) else {
         return;
@@ -135,6 +135,13 @@ fn a_reference_needs_consent_and_may_have_any_filter() {
     application.write(".env", "N=41\nPROGRAM=hunter-bin");
     application.write("load.sh", "test $N = 42");
     assert_says(&application.run(&[r#"model.env={"N": "{{ env.N | int + 1 }}"}"#]), 0, "2 commands");
+    application.write("more.env", "N=0\nM=${N}2");
+    application.write("check.sh", "test $M = 412");
+    let both = [
+        r#"model.dotenv=[".env", "more.env"]"#,
+        r#"model.env={"N": "{{ env.N | int + 1 }}", "M": "{{ env.M }}"}"#,
+    ];
+    assert_says(&application.run(&both), 0, "2 commands");
     assert_says(
         &application.run(&[r#"model.load="{{ env.PROGRAM }}""#]),
         2,
@@ -220,7 +227,7 @@ fn a_database_runs_the_scripts_of_its_first_start() {
             return;
         };
         assert_says(
-            &application.run(&[&FILLED[..], &["run.duration=6s", "run.recovery=1s"]].concat()),
+            &application.run(&[&FILLED[..], &["run.duration=11s", "run.recovery=1s"]].concat()),
             0,
             "2 commands",
         );

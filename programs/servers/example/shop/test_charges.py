@@ -7,3 +7,4 @@ def test_each_order_is_charged_once() -> None:
     assert not twice, f"charged twice: {twice}"
     unpaid = [order for (order,) in sql("select id from orders") if order not in charges]
     assert not unpaid, f"never charged: {unpaid}"
+    assert len(charges) == 20, "the load has not placed its orders"

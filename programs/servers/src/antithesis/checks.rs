@@ -8,7 +8,7 @@ use sim_core::__private::{Record, counted};
 use sim_core::{Describe, Peer, SimDuration, Violation};
 
 use super::template::{CHECK, LOAD, Phase};
-use super::{EVALUATED, FINALLY_SKIPPED, Kind, MALFORMED, REPEATED, STARTED, UNFINISHED};
+use super::{EVALUATED, FINALLY_SKIPPED, Kind, MALFORMED, REPEATED, SILENT, STARTED, UNFINISHED};
 
 /// The time after the last fault in which commands must finish. TCP alone may wait two minutes.
 const TIME_MAX: SimDuration = SimDuration::secs(300);
@@ -77,7 +77,12 @@ fn remark(record: &Record) -> String {
 /// Returns a name and a sentence for each reason to doubt a run. They apply whichever checks the scenario has.
 pub(crate) fn doubts(record: &Record) -> Vec<(&'static str, String)> {
     let skipped = "a fault killed a command, so no `finally_` command has checked the final state";
+    let silent = Vec::from_iter(after(record, SILENT)).join(", ");
+    let untested = format!(
+        "{silent} sent no packet after the load began, so it may have failed or be unused; `replay` shows its log"
+    );
     let all = [
+        ("silent groups", (!silent.is_empty()).then_some(untested)),
         ("unfinished commands", unfinished(record)),
         (FINALLY_SKIPPED, record.marks.get(FINALLY_SKIPPED).map(|_| skipped.into())),
         ("malformed output of an SDK", after(record, MALFORMED).next().map(String::from)),

@@ -22,7 +22,8 @@ pub(crate) const REPEATED: &str = "check repeated";
 /// The beginning of the mark of a command that starts.
 pub(crate) const STARTED: &str = "started ";
 
-/// The beginnings of the marks of a run's end. A property, a command or a line of output follows.
+/// The beginnings of the marks of a run's end. A property, a command, a group or a line of output follows.
+pub(crate) const SILENT: &str = "silent ";
 pub(crate) const UNSATISFIED: &str = "unsatisfied ";
 pub(crate) const UNFINISHED: &str = "unfinished ";
 pub(crate) const MALFORMED: &str = "malformed output of an SDK: ";

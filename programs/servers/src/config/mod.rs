@@ -80,9 +80,10 @@ pub struct Servers {
     /// Environment variables of each node without a `recipe`. Default: none.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) env: BTreeMap<String, String>,
-    /// File of the project with the variables for `{{ env.NAME }}` that the environment lacks. Default: `.env`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) dotenv: Option<String>,
+    /// Files of the project with the variables for `{{ env.NAME }}` that the environment lacks. An earlier one takes
+    /// precedence. Default: `.env`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) dotenv: Vec<String>,
     /// Files and folders of the project that have secrets. Nodes can read them, but no report has a copy. Default: none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) private: Vec<String>,

@@ -17,6 +17,9 @@ use crate::config::Servers;
 use env_file::Values;
 pub(crate) use secrets::Secrets;
 
+/// The default file of variables.
+pub const DOTENV: &str = ".env";
+
 /// The source of a plan's references. In a template, it is the variable `env`.
 pub(crate) struct Outside {
     /// `None` without consent. Each value is then its own reference.
@@ -57,19 +60,25 @@ impl Outside {
     /// Requires consent. An invalid `.env` is an error only if a template needs it.
     pub(crate) fn of(settings: &Servers) -> Arc<Outside> {
         let project = PathBuf::from(settings.project.as_deref().unwrap_or("."));
-        let dotenv_name = settings.dotenv.clone().unwrap_or(".env".into());
-        let is_absent = settings.dotenv.is_none() && !project.join(&dotenv_name).is_file();
+        let has_default = settings.dotenv.is_empty() && project.join(DOTENV).is_file();
+        let names = if has_default { vec![DOTENV.into()] } else { settings.dotenv.clone() };
+        let dotenv_name = names.first().map_or(DOTENV, String::as_str).into();
         let mut outside = Outside {
             project: Some(project),
             dotenv_name,
             dotenv: Ok(Values::new()),
             state: Mutex::default(),
         };
-        if !is_absent {
+        outside.dotenv = names.iter().try_fold(Values::new(), |earlier, name| {
             let mut values = Values::new();
-            outside.dotenv =
-                outside.add_variables(&outside.dotenv_name, &environment, &mut values).map(|()| values);
-        }
+            outside.add_variables(
+                name,
+                &|name| environment(name).or_else(|| earlier.get(name).cloned()),
+                &mut values,
+            )?;
+            values.extend(earlier);
+            Ok(values)
+        });
         // An application may read the file itself.
         if settings.groups.iter().any(|group| settings.project_of(group).is_some()) {
             outside.dotenv.iter().for_each(|values| outside.note_all(values));

@@ -65,10 +65,12 @@ impl Job {
     ) -> Result<(), String> {
         let command = &mut self.command;
         command.program = view.program(program).map_or_else(|| lookup::find(program, group), Ok)?;
-        command.check().map_err(|error| error.to_string())?;
-        record(&self.name, &command.program)?;
-        // A script finds the files beside it by its own path, so the node's copy must run.
+        // A script finds the files beside it by its own path, so the node's copy must run. `setup` may change that.
         let is_copy = view.project.as_ref().is_some_and(|own| own.has_copy(&command.program));
+        if !is_copy || group.setup.is_empty() {
+            command.check().map_err(|error| error.to_string())?;
+        }
+        record(&self.name, &command.program)?;
         if is_copy || view.workdir.is_some() {
             let folder = view.workdir.iter().map(|folder| format!("--chdir={}", folder.display()));
             let program =

@@ -161,6 +161,9 @@ impl Running {
             self.syncs.insert(ctx.sync(), ticket);
         }
         let (packets, timeout) = site.machine.take_packets();
+        if site.session.settings.load.is_some() && !packets.is_empty() && !site.is_before_load() {
+            site.session.shared().senders.insert(site.node().group);
+        }
         packets
             .into_iter()
             .filter_map(|packet| site.message(packet))

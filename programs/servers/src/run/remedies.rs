@@ -1,7 +1,7 @@
 //! The usual mistakes in a scenario, each by the words with which programs report it.
 
 /// A remedy applies if one line has a phrase of each list. The phrases are in lower case.
-const REMEDIES: [(&[&[&str]], &str); 6] = [
+const REMEDIES: [(&[&[&str]], &str); 7] = [
     (
         &[&["no module named", "cannot find module", "cannot find package"]],
         "Install that package where the command's interpreter finds it. For a module of your own, set the model's `project`.",
@@ -28,6 +28,10 @@ const REMEDIES: [(&[&[&str]], &str); 6] = [
     (
         &[&["address already in use", "eaddrinuse"]],
         "Two commands of this node use one port. Give each its own group.",
+    ),
+    (
+        &[&["permission denied"], &["exec", "sh:", ": line "]],
+        "A script must be executable. To change only the node's copy, add `setup: [chmod +x FILE]` to its group.",
     ),
     (
         &[&["no such file", "cannot open", "can't open"]],

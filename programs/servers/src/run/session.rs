@@ -53,6 +53,10 @@ pub(super) struct Shared {
     /// Whether an operation has succeeded, and why one has not. A client's reason replaces a node's.
     pub(super) has_succeeded: bool,
     pub(super) last_failure: Option<String>,
+    /// The groups of which a node has sent a packet since the `load` began.
+    pub(super) senders: BTreeSet<usize>,
+    /// A sentence for each of the first servers that have exited and started again.
+    pub(super) exits: Vec<String>,
     pub(super) evidence: Evidence,
     pub(super) reports: Reports,
 }

@@ -1,9 +1,13 @@
 //! The order in which nodes start, and what each still lacks.
 
+use sim_core::SimDuration;
+
 use super::Site;
 use super::diagnosis::Diagnosis;
 use super::session::Shared;
 use crate::plan::Plan;
+
+const EXITS_MAX: usize = 3;
 
 /// The reason why a node keeps its cluster from starting.
 #[derive(Clone)]
@@ -26,6 +30,15 @@ impl Site {
     pub(super) fn is_before_load(&self) -> bool {
         let settings = &self.session.settings;
         settings.load.is_some() && settings.antithesis().is_some_and(|test| self.now.monotonic < test.start.0)
+    }
+
+    /// Records that a server has exited and will start again, for the message of a failed `load` or `check`.
+    pub(super) fn note_exit(&self, headline: &str) {
+        let exits = &mut self.session.shared().exits;
+        if exits.len() < EXITS_MAX {
+            let at = SimDuration(self.now.monotonic).as_secs_f64();
+            exits.push(format!("At {at:.3} s on {}, {headline}, and started again.", self.node().name));
+        }
     }
 
     pub(super) fn turn(&self) -> Turn {

@@ -185,8 +185,10 @@ fn port(service: &Service<'_>, image: &Image, line: &Line, variables: &Variables
     ports.sort_unstable();
     ports.dedup();
     if ports.len() > 1 {
-        let numbers =
-            Vec::from_iter(line.words.iter().flat_map(|word| word.split(|own: char| !own.is_ascii_digit())));
+        // Node.js takes its debugger's port so.
+        let words =
+            line.words.iter().flat_map(|word| word.split(' ')).filter(|word| !word.starts_with("--inspect"));
+        let numbers = Vec::from_iter(words.flat_map(|word| word.split(|own: char| !own.is_ascii_digit())));
         ports.retain(|port| numbers.contains(&port.to_string().as_str()));
     }
     if let [only] = ports[..] { Some(only) } else { None }

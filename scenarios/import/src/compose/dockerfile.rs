@@ -28,6 +28,8 @@ pub(super) struct Image {
     pub(super) ports: Vec<u16>,
     /// Whether a `RUN` of any stage may install or build something.
     pub(super) has_run: bool,
+    /// Whether an instruction may make a file executable.
+    pub(super) has_chmod: bool,
     /// The variables of the base image that an instruction needs. It has no effect.
     pub(super) unknown: BTreeSet<String>,
 }
@@ -58,7 +60,7 @@ impl Build<'_> {
         };
         let has_run = file.instructions.iter().any(|own| matches!(own, Instruction::Run(_)));
         found
-            .map(|image| Image { has_run, ..image.clone() })
+            .map(|image| Image { has_run, has_chmod: text.contains("chmod"), ..image.clone() })
             .ok_or_else(|| (0, "it lacks the stage that `target` names".into()))
     }
 

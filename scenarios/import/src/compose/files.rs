@@ -2,9 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
+use servers::__private::DOTENV;
+
 use super::Remarks;
 use super::project::normalized;
-use super::variables::{DOTENV, Variables};
+use super::variables::Variables;
 use crate::document::{File, Node};
 use crate::error::ImportError;
 
@@ -35,7 +37,7 @@ pub(super) struct Layer<'a> {
 
 struct Loader<'a> {
     current: PathBuf,
-    variables: &'a Variables,
+    variables: &'a mut Variables,
     remarks: &'a mut Remarks,
     sources: Vec<Source>,
 }
@@ -58,7 +60,7 @@ impl Files {
     pub(super) fn load(
         path: &Path,
         current: &Path,
-        variables: &Variables,
+        variables: &mut Variables,
         remarks: &mut Remarks,
     ) -> Result<Files, ImportError> {
         let mut loader = Loader { current: current.into(), variables, remarks, sources: Vec::new() };
@@ -139,6 +141,25 @@ impl<'a> Layer<'a> {
 }
 
 impl Loader<'_> {
+    /// Reads the `env_file` of an item of `include`, or else the `.env` beside its file.
+    fn add_variables(&mut self, item: Layer<'_>) -> Result<(), ImportError> {
+        let real = |path: Layer<'_>| normalized(&path.folder.join(self.variables.peek(path.node)));
+        let mut files = Vec::from_iter(item.get("env_file").items().map(real));
+        item.get("env_file").node.apply();
+        if files.is_empty() {
+            let beside = item.short_or("path").items().next().map(|path| real(path).with_file_name(DOTENV));
+            files.extend(beside.filter(|file| file.is_file()));
+        }
+        for file in files.iter().rev() {
+            let name = file.strip_prefix(&self.current).unwrap_or(file).display().to_string();
+            let conflicts = self.variables.add_defaults(file, &name)?.join(", ");
+            if !conflicts.is_empty() {
+                self.remarks.notes.push(format!("All services share one set of variables, so an earlier file overrides these of {name}: {conflicts}."));
+            }
+        }
+        Ok(())
+    }
+
     /// Loads a file, and those that it names. `reference` is the file and the line that name this one.
     fn add(
         &mut self,
@@ -158,6 +179,9 @@ impl Loader<'_> {
         let source = Source { file: File::parse(&name, &text)?, real: real.into(), is_member };
         let mut others = Vec::new();
         for document in source.documents() {
+            for item in document.get("include").items().filter(|_| is_member) {
+                self.add_variables(item)?;
+            }
             let includes = document.get("include").items().flat_map(|item| item.short_or("path").items());
             let bases = document.get("services").fields().map(|service| service.get("extends.file"));
             let all = includes
@@ -178,11 +202,6 @@ impl Loader<'_> {
         let position = self.sources.len();
         self.sources.push(source);
         for (other, is_member, line) in others {
-            if is_member && other.parent() != real.parent() && other.with_file_name(DOTENV).is_file() {
-                self.remarks
-                    .notes
-                    .push(format!("{name}:{line}: the {DOTENV} beside this included file is not read."));
-            }
             self.add(&other, is_member, Some((&name, line)))?;
         }
         // A file overrides those that it includes.

@@ -42,6 +42,8 @@ pub(super) struct Group<'a> {
     pub(super) env: IndexMap<String, String>,
     pub(super) env_files: Vec<PathBuf>,
     pub(super) mounts: Mounts,
+    /// A command that gives the node's scripts the mode that they have in the image.
+    pub(super) setup: Option<Line>,
 }
 
 pub(super) enum Start {
@@ -80,15 +82,22 @@ impl<'a> Group<'a> {
             is_job,
             count: count_of(service, context)?,
             ready: None,
-            restarts: restarts(service, context) && !is_job,
+            restarts: restarts(service, context, is_job),
             env: IndexMap::new(),
             env_files: Vec::new(),
             mounts: Mounts::default(),
+            setup: None,
         };
         group.add_variables(&image, context, remarks)?;
         group.mounts = Mounts::of(&group, &image, context, remarks)?;
         if let Start::Command(line) = &mut group.start {
             group.mounts.locate_program(line);
+        }
+        let scripts = group.mounts.scripts_without_mode(group.line(), &context.project.root);
+        if image.has_chmod && recipe.is_none() && !scripts.is_empty() {
+            let words =
+                ["chmod".into(), "+x".into()].into_iter().chain(scripts.iter().map(|path| text_of(path)));
+            group.setup = Some(Line::literal(&Vec::from_iter(words)));
         }
         if recipe.is_none() && !is_job {
             group.ready = Ready::of(service, &image, group.line(), variables)?;
@@ -105,11 +114,13 @@ impl<'a> Group<'a> {
 
     /// Notes what Compose does not state about a command: when it is ready, and whether it ends.
     fn note_guesses(&self, remarks: &mut Remarks) {
-        let (None, Start::Command(line), false) = (self.recipe, &self.start, self.is_job) else { return };
+        if self.recipe.is_some() || self.is_job {
+            return;
+        }
         let name = self.service.name;
         let has_ports = !self.service.items("ports").is_empty() || !self.service.items("expose").is_empty();
         let note = match self.ready {
-            Some(Ready::Port(port)) if !line.template.contains(&port.to_string()) => {
+            Some(Ready::Port(port)) => {
                 format!("`ready` guesses that it listens on port {port}.")
             }
             None if has_ports => {
@@ -250,9 +261,14 @@ fn count_of(service: &Service<'_>, context: &Context<'_>) -> Result<u32, ImportE
     count.ok_or_else(|| node.invalid(format!("a number from 0 to {REPLICAS_MAX}")))
 }
 
-fn restarts(service: &Service<'_>, context: &Context<'_>) -> bool {
+/// A job cannot restart, so such a policy remains for a note.
+fn restarts(service: &Service<'_>, context: &Context<'_>, is_job: bool) -> bool {
     let policies = ["restart", "deploy.restart_policy.condition"].map(|path| service.last(path).node);
-    policies.iter().for_each(|node| node.apply());
     let policy = policies.into_iter().rfind(|node| node.exists());
-    policy.is_some_and(|node| !["", "no", "none", "false"].contains(&context.variables.peek(node).as_str()))
+    let is_wanted = policy
+        .is_some_and(|node| !["", "no", "none", "false"].contains(&context.variables.peek(node).as_str()));
+    if !(is_wanted && is_job) {
+        policies.iter().for_each(|node| node.apply());
+    }
+    is_wanted && !is_job
 }

@@ -19,7 +19,7 @@ const SERVICE_KEYS: &str = "annotations attach blkio_config build cap_add cap_dr
     volumes volumes_from working_dir";
 
 /// The keys of a service whose loss can matter, with the reason.
-const REASONS: [(&str, &str); 12] = [
+const REASONS: [(&str, &str); 13] = [
     (
         "ports expose",
         "Nothing is published on this machine. Call a service by its name and its container's port.",
@@ -32,6 +32,7 @@ const REASONS: [(&str, &str); 12] = [
     ("extra_hosts external_links dns dns_opt dns_search", "A node reaches only the other nodes."),
     ("healthcheck", "Squall probes every 250 ms until the first success, and a recipe has its own sign."),
     ("build", "Squall builds no image."),
+    ("restart", "A `migrate` runs once, and its failure ends the run."),
     ("volumes_from", "Each node has its own disk."),
     ("tmpfs", "These folders are on the node's disk, so they outlive a restart."),
     ("stop_grace_period stop_signal", "A restart sends SIGTERM, and SIGKILL after `limits.stop`."),

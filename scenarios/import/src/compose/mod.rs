@@ -92,7 +92,7 @@ impl Remarks {
 pub fn translate(path: &Path, current: &Path) -> Result<Translation, ImportError> {
     let mut remarks = Remarks::default();
     let mut variables = Variables::beside(path, current)?;
-    let files = Files::load(path, current, &variables, &mut remarks)?;
+    let files = Files::load(path, current, &mut variables, &mut remarks)?;
     if let Some(name) =
         files.members().filter_map(|document| variables.constant(document.get("name").node)).last()
     {

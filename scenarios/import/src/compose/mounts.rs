@@ -1,8 +1,10 @@
 //! The files of a service's container: what its image copies, its volumes, its secrets and its configs.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
+
+use servers::__private::is_program;
 
 use super::command::Line;
 use super::dockerfile::Image;
@@ -44,6 +46,8 @@ pub(super) struct Mounts {
     pub(super) workdir: Option<PathBuf>,
     /// The named volumes, and the folders of the project that only Compose would create.
     volumes: Vec<String>,
+    /// Whether Compose lets it write to a folder of the project.
+    has_bound_folder: bool,
 }
 
 #[derive(Clone, PartialEq, Eq)]
@@ -85,7 +89,7 @@ impl Mounts {
                 mounts.table.entry(folder.into()).or_insert(Mount::Disk);
             }
         } else {
-            mounts.settle(&workdir, &project.root);
+            mounts.settle(&workdir, group.line(), &project.root);
         }
         for (kind, folder) in [("secrets", "/run/secrets"), ("configs", "/")] {
             for item in service.items(kind) {
@@ -115,6 +119,24 @@ impl Mounts {
         if let Some(path) = paths.find(|path| self.table.contains_key(path)) {
             *line = Line::literal(&[text_of(&path)]).then(arguments);
         }
+    }
+
+    /// Returns the scripts that are not executable in the project, of those that have a mount or that `line` names.
+    pub(super) fn scripts_without_mode(&self, line: &Line, root: &Path) -> BTreeSet<PathBuf> {
+        let words =
+            line.words.iter().flat_map(|word| word.split([' ', ';'])).filter(|word| word.contains('/'));
+        let lacks_mode = |path: &&Path| {
+            let real = self.in_project(path).map(|source| root.join(source));
+            real.is_some_and(|real| {
+                fs::read(&real).is_ok_and(|bytes| bytes.starts_with(b"#!")) && !is_program(&real)
+            })
+        };
+        words
+            .map(Path::new)
+            .chain(self.table.keys().map(PathBuf::as_path))
+            .filter(lacks_mode)
+            .map(Path::to_owned)
+            .collect()
     }
 
     /// Returns the innermost mount at or above a path.
@@ -157,7 +179,7 @@ impl Mounts {
                 .filter(|_| source.ends_with(rest))
                 .map(Path::to_owned)
         });
-        if let Some(whole) = whole {
+        if let Some(whole) = whole.filter(|_| !is_system(workdir)) {
             self.table.entry(workdir.into()).or_insert(Mount::Project(whole));
         }
     }
@@ -184,6 +206,7 @@ impl Mounts {
                     self.table.insert(at, Mount::Disk);
                 }
                 Source::Bind(path) if root.join(&path).exists() => {
+                    self.has_bound_folder |= root.join(&path).is_dir() && !has_options;
                     self.table.retain(|inner, _| !inner.starts_with(&at));
                     self.table.insert(at, Mount::Project(path));
                 }
@@ -214,14 +237,23 @@ impl Mounts {
     }
 
     /// Sets the working folder, and removes the mounts that are needless or would hide the machine's own files.
-    fn settle(&mut self, workdir: &Path, root: &Path) {
+    fn settle(&mut self, workdir: &Path, line: &Line, root: &Path) {
+        let mut words = line
+            .words
+            .iter()
+            .flat_map(|word| word.split([' ', ':']))
+            .filter(|word| Path::new(word).is_relative());
+        let is_needed = words.any(|word| {
+            [word, &format!("{word}.py")].iter().any(|own| self.in_project(&workdir.join(own)).is_some())
+        });
         self.workdir = match self.in_project(workdir) {
             Some(source)
                 if is_system(workdir) || self.holder(workdir).is_some_and(|(at, _)| is_system(at)) =>
             {
                 Some(source)
             }
-            None if is_system(workdir) => None,
+            // That folder is read-only, so the node's own is better unless the command names a file in it.
+            None if is_system(workdir) => is_needed.then(|| workdir.into()),
             Some(source) if root.join(&source).exists() => Some(workdir.into()),
             _ => {
                 self.table.insert(workdir.into(), Mount::Disk);
@@ -301,12 +333,23 @@ pub(super) fn note_shared_volumes(groups: &[Group<'_>], remarks: &mut Remarks) {
     for group in groups {
         group.mounts.volumes.iter().for_each(|volume| users.entry(volume).or_default().push(group));
     }
+    let mut shared = Vec::new();
     for (volume, mut groups) in users {
         groups.dedup_by_key(|group| group.service.name);
         if groups.iter().map(|group| group.count).sum::<u32>() > 1 {
             let names = Vec::from_iter(groups.iter().map(|group| group.service.name)).join(", ");
-            remarks.notes.push(format!("The volume {volume} is not shared: each node of {names} has its own. A `Node` among the `mounts` can read another node's folder."));
+            shared.push(format!("the volume {volume} ({names})"));
         }
+    }
+    if groups.iter().filter(|group| group.mounts.has_bound_folder).map(|group| group.count).sum::<u32>() > 1 {
+        shared.push("the project's folders".into());
+    }
+    if !shared.is_empty() {
+        remarks.notes.push(format!(
+            "Each node has its own copy of {}, so no other sees what it writes there. If two commands must share files, make one \
+             a member of the other's `sidecars`.",
+            shared.join(", and of ")
+        ));
     }
 }
 

@@ -62,7 +62,7 @@ fn add_dependencies(
     for group in groups.iter_mut() {
         let mut wanted: Vec<(String, Node<'_>)> = Vec::new();
         for layer in [group.service.each("depends_on"), group.service.each("links")].concat() {
-            let listed = layer.node.items().map(|node| (context.variables.shown(node), node));
+            let listed = layer.node.items().map(|node| (context.variables.peek(node), node));
             wanted.extend(listed.chain(layer.node.fields().map(|node| (node.key().into(), node))));
         }
         for (text, node) in wanted {
@@ -86,9 +86,19 @@ fn add_dependencies(
                 }
                 Some(name) if !group.after.contains(name) => group.after.push(name.clone()),
                 None if required.text() != "false" && !is_left_out() => {
-                    return Err(unknown_service(node, service, names.keys().copied()));
+                    return Err(unknown_service(
+                        node,
+                        if node.is_scalar() { node.text() } else { service },
+                        names.keys().copied(),
+                    ));
                 }
                 _ => {}
+            }
+            if condition.text() == "service_healthy"
+                && names.contains_key(service)
+                && !with_sign.contains(&service)
+            {
+                remarks.todo(format!("{service}: add `ready`, since another service waits for a health check that only its image has."));
             }
             waits_longer |=
                 with_sign.contains(&service) && ["", "service_started"].contains(&condition.text());

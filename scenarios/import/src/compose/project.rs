@@ -2,15 +2,17 @@
 
 use std::path::{Component, Path, PathBuf};
 
+use servers::__private::DOTENV;
+
 use super::service::Service;
-use super::variables::{DOTENV, Variables};
+use super::variables::Variables;
 
 pub(super) struct Project {
     pub(super) root: PathBuf,
     /// The root as the scenario names it. Empty for the current folder.
     pub(super) name: PathBuf,
-    /// The path of the Compose file's `.env` within the project, if it is not in the root.
-    pub(super) dotenv: Option<PathBuf>,
+    /// The files of the Compose files' own variables, unless that is only the root's `.env`.
+    pub(super) dotenv: Vec<PathBuf>,
 }
 
 impl Project {
@@ -33,9 +35,12 @@ impl Project {
         let name = root
             .strip_prefix(current)
             .map_or_else(|_| normalized(path.parent().unwrap_or(path)), Path::to_owned);
-        let dotenv =
-            Some(file.with_file_name(DOTENV)).filter(|own| own.is_file() && own.parent() != Some(&root));
-        let dotenv = dotenv.and_then(|own| Some(own.strip_prefix(&root).ok()?.into()));
+        let mut dotenv = Vec::from_iter(
+            variables.files.iter().map(|own| own.strip_prefix(&root).unwrap_or(own).to_owned()),
+        );
+        if dotenv == [Path::new(DOTENV)] {
+            dotenv.clear();
+        }
         Project { root, name, dotenv }
     }
 

@@ -101,7 +101,7 @@ impl<'a> Finder<'a> {
                 "{name}: this machine has no program `{first}`. Install it, or if it is an argument for the image's entrypoint, add that."
             )),
             None if image.has_run && self.installed.is_empty() => {
-                remarks.todo(format!("{name}: install or build here what the `RUN` lines of its Dockerfile do, unless you have."));
+                remarks.todo(format!("{name}: install or build here what the `RUN` lines of its Dockerfile do. A built file needs its path in `command` or `mounts`."));
             }
             None => {}
         }

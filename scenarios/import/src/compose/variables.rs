@@ -2,11 +2,11 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use servers::__private::env_file::{self, Values};
-use servers::__private::environment;
 use servers::__private::interpolation::{self, Part, Rule, Variable};
+use servers::__private::{DOTENV, environment};
 
 use super::Remarks;
 use super::project::normalized;
@@ -14,11 +14,12 @@ use super::words::Scanner;
 use crate::document::Node;
 use crate::error::ImportError;
 
-pub(super) const DOTENV: &str = ".env";
 const PROJECT_NAME: &str = "COMPOSE_PROJECT_NAME";
 
 pub(super) struct Variables {
     dotenv: Values,
+    /// The real files of those values. An earlier one takes precedence.
+    pub(super) files: Vec<PathBuf>,
     /// The value of [`PROJECT_NAME`] if nothing sets it.
     pub(super) project_name: String,
     /// Each variable that has neither a value nor a default, and whether the file requires one.
@@ -31,12 +32,27 @@ impl Variables {
         let folder = normalized(&current.join(path).with_file_name(""));
         let mut project_name = folder.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
         project_name.retain(|own| own.is_ascii_alphanumeric() || "-_".contains(own));
-        let mut variables = Variables { dotenv: Values::new(), project_name, unset: RefCell::default() };
+        let mut variables =
+            Variables { dotenv: Values::new(), files: Vec::new(), project_name, unset: RefCell::default() };
         let name = path.with_file_name(DOTENV);
         if current.join(&name).is_file() {
-            variables.dotenv = variables.in_file(&current.join(&name), &name.display().to_string())?;
+            variables.add_defaults(&normalized(&current.join(&name)), &name.display().to_string())?;
         }
         Ok(variables)
+    }
+
+    /// Adds the variables of a file that have no value yet. Returns the names that keep another value.
+    pub(super) fn add_defaults(&mut self, real: &Path, name: &str) -> Result<Vec<String>, ImportError> {
+        let mut conflicts = Vec::new();
+        if self.files.iter().all(|known| known != real) {
+            for (name, value) in self.in_file(real, name)? {
+                if *self.dotenv.entry(name.clone()).or_insert(value.clone()) != value {
+                    conflicts.push(name);
+                }
+            }
+            self.files.push(real.into());
+        }
+        Ok(conflicts)
     }
 
     /// Reads a file of variables. Only their names may reach the scenario.

@@ -60,6 +60,7 @@ fn parsed<'a>(item: Layer<'a>, context: &Context<'_>) -> Result<(PathBuf, Volume
     }
     let source = match kind.as_str() {
         _ if !target.starts_with('/') => return Err("its target is no absolute path"),
+        "bind" if Path::new(&source).ends_with(".git") => return Err("a node does not see .git"),
         "bind" => {
             Source::Bind(context.project.within(item.folder, source).ok_or("it is outside the project")?)
         }

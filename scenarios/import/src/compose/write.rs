@@ -11,6 +11,7 @@ use super::variables::{escaped, string};
 use super::{Context, Remarks};
 use crate::scenario::yaml::{Item, Yaml, item, write_comment};
 
+const FILL_IN: &str = "Fill this in.";
 const LOAD: &str = "a command that uses the application while faults happen, such as load.py";
 const CHECK: &str = "a command that checks the result, such as test_orders.py";
 
@@ -32,7 +33,13 @@ pub(super) fn scenario(
     if !project.name.as_os_str().is_empty() {
         model.push(item("project", Yaml::text(&text_of(&project.name)), ""));
     }
-    model.extend(project.dotenv.iter().map(|path| item("dotenv", Yaml::text(&text_of(path)), "")));
+    if !project.dotenv.is_empty() {
+        model.push(item(
+            "dotenv",
+            Yaml::list(project.dotenv.iter().map(|path| Yaml::text(&text_of(path)))),
+            "",
+        ));
+    }
     let private = private_files(context);
     if !private.is_empty() {
         model.push(item(
@@ -43,14 +50,14 @@ pub(super) fn scenario(
     }
     model.push(item(
         "start",
-        Yaml::word("5s"),
+        Yaml::word("10s"),
         "All groups must be ready by then. The load and the faults begin.",
     ));
-    model.push(item("load", todo(LOAD, ""), "TODO"));
-    model.push(item("check", todo(CHECK, ""), "TODO"));
+    model.push(item("load", todo(LOAD, ""), FILL_IN));
+    model.push(item("check", todo(CHECK, ""), FILL_IN));
     let document = Yaml::map([
         ("model", Yaml::variant("Servers", Yaml::Map(model))),
-        ("run", Yaml::map([("duration", Yaml::word("15s")), ("recovery", Yaml::word("40s"))])),
+        ("run", Yaml::map([("duration", Yaml::word("20s")), ("recovery", Yaml::word("40s"))])),
         ("checks", Yaml::list([Yaml::word("Commands")])),
     ]);
     let mut text = String::new();
@@ -107,14 +114,17 @@ fn group(group: &Group<'_>, project: &Project) -> Yaml {
         add("recipe", Yaml::text(&recipe.name), "");
     }
     add("after", texts(&group.after), "");
+    add("setup", Yaml::list(group.setup.iter().map(|line| Yaml::text(&line.template))), "");
     let key = if group.is_job { "migrate" } else { "command" };
     match &group.start {
         Start::Options(line) if line.template.is_empty() => {}
         Start::Options(line) => add("options", Yaml::text(&line.template), ""),
         Start::Command(line) => add(key, Yaml::text(&line.template), ""),
-        Start::Unknown(line) => {
-            add(key, todo(&format!("the command that starts {}", group.service.name), &line.template), "TODO")
-        }
+        Start::Unknown(line) => add(
+            key,
+            todo(&format!("the command that starts {}", group.service.name), &line.template),
+            FILL_IN,
+        ),
     }
     match &group.ready {
         Some(Ready::Command(line)) => add("ready", Yaml::variant("Command", Yaml::text(&line.template)), ""),

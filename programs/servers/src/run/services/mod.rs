@@ -330,6 +330,7 @@ impl Services {
                 // An error excuses one end. The next process has seen none.
                 self.has_disk_error = false;
                 ctx.mark("server exited");
+                site.note_exit(diagnosis.headline());
                 self.exits.push(site.now.monotonic);
                 self.last_words = process.last_output.excerpt();
                 self.planned.push((role, site.after(RESTART_DELAY)));

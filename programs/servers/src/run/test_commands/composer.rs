@@ -113,7 +113,20 @@ impl Composer {
             ctx.mark(REPEATED);
             return Ok(());
         } else if !(may_go_on && site.session.shared().reports.ignores(&property)) {
-            return Err(Diagnosis::ended(process, end).violating(intern(&property)));
+            let mut exits = if site.session.settings.load.is_some() {
+                site.session.shared().exits.clone()
+            } else {
+                Vec::new()
+            };
+            if self.retries.is_some() && !exits.is_empty() {
+                exits.push(
+                    "If the application only needs longer to recover, raise `deadline` and `run.recovery`."
+                        .into(),
+                );
+            }
+            return Err(Diagnosis::ended(process, end)
+                .violating(intern(&property))
+                .with_lines(exits.into_iter()));
         }
         self.retries = None;
         if test.phase.is_last() {

@@ -13,7 +13,7 @@ use programs::intern;
 use super::diagnosis::Diagnosis;
 use super::{Ctx, Session, Site};
 use crate::antithesis::output::{self, Message};
-use crate::antithesis::{Kind, MALFORMED, UNFINISHED, UNSATISFIED};
+use crate::antithesis::{Kind, MALFORMED, SILENT, UNFINISHED, UNSATISFIED};
 use crate::config::Antithesis;
 use composer::Composer;
 use schedule::Schedule;
@@ -72,6 +72,7 @@ impl Session {
         let (Some(Antithesis { optional, .. }), Ok(plan)) = (self.settings.antithesis(), self.plan()) else {
             return Vec::new();
         };
+        let silent = if has_ended { self.silent_groups() } else { Vec::new() };
         let Evidence { properties, unread, first_malformed, schedule, .. } = &mut self.shared().evidence;
         for test in plan.nodes.iter().flat_map(|node| &node.tests) {
             properties.entry(Kind::Command.name(&test.name)).or_default();
@@ -90,7 +91,17 @@ impl Session {
                 rests.find_map(|rest| if let Message::Malformed(line) = rest { Some(line) } else { None });
             marks.extend(first_malformed.clone().or(cut).map(|line| format!("{MALFORMED}{line}")));
         }
+        marks.extend(silent.iter().map(|name| format!("{SILENT}{name}")));
         marks.iter().map(|mark| intern(mark)).collect()
+    }
+
+    /// Returns the application's own groups that have sent nothing since the `load` began.
+    fn silent_groups(&self) -> Vec<&str> {
+        let senders = &self.shared().senders;
+        let groups = self.settings.groups.iter().enumerate().filter(|_| self.settings.load.is_some());
+        let silent = groups
+            .filter(|(index, own)| own.recipe.is_none() && own.command.is_some() && !senders.contains(index));
+        silent.map(|(_, group)| group.name.as_str()).collect()
     }
 }
 

@@ -51,6 +51,8 @@ impl Program {
                 }
                 Ok(Outcome::Return(count))
             }
+            // glibc probes with this call. On ENOSYS it creates no such mutex, and uWSGI takes an ordinary one.
+            libc::FUTEX_UNLOCK_PI => self.refuse("futex(priority inheritance)", Errno::ENOSYS),
             _ => Err(CallError::Unsupported(format!("futex(operation {operation})"))),
         }
     }
