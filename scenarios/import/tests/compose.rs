@@ -215,7 +215,7 @@ fn an_included_file_has_its_own_variables() {
 fn a_file_that_is_copied_to_the_root_comes_alone() {
     let compose = "
 services:
-  a: {build: ., command: /run.sh, volumes: ['./.git:/git'], depends_on: {job: {condition: service_completed_successfully}}}
+  a: {build: ., command: /run.sh, volumes: ['./.git:/git', './bin:/etc'], depends_on: {job: {condition: service_completed_successfully}}}
   b: {build: ., command: sh run.sh --inspect=1, ports: [1, 2], depends_on: {a: {condition: service_healthy}}}
   job: {image: alpine, command: migrate, restart: on-failure}
 ";
@@ -229,7 +229,10 @@ services:
     let [a, b] = [&model["groups"][0], &model["groups"][1]];
     assert_eq!((&a["mounts"], &a["workdir"]), (&json!({"/run.sh": {"Project": "bin/run.sh"}}), &Value::Null));
     assert_eq!((&b["workdir"], &b["ready"]), (&json!("/"), &Value::Null));
-    assert_has(&text, &["does not see .git", "`restart` (compose.yaml:5)", "a: add `ready`"]);
+    assert_has(
+        &text,
+        &["does not see .git", "would hide a folder", "`restart` (compose.yaml:5)", "a: add `ready`"],
+    );
 }
 
 #[test]

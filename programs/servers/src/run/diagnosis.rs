@@ -135,6 +135,12 @@ impl Diagnosis {
         self
     }
 
+    /// Puts lines before the evidence, of which a summary shows only the start.
+    pub(super) fn with_preface(mut self, lines: Vec<String>) -> Diagnosis {
+        self.lines.splice(..0, lines);
+        self
+    }
+
     pub(super) fn on(self, node: &str) -> Diagnosis {
         Diagnosis { headline: format!("on {node}, {}", self.headline), ..self }
     }

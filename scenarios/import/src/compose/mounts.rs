@@ -79,7 +79,7 @@ impl Mounts {
             .unwrap_or("/".into());
         mounts.enter_folders(&workdir, &project.root);
         mounts.join_copies(&workdir);
-        mounts.add_volumes(group, context, remarks);
+        mounts.add_volumes(group, &workdir, context, remarks);
         if let Some(recipe) = group.recipe {
             mounts.table.retain(|at, _| is_for_recipe(at, group));
             // A configuration for the image may name its folder.
@@ -184,7 +184,13 @@ impl Mounts {
         }
     }
 
-    fn add_volumes(&mut self, group: &Group<'_>, context: &Context<'_>, remarks: &mut Remarks) {
+    fn add_volumes(
+        &mut self,
+        group: &Group<'_>,
+        workdir: &Path,
+        context: &Context<'_>,
+        remarks: &mut Remarks,
+    ) {
         let root = &context.project.root;
         for item in group.service.items("tmpfs") {
             let at = context
@@ -205,7 +211,7 @@ impl Mounts {
                     remarks.omit("volumes", node, "a recipe starts with empty data and its own settings");
                     self.table.insert(at, Mount::Disk);
                 }
-                Source::Bind(path) if root.join(&path).exists() => {
+                Source::Bind(path) if root.join(&path).exists() && (!is_system(&at) || at == workdir) => {
                     self.has_bound_folder |= root.join(&path).is_dir() && !has_options;
                     self.table.retain(|inner, _| !inner.starts_with(&at));
                     self.table.insert(at, Mount::Project(path));

@@ -124,9 +124,7 @@ impl Composer {
                         .into(),
                 );
             }
-            return Err(Diagnosis::ended(process, end)
-                .violating(intern(&property))
-                .with_lines(exits.into_iter()));
+            return Err(Diagnosis::ended(process, end).violating(intern(&property)).with_preface(exits));
         }
         self.retries = None;
         if test.phase.is_last() {
