@@ -56,7 +56,13 @@ services:
     assert_eq!(model["groups"], expected);
     assert_has(
         &text,
-        &["does not read them: TZ", "nothing stands in for mailhog/mailhog:v1", "Fill in `load`"],
+        &[
+            "does not read them: TZ",
+            "nothing stands in for mailhog/mailhog:v1",
+            "Fill in `load`",
+            "give a group a `migrate`",
+            "`survives",
+        ],
     );
 }
 

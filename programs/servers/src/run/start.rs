@@ -35,7 +35,7 @@ impl Site {
     /// Records that a server has exited and will start again, for the message of a failed `load` or `check`.
     pub(super) fn note_exit(&self, headline: &str) {
         let exits = &mut self.session.shared().exits;
-        if exits.len() < EXITS_MAX {
+        if self.session.settings.load.is_some() && exits.len() < EXITS_MAX {
             let at = SimDuration(self.now.monotonic).as_secs_f64();
             exits.push(format!("At {at:.3} s on {}, {headline}, and started again.", self.node().name));
         }

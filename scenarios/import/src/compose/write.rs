@@ -23,6 +23,14 @@ pub(super) fn scenario(
     remarks: &mut Remarks,
 ) -> String {
     let project = context.project;
+    let has_database = groups.iter().any(|group| group.recipe.is_some());
+    if has_database && !groups.iter().any(|group| group.is_job || group.line().template.contains("migrat")) {
+        remarks.todo("If no command creates the application's tables, give a group a `migrate`.".into());
+    }
+    remarks.notes.push(
+        "A hunt kills a process only if its group permits that, as with `survives: [{Crash: KeepAll}]`."
+            .into(),
+    );
     remarks.todo(format!("Fill in `load`: {LOAD}."));
     remarks.todo(format!("Fill in `check`: {CHECK}."));
     let mut model = vec![item(

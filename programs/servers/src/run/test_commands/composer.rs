@@ -113,11 +113,7 @@ impl Composer {
             ctx.mark(REPEATED);
             return Ok(());
         } else if !(may_go_on && site.session.shared().reports.ignores(&property)) {
-            let mut exits = if site.session.settings.load.is_some() {
-                site.session.shared().exits.clone()
-            } else {
-                Vec::new()
-            };
+            let mut exits = site.session.shared().exits.clone();
             if self.retries.is_some() && !exits.is_empty() {
                 exits.push(
                     "If the application only needs longer to recover, raise `deadline` and `run.recovery`."
