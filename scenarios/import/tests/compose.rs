@@ -67,6 +67,42 @@ services:
 }
 
 #[test]
+fn only_a_command_that_starts_the_server_keeps_the_recipe() {
+    for (image, command, recipe, result) in [
+        (
+            "postgres",
+            "psql -U ${ABSENT:-postgres}",
+            None,
+            "psql -U {{ env.ABSENT | default('postgres', true) | quote }}",
+        ),
+        (
+            "postgres",
+            "sh -c 'psql -U \"postgres\" ${ABSENT:-;postgres x}'",
+            None,
+            "sh -c 'psql -U \"postgres\" {{ env.ABSENT | default(';postgres x', true) }}'",
+        ),
+        (
+            "redis",
+            "sh -c 'if a; then redis-server my.conf; fi'",
+            Some("redis"),
+            "sh -c 'if a; then redis-server redis.conf --protected-mode no --include /data/my.conf; fi'",
+        ),
+        ("redis", "redis-server $MORE --save 1 2>&1", Some("redis"), "{{ env.MORE | quote }} --save 1"),
+        ("redis", "redis-server '/a.conf'", Some("redis"), "--include '/a.conf'"),
+    ] {
+        let compose = json!({"services": {"a": {"image": image, "command": command}}}).to_string();
+        let (model, text) = model("servers", &[("compose.yaml", &compose), (".env", "MORE=--x")]);
+        let group = &model["groups"][0];
+        assert_eq!(
+            (group["recipe"].as_str(), group["command"].as_str().or(group["options"].as_str())),
+            (recipe, Some(result))
+        );
+        assert_eq!(text.contains("it has no recipe"), recipe.is_none());
+        assert!(!text.contains("tables"), "{text}");
+    }
+}
+
+#[test]
 fn the_dockerfile_gives_what_the_service_does_not_state() {
     let dockerfile = r#"
 ARG VERSION=3.11
@@ -305,14 +341,14 @@ fn no_value_from_outside_reaches_the_scenario_or_a_remark() {
 services:
   db: {image: '${IMAGE}', environment: [POSTGRES_PASSWORD], ports: ['${PORT}:${PORT}']}
   web:
-    build: {context: ., args: {TOKEN: '${POSTGRES_PASSWORD}'}}
+    build: {context: ., args: {TOKEN: '${POSTGRES_PASSWORD}$${PORT}'}}
     command: [serve, '--key=${POSTGRES_PASSWORD}']
     hostname: ${POSTGRES_PASSWORD}
     working_dir: /${POSTGRES_PASSWORD}
     ports: ['${PORT}:${PORT}']
     volumes: ['./${POSTGRES_PASSWORD}:/data']
     environment: {URL: 'x:${POSTGRES_PASSWORD:-other}', NEEDED: '${ABSENT:?}'}
-    env_file: [web.env, {path: absent.env, required: false}, needed.env]
+    env_file: [web.env, {path: absent.env, required: false}, needed.env, $PORT.env]
 ";
     let files = [
         ("compose.yaml", compose),
@@ -324,10 +360,17 @@ services:
     let (model, text) = model("references", &files);
     assert!(!text.contains("hunter") && !text.contains("54321"), "{text}");
     assert_eq!(model["groups"][0]["recipe"], "postgres");
-    assert_eq!(model["groups"][1]["env"]["TOKEN"], "{{ env.POSTGRES_PASSWORD }}");
-    assert_eq!(model["private"], json!(["absent.env", "needed.env", "web.env"]));
+    assert_eq!(model["groups"][1]["env"]["TOKEN"], "{{ env.POSTGRES_PASSWORD }}${PORT}");
+    assert_eq!(model["private"], json!(["web.env"]));
     assert_eq!(model["groups"][1]["env_files"], json!(["web.env", "needed.env"]));
-    assert_has(&text, &["Set ABSENT in", "Create needed.env, perhaps as a copy of needed.env.example"]);
+    assert_has(
+        &text,
+        &[
+            "Set ABSENT in",
+            "Add the file of compose.yaml:12 to the model's list `private`",
+            "Create needed.env, perhaps as a copy of needed.env.example",
+        ],
+    );
 }
 
 /// The values are those of `docker compose config`.

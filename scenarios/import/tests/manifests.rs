@@ -23,6 +23,14 @@ pub fn deployment(name: &str, version: &str, replicas: &str, container: &str) ->
 }
 
 #[test]
+fn a_number_with_a_leading_zero_is_octal() {
+    assert_eq!(
+        service(&import(&[&traces(), &deployment("api", "v1", "010", "")]).unwrap(), "api")["instances"],
+        8
+    );
+}
+
+#[test]
 fn a_deployment_gives_replicas_cpu_probes_and_its_autoscaler() {
     let container = "resources: {requests: {cpu: 250m}, limits: {cpu: 2}}, livenessProbe: {tcpSocket: {port: 80}, periodSeconds: 5}";
     let hpa = "apiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {name: api}\nspec:\n  \

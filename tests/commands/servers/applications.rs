@@ -331,6 +331,7 @@ fn a_mistake_in_the_short_form_names_the_nearest_valid_value() {
         ("model.groups[1].name=test", "choose another name"),
         ("model.project=absent", "cannot read absent"),
         ("model.deadline=0s", "use a value above 0"),
+        (r#"model.private=["absent"]"#, "cannot find absent"),
         ("model.groups[1].workdir=absent", "the project has no absent"),
         (r#"model.groups[1].mounts={"/app": Project("..")}"#, "is not within the project"),
         (r#"model.groups[1].env_files=["absent.env"]"#, "cannot read absent.env"),

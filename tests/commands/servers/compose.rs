@@ -173,6 +173,8 @@ fn a_value_from_outside_does_not_garble_an_assertion() {
         1,
         r#"Always "paid" fails details: {"n":${LIMIT}}"#,
     );
+    application.write("load.sh", "printf '{\"cut\": \"always' > $ANTITHESIS_SDK_LOCAL_OUTPUT");
+    assert_says(&application.run(&[]), 0, "\"cut\": \"${RESTART}");
 }
 
 #[test]

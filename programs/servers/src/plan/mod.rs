@@ -191,10 +191,12 @@ impl Plan {
         let Some(folder) = settings.groups.iter().find_map(|group| settings.project_of(group)) else {
             return Ok(());
         };
-        let named =
-            settings.private.iter().filter_map(|name| Path::new(folder).join(name).canonicalize().ok());
-        let project = Project::of(folder, named.chain(outside.files()).collect())
-            .map_err(|reason| invalid("project", reason))?;
+        let mut private = outside.files();
+        for name in &settings.private {
+            let real = Path::new(folder).join(name).canonicalize();
+            private.insert(real.map_err(|error| invalid("private", format!("cannot find {name}: {error}")))?);
+        }
+        let project = Project::of(folder, private).map_err(|reason| invalid("project", reason))?;
         programs::__private::admit_input(content_hash(&project.hashes));
         for node in
             self.nodes.iter_mut().filter(|node| settings.project_of(&settings.groups[node.group]).is_some())

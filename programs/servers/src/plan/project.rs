@@ -18,7 +18,8 @@ const BYTES_MAX: usize = 16 << 20;
 /// The hash of a read-only entry covers its files until it has read this many files or bytes.
 const HASHED_FILES_MAX: usize = 20_000;
 const HASHED_BYTES_MAX: usize = 256 << 20;
-/// The first bytes of a log of stored runs.
+/// The first bytes of a table of runs, and of a log of stored runs.
+const TABLE_START: &[u8] = b"candidate,";
 const LOG_START: &[u8] = br#"{"scenario":""#;
 
 /// The project as it was when this process first read it. So an edit during a hunt changes no run.
@@ -163,17 +164,20 @@ fn shared_hash(tree: &Tree, path: &Path) -> Option<u64> {
 /// Recognises a capsule, and a folder that `--out` has written.
 fn is_output(real: &Path) -> bool {
     let has = |name: &str| real.join(name).is_file();
-    // A campaign creates its log before its first run ends.
-    let has_log = |name: &str| {
-        let mut start = Vec::new();
-        let read = File::open(real.join(name))
-            .and_then(|file| file.take(LOG_START.len() as u64).read_to_end(&mut start));
-        read.is_ok() && LOG_START.starts_with(&start)
+    // A campaign creates such a file before its first run ends.
+    let begins = |name: &str, start: &[u8]| {
+        let mut own = Vec::new();
+        let read =
+            File::open(real.join(name)).and_then(|file| file.take(start.len() as u64).read_to_end(&mut own));
+        read.is_ok() && start.starts_with(&own)
     };
     real.extension().is_some_and(|ending| ending == "capsule" || ending == "capsules")
         || has("servers/report.json")
         || has("report.html") && has("record.json")
-        || ["runs.jsonl", "worlds.jsonl", "hunts.jsonl", "advise.jsonl"].into_iter().any(has_log)
+        || ["runs.jsonl", "worlds.jsonl", "hunts.jsonl", "advise.jsonl"]
+            .iter()
+            .any(|name| begins(name, LOG_START))
+        || begins("runs.csv", TABLE_START)
 }
 
 /// Returns the paths of a folder's entries in order, without those that no program needs.

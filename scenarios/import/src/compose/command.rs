@@ -65,32 +65,22 @@ impl Line {
 
     /// Returns a shell's line with the recipe's command in place of the server's, if its script starts that.
     pub(super) fn around(&self, recipe: &Recipe) -> Option<Line> {
+        self.program().filter(|program| program.ends_with("sh"))?;
         let template = self.template.replace("docker-entrypoint.sh ", "");
-        // `psql -U postgres` only names a user.
-        let is_command = |(start, program): &(usize, &str)| {
-            let before = template[..*start].trim_end_matches(|own: char| own == '/' || own.is_alphanumeric());
-            let is_whole = before.len() == *start || template[..*start].ends_with('/');
-            let before =
-                before.trim_end_matches([' ', '\t']).trim_end_matches("exec").trim_end_matches([' ', '\t']);
-            let after = &template[start + program.len()..];
-            is_whole
-                && before.ends_with(['"', '\'', ';', '&', '\n'])
-                && after.starts_with([' ', '\n', '"', '\''])
-        };
-        let (start, program) =
-            recipe.programs.iter().flat_map(|own| template.match_indices(own.as_str())).find(is_command)?;
-        let before = template[..start].trim_end_matches(|own: char| own == '/' || own.is_alphanumeric());
-        let after = &template[start + program.len()..];
-        let option = recipe
-            .include
-            .as_ref()
-            .filter(|_| after.starts_with(" /"))
-            .map(|(option, _)| format!(" {option}"));
+        let mut names = recipe.programs.iter().flat_map(|own| template.match_indices(own.as_str()));
+        let (before, after) = names.find_map(|(start, name)| {
+            let (before, after) = (command_start(&template[..start])?, &template[start + name.len()..]);
+            after.starts_with([' ', '\n', ';', '"', '\'']).then_some((before, after))
+        })?;
         let command = Vec::from_iter(recipe.command().split_whitespace()).join(" ");
-        Some(Line {
-            template: format!("{before}{command}{}{after}", option.unwrap_or_default()),
-            ..self.clone()
-        })
+        let arguments = match (&recipe.include, after.strip_prefix(' ')) {
+            (Some((option, _)), Some(rest)) if rest.starts_with('/') => format!(" {option} {rest}"),
+            (Some((option, folder)), Some(rest)) if rest.starts_with(char::is_alphanumeric) => {
+                format!(" {option} {folder}/{rest}")
+            }
+            _ => after.into(),
+        };
+        Some(Line { template: format!("{before}{command}{arguments}"), ..self.clone() })
     }
 
     /// Returns the arguments for a recipe's command, if that is all that this line adds.
@@ -103,10 +93,13 @@ impl Line {
             self.program().is_some_and(|program| recipe.programs.iter().any(|own| own == program));
         let is_argument = first.starts_with('-') || first.ends_with(".conf");
         let options = if is_server { self.arguments()? } else { is_argument.then(|| self.clone())? };
-        let file = options.words.first().filter(|word| !word.starts_with('-'));
+        let file = options.words.first().filter(|word| !word.starts_with(['-', '$']));
         let Some(((option, folder), file)) = recipe.include.as_ref().zip(file) else { return Some(options) };
         let path = text_of(&normalized(&Path::new(folder).join(file)));
-        Some(Line::literal(&[option.clone(), path]).then(options.arguments()?))
+        Some(match options.arguments() {
+            Some(rest) => Line::literal(&[option.clone(), path]).then(rest),
+            None => Line::literal(std::slice::from_ref(option)).then(options),
+        })
     }
 
     /// Reads a command in either form. As in Compose, a string is split after its variables are filled in.
@@ -167,6 +160,17 @@ impl Ready {
         }
         Ok(port(service, image, line, variables).map(Ready::Port))
     }
+}
+
+/// Returns a shell's line without the folder at its end, if a command of the script begins there.
+fn command_start(line: &str) -> Option<&str> {
+    let start = line.trim_end_matches(|own: char| own == '/' || own.is_alphanumeric());
+    let is_whole_name = start.len() == line.len() || line.ends_with('/');
+    let is_in_expression = start.rfind("{{") > start.rfind("}}");
+    let before = start.trim_end_matches([' ', '\t']).trim_end_matches("exec").trim_end_matches([' ', '\t']);
+    let begins_script = before.strip_suffix(['"', '\'']).is_some_and(|options| options.ends_with("c "));
+    let begins_command = before.ends_with([';', '&', '\n']) || before.ends_with("then");
+    (is_whole_name && !is_in_expression && (begins_script || begins_command)).then_some(start)
 }
 
 /// Services often share an image, and only one of them listens. So the image's ports count only with its own command.

@@ -32,6 +32,8 @@ pub(super) struct Image {
     pub(super) has_chmod: bool,
     /// The variables of the base image that an instruction needs. It has no effect.
     pub(super) unknown: BTreeSet<String>,
+    /// The variables that its arguments use. Its texts have `${NAME}` for each.
+    pub(super) references: Vec<String>,
 }
 
 /// The inputs of a build.

@@ -70,6 +70,12 @@ impl<'a> Group<'a> {
             ));
         }
         let (recipe, start) = start_of(&image, line);
+        if recipe.is_none() && recipe_of(&image).is_some() {
+            remarks.notes.push(format!(
+                "{}: it has no recipe, because its command does not evidently start its image's server.",
+                service.name
+            ));
+        }
         let is_job = recipe.is_none() && is_awaited_job(service, context);
         let mut group = Group {
             service,
@@ -148,7 +154,8 @@ impl<'a> Group<'a> {
             .env
             .iter()
             .filter(|(own, _)| !of_files.contains(*own) && !OWN_VARIABLES.contains(&own.as_str()));
-        self.env.extend(of_image.map(|(own, value)| (own.clone(), variables.restored(value))));
+        self.env
+            .extend(of_image.map(|(own, value)| (own.clone(), variables.restored(value, &image.references))));
         let (mut unset, mut ignored) = (Vec::new(), Vec::new());
         for (own, (text, node)) in self.service.pairs("environment") {
             if node.children().next().is_some() {
@@ -235,10 +242,13 @@ impl<'a> Group<'a> {
     }
 }
 
+fn recipe_of(image: &Image) -> Option<&'static Recipe> {
+    RECIPES.iter().find(|recipe| recipe.images.iter().any(|own| own == short_name(&image.base)))
+}
+
 /// Returns the recipe of a known image, unless the service only uses that image's client.
 fn start_of(image: &Image, line: Line) -> (Option<&'static Recipe>, Start) {
-    let known = RECIPES.iter().find(|recipe| recipe.images.iter().any(|own| own == short_name(&image.base)));
-    match known.map(|recipe| (recipe, line.options_for(recipe))) {
+    match recipe_of(image).map(|recipe| (recipe, line.options_for(recipe))) {
         Some((recipe, Some(options))) => (Some(recipe), Start::Options(options)),
         Some((recipe, None)) if let Some(line) = line.around(recipe) => (Some(recipe), Start::Command(line)),
         _ if line.words.first().is_none_or(|first| first.starts_with('-')) => (None, Start::Unknown(line)),

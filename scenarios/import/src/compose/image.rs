@@ -1,5 +1,6 @@
 //! The image of a service: a name, or what its Dockerfile states.
 
+use std::io;
 use std::path::Path;
 
 use super::dockerfile::{Build, Image};
@@ -53,15 +54,18 @@ fn built(service: &Service<'_>, context: &Context<'_>, remarks: &mut Remarks) ->
     let mut build = Build { context: &folder, target: None, args: [].into() };
     let target = stated("build.target").map(|node| variables.peek(node));
     build.target = target.as_deref();
+    let mut references = Vec::new();
     for (name, (text, node)) in service.pairs("build.args") {
+        references.extend(variables.set_in(text.unwrap_or(&format!("${name}"))));
         node.apply();
         let value = text.map_or_else(|| variables.placeholder(name), |text| Some(variables.shown_part(text)));
         build.args.extend(value.map(|value| (name, value)));
     }
     let file = stated("build.dockerfile");
     let real = folder.join(file.map_or("Dockerfile".into(), |node| variables.peek(node)));
-    let text = stated("build.dockerfile_inline")
-        .map_or_else(|| files::read(&real), |node| Ok(variables.shown(node)));
+    let inline =
+        |node| variables.constant(node).ok_or_else(|| io::Error::other("`dockerfile_inline` has a variable"));
+    let text = stated("build.dockerfile_inline").map_or_else(|| files::read(&real), inline);
     let image = text.map_err(|error| (0, error.to_string())).and_then(|text| build.image(&text));
     let image = image.unwrap_or_else(|(line, reason)| {
         let shown = folder.join(file.map_or("Dockerfile".into(), |node| variables.shown(node)));
@@ -72,9 +76,13 @@ fn built(service: &Service<'_>, context: &Context<'_>, remarks: &mut Remarks) ->
     });
     if !image.unknown.is_empty() {
         let names = Vec::from_iter(image.unknown.iter().map(String::as_str)).join(", ");
-        remarks.notes.push(format!("{}: the lines of its Dockerfile that use {names} are not applied, because only its base image has the value.", service.name));
+        remarks.notes.push(format!("{}: the lines of its Dockerfile that use {names} are not applied, because only its base image may have a value.", service.name));
     }
-    image
+    if image.workdir.as_ref().is_some_and(|folder| text_of(folder).contains("${")) {
+        remarks
+            .todo(format!("{}: replace the variable in `workdir` and `mounts` by its value.", service.name));
+    }
+    Image { references, ..image }
 }
 
 /// Returns the name of an image without its registry, owner, tag and digest.

@@ -36,7 +36,7 @@ const SYSTEM_FOLDERS: [&str; 16] = [
     "/var",
 ];
 /// The images of databases run its scripts in their first start, and so do the recipes.
-const INIT_FOLDER: &str = "/docker-entrypoint-initdb.d";
+pub(super) const INIT_FOLDER: &str = "/docker-entrypoint-initdb.d";
 
 #[derive(Default)]
 pub(super) struct Mounts {

@@ -68,7 +68,7 @@ impl Variables {
         self.value(name).is_some()
     }
 
-    /// Returns a value as Compose sees it. It serves a decision, and nothing may print it.
+    /// Returns a value as Compose sees it. It serves a decision, or names a file to read.
     pub(super) fn peek(&self, node: Node<'_>) -> String {
         evaluated(node.text(), &|name| self.built_in(name).or_else(|| self.value(name)))
     }
@@ -87,15 +87,25 @@ impl Variables {
         self.value(name).map(|value| if value.is_empty() { value } else { format!("${{{name}}}") })
     }
 
-    /// Returns the template for a text that may have placeholders.
-    pub(super) fn restored(&self, mut rest: &str) -> String {
+    /// Returns the variables that a text uses, of those that are set.
+    pub(super) fn set_in(&self, text: &str) -> Vec<String> {
+        let names = RefCell::new(Vec::new());
+        evaluated(text, &|name| self.placeholder(name).inspect(|_| names.borrow_mut().push(name.into())));
+        names.into_inner()
+    }
+
+    /// Returns the template for a text that may have the placeholders of these variables.
+    pub(super) fn restored(&self, mut rest: &str, names: &[String]) -> String {
         let mut template = String::new();
         while let Some((before, (name, after))) =
             rest.split_once("${").and_then(|(before, own)| Some((before, own.split_once('}')?)))
         {
             template += &escaped(before);
-            template +=
-                &if self.is_set(name) { self.reference(name) } else { escaped(&format!("${{{name}}}")) };
+            template += &if names.iter().any(|own| own == name) {
+                self.reference(name)
+            } else {
+                escaped(&format!("${{{name}}}"))
+            };
             rest = after;
         }
         template + &escaped(rest)

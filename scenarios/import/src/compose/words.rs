@@ -17,6 +17,11 @@ impl Scanner {
             let is_bare = self.is_bare();
             self.has_ended |= is_bare && ";&|<>".contains(character);
             if self.has_ended {
+                // The number in `2>&1` belongs to the operator.
+                if character == '>' && taken.rsplit(' ').next().is_some_and(|word| word.parse::<u8>().is_ok())
+                {
+                    taken.truncate(taken.trim_end_matches(|own: char| own.is_ascii_digit()).len());
+                }
                 break;
             }
             if is_bare && character == '#' {

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use super::command::Ready;
 use super::group::{Group, Start};
-use super::mounts::Mount;
+use super::mounts::{INIT_FOLDER, Mount};
 use super::project::{Project, text_of};
 use super::variables::{escaped, string};
 use super::{Context, Remarks};
@@ -23,7 +23,11 @@ pub(super) fn scenario(
     remarks: &mut Remarks,
 ) -> String {
     let project = context.project;
-    let has_database = groups.iter().any(|group| group.recipe.is_some());
+    let private = private_files(context, remarks);
+    let has_database = groups.iter().any(|group| {
+        group.recipe.is_some_and(|recipe| recipe.has_tables)
+            && !group.mounts.table.keys().any(|at| at.starts_with(INIT_FOLDER))
+    });
     if has_database && !groups.iter().any(|group| group.is_job || group.line().template.contains("migrat")) {
         remarks.todo("If no command creates the application's tables, give a group a `migrate`.".into());
     }
@@ -48,7 +52,6 @@ pub(super) fn scenario(
             "",
         ));
     }
-    let private = private_files(context);
     if !private.is_empty() {
         model.push(item(
             "private",
@@ -87,18 +90,27 @@ pub(super) fn scenario(
 }
 
 /// Returns the files of variables and secrets, even of a service that is left out or that the user deletes.
-fn private_files(context: &Context<'_>) -> BTreeSet<String> {
+fn private_files(context: &Context<'_>, remarks: &mut Remarks) -> BTreeSet<String> {
     let mut paths = Vec::new();
     for document in context.files.all() {
         let env_files = document.get("services").fields().flat_map(|service| service.get("env_file").items());
         paths.extend(env_files.map(|item| item.short_or("path")));
         paths.extend(document.get("secrets").fields().map(|secret| secret.get("file")));
     }
+    for path in
+        paths.iter().filter(|path| path.node.is_scalar() && context.variables.constant(path.node).is_none())
+    {
+        remarks.todo(format!(
+            "Add the file of {} to the model's list `private`, or reports have a copy of it.",
+            path.node.place()
+        ));
+    }
     let inner = paths
         .iter()
         .filter_map(|path| context.project.within(path.folder, context.variables.constant(path.node)?));
     // A hidden file is private anyway.
     inner
+        .filter(|path| context.project.root.join(path).exists())
         .map(|path| text_of(&path))
         .filter(|path| !path.split('/').any(|part| part.starts_with('.')))
         .collect()

@@ -10,7 +10,7 @@ use crate::testbed::Testbed;
 const PAGE: &str = "book/src/applications.md";
 const HUNT: &str = "hunt shop.yaml --allow-programs --runs 24";
 /// The settings that the page on Compose files adds.
-const FILLED: &str = r#"--set model.load=load.py --set model.check=test_charges.py \
+const FILLED: &str = r#"--set model.load=load.py --set model.check=test_charges.py
     --set 'model.env={"DATABASE_URL":"postgresql://postgres@db","BROKER_URL":"redis://redis"}'"#;
 
 pub fn run(sh: &Shell, squall: &Path) -> Result<()> {

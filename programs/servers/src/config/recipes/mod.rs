@@ -40,6 +40,9 @@ pub struct Recipe {
     /// folder from which its path counts.
     #[serde(default)]
     pub include: Option<(String, String)>,
+    /// Whether an application must create tables in it.
+    #[serde(default)]
+    pub has_tables: bool,
     pub(crate) group: ServerGroup,
 }
 

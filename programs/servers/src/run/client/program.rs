@@ -52,7 +52,7 @@ impl ClientProgram {
             ))
         };
         let Answer { r#type, value, error } =
-            serde_json::from_str(line).map_err(|error| wrong(error.to_string()))?;
+            serde_json::from_str(line).map_err(|error| wrong(self.process.shown(&error.to_string())))?;
         if !self.is_busy {
             return Err(wrong("no operation was waiting".into()));
         }

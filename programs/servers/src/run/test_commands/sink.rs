@@ -42,7 +42,7 @@ impl Sink {
             let unread = shared.evidence.unread.entry(site.index).or_default();
             unread.extend((unread.len() > LINE_BYTES_MAX).then_some(b'\n'));
             unread.extend(&bytes);
-            output::take(unread)
+            output::take(unread, &site.plan.secrets)
         };
         for message in messages {
             match message {
@@ -54,7 +54,6 @@ impl Sink {
                 Message::Event(event) => ctx.log(format!("event: {}", shown(event, site))),
                 Message::Ignored => {}
                 Message::Malformed(line) => {
-                    let line = shown(line, site);
                     ctx.log(format!("squall: malformed output of an SDK: {line}"));
                     let line = format!("on {}, {line}", site.node().name);
                     site.session.shared().evidence.first_malformed.get_or_insert(line);
@@ -66,7 +65,7 @@ impl Sink {
 }
 
 fn judge(assertion: &Assertion, site: &Site, ctx: Ctx<'_, '_>) -> Result<(), Diagnosis> {
-    let (kind, message) = (assertion.kind(), site.plan.secrets.hidden(assertion.message()));
+    let (kind, message) = (assertion.kind(), assertion.message(&site.plan.secrets));
     let name = kind.name(&message);
     if assertion.hit {
         ctx.mark(EVALUATED);
