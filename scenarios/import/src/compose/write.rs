@@ -24,19 +24,7 @@ pub(super) fn scenario(
 ) -> String {
     let project = context.project;
     let private = private_files(context, remarks);
-    let has_database = groups.iter().any(|group| {
-        group.recipe.is_some_and(|recipe| recipe.has_tables)
-            && !group.mounts.table.keys().any(|at| at.starts_with(INIT_FOLDER))
-    });
-    if has_database && !groups.iter().any(|group| group.is_job || group.line().template.contains("migrat")) {
-        remarks.todo("If no command creates the application's tables, give a group a `migrate`.".into());
-    }
-    remarks.notes.push(
-        "A hunt kills a process only if its group permits that, as with `survives: [{Crash: KeepAll}]`."
-            .into(),
-    );
-    remarks.todo(format!("Fill in `load`: {LOAD}."));
-    remarks.todo(format!("Fill in `check`: {CHECK}."));
+    add_usual_remarks(groups, remarks);
     let mut model = vec![item(
         "groups",
         Yaml::List(groups.iter().map(|own| item("", group(own, project), "")).collect()),
@@ -87,6 +75,22 @@ pub(super) fn scenario(
     }
     document.write(0, &mut text);
     text
+}
+
+fn add_usual_remarks(groups: &[Group<'_>], remarks: &mut Remarks) {
+    let has_database = groups.iter().any(|group| {
+        group.recipe.is_some_and(|recipe| recipe.has_tables)
+            && !group.mounts.table.keys().any(|at| at.starts_with(INIT_FOLDER))
+    });
+    if has_database && !groups.iter().any(|group| group.is_job || group.line().template.contains("migrat")) {
+        remarks.todo("If no command creates the application's tables, give a group a `migrate`.".into());
+    }
+    remarks.notes.push(
+        "A hunt kills a process only if its group permits that, as with `survives: [{Crash: KeepAll}]`."
+            .into(),
+    );
+    remarks.todo(format!("Fill in `load`: {LOAD}."));
+    remarks.todo(format!("Fill in `check`: {CHECK}."));
 }
 
 /// Returns the files of variables and secrets, even of a service that is left out or that the user deletes.
