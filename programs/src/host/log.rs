@@ -141,7 +141,7 @@ pub fn take_lines(unfinished: &mut Vec<u8>, bytes: &[u8]) -> Vec<Vec<u8>> {
     pieces.map(|next| mem::replace(unfinished, next.to_vec())).collect()
 }
 
-/// Like [`take_lines`], but a state line needs no newline.
+/// Like `take_lines`, but a state line needs no newline.
 pub fn take_log_lines(unfinished: &mut Vec<u8>, bytes: &[u8]) -> Vec<Vec<u8>> {
     let mut lines = take_lines(unfinished, bytes);
     if bytes.ends_with(b"}") && state::is_whole(&String::from_utf8_lossy(unfinished)) {

@@ -414,6 +414,12 @@ fn the_project_includes_a_build_context_above_the_compose_file() {
 }
 
 #[test]
+fn too_many_nodes_are_a_step_to_do() {
+    let compose = "services: {a: {image: redis, scale: 63}, b: {image: redis}}";
+    assert_has(&model("nodes", &[("compose.yaml", compose)]).1, &["at most 63 of these 64 nodes"]);
+}
+
+#[test]
 fn a_mistake_has_its_line_and_the_nearest_valid_value() {
     for (services, line, reason) in [
         ("a: {image: x}\n  b: {image: x, enviroment: []}", 3, "did you mean `environment`?"),

@@ -17,7 +17,7 @@ use super::{Context, Remarks, stand_in};
 use crate::error::ImportError;
 
 /// A cluster has at most 64 nodes, and one runs the load.
-const REPLICAS_MAX: u32 = 63;
+pub(super) const NODES_MAX: u32 = 63;
 /// These lead to the image's programs. Squall sets them for the local ones.
 const OWN_VARIABLES: [&str; 2] = ["PATH", "VIRTUAL_ENV"];
 /// Parts of the names of services that usually run once.
@@ -267,8 +267,8 @@ fn count_of(service: &Service<'_>, context: &Context<'_>) -> Result<u32, ImportE
     let node = service.replicas();
     let Some(text) = context.variables.constant(node) else { return Ok(1) };
     node.apply();
-    let count = text.parse().ok().filter(|count| (1..=REPLICAS_MAX).contains(count));
-    count.ok_or_else(|| node.invalid(format!("a number from 0 to {REPLICAS_MAX}")))
+    let count = text.parse().ok().filter(|count| (1..=NODES_MAX).contains(count));
+    count.ok_or_else(|| node.invalid(format!("a number from 0 to {NODES_MAX}")))
 }
 
 /// A job cannot restart, so such a policy remains for a note.

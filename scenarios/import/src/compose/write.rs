@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use super::command::Ready;
-use super::group::{Group, Start};
+use super::group::{Group, NODES_MAX, Start};
 use super::mounts::{INIT_FOLDER, Mount};
 use super::project::{Project, text_of};
 use super::variables::{escaped, string};
@@ -78,6 +78,10 @@ pub(super) fn scenario(
 }
 
 fn add_usual_remarks(groups: &[Group<'_>], remarks: &mut Remarks) {
+    let nodes: u32 = groups.iter().map(|group| group.count).sum();
+    if nodes > NODES_MAX {
+        remarks.todo(format!("Delete groups until at most {NODES_MAX} of these {nodes} nodes remain."));
+    }
     let has_database = groups.iter().any(|group| {
         group.recipe.is_some_and(|recipe| recipe.has_tables)
             && !group.mounts.table.keys().any(|at| at.starts_with(INIT_FOLDER))
