@@ -8,7 +8,7 @@ pub use crate::diagnosis::{CRASH, REPORT};
 pub use crate::exception::ExceptionReader;
 pub use crate::host::take_log_lines;
 pub use crate::signs::{Sign, report_of};
-pub use crate::starter::{GOSSIP_GLOMERS, STARTERS, Starter};
+pub use crate::starter::{GOSSIP_GLOMERS, LAB_STARTERS, RAFT_LAB, STARTERS, SUITES, Starter};
 pub use crate::state::{Breach, ReportedState, Reports};
 
 pub mod consent {

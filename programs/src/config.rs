@@ -58,6 +58,10 @@ pub struct Program {
     /// but any new print then changes the run. A hunt tries both. Default: false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub switch_at_prints: bool,
+    /// Whether a message to `lin-kv` or another service fails the run, as in an exercise that builds such a store.
+    /// Default: false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub without_services: bool,
     /// Assertions that neither fail nor end a run, as in `"assertion: the queue is short"`. Default: none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ignored: Vec<String>,
@@ -113,6 +117,7 @@ impl Program {
             cpus: 1,
             input_delay: input_delay(),
             switch_at_prints: false,
+            without_services: false,
             ignored: Vec::new(),
             limits: ProgramLimits::default(),
         }

@@ -22,7 +22,8 @@ use crate::host::{NOTE, Timer};
 use crate::message::{Envelope, Message, type_of};
 use crate::node::ProgramNode;
 use crate::session::Session;
-use crate::state::{Breach, MARKER, Reports};
+use crate::state::{Breach, MARKER, NO_COMMIT, Reports};
+use crate::workload::MaelstromWorkload;
 use crate::workload::generator::Generator;
 use crate::{consent, fault_names, sources};
 
@@ -192,7 +193,9 @@ impl External for Program {
     }
 
     fn doubts(&self, record: &Record) -> Vec<(&'static str, String)> {
-        Reports::doubts(record)
+        let mut doubts = Reports::doubts(record);
+        doubts.retain(|(name, _)| *name != NO_COMMIT || self.workload != MaelstromWorkload::Election);
+        doubts
     }
 
     fn binaries(&self, _: u32, stored: &[&str]) -> Vec<(String, u64)> {

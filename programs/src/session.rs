@@ -16,6 +16,7 @@ use crate::config::Program;
 use crate::message::{self, UNNAMED};
 use crate::services::Service;
 use crate::state::Reports;
+use crate::workload::MaelstromWorkload;
 use crate::workload::exchange::Exchange;
 use crate::workload::kafka::Consumer;
 
@@ -78,8 +79,10 @@ pub(crate) fn client_number(name: &str) -> Option<u32> {
 
 impl Session {
     pub(crate) fn new(settings: &Program, nodes: u32) -> Session {
-        let shared = Mutex::new(Shared { reports: Reports::new(&settings.ignored), ..Shared::default() });
-        Session { settings: settings.clone(), names: settings.names(nodes), shared }
+        let names = settings.names(nodes);
+        let ignores_logs = settings.workload == MaelstromWorkload::Election;
+        let reports = Reports::new(&settings.ignored).of_nodes(&names, ignores_logs);
+        Session { settings: settings.clone(), names, shared: Mutex::new(Shared { reports, ..Shared::default() }) }
     }
 
     pub(crate) fn shared(&self) -> MutexGuard<'_, Shared> {
@@ -93,7 +96,8 @@ impl Session {
 
     pub(crate) fn address(&self, name: &str) -> Option<Address> {
         let program = self.names.iter().position(|known| known == name).map(|index| Peer::node(index as u32));
-        let node = program.or_else(|| Service::named(name).map(|_| self.services()));
+        let service = || Service::named(name).filter(|_| !self.settings.without_services);
+        let node = program.or_else(|| service().map(|_| self.services()));
         node.map(Address::Node).or_else(|| client_number(name).map(Address::Client))
     }
 

@@ -66,7 +66,7 @@ pub use crate::runner::determinism::{Nondeterminism, check_model};
 pub use crate::runner::interrupt::interrupt_runs;
 pub use crate::runner::objectives::{goals, objectives};
 pub use crate::runner::panics::{install_hook, quietly};
-pub use crate::runner::parallel::{par_map, with_jobs};
+pub use crate::runner::parallel::{par_find_first, par_map, with_jobs};
 pub use crate::runner::recording::record;
 pub use crate::runner::replay::{ReplayOptions, TraceFormat, chain, numbered, write_trace};
 pub use crate::runner::{Outcome, PartialRun, attempt, run, run_interruptible, run_with_pulse};
@@ -166,7 +166,7 @@ pub mod panics {
 }
 
 pub mod recording {
-    pub use crate::runner::recording::record_annotated;
+    pub use crate::runner::recording::{record_annotated, start_before};
 }
 
 pub mod registry {

@@ -7,6 +7,7 @@ pub(crate) mod charts;
 #[cfg(feature = "programs")]
 mod core_file;
 pub(crate) mod deferred_errors;
+pub(crate) mod junit;
 pub(crate) mod overwrite_guard;
 pub(crate) mod page_engine;
 #[cfg(feature = "programs")]
@@ -47,9 +48,9 @@ struct Recorded {
 }
 
 impl Recorded {
-    fn of(loaded: &ValidScenario, outcome: &Outcome, from: Option<Time>) -> Option<Recorded> {
+    fn of(loaded: &ValidScenario, outcome: &Outcome, from: Option<Time>, has_story: bool) -> Option<Recorded> {
         let (recording, annotations) = recording::record_annotated(loaded, outcome, from)?;
-        let is_explained = cfg!(feature = "reports") && outcome.record.events <= EXPLAINED_EVENTS_MAX;
+        let is_explained = has_story && cfg!(feature = "reports") && outcome.record.events <= EXPLAINED_EVENTS_MAX;
         let explanation =
             if is_explained { story_for_player(loaded, outcome) } else { serde_json::Value::Null };
         Some(Recorded { recording, annotations, explanation })
@@ -104,7 +105,9 @@ pub fn write_run_for(
             "squall: the player shows a second run on the wall clock, which differs from that of the verdict and the charts"
         );
     }
-    let recording = Recorded::of(loaded, &outcome, from);
+    // The runs of a story take long with real processes, and a server computes it on request.
+    let is_story_deferred = matches!(engine, EngineLocation::Server(_)) && loaded.scenario.model.external().is_some();
+    let recording = Recorded::of(loaded, &outcome, from, !is_story_deferred);
     #[cfg(feature = "programs")]
     if !matches!(engine, EngineLocation::Server(_)) {
         let story = recording.as_ref().map_or(&serde_json::Value::Null, |recorded| &recorded.explanation);
@@ -255,7 +258,7 @@ fn record_again(stored: &StoredRun, dir: &Path) -> Option<(Recorded, ValidScenar
         say!("squall: this build runs the scenario differently; the page has no player");
         return None;
     }
-    let recording = Recorded::of(&capsule.loaded, &outcome, None)?;
+    let recording = Recorded::of(&capsule.loaded, &outcome, None, true)?;
     Some((recording, capsule.loaded))
 }
 

@@ -22,7 +22,7 @@ const NEVER_FAILS: &str = "Sometimes";
 
 /// The checks of programs and servers. The systems that break them are in `programs/src/checks/laws.rs`,
 /// `tests/commands/programs/`, and the tasks `servers` and `antithesis`.
-const OF_PROCESSES: [&str; 11] = [
+const OF_PROCESSES: [&str; 13] = [
     "Answered",
     "Echoes",
     "UniqueIds",
@@ -31,6 +31,8 @@ const OF_PROCESSES: [&str; 11] = [
     "Isolation",
     "KafkaLogs",
     "Challenge",
+    "MajorityDecides",
+    "MajorityServes",
     "Bank",
     "Assertions",
     "Commands",

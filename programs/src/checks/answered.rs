@@ -189,7 +189,7 @@ pub(super) fn undisturbed(record: &Record) -> BTreeMap<Peer, Vec<Asked<'_>>> {
 }
 
 /// Returns the node of each client process, or `None` for one that has used several.
-fn nodes(record: &Record) -> BTreeMap<u32, Option<Peer>> {
+pub(super) fn nodes(record: &Record) -> BTreeMap<u32, Option<Peer>> {
     let mut nodes = BTreeMap::new();
     for measure in record.measures.get(CLIENT).into_iter().flatten() {
         nodes.entry(measure.value as u32).or_insert(Some(measure.node)).take_if(|node| *node != measure.node);

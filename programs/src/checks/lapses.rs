@@ -8,6 +8,7 @@ use sim_core::Describe;
 
 use super::answered::{Asked, set_up_at, slow_start, undisturbed};
 use super::final_reads::{RECOVERY, final_from};
+use super::majority::MAJORITY_SERVES;
 use super::{offsets, transactions};
 use crate::signs::{REFUSED, Sign};
 
@@ -45,9 +46,9 @@ fn unreplicated(record: &Record) -> impl Iterator<Item = Witness> {
     .flatten()
 }
 
-/// Returns the lapses of a run of `Program`. Other runs have none.
+/// Returns the lapses of a run of `Program`, whose results have the names `checks`. Other runs have none.
 #[must_use]
-pub fn lapses(record: &Record) -> Vec<Lapse> {
+pub fn lapses(record: &Record, checks: &[&str]) -> Vec<Lapse> {
     if set_up_at(record).is_none() {
         return Vec::new();
     }
@@ -77,7 +78,8 @@ pub fn lapses(record: &Record) -> Vec<Lapse> {
         })
     });
     let own = [
-        ("errors", errors),
+        // Under that check, only one node of a majority has to serve.
+        ("errors", errors.filter(|_| !checks.contains(&MAJORITY_SERVES))),
         (
             "no answer",
             among("got no reply in time although there was no fault", &|asked| asked.is_unanswered()),

@@ -5,6 +5,8 @@ mod final_reads;
 mod lapses;
 #[cfg(test)]
 mod laws;
+mod links;
+mod majority;
 mod offsets;
 mod transactions;
 
@@ -20,6 +22,7 @@ use crate::workload::kafka;
 pub use answered::{Answered, node_of, slow_start};
 pub use final_reads::{FinalSum, RECOVERY, SetFull};
 pub use lapses::{Challenge, Lapse, lapses, refused_calls};
+pub use majority::{MajorityDecides, MajorityServes};
 
 /// Every reply to `echo` has the request's payload.
 #[derive(Clone, Debug, Serialize, Deserialize, Describe)]

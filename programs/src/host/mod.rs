@@ -281,6 +281,7 @@ impl Host {
                 self.setup.iter_mut().for_each(|setup| setup.has_spoken = true);
                 let mut shared = self.session.shared();
                 shared.server_messages += u64::from(matches!(from, Address::Node(_)));
+                shared.reports.sent(self.name(), &envelope.dest);
                 let id = shared.next_id();
                 ctx.send(node, Message { id, kind, line: envelope.numbered(line, id).into() });
             }

@@ -8,8 +8,8 @@ use crate::diagnosis::shortened;
 /// Precedes the JSON object. A logger may put its own text before it.
 pub(crate) const MARKER: &str = "@squall";
 
-const FIELDS: [&str; 10] =
-    ["role", "term", "log", "from", "snapshot", "commit", "values", "assert", "agree", "check"];
+const FIELDS: [&str; 11] =
+    ["role", "term", "vote", "log", "from", "snapshot", "commit", "values", "assert", "agree", "check"];
 /// Every language's JSON has the whole numbers up to this one.
 const NUMBER_MAX: u64 = 1 << 53;
 /// Maximum number of characters of a role, and of the name of a value.
@@ -20,6 +20,8 @@ const NAME_MAX: usize = 40;
 pub(super) struct Line {
     pub(super) role: Option<String>,
     pub(super) term: Option<u64>,
+    /// `Some(None)` says that the node has not voted in its term.
+    pub(super) vote: Option<Option<String>>,
     /// The entries from the index `from` to the end of the log.
     pub(super) log: Option<Vec<Entry>>,
     pub(super) from: Option<u64>,
@@ -28,7 +30,16 @@ pub(super) struct Line {
     pub(super) values: Map<String, Json>,
     pub(super) assertions: Vec<(String, bool)>,
     pub(super) agreements: Map<String, Json>,
-    pub(super) checks_raft: bool,
+    pub(super) check: Checked,
+}
+
+/// The invariants that a process asks for. Each includes those before it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Checked {
+    #[default]
+    Nothing,
+    Raft,
+    RaftRules,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -85,6 +96,12 @@ impl Line {
                         Some(role.ok_or_else(|| wrong("a short name, such as \"leader\""))?.to_lowercase());
                 }
                 "term" => line.term = number(0)?,
+                // Go's strings have no null.
+                "vote" if value.is_null() || value == "" => line.vote = Some(None),
+                "vote" => {
+                    let name = value.as_str().filter(|name| is_name(name));
+                    line.vote = Some(Some(name.ok_or_else(|| wrong("a node's name, or null"))?.into()));
+                }
                 "from" => line.from = number(1)?,
                 "snapshot" => line.snapshot = number(0)?,
                 "commit" => line.commit = number(0)?,
@@ -102,10 +119,9 @@ impl Line {
                         line.assertions.push((name.clone(), holds));
                     }
                 }
-                "check" if value.as_str().is_some_and(|name| name.eq_ignore_ascii_case("raft")) => {
-                    line.checks_raft = true
+                "check" => {
+                    line.check = Checked::of(&value).ok_or_else(|| wrong("\"raft\" or \"raft-rules\""))?
                 }
-                "check" => return Err(wrong("\"raft\"")),
                 _ => return Err(unknown(&field)),
             }
         }
@@ -121,6 +137,16 @@ impl Line {
             }
             Some(_) => Err(format!("has a bad name in \"values\"; use 1 to {NAME_MAX} printable characters")),
             None => Ok(line),
+        }
+    }
+}
+
+impl Checked {
+    fn of(json: &Json) -> Option<Checked> {
+        match json.as_str()?.to_lowercase().as_str() {
+            "raft" => Some(Checked::Raft),
+            "raft-rules" => Some(Checked::RaftRules),
+            _ => None,
         }
     }
 }

@@ -3,6 +3,7 @@
 mod line;
 mod log;
 mod raft;
+mod rules;
 #[cfg(test)]
 mod tests;
 mod view;
@@ -15,9 +16,10 @@ use sim_core::__private::Record;
 
 use crate::diagnosis::shortened;
 use crate::message::intern;
-use line::{Line, quoted};
+use line::{Checked, Line, quoted};
 pub(crate) use line::{MARKER, is_whole};
 use log::{Change, Log};
+use rules::{Report, Rules};
 
 const MALFORMED: &str = "bad state line";
 /// The name of the assertion follows.
@@ -32,6 +34,9 @@ const RAFT_LINES: &str = "state checked as Raft";
 const LEADERS: &str = "leader checked";
 const COMMITS: &str = "committed entry checked";
 
+/// The name of the doubt about a run in which no node has reported a commit.
+pub(crate) const NO_COMMIT: &str = "no commit";
+
 /// Maximum number of different roles and names of values in a run.
 const NAMES_MAX: usize = 100;
 
@@ -40,12 +45,14 @@ const NAMES_MAX: usize = 100;
 pub struct ReportedState {
     role: Option<&'static str>,
     term: Option<u64>,
+    /// `None` if the process reports no votes.
+    vote: Option<Option<String>>,
     /// The term that it leads. A line with only a later term ends that, and claims no new one.
     leads: Option<u64>,
     log: Option<Log>,
     commit: u64,
     values: BTreeMap<&'static str, Json>,
-    checks_raft: bool,
+    check: Checked,
 }
 
 /// What all processes of a run have reported.
@@ -60,6 +67,10 @@ pub struct Reports {
     /// The first value of each key, and its node.
     agreed: BTreeMap<String, (Json, String)>,
     raft: raft::History,
+    /// `None` if the nodes and their messages are unknown.
+    rules: Option<Rules>,
+    /// Whether the run judges only terms, votes and roles.
+    ignores_logs: bool,
     assertions: u64,
     comparisons: u64,
     raft_lines: u64,
@@ -83,10 +94,10 @@ impl Breach {
         property.starts_with(ASSERTION) || property == AGREEMENT || Breach::is_of_raft(property)
     }
 
-    /// Returns whether the check `raft` has a property with this name.
+    /// Returns whether Raft has a property or a rule with this name.
     #[must_use]
     pub fn is_of_raft(property: &str) -> bool {
-        raft::PROPERTIES.contains(&property)
+        raft::PROPERTIES.contains(&property) || rules::RULES.contains(&property)
     }
 
     /// Returns a sentence that names the broken property of Raft, if it is one.
@@ -128,15 +139,19 @@ impl ReportedState {
         set_status: &mut dyn FnMut(&'static str, u64),
     ) -> Result<(), Breach> {
         let old_status = (self.role, self.term);
-        let (had_led, old_commit, was_checked) = (self.leads, self.commit, self.checks_raft);
+        let (had_led, old_commit, old_check) = (self.leads, self.commit, self.check);
         let change = self.update(&mut line, reports).map_err(Breach::malformed)?;
         if let Some(role) = self.role.filter(|_| (self.role, self.term) != old_status) {
             set_status(role, self.term.unwrap_or(0));
         }
-        if self.checks_raft {
+        let is_first = self.check != old_check;
+        let change = if is_first { Change { from: 1, replaced: None } } else { change };
+        if self.check >= Checked::Raft {
             reports.raft_lines += 1;
-            let change = if was_checked { change } else { Change { from: 1, replaced: None } };
-            self.check_raft(node, &change, had_led, old_commit, &mut reports.raft)?;
+            self.check_raft(node, &change, had_led, old_commit, reports)?;
+        }
+        if self.check == Checked::RaftRules {
+            self.check_rules(node, &change, is_first, reports)?;
         }
         reports.check(line, node)
     }
@@ -155,7 +170,11 @@ impl ReportedState {
     }
 
     fn update(&mut self, line: &mut Line, reports: &mut Reports) -> Result<Change, String> {
-        self.checks_raft |= line.checks_raft;
+        self.check = self.check.max(line.check);
+        if line.term.is_some_and(|term| Some(term) != self.term) {
+            self.vote = self.vote.take().map(|_| None);
+        }
+        self.vote = line.vote.take().or(self.vote.take());
         self.term = line.term.or(self.term);
         self.leads = self.leads.filter(|term| Some(*term) == self.term);
         if let Some(role) = &line.role {
@@ -163,7 +182,7 @@ impl ReportedState {
             self.leads = self.term.filter(|_| role == "leader");
         }
         self.commit = line.commit.unwrap_or(self.commit);
-        if self.checks_raft && self.term.is_none() && (self.role == Some("leader") || self.commit > 0) {
+        if self.check >= Checked::Raft && self.term.is_none() && (self.role == Some("leader") || self.commit > 0) {
             return Err("lacks \"term\", which the check \"raft\" requires".into());
         }
         for (name, value) in std::mem::take(&mut line.values) {
@@ -185,12 +204,13 @@ impl ReportedState {
         change: &Change,
         had_led: Option<u64>,
         old_commit: u64,
-        history: &mut raft::History,
+        reports: &mut Reports,
     ) -> Result<(), Breach> {
+        let history = &mut reports.raft;
         if let Some(term) = self.leads {
             history.elect(node, term)?;
         }
-        let Some(log) = &self.log else { return Ok(()) };
+        let Some(log) = self.log.as_ref().filter(|_| !reports.ignores_logs) else { return Ok(()) };
         history.append(node, log, change, self.leads.filter(|_| self.leads == had_led))?;
         if let Some(term) = self.leads {
             history.lead(log, term)?;
@@ -201,6 +221,21 @@ impl ReportedState {
         }
         Ok(())
     }
+
+    fn check_rules(&self, node: &str, change: &Change, is_first: bool, reports: &mut Reports) -> Result<(), Breach> {
+        let Some(rules) = &mut reports.rules else {
+            return Err(Breach::malformed("asks for \"raft-rules\", which real servers lack; use \"raft\"".into()));
+        };
+        rules.check(&Report {
+            node,
+            is_first,
+            term: self.term.unwrap_or(0),
+            vote: self.vote.as_ref().map(Option::as_deref),
+            is_leader: self.leads.is_some(),
+            log: self.log.as_ref().filter(|_| !reports.ignores_logs).map(|log| (log, change.from)),
+            commit: self.commit,
+        })
+    }
 }
 
 impl Reports {
@@ -208,6 +243,18 @@ impl Reports {
     #[must_use]
     pub fn new(ignored: &[String]) -> Reports {
         Reports { ignored: ignored.to_vec(), ..Reports::default() }
+    }
+
+    /// Names the nodes of a cluster whose messages [`Reports::sent`] gets.
+    pub(crate) fn of_nodes(self, names: &[String], ignores_logs: bool) -> Reports {
+        Reports { rules: Some(Rules::new(names)), ignores_logs, ..self }
+    }
+
+    /// Notes that a node has sent a message to another.
+    pub(crate) fn sent(&mut self, node: &str, receiver: &str) {
+        if let Some(rules) = self.rules.as_mut().filter(|_| self.raft_lines > 0) {
+            rules.sent(node, receiver);
+        }
     }
 
     /// Notes a failure after which the run could go on, and returns whether it does.
@@ -258,7 +305,7 @@ impl Reports {
             (
                 RAFT_LINES,
                 COMMITS,
-                "no commit",
+                NO_COMMIT,
                 "no node reported a \"commit\" within its \"log\", so the check \"raft\" has tested no commit",
             ),
         ];

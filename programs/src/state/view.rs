@@ -6,6 +6,7 @@ use serde_json::Value as Json;
 use sim_core::LogEntry;
 
 use super::ReportedState;
+use super::line::Checked;
 use crate::diagnosis::shortened;
 
 /// Maximum number of characters in a cell of the grid of logs.
@@ -19,6 +20,9 @@ impl ReportedState {
         }
         if let Some(term) = self.term {
             view.put("term", term);
+        }
+        if let Some(vote) = &self.vote {
+            view.put("voted for", vote.as_deref().unwrap_or("nobody"));
         }
         if self.log.is_some() || self.commit > 0 {
             view.put("committed", self.commit);
@@ -34,7 +38,7 @@ impl ReportedState {
             older.into_iter().chain(recent).filter_map(|index| Some((index, log.get(index)?)))
         {
             let position = LogEntry::new(index, index <= self.commit);
-            let position = if self.checks_raft { position.term(entry.term) } else { position };
+            let position = if self.check >= Checked::Raft { position.term(entry.term) } else { position };
             view.log_entry("log", position, format_args!("t{} {}", entry.term, plain(&entry.command)));
             if view.wants_facts() {
                 let label = request(&entry.command).unwrap_or_else(|| plain(&entry.command));

@@ -4,7 +4,7 @@ use serde_json::{Value as Json, json};
 use sim_core::{Answer, Call, MicroOp, Operation, Reply, Value};
 
 use super::kafka::{self, Consumer};
-use super::{MaelstromWorkload, errors};
+use super::{LEADER, MaelstromWorkload, errors};
 use crate::message::{Body, payload, to_json, to_value, type_of};
 
 /// An operation that waits for the reply to a request.
@@ -34,12 +34,13 @@ impl Exchange {
         operation: Operation,
         consumer: &mut Consumer,
     ) -> Progress {
-        use MaelstromWorkload::{Broadcast, Echo, Kafka, LinKv};
+        use MaelstromWorkload::{Broadcast, Echo, Election, Kafka, LinKv};
         let key = operation.key.unwrap_or_default();
         let (request, body) = match (workload, &operation.call) {
             (_, call) if !workload.offers(call) => return Progress::Done(Reply::Rejected),
             (Kafka, _) => return kafka::begin(Exchange::new(workload, operation), consumer),
             (Echo, Call::Invoke { payload, .. }) => ("echo", json!({ "echo": to_json(payload) })),
+            (Election, _) => (LEADER, json!({})),
             (Broadcast, Call::Insert(value)) => ("broadcast", json!({ "message": to_json(value) })),
             (_, Call::Insert(value)) => ("add", json!({ "element": to_json(value) })),
             (_, Call::Add(delta)) => ("add", json!({ "delta": delta })),
@@ -86,7 +87,7 @@ impl Exchange {
         };
         let malformed = || format!("answered \"{request}\" without {expected} in \"{field}\"");
         match body.get(field) {
-            None if payload(body).next().is_none() && !["echo", "id", "txn"].contains(&field) => {
+            None if payload(body).next().is_none() && !["echo", "id", "term", "txn"].contains(&field) => {
                 Ok(Progress::Omitted(field))
             }
             None => Err(malformed()),
@@ -101,6 +102,7 @@ impl Exchange {
     fn result_field(&self) -> Option<(&'static str, &'static str)> {
         Some(match (self.workload, self.request) {
             (_, "echo") => ("echo", "the request's payload"),
+            (_, LEADER) => ("term", "a whole number"),
             (_, "generate") => ("id", "an id"),
             (MaelstromWorkload::Broadcast, "read") => ("messages", "a list"),
             (MaelstromWorkload::GSet, "read") => ("value", "a list"),
@@ -134,11 +136,11 @@ impl Exchange {
     }
 
     fn answer(&self, result: &Json, line: &str) -> Option<Answer> {
-        use MaelstromWorkload::{Broadcast, GCounter, GSet, PnCounter, UniqueIds};
+        use MaelstromWorkload::{Broadcast, Election, GCounter, GSet, PnCounter, UniqueIds};
         Some(Answer::Value(match (self.workload, &self.operation.call) {
             (_, Call::Txn(steps)) => return self.completed(steps, result.as_array()?).map(Answer::Txn),
             (Broadcast | GSet, _) => list(result)?,
-            (GCounter | PnCounter, _) => Value::Int(result.as_i64()?),
+            (GCounter | PnCounter | Election, _) => Value::Int(result.as_i64()?),
             (UniqueIds, _) if result.is_f64() => {
                 digits_of_id(line, result).map_or_else(|| to_value(result), Value::from)
             }

@@ -135,7 +135,7 @@ impl Refiner for Generator {
             (MaelstromWorkload::Echo, _) => {
                 invoke(Value::Text(format!("Please echo {}", rng.below(128)).into()))
             }
-            (MaelstromWorkload::UniqueIds, _) => invoke(Value::Nil),
+            (MaelstromWorkload::UniqueIds | MaelstromWorkload::Election, _) => invoke(Value::Nil),
             (MaelstromWorkload::GCounter, Call::Add(_)) => Call::Add(rng.below(5) as i64),
             (MaelstromWorkload::PnCounter, Call::Add(_)) => Call::Add(rng.below(10) as i64 - 5),
             (MaelstromWorkload::TxnListAppend | MaelstromWorkload::TxnRwRegister, Call::Read) => {

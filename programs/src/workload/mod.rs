@@ -12,7 +12,10 @@ use sim_core::{Call, Describe, MicroOp, WorkloadConfig};
 
 use kafka::Method;
 
-/// One of Maelstrom's workloads.
+/// The request of the workload `Election`.
+pub(crate) const LEADER: &str = "leader";
+
+/// One of Maelstrom's workloads, or `Election`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
 pub enum MaelstromWorkload {
     /// `echo` returns its payload.
@@ -35,15 +38,17 @@ pub enum MaelstromWorkload {
     TxnRwRegister,
     /// Logs with offsets: `send`, `poll`, `commit_offsets` and `list_committed_offsets`.
     Kafka,
+    /// `leader` returns the term that the node leads. All other nodes refuse it. Maelstrom lacks this workload.
+    Election,
 }
 
 use MaelstromWorkload::{
-    Broadcast, Echo, GCounter, GSet, Kafka, LinKv, PnCounter, TxnListAppend, TxnRwRegister, UniqueIds,
+    Broadcast, Echo, Election, GCounter, GSet, Kafka, LinKv, PnCounter, TxnListAppend, TxnRwRegister, UniqueIds,
 };
 
 impl MaelstromWorkload {
     /// Maelstrom's names of the workloads.
-    pub const NAMES: [(&str, MaelstromWorkload); 10] = [
+    pub const NAMES: [(&str, MaelstromWorkload); 11] = [
         ("echo", Echo),
         ("unique-ids", UniqueIds),
         ("broadcast", Broadcast),
@@ -54,6 +59,7 @@ impl MaelstromWorkload {
         ("txn-list-append", TxnListAppend),
         ("txn-rw-register", TxnRwRegister),
         ("kafka", Kafka),
+        ("election", Election),
     ];
 
     /// Returns Maelstrom's name of the workload.
@@ -67,7 +73,7 @@ impl MaelstromWorkload {
     pub fn operations(self) -> WorkloadConfig {
         use OperationKind::{Cas, Increment, Insert, Invoke, Read, TxnAppend, TxnWrite, Write};
         match self {
-            Echo | UniqueIds => WorkloadConfig::new(vec![(Invoke(0), 1.0)], 0),
+            Echo | UniqueIds | Election => WorkloadConfig::new(vec![(Invoke(0), 1.0)], 0),
             Broadcast | GSet => WorkloadConfig::new(vec![(Insert, 1.0), (Read, 1.0)], 0),
             // Maelstrom drops the negative half of pn-counter's additions.
             GCounter => WorkloadConfig::new(vec![(Increment, 1.0), (Read, 2.0)], 0),
@@ -91,7 +97,7 @@ impl MaelstromWorkload {
         let kind = match self {
             Broadcast | GSet | GCounter | PnCounter | TxnListAppend | TxnRwRegister => OperationKind::Read,
             Kafka => Method::Rewind.kind(),
-            Echo | UniqueIds | LinKv => return None,
+            Echo | UniqueIds | LinKv | Election => return None,
         };
         Some(WorkloadConfig::new(vec![(kind, 1.0)], 0))
     }
@@ -99,7 +105,7 @@ impl MaelstromWorkload {
     pub(crate) fn offers(self, call: &Call) -> bool {
         let all = |steps: &[MicroOp], fits: fn(&MicroOp) -> bool| steps.iter().all(fits);
         match (self, call) {
-            (Echo | UniqueIds, Call::Invoke { method: 0, .. })
+            (Echo | UniqueIds | Election, Call::Invoke { method: 0, .. })
             | (Broadcast | GSet, Call::Insert(_) | Call::Read)
             | (GCounter | PnCounter | TxnListAppend | TxnRwRegister, Call::Read)
             | (PnCounter, Call::Add(_))
@@ -117,6 +123,7 @@ impl MaelstromWorkload {
         match self {
             Echo => names(&["echo"]),
             UniqueIds => names(&["generate"]),
+            Election => names(&[LEADER]),
             Broadcast => MethodNames::default().with_insert("broadcast"),
             GSet => MethodNames::default().with_insert("add"),
             Kafka => names(&Method::NAMES.map(|(name, _)| name)),

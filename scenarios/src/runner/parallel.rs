@@ -26,7 +26,7 @@ pub fn with_jobs<R: Send>(jobs: usize, work: impl FnOnce() -> R + Send) -> R {
 }
 
 /// Returns the first item that satisfies `passes`. Later items may not be tested.
-pub(crate) fn par_find_first<T: Sync>(mut items: Vec<T>, passes: impl Fn(&T) -> bool + Sync) -> Option<T> {
+pub fn par_find_first<T: Sync>(mut items: Vec<T>, passes: impl Fn(&T) -> bool + Sync) -> Option<T> {
     let found = first_index(items.len(), &|index| passes(&items[index]))?;
     Some(items.swap_remove(found))
 }

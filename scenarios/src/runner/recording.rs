@@ -101,9 +101,7 @@ fn witness_entries(outcome: &Outcome) -> impl Iterator<Item = usize> {
 /// Chooses the start of the window to record.
 fn window_start(loaded: &ValidScenario, outcome: &Outcome) -> Time {
     let record = &outcome.record;
-    // Each event produces about two trace lines.
-    let share = EVENTS_MAX as f64 / (2.0 * record.events as f64);
-    if share >= 1.0 {
+    if recorded_share(record) >= 1.0 {
         return Time::ZERO;
     }
     let entries = &record.history.entries;
@@ -120,7 +118,21 @@ fn window_start(loaded: &ValidScenario, outcome: &Outcome) -> Time {
     let violation = record.violation.as_ref().map(|violation| violation.at);
     let fault = record.effective_faults().next().map(|fault| fault.at);
     let focus = violation.or(collapse.filter(|_| is_down)).or(operation).or(fault).or(collapse);
-    let Some(focus) = focus else { return Time::ZERO };
+    focus.map_or(Time::ZERO, |focus| start_before(record, focus))
+}
+
+/// Returns the share of a run that one recording can hold. Each event produces about two trace lines.
+fn recorded_share(record: &Record) -> f64 {
+    EVENTS_MAX as f64 / (2.0 * record.events as f64)
+}
+
+/// Returns the start of a window that shows the time `focus`, and some time before it.
+#[must_use]
+pub fn start_before(record: &Record, focus: Time) -> Time {
+    let share = recorded_share(record);
+    if share >= 1.0 {
+        return Time::ZERO;
+    }
     let before = SimDuration((record.ended.0 as f64 * share * 0.2) as u64);
     Time::ZERO + focus.since(Time::ZERO + before)
 }

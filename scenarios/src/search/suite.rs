@@ -1,6 +1,7 @@
 //! A file of named tests with points, with which a course grades programs.
 
 use serde::{Deserialize, Serialize};
+use sim_core::__private::{ClientConfig, PlannedFault};
 use sim_core::Describe;
 
 use crate::format::error::ScenarioError;
@@ -12,6 +13,9 @@ use crate::syntax::Document;
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Suite {
+    /// Options of `squall test` for all tests, which a test's own override. Default: none.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub options: String,
     /// The tests, in the order in which they run.
     pub tests: Vec<SuiteTest>,
 }
@@ -23,10 +27,26 @@ pub struct Suite {
 pub struct SuiteTest {
     /// Name that students see.
     pub name: String,
+    /// Name of the stage of an exercise. Neighbouring tests with the same stage get a subtotal. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stage: Option<String>,
+    /// Description of what the test does, which precedes its output. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub about: Option<String>,
     /// Points for passing.
     pub points: f64,
     /// Options of `squall test`, as in `-w echo --time-limit 10 --seeds 5`.
     pub options: String,
+    /// Clients in place of those that the options describe. Default: none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub clients: Vec<ClientConfig>,
+    /// Faults beside those of `--nemesis`. Default: none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub faults: Vec<PlannedFault>,
+    /// Whether to stop at the first seed that fails, and report only its broken rule and the commands that show and
+    /// explain it. That saves the many runs of a story. Default: false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub brief: bool,
     /// Checks beside the workload's own, such as bounds on metrics. Default: none.
     #[serde(default)]
     pub checks: Vec<CheckSpec>,
@@ -49,7 +69,10 @@ impl Suite {
         prepare: &dyn Fn(&SuiteTest) -> Result<T, InvalidField>,
     ) -> Result<Vec<(SuiteTest, T)>, ScenarioError> {
         let document = Document::parse(text, path, Suite::SHAPE, &[])?;
-        let Suite { tests } = document.read()?;
+        let Suite { options, mut tests } = document.read()?;
+        for test in &mut tests {
+            test.options = format!("{options} {}", test.options);
+        }
         if tests.is_empty() {
             return Err(document.error_at("tests", "a suite needs at least one test", &[]).into());
         }

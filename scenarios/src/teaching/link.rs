@@ -29,7 +29,7 @@ pub struct Link {
     has_begin: bool,
     has_end: bool,
     /// The time that the player shows.
-    moment: Option<String>,
+    pub moment: Option<String>,
     scenario: Option<String>,
     text: Option<String>,
     seed: Option<String>,

@@ -27,7 +27,7 @@ const STARTER: &str = "raft/healthy";
 #[derive(Debug, Args)]
 pub struct NewArgs {
     /// File to create: .yaml or .json, with a schema for editors beside it, or .ron, which squall appends to any other
-    /// name. With --crate or --node: the folder
+    /// name. With --crate, --node or --lab: the folder
     #[arg(value_name = "NAME", value_hint = ValueHint::FilePath)]
     pub name: PathBuf,
     /// Scenario to copy: from the library, a file, a capsule or a link. Or a Compose file or its folder, whose
@@ -45,6 +45,10 @@ pub struct NewArgs {
     #[cfg(feature = "programs")]
     #[arg(long, value_name = "LANGUAGE", value_parser = new_node::language(), conflicts_with_all = ["from", "is_crate"])]
     node: Option<scenarios::programs::__private::Starter>,
+    /// Create the skeleton of a Raft server, for the course's lab
+    #[cfg(feature = "programs")]
+    #[arg(long, value_name = "LANGUAGE", value_parser = new_node::lab_language(), conflicts_with_all = ["from", "is_crate", "node"])]
+    lab: Option<scenarios::programs::__private::Starter>,
 }
 
 /// Runs `squall new`: copies a library scenario, or creates a crate. Never overwrites a user's file.
@@ -52,6 +56,10 @@ pub fn new(args: &NewArgs) -> Result<ExitCode, CliError> {
     #[cfg(feature = "programs")]
     if let Some(starter) = args.node {
         return new_node::new_node(&args.name, starter);
+    }
+    #[cfg(feature = "programs")]
+    if let Some(starter) = args.lab {
+        return new_node::new_lab(&args.name, starter);
     }
     if args.is_crate {
         return new_crate(&args.name, if args.is_async { &starters::SERVICE } else { &starters::PROTOCOL });

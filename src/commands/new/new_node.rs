@@ -1,4 +1,4 @@
-//! `squall new --node`: writes a library for Maelstrom's protocol, and a node that solves the first challenge.
+//! `squall new --node` and `--lab`: write a library for Maelstrom's protocol, and a node to start from.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use clap::builder::TypedValueParser;
 use scenarios::__private::file_argument;
 use scenarios::program;
-use scenarios::programs::__private::{GOSSIP_GLOMERS, STARTERS, Starter};
+use scenarios::programs::__private::{GOSSIP_GLOMERS, LAB_STARTERS, RAFT_LAB, STARTERS, Starter};
 
 use super::new_crate::require_empty;
 use crate::cli::arguments::one_of;
@@ -18,7 +18,11 @@ pub fn language() -> impl TypedValueParser<Value = Starter> {
     one_of(&STARTERS)
 }
 
-pub fn new_node(folder: &Path, Starter { files, build, bin }: Starter) -> Result<ExitCode, CliError> {
+pub fn lab_language() -> impl TypedValueParser<Value = Starter> {
+    one_of(&LAB_STARTERS)
+}
+
+fn write(folder: &Path, files: &[(&str, &str)]) -> Result<(), CliError> {
     require_empty(folder)?;
     for (name, text) in files {
         let path = folder.join(name);
@@ -33,6 +37,22 @@ pub fn new_node(folder: &Path, Starter { files, build, bin }: Starter) -> Result
                 .map_err(|error| crate::cli::error::file_error(&path, error))?;
         }
     }
+    Ok(())
+}
+
+pub fn new_lab(folder: &Path, Starter { files, build, bin }: Starter) -> Result<ExitCode, CliError> {
+    write(folder, files)?;
+    let (name, squall, (suite, _)) = (file_argument(&folder.display().to_string()), program(), RAFT_LAB);
+    let build = build.map(|command| format!("  {command}\n")).unwrap_or_default();
+    terminal::print(&format!(
+        "{name} has the skeleton of a Raft server. `{squall} play` opens the course, whose lab leads through four stages.\n\
+         Test the first with\n  cd {name}\n{build}  {squall} test --suite {suite} --bin {bin} --only 1\n"
+    ))?;
+    Ok(ExitCode::SUCCESS)
+}
+
+pub fn new_node(folder: &Path, Starter { files, build, bin }: Starter) -> Result<ExitCode, CliError> {
+    write(folder, files)?;
     let (name, squall, (suite, _)) =
         (file_argument(&folder.display().to_string()), program(), GOSSIP_GLOMERS);
     let build = build.map(|command| format!("  {command}\n")).unwrap_or_default();

@@ -5,7 +5,7 @@ mod engine;
 mod request;
 mod server;
 
-use std::ffi::OsStr;
+use std::ffi::{OsStr, OsString};
 use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -13,8 +13,9 @@ use std::sync::mpsc;
 
 use anyhow::Context as _;
 use clap::{Args, ValueHint};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use reports::__private::{EngineLocation, PAGE, engine_script};
-use scenarios::__private::{Folder, Link, ValidScenario, run};
+use scenarios::__private::{Folder, Link, ValidScenario, recording, run};
 use scenarios::RunOptions;
 use sim_core::{SimDuration, Time};
 
@@ -35,6 +36,9 @@ pub struct PlayArgs {
     /// Seed [default: the scenario's, else 1]
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
+    /// Open the run at this time, as in 5.12s
+    #[arg(long, value_name = "TIME")]
+    at: Option<SimDuration>,
     /// Start recording a long run at this time, as in 5s [default: around the violation or the first fault]
     #[arg(long, value_name = "TIME")]
     pub from: Option<SimDuration>,
@@ -49,7 +53,7 @@ pub struct PlayArgs {
     pub serve: bool,
     /// Write the course to DIR as static files for any web server, and exit
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
-    #[arg(conflicts_with_all = ["scenario", "set", "seed", "from", "out", "serve", "max_events", "max_memory"])]
+    #[arg(conflicts_with_all = ["scenario", "set", "seed", "at", "from", "out", "serve", "max_events", "max_memory"])]
     site: Option<PathBuf>,
     /// Write the WebAssembly engine to this file, relative to the page, so that the pages of a site can share it.
     #[arg(long, value_name = "FILE", hide = true, requires = "out")]
@@ -72,6 +76,7 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
     let is_course = args.scenario.scenario == course::SCENARIO
         && args.scenario.set.is_empty()
         && args.seed.is_none()
+        && args.at.is_none()
         && args.from.is_none();
     let loaded = scenarios::__private::load(&args.scenario.scenario, &args.scenario.set)?;
     crate::cli::notes::short_names([&loaded]);
@@ -94,7 +99,7 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
                     "squall: this page has only the sandbox; for the lessons and puzzles, use --serve or --site DIR"
                 );
             }
-            announce(page.as_os_str(), args)?;
+            announce(&address_of(&page, args), args)?;
             return Ok(ExitCode::SUCCESS);
         }
     }
@@ -103,12 +108,31 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
     }
     // The page applies a link itself, so that it lists the link's changes and can undo them.
     match Link::of_argument(&args.scenario.scenario) {
-        Some(link) if args.scenario.set.is_empty() && args.seed.is_none() => {
+        Some(mut link) if args.scenario.set.is_empty() && args.seed.is_none() => {
             let written = ValidScenario::parse(&loaded.name, &loaded.text, &[])?;
+            link.moment = at(args).or(link.moment);
             serve_run(args, &written, seed, &link.fragment())
         }
-        _ => serve_run(args, &loaded, seed, ""),
+        _ => serve_run(args, &loaded, seed, &moment(args).unwrap_or_default()),
     }
+}
+
+/// Returns `--at` as an address has it.
+fn at(args: &PlayArgs) -> Option<String> {
+    args.at.map(|at| format!("{}s", at.as_secs_f64()))
+}
+
+/// Returns the fragment of an address that opens the page at `--at`.
+fn moment(args: &PlayArgs) -> Option<String> {
+    at(args).map(|at| format!("#t={at}"))
+}
+
+/// Returns the path of a page, or its URL if that has a fragment.
+fn address_of(page: &Path, args: &PlayArgs) -> OsString {
+    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b':').remove(b'.').remove(b'-').remove(b'_');
+    let (Some(moment), Ok(path)) = (moment(args), std::path::absolute(page)) else { return page.into() };
+    let path = path.to_string_lossy().replace(std::path::MAIN_SEPARATOR, "/");
+    format!("file:///{}{moment}", utf8_percent_encode(path.trim_start_matches('/'), ESCAPED)).into()
 }
 
 /// Serves the page of one run.
@@ -154,7 +178,8 @@ fn write_page(
     let folder = campaign::folder_or_defer(Some(dir), None)?;
     let outcome = run(loaded, seed, &RunOptions::default());
     let result = summary(loaded, &outcome, &SummaryOptions { compared: false, all_metrics: false });
-    let from = args.from.map(|from| Time::ZERO + from);
+    let around = args.at.map(|at| recording::start_before(&outcome.record, Time::ZERO + at));
+    let from = args.from.map(|from| Time::ZERO + from).or(around);
     let write = |folder: &Folder| {
         deferred_errors::defer(out_dir::write_run_for(engine, loaded, outcome, from, folder.path()))
     };

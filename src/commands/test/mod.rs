@@ -3,6 +3,7 @@
 //! `options` describe a `scenario`, which is saved to a file so that all other commands work on it. A `trial` runs it,
 //! and a `suite` grades several.
 
+mod brief;
 mod logs;
 mod nemesis;
 mod options;
@@ -21,7 +22,7 @@ use scenarios::programs::__private::Consent;
 use crate::cli::error::{CliError, cli_error};
 use crate::terminal;
 use options::TestOptions;
-use trial::{Story, Trial, Wishes};
+use trial::{Additions, Story, Trial, Wishes};
 
 /// Options of `test`.
 #[derive(Debug, Args)]
@@ -39,12 +40,15 @@ pub struct TestArgs {
     /// Write the test's scenario to FILE and exit [default: write it to store/ and run it]
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with = "suite", display_order = 100)]
     write_scenario: Option<PathBuf>,
-    /// Grade the program with a file of named tests and their points, or with gossip-glomers. --bin may then be a folder
+    /// Grade the program with a file of named tests and their points, or with raft-lab or gossip-glomers. --bin may then be a folder
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, display_order = 100)]
     suite: Option<String>,
     /// Run only the suite's tests whose names begin with these words, as in 3c,4
     #[arg(long, value_name = "NAMES", value_delimiter = ',', requires = "suite", display_order = 100)]
     only: Vec<String>,
+    /// Write the suite's results to FILE, in the JUnit format of CI systems
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, requires = "suite", display_order = 100)]
+    junit: Option<PathBuf>,
     /// Write the report and each node's log to DIR; with --seeds, those of the first seed that fails
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath, conflicts_with = "write_scenario", display_order = 100)]
     out: Option<PathBuf>,
@@ -66,7 +70,7 @@ pub fn test(args: &TestArgs) -> Result<ExitCode, CliError> {
     if let Some(path) = &args.suite {
         return suite::grade(path, &bin, args);
     }
-    let trial = Trial::new(&args.options, &bin, &[]).map_err(cli_error)?;
+    let trial = Trial::new(&args.options, &bin, &Additions::default()).map_err(cli_error)?;
     if let Some(path) = &args.write_scenario {
         trial.write_to(path)?;
         say!(

@@ -5,7 +5,7 @@ use models::Model as _;
 use scenarios::__private::{CheckSpec, ClusterSpec, CustomCheck, Scenario};
 use scenarios::programs::__private::Consent;
 use scenarios::programs::{
-    Answered, Echoes, FinalSum, Isolation, KafkaLogs, MaelstromWorkload, Program, RECOVERY, SETUP_TIMEOUT,
+    Answered, Echoes, FinalSum, Isolation, KafkaLogs, MaelstromWorkload, MajorityDecides, Program, RECOVERY, SETUP_TIMEOUT,
     SetFull, UniqueIds,
 };
 use sim_core::__private::clients::RetryConfig;
@@ -85,6 +85,7 @@ pub fn postponed(mut scenario: Scenario, delay: SimDuration) -> Scenario {
             Trigger::Every { from, until, .. } => {
                 (*from, *until) = (*from + delay, until.map(|until| until + delay))
             }
+            Trigger::On { from, .. } => *from = *from + delay,
             _ => {}
         }
     }
@@ -135,7 +136,7 @@ fn latency(options: &TestOptions) -> Distribution {
 
 fn timeout(options: &TestOptions) -> SimDuration {
     match options.workload {
-        MaelstromWorkload::LinKv => {
+        MaelstromWorkload::LinKv | MaelstromWorkload::Election => {
             SimDuration::from_secs_f64(options.latency / 100.0).max(SimDuration::secs(1))
         }
         _ => TIMEOUT,
@@ -189,6 +190,9 @@ fn checks(options: &TestOptions) -> Result<Vec<CheckSpec>, String> {
         MaelstromWorkload::LinKv => CheckSpec::Linearizable,
         MaelstromWorkload::TxnListAppend | MaelstromWorkload::TxnRwRegister => own(isolation),
         MaelstromWorkload::Kafka => own(KafkaLogs {}),
+        MaelstromWorkload::Election => own(MajorityDecides {}),
     };
-    Ok([safety, own(Answered {})].into_iter().chain(options.availability.map(CheckSpec::Available)).collect())
+    // All nodes but one refuse the request of an election.
+    let answered = (options.workload != MaelstromWorkload::Election).then(|| own(Answered {}));
+    Ok([safety].into_iter().chain(answered).chain(options.availability.map(CheckSpec::Available)).collect())
 }

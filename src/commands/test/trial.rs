@@ -16,8 +16,10 @@ use scenarios::__private::{
 use scenarios::programs::__private::slow_start;
 use scenarios::{CheckResult, RunOptions, Seeds};
 use serde_json::{Value, json};
+use sim_core::__private::{ClientConfig, PlannedFault};
 use sim_core::{Peer, SimDuration};
 
+use super::brief::{self, Failure};
 use super::logs::{self, Excerpt, Logs};
 use super::options::TestOptions;
 use super::scenario;
@@ -45,6 +47,15 @@ pub struct Trial {
     seeds: Option<arguments::Seeds>,
 }
 
+/// The parts of a test that only a suite can state.
+#[derive(Default)]
+pub struct Additions<'a> {
+    /// These replace the workload's clients, unless there are none.
+    pub clients: &'a [ClientConfig],
+    pub faults: &'a [PlannedFault],
+    pub checks: &'a [CheckSpec],
+}
+
 /// The result of a test.
 pub struct Report {
     pub text: String,
@@ -54,6 +65,9 @@ pub struct Report {
     pub is_passed: bool,
     /// A check that has not passed, if a run has shown one again.
     pub cause: Option<CheckResult>,
+    /// In a brief report: the first seed that has not passed, and the caveats that all seeds of a pass have.
+    pub failure: Option<Failure>,
+    pub caveats: Vec<String>,
     /// Whether any seed has failed a check that no slow start can excuse.
     has_bug: bool,
     /// The time of a setup that may be the only reason why the test has not passed.
@@ -76,13 +90,19 @@ pub enum Story {
     InReport,
     /// The verdict is printed at once, and the report has only the rest.
     AfterVerdict,
+    /// The report has only the first failure, and the commands that show and explain it.
+    OnRequest,
 }
 
 impl Trial {
-    /// Prepares the test that `options` describe, with further `checks`.
-    pub fn new(options: &TestOptions, bin: &str, checks: &[CheckSpec]) -> Result<Trial, String> {
+    /// Prepares the test that `options` describe.
+    pub fn new(options: &TestOptions, bin: &str, additions: &Additions<'_>) -> Result<Trial, String> {
         let mut scenario = scenario::build(options, bin)?;
-        scenario.checks.extend_from_slice(checks);
+        if !additions.clients.is_empty() {
+            scenario.clients = additions.clients.to_vec();
+        }
+        scenario.faults.extend_from_slice(additions.faults);
+        scenario.checks.extend_from_slice(additions.checks);
         let mut set = options.set.clone();
         options.limits.set(&mut set);
         let loaded = ValidScenario::parse("the test", &scenario.to_brief_text(), &set)
@@ -131,7 +151,10 @@ impl Trial {
         let loaded = self.save()?;
         loaded.notes.iter().for_each(|note| say!("squall: {note}"));
         let folder = campaign::folder(wishes.out)?;
+        let is_brief = wishes.story == Story::OnRequest;
+        let only_seed = arguments::Seeds { from: self.seed, until: self.seed.saturating_add(1) };
         let result = match self.seeds {
+            _ if is_brief => brief::run(&loaded, self.seeds.unwrap_or(only_seed), wishes)?,
             Some(seeds) => run_seeds(&loaded, seeds, wishes)?,
             None => run_seed(&loaded, self.seed, wishes),
         };
@@ -143,7 +166,7 @@ impl Trial {
         report.document["evidence"] = json!([]);
         if let Some((outcome, logs)) = example {
             report.add_example(&loaded, &outcome, &logs);
-            if wishes.story != Story::Omitted
+            if matches!(wishes.story, Story::InReport | Story::AfterVerdict)
                 && report.slow_start.is_none()
                 && diagnosis(&loaded, &outcome).is_none()
             {
@@ -159,6 +182,9 @@ impl Trial {
                 let [page, logs] = [PAGE, logs::FOLDER].map(|name| dir.join(name).display().to_string());
                 report.text += &format!("\nreport       {page}, of seed {seed}\nlogs         {logs}\n");
             }
+        }
+        if is_brief {
+            return Ok(Ok(report));
         }
         if report.is_passed && self.seeds.is_none() {
             let seeds = if determinism::is_repeatable(&loaded.scenario) { 100 } else { 5 };
@@ -176,23 +202,33 @@ impl Trial {
 }
 
 impl Report {
+    pub fn new(text: String, document: Value, code: ExitCode, is_passed: bool) -> Report {
+        let caveats = Vec::new();
+        Report { text, document, code, is_passed, cause: None, failure: None, caveats, has_bug: false, slow_start: None }
+    }
+
     /// Adds the evidence of the run that stands for the test.
     fn add_example(&mut self, loaded: &ValidScenario, outcome: &Outcome, logs: &Logs) {
-        let failed = || outcome.checks.iter().filter(|check| check.verdict.is_fail());
-        self.has_bug |= failed().any(|check| judges(loaded, &check.name));
+        let mut failed = outcome.checks.iter().filter(|check| check.verdict.is_fail());
+        self.has_bug |= failed.any(|check| judges(loaded, &check.name));
         if !self.is_passed && !self.has_bug {
             self.slow_start = slow_start(&outcome.record);
         }
-        self.cause =
-            failed().next().or(outcome.checks.iter().rfind(|check| check.verdict != Verdict::Pass)).cloned();
+        self.cause = cause(outcome).cloned();
         let evidence = if Logs::may_explain(outcome) { logs.evidence(outcome) } else { Vec::new() };
         self.text.extend(evidence.iter().map(Excerpt::to_text));
         self.document["evidence"] = json!(evidence);
     }
 }
 
+/// Returns the check that says best why a run has not passed.
+pub fn cause(outcome: &Outcome) -> Option<&CheckResult> {
+    let failed = outcome.checks.iter().find(|check| check.verdict.is_fail());
+    failed.or(outcome.checks.iter().rfind(|check| check.verdict != Verdict::Pass))
+}
+
 /// A report, and the run that it is about or has as an example.
-type Judged = Result<(Report, Option<(Outcome, Logs)>), Nondeterminism>;
+pub type Judged = Result<(Report, Option<(Outcome, Logs)>), Nondeterminism>;
 
 fn run_seed(loaded: &ValidScenario, seed: u64, wishes: &Wishes<'_>) -> Judged {
     say!("squall: {} with seed {seed}", loaded.name);
@@ -223,15 +259,7 @@ fn run_seed(loaded: &ValidScenario, seed: u64, wishes: &Wishes<'_>) -> Judged {
     });
     let (code, is_passed) = (ExitCode::from(u8::from(!outcome.as_expected)), outcome.as_expected);
     Ok((
-        Report {
-            text,
-            document: outcome.to_json(),
-            code,
-            is_passed,
-            has_bug: false,
-            cause: None,
-            slow_start: None,
-        },
+        Report::new(text, outcome.to_json(), code, is_passed),
         Some((outcome, logs)),
     ))
 }
@@ -292,15 +320,7 @@ fn run_seeds(
     let has_bug = found.iter().flat_map(|finding| &finding.capsule.check).any(|check| judges(loaded, check));
     let (code, is_passed) = (explore::exit_code(result), result.as_expected && !result.stopped);
     Ok(Ok((
-        Report {
-            text,
-            document: explored.to_json(),
-            code,
-            is_passed,
-            has_bug,
-            cause: None,
-            slow_start: None,
-        },
+        Report { has_bug, ..Report::new(text, explored.to_json(), code, is_passed) },
         example,
     )))
 }

@@ -91,6 +91,8 @@ static CHECKS: GlobalRegistry<CustomCheck> = GlobalRegistry::new(|| {
         check::<programs::Isolation>(),
         check::<programs::KafkaLogs>(),
         check::<programs::Challenge>(),
+        check::<programs::MajorityDecides>(),
+        check::<programs::MajorityServes>(),
         check::<servers::Bank>(),
         check::<servers::Assertions>(),
         check::<servers::Commands>(),

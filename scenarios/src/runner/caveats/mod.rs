@@ -298,7 +298,8 @@ impl Caveat {
     }
 
     /// Returns whether two runs that have these caveats have the same reason for doubt.
-    pub(crate) fn is_like(&self, other: &Caveat) -> bool {
+    #[must_use]
+    pub fn is_like(&self, other: &Caveat) -> bool {
         use Caveat::{ClientsBlocked, FaultWithoutEffect, Limit, NotReady, UnfinishedWork};
         match (self, other) {
             (

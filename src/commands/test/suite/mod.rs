@@ -1,4 +1,6 @@
-//! Grades a program with a suite. The JSON document has the fields of Gradescope's `results.json`.
+//! Grades a program with a suite.
+
+mod output;
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -7,17 +9,16 @@ use std::sync::atomic::Ordering;
 use clap::Parser as _;
 use scenarios::__private::{Suite, SuiteTest};
 use scenarios::ScenarioError;
-use scenarios::programs::__private::{Consent, GOSSIP_GLOMERS};
-use serde_json::json;
+use scenarios::programs::__private::{Consent, SUITES};
 
+use super::brief::Failure;
 use super::options::OptionLine;
-use super::trial::{Report, Story, Trial, Wishes};
+use super::trial::{Additions, Report, Story, Trial, Wishes};
 use super::{TestArgs, scenario, solutions};
 use crate::cli::error::{CliError, cli_error};
 use crate::cli::signals;
-use crate::terminal::table::Column::{Left, Right};
-use crate::terminal::table::Table;
-use crate::terminal::{self, colour};
+use crate::out_dir::{deferred_errors, junit};
+use crate::terminal;
 
 /// The result of one test of a suite.
 struct Grade {
@@ -28,6 +29,8 @@ struct Grade {
     /// The reason for the verdict, in a line.
     cause: String,
     output: String,
+    failure: Option<Failure>,
+    caveats: Vec<String>,
 }
 
 /// A test's program and trial, or the reason why the program cannot start.
@@ -39,21 +42,29 @@ impl Grade {
     fn of(test: SuiteTest, prepared: Prepared, wishes: &Wishes<'_>) -> Result<Grade, CliError> {
         let (bin, trial) = match prepared {
             Ok(both) => both,
-            Err(cause) => {
-                return Ok(Grade { test, is_passed: false, verdict: None, output: cause.clone(), cause });
-            }
+            Err(cause) => return Ok(Grade::without_report(test, None, cause.clone(), cause)),
         };
         say!("squall: {}, with {bin}", test.name);
         consent_to(&bin);
-        let (is_passed, verdict, cause, output) = match trial.run(wishes)? {
-            Ok(Report { is_passed: true, text, .. }) => (true, "pass", String::new(), text),
-            Ok(Report { cause: Some(check), text, .. }) => (false, check.verdict.word(), check.detail, text),
-            Ok(Report { text, .. }) => (false, "fail", String::new(), text),
+        let Report { is_passed, text, cause, failure, caveats, .. } = match trial.run(wishes)? {
+            Ok(report) => report,
             Err(nondeterminism) => {
-                (false, "unknown", "it is not deterministic".into(), nondeterminism.to_string())
+                let cause = "it is not deterministic".into();
+                return Ok(Grade::without_report(test, Some("unknown"), cause, nondeterminism.to_string()));
             }
         };
-        Ok(Grade { test, is_passed, verdict: Some(verdict), cause, output })
+        let (verdict, cause) = match cause {
+            _ if is_passed => ("pass", String::new()),
+            Some(check) => (check.verdict.word(), check.detail),
+            None => ("fail", String::new()),
+        };
+        let about = test.about.as_ref().map(|about| format!("{}\n", about.trim_end()));
+        let output = about.unwrap_or_default() + &text;
+        Ok(Grade { test, is_passed, verdict: Some(verdict), cause, output, failure, caveats })
+    }
+
+    fn without_report(test: SuiteTest, verdict: Option<&'static str>, cause: String, output: String) -> Grade {
+        Grade { test, is_passed: false, verdict, cause, output, failure: None, caveats: Vec::new() }
     }
 
     fn score(&self) -> f64 {
@@ -97,7 +108,8 @@ pub fn grade(path: &str, bin: &str, args: &TestArgs) -> Result<ExitCode, CliErro
                 .out
                 .as_ref()
                 .map(|dir| dir.join(format!("test{}", solutions::words(&test.name).trim_end_matches('-'))));
-            let wishes = Wishes { jobs: args.jobs, shown: &[], story: Story::InReport, out: out.as_deref() };
+            let story = if test.brief { Story::OnRequest } else { Story::InReport };
+            let wishes = Wishes { jobs: args.jobs, shown: &[], story, out: out.as_deref() };
             grades.push(Grade::of(test, prepared, &wishes)?);
         }
         if stopping.load(Ordering::Relaxed) {
@@ -105,23 +117,26 @@ pub fn grade(path: &str, bin: &str, args: &TestArgs) -> Result<ExitCode, CliErro
             return Ok(signals::stopped_code());
         }
     }
+    if let Some(file) = &args.junit {
+        deferred_errors::defer(junit::write(file, &output::test_suites(path, &grades)));
+    }
     if args.json {
-        terminal::print_json(&document(&grades))?;
+        terminal::print_json(&output::document(&grades))?;
     } else {
-        terminal::print(&summary(&grades))?;
+        terminal::print(&output::summary(&grades))?;
     }
     Ok(ExitCode::from(u8::from(grades.iter().any(|grade| !grade.is_passed))))
 }
 
 /// Returns the name and the text of a suite. A pipe can be read only once.
 fn read(path: &str) -> Result<(String, String), CliError> {
-    let (name, built_in) = GOSSIP_GLOMERS;
-    match scenarios::__private::input::read(path) {
-        Ok(text) => Ok((path.into(), text)),
-        Err(_) if path == name => Ok((format!("{name}.yaml"), built_in.into())),
-        Err(why) => {
+    match (scenarios::__private::input::read(path), SUITES.iter().find(|(name, _)| *name == path)) {
+        (Ok(text), _) => Ok((path.into(), text)),
+        (Err(_), Some((name, text))) => Ok((format!("{name}.yaml"), (*text).into())),
+        (Err(why), None) => {
+            let names = SUITES.map(|(name, _)| name).join(" and ");
             let error = ScenarioError::Unreadable { path: path.into(), why };
-            Err(cli_error(format!("{error}; the built-in suite is {name}")))
+            Err(cli_error(format!("{error}; the built-in suites are {names}")))
         }
     }
 }
@@ -144,8 +159,17 @@ fn prepare(test: &SuiteTest, bin: Result<String, String>, args: &TestArgs) -> Re
     };
     // The rest of a message quotes the generated scenario.
     let first_line = |reason: String| reason.lines().next().unwrap_or_default().to_string();
-    Trial::new(&options, &bin, &[]).map_err(|reason| ("options", first_line(reason)))?;
-    let trial = Trial::new(&options, &bin, &test.checks).map_err(|reason| ("checks", first_line(reason)))?;
+    let with = |field, additions: &Additions<'_>| {
+        Trial::new(&options, &bin, additions).map_err(|reason| (field, first_line(reason)))
+    };
+    let mut additions = Additions::default();
+    with("options", &additions)?;
+    additions.clients = &test.clients;
+    with("clients", &additions)?;
+    additions.faults = &test.faults;
+    with("faults", &additions)?;
+    additions.checks = &test.checks;
+    let trial = with("checks", &additions)?;
     Ok(Ok((bin, trial)))
 }
 
@@ -162,39 +186,4 @@ fn first_paragraphs(error: &clap::Error) -> String {
     let lines = text.lines().take_while(|line| !line.starts_with("Usage") && !line.starts_with("For more"));
     let lines: Vec<&str> = lines.map(str::trim).filter(|line| !line.is_empty()).collect();
     lines.join("; ").trim_start_matches("error: ").into()
-}
-
-/// Returns the points earned, and those of all tests.
-fn totals(grades: &[Grade]) -> (f64, f64) {
-    grades.iter().fold((0.0, 0.0), |(score, max), grade| (score + grade.score(), max + grade.test.points))
-}
-
-fn document(grades: &[Grade]) -> serde_json::Value {
-    let test = |grade: &Grade| {
-        json!({
-            "name": grade.test.name,
-            "score": grade.score(),
-            "max_score": grade.test.points,
-            "status": if grade.is_passed { "passed" } else { "failed" },
-            "output": grade.output,
-        })
-    };
-    let (score, max_score) = totals(grades);
-    json!({ "schema": 1, "score": score, "max_score": max_score, "tests": grades.iter().map(test).collect::<Vec<_>>() })
-}
-
-fn summary(grades: &[Grade]) -> String {
-    let number = |points: f64| (points * 1e4).round() / 1e4;
-    let points = |(score, max): (f64, f64)| format!("{} of {}", number(score), number(max));
-    let (mut text, mut table) = (String::new(), Table::new(0, &[Left(0), Left(0), Right(0), Left(0)]));
-    for grade in grades {
-        if !grade.is_passed && grade.verdict.is_some() {
-            text += &format!("== {}\n{}\n", grade.test.name, grade.output);
-        }
-        let verdict =
-            grade.verdict.map_or("not run".into(), |word| colour::verdict_word(word, colour::is_enabled()));
-        table.row([&grade.test.name, &verdict, &points((grade.score(), grade.test.points)), &grade.cause]);
-    }
-    table.row(["total", "", &points(totals(grades)), ""]);
-    text + &table.render()
 }

@@ -1,0 +1,319 @@
+# The tests of the lab on Raft. The course's lab describes them.
+#
+# After --time-limit, all faults end, and the clients go on for the recovery. Only 2f and 3b aim faults at a reported
+# role. Other tests find the leader by its replies, or choose it: of two connected servers, the one that has missed writes
+# cannot win.
+options: --latency 5 --latency-dist uniform --seeds 3 --set model.Program.without_services=true --set run.recovery=11s
+
+x-clients:
+  # Each client stays with one node and never retries.
+  - &client
+    routing: Local
+    retry: {timeout: 1s, attempts: 1}
+    load: {Closed: {think: {Uniform: {min: 100ms, max: 400ms}}}}
+    count: 3
+    workload: {operations: [[{Invoke: 0}, 1]], keys: 0}
+  # A cas shows the value of its key, so the stages before the last need no reads.
+  - &writer
+    <<: *client
+    workload: {operations: {Write: 1, Cas: 1}, keys: 3, values: {Below: 3}}
+  - &reader
+    <<: *client
+    workload: {operations: {Read: 1}, keys: 1}
+  - &unique-writer
+    <<: *client
+    workload: {operations: {Write: 1}, keys: 1}
+  - &quickly {Closed: {think: {Uniform: {min: 10ms, max: 90ms}}}}
+  # These clients still wait when their server returns from a partition.
+  - &patient-writer
+    <<: *writer
+    count: 6
+    load: *quickly
+    retry: {timeout: 8s, attempts: 1}
+    workload: {operations: {Write: 1}, keys: 3, values: {Below: 3}}
+  - &comparer
+    <<: *writer
+    workload: {operations: {Cas: 1}, keys: 3, values: {Below: 3}}
+
+x-faults:
+  - &isolate {Partition: {shape: Isolate}}
+  - &shatter {Partition: {shape: Shatter}}
+  - &kill {Crash: KeepAll}
+  # After these two, n0 leads at 8 s, n2 has its log, and n1 is behind.
+  - &n2-misses-writes {when: {At: 0s}, target: {Nodes: [n2]}, fault: *isolate, duration: 4s}
+  - &n1-misses-writes {when: {At: 4s}, target: {Nodes: [n1]}, fault: *isolate, duration: 4s}
+
+x-stages:
+  - &election {stage: Election, brief: true, checks: [MajorityServes: {within: 10s}]}
+  - &store {brief: true, checks: [MajorityDecides, MajorityServes: {within: 10s}]}
+  - &replication {<<: *store, stage: Replication}
+  - &persistence {<<: *store, stage: Persistence}
+  - &reads {<<: *store, stage: Linearizable reads}
+
+tests:
+  - <<: *election
+    name: 1a One leader
+    points: 4
+    about: Three servers cannot reach each other for 2 s. Then they must elect a leader, and keep it.
+    options: -w election --node-count 3 --time-limit 6
+    clients: [*client]
+    faults:
+      - {when: {At: 0s}, target: All, fault: *shatter, duration: 2s}
+
+  - <<: *election
+    name: 1b A new leader
+    points: 5
+    about: The leader is cut off for 11 s. The others must elect a new one, and the old one must step down when it returns.
+    options: -w election --node-count 3 --time-limit 15
+    clients: [*client]
+    faults:
+      - {when: {On: {event: Replies, from: 1s}}, target: Cause, fault: *isolate, duration: 11s}
+
+  - <<: *election
+    name: 1c Three of five
+    points: 3
+    about: Five servers split into two and three, and messages arrive twice. Only the three may elect a leader.
+    options: -w election --node-count 5 --time-limit 11 --set run.recovery=0s
+    clients: [{<<: *client, count: 5}]
+    faults:
+      - {when: {At: 0s}, fault: {Partition: {shape: Halves}}}
+      - {when: {At: 0s}, target: All, fault: {Duplicate: 100%}}
+
+  - <<: *election
+    name: 1d Two of four
+    points: 2
+    about: Four servers split into two and two for 4 s. Half of the servers is no majority.
+    options: -w election --node-count 4 --time-limit 4
+    clients: [{<<: *client, count: 4}]
+    faults:
+      - {when: {At: 0s}, fault: {Partition: {shape: Halves}}}
+
+  - <<: *election
+    name: 1e Contested elections
+    points: 6
+    about: Leaders are cut off again and again, several servers time out at once, and votes arrive late.
+    options: -w election --node-count 5 --time-limit 20
+    clients: [{<<: *client, count: 5}]
+    faults:
+      - {when: {At: 0s}, target: All, fault: {Reorder: {share: 40%, by: 1200ms}}, duration: 10s}
+      - {when: {At: 10s}, target: All, fault: {Delay: {Uniform: {min: 0ms, max: 80ms}}}}
+      - {when: {On: {event: Replies, times: 200}}, target: Cause, fault: *isolate, duration: 1s}
+      - {when: {Every: {gap: 3s}}, target: All, fault: Pause, duration: 1100ms}
+
+  - <<: *replication
+    name: 2a Writes outlive their leader
+    points: 5
+    about: A server that has acknowledged a write is cut off for 11 s. The others must have the write, and go on.
+    options: -w lin-kv --node-count 3 --time-limit 15
+    clients: [*writer]
+    faults:
+      - {when: {On: {event: Replies, from: 3s}}, target: Cause, fault: *isolate, duration: 11s}
+
+  - <<: *replication
+    name: 2b A follower catches up
+    points: 5
+    about: n0 misses the first writes. When it returns, n1 is cut off, so no write can commit before n0 has caught up.
+    options: -w lin-kv --node-count 3 --time-limit 16 --set run.recovery=0s
+    clients: [*writer]
+    faults:
+      - {when: {At: 0s}, target: {Nodes: [n0]}, fault: *isolate, duration: 5s}
+      - {when: {At: 5s}, target: {Nodes: [n1]}, fault: *isolate}
+
+  - <<: *replication
+    name: 2c Conflicting entries
+    points: 7
+    about: Leaders on the small side of a partition accept writes that must never commit. Later leaders replace them.
+    options: -w lin-kv --node-count 5 --time-limit 20
+    clients: [{<<: *writer, count: 5}, {<<: *writer, count: 5, stop: 20s, retry: {timeout: 4s, attempts: 1}}]
+    faults:
+      - when: {On: {event: Replies, from: 1s, times: 1000}}
+        target: Cause
+        fault: {Partition: {shape: Minority}}
+        duration: {Uniform: {min: 500ms, max: 2s}}
+        quiet_period: 100ms
+      - {when: {Every: {gap: 2500ms, from: 5s}}, target: InTurn, fault: *isolate, duration: 2s}
+
+  - <<: *replication
+    name: 2d An unreliable network
+    points: 8
+    about: Messages between servers are lost, late and out of order, while the servers are cut off in turn.
+    options: -w lin-kv --node-count 3 --time-limit 20
+    clients: [*writer, {<<: *writer, load: *quickly, stop: 20s}]
+    faults:
+      - {when: {At: 0s}, target: All, fault: {Reorder: {share: 50%, by: 60ms}}}
+      - {when: {At: 8s}, target: All, fault: {Reorder: {share: 10%, by: 3s}}}
+      - {when: {At: 0s}, target: All, fault: {Partition: {shape: Shatter, share: 10%}}}
+      - {when: {Every: {gap: 2s, from: 2s}}, target: InTurn, fault: *isolate, duration: 1500ms}
+
+  - <<: *replication
+    name: 2e Figure 8
+    points: 6
+    about: >-
+      n0 and then n2 accept writes that nobody else gets. n0 leads again, and copies its old entries to n1. They are not
+      safe yet, for n2 can still win and replace them.
+    options: -w lin-kv --node-count 3 --time-limit 26
+    clients:
+      - {<<: *writer, stop: 8s}
+      - {<<: *patient-writer, start: 8s, stop: 8300ms}
+      - {<<: *patient-writer, start: 13s, stop: 13300ms}
+      - {<<: *comparer, start: 20s, stop: 26s}
+      - {<<: *writer, start: 26s}
+    faults:
+      - *n2-misses-writes
+      - *n1-misses-writes
+      - {when: {At: 8s}, target: All, fault: *shatter, duration: 1s}
+      - {when: {At: 9s}, target: {Nodes: [n0]}, fault: *isolate, duration: 4s}
+      - {when: {At: 13s}, target: All, fault: *shatter, duration: 1s}
+      - {when: {At: 14s}, target: {Nodes: [n2]}, fault: *isolate, duration: 4s}
+      - {when: {At: 18s}, target: {Nodes: [n0]}, fault: *isolate, duration: 4s}
+      - {when: {At: 22s}, target: {Nodes: [n2]}, fault: *isolate}
+
+  - <<: *replication
+    name: 2f Figure 8, at each election
+    points: 4
+    about: >-
+      The first two leaders are cut off as they win, with entries that nobody else has. The third spreads its old entries,
+      and is cut off too. After 10 s, every new leader loses most of its messages.
+    options: -w lin-kv --node-count 3 --time-limit 22
+    clients: [*writer, {<<: *patient-writer, stop: 3s}]
+    faults:
+      - {when: {On: {event: {Becomes: leader}}}, target: Cause, fault: *isolate, until: {Becomes: leader}}
+      - {when: {On: {event: {Becomes: leader}, skip: 1}}, target: Cause, fault: *isolate, duration: 5s}
+      - {when: {On: {event: {Becomes: leader}, skip: 2}}, target: Cause, fault: {Partition: {shape: Clients}}, duration: 2s}
+      - {when: {On: {event: {Becomes: leader}, skip: 2, after: 1s}}, target: Cause, fault: *isolate, duration: 6s}
+      - when: {On: {event: {Becomes: leader}, from: 10s, times: 100}}
+        target: Cause
+        fault: {Partition: {shape: Outbound, share: 70%}}
+        duration: 1s
+      - when: {On: {event: {Becomes: leader}, from: 10s, times: 100, after: 200ms}}
+        target: Cause
+        fault: *isolate
+        duration: {Uniform: {min: 300ms, max: 1200ms}}
+      - {when: {Every: {gap: 1500ms, from: 10s}}, target: InTurn, fault: *isolate, duration: 1s}
+
+  - <<: *persistence
+    name: 3a Everybody restarts
+    points: 7
+    about: All servers are killed at the moment of an acknowledgement, three times. No acknowledged write may be lost.
+    options: -w lin-kv --node-count 3 --time-limit 10
+    clients: [*writer]
+    faults:
+      - {when: {On: {event: Replies, from: 2s}}, target: All, fault: *kill, duration: 10ms}
+      - {when: {On: {event: Replies, from: 5s}}, target: All, fault: *kill, duration: 10ms}
+      - {when: {On: {event: Replies, from: 8s}}, target: All, fault: *kill, duration: 10ms}
+
+  - <<: *persistence
+    name: 3b Terms and votes survive
+    points: 7
+    about: Servers restart right after an election. They must remember their terms, and whom they have voted for.
+    options: -w election --node-count 3 --time-limit 10
+    checks: [MajorityServes: {within: 10s}]
+    clients: [*client]
+    faults:
+      - {when: {On: {event: {Becomes: leader}, times: 2}}, target: All, fault: *kill, duration: 10ms}
+      - {when: {On: {event: Replies, from: 3s, times: 2}}, target: All, fault: *kill, duration: 10ms}
+
+  - <<: *persistence
+    name: 3c Both copies count
+    points: 6
+    about: >-
+      A write is on two of three servers when it is acknowledged. At that moment, all restart and one of the two is cut off:
+      first the follower, and later the leader.
+    options: -w lin-kv --node-count 3 --time-limit 20
+    clients:
+      - {<<: *writer, stop: 7s}
+      - {<<: *writer, start: 7s, stop: 9s, workload: &writes {operations: {Write: 1}, keys: 3, values: {Below: 3}}}
+      - {<<: *comparer, start: 9s, stop: 15s}
+      - {<<: *writer, start: 15s, stop: 17s, workload: *writes}
+      - {<<: *comparer, start: 17s, stop: 20s}
+      - {<<: *writer, start: 20s}
+    faults:
+      - *n2-misses-writes
+      - {<<: *n1-misses-writes, duration: 5s}
+      - {when: {On: {event: Replies, from: 8s}}, target: All, fault: *kill, duration: 1s}
+      - {when: {At: 9s}, target: {Nodes: [n2]}, fault: *isolate, duration: 8s}
+      - {when: {On: {event: Replies, from: 16s}}, target: All, fault: *kill, duration: 1s}
+      - {when: {On: {event: Replies, from: 16s}}, target: Cause, fault: *isolate}
+
+  - <<: *persistence
+    name: 3d A repaired log survives
+    points: 5
+    about: n2 replaces entries in the log of n0, and commits its own with that copy. Then all restart, and n2 is cut off.
+    options: -w lin-kv --node-count 3 --time-limit 22
+    clients:
+      - {<<: *writer, stop: 8s}
+      - {<<: *patient-writer, start: 8s, stop: 8300ms}
+      - {<<: *writer, start: 9s, stop: 13s}
+      - {<<: *patient-writer, start: 13s, stop: 13300ms}
+      - {<<: *comparer, start: 17s, stop: 22s}
+      - {<<: *writer, start: 22s}
+    faults:
+      - *n2-misses-writes
+      - *n1-misses-writes
+      - {when: {At: 8s}, target: All, fault: *shatter, duration: 1s}
+      - {when: {At: 9s}, target: {Nodes: [n0]}, fault: *isolate, duration: 4400ms}
+      - {when: {At: 13s}, target: {Nodes: [n1]}, fault: *isolate, duration: 4s}
+      - {when: {At: 17s}, target: All, fault: *kill, duration: 10ms}
+      - {when: {At: 17s}, target: {Nodes: [n2]}, fault: *isolate}
+
+  - <<: *reads
+    name: 4a Reads see every write
+    points: 5
+    about: Clients read from every server while others write, and each server is cut off in turn.
+    options: -w lin-kv --node-count 3 --time-limit 12
+    clients: [*reader, *unique-writer, {<<: *reader, load: *quickly, stop: 12s}]
+    faults:
+      - {when: {Every: {gap: 3s}}, target: InTurn, fault: *isolate, duration: 2500ms}
+
+  - <<: *reads
+    name: 4b A leader wakes up
+    points: 5
+    about: The leader is paused and cut off. It wakes up with old replies and new reads in its queue, and has been replaced.
+    options: -w lin-kv --node-count 3 --time-limit 18 --latency 20
+    clients: [*reader, *unique-writer, {<<: *reader, load: *quickly, start: 7s, stop: 18s}]
+    faults:
+      - *n2-misses-writes
+      - *n1-misses-writes
+      - {when: {On: {event: Replies, from: 9s}}, target: {Nodes: [n0]}, fault: Pause, duration: 3s}
+      - {when: {On: {event: Replies, from: 9s, after: 80ms}}, target: {Nodes: [n0]}, fault: *isolate, duration: 4s}
+      - {when: {On: {event: Replies, from: 14s}}, target: Cause, fault: Pause, duration: 3s}
+      - {when: {On: {event: Replies, from: 14s, after: 80ms}}, target: Cause, fault: *isolate}
+
+  - <<: *reads
+    name: 4c Late replies prove nothing
+    points: 4
+    about: The leader is cut off, while replies that its followers sent before are still on their way.
+    options: -w lin-kv --node-count 3 --time-limit 14
+    clients:
+      - *reader
+      - *unique-writer
+      - {<<: *reader, load: *quickly, count: 9, start: 8s, stop: 14s}
+      - {<<: *unique-writer, load: *quickly, start: 8s, stop: 14s}
+    faults:
+      - *n2-misses-writes
+      - *n1-misses-writes
+      - {when: {At: 8500ms}, target: {Nodes: [n0]}, fault: {Reorder: {share: 30%, by: 4s}}}
+      # Unlike a whole partition, this one spares the messages that are already in flight.
+      - {when: {At: 10s}, target: {Nodes: [n0]}, fault: {Partition: {shape: Isolate, share: 99.99%}}}
+
+  - <<: *reads
+    name: 4d A new leader's first read
+    points: 6
+    about: >-
+      Reads reach a new leader before it knows which of its entries are committed: first after a partition, and then after
+      a restart.
+    options: -w lin-kv --node-count 3 --time-limit 20 --latency 30
+    clients:
+      - {<<: *unique-writer, stop: 8s}
+      - {<<: *unique-writer, load: *quickly, start: 7s, stop: 8s}
+      - {<<: *reader, load: *quickly, count: 6, start: 8s, stop: 11s}
+      - {<<: *unique-writer, start: 11s, stop: 15s}
+      - {<<: *reader, load: *quickly, count: 6, start: 15s, stop: 18s}
+      - {<<: *unique-writer, start: 20s}
+      - {<<: *reader, start: 18s}
+    faults:
+      - *n2-misses-writes
+      - *n1-misses-writes
+      - {when: {On: {event: Replies, from: 7700ms}}, target: {Nodes: [n0]}, fault: *isolate, duration: 7s}
+      - {when: {At: 15s}, target: All, fault: *kill, duration: 10ms}
+      - {when: {At: 15s}, target: {Nodes: [n2]}, fault: *isolate}

@@ -1,0 +1,108 @@
+//! Runs the seeds of a test until one fails, and reports only the broken rule and how to watch that run.
+
+use std::process::ExitCode;
+use std::sync::Mutex;
+use std::sync::atomic::Ordering;
+
+use checks::verdict::Verdict;
+use scenarios::__private::replay::command;
+use scenarios::__private::{Caveat, Outcome, ValidScenario, attempt, determinism, par_find_first, with_jobs};
+use scenarios::CheckResult;
+use serde::Serialize;
+use sim_core::__private::counted;
+use sim_core::Time;
+
+use super::logs::Logs;
+use super::trial::{Judged, Report, Wishes, cause};
+use crate::cli::arguments::Seeds;
+use crate::cli::error::CliError;
+use crate::cli::signals::on_ctrl_c;
+
+/// The first run of a test that has not passed.
+#[derive(Clone, Serialize)]
+pub struct Failure {
+    pub seed: u64,
+    /// The name of the broken rule, or of the check that has no verdict.
+    pub rule: String,
+    pub detail: String,
+    pub at_ns: u64,
+    /// The command that opens the run at that time.
+    pub play: String,
+}
+
+pub fn run(loaded: &ValidScenario, Seeds { from, until }: Seeds, wishes: &Wishes<'_>) -> Result<Judged, CliError> {
+    let stop = on_ctrl_c()?;
+    let caveats = Mutex::new(Vec::new());
+    let fails = |seed: &u64| {
+        if stop.load(Ordering::Relaxed) {
+            return false;
+        }
+        let outcome = attempt(loaded, *seed);
+        if let Ok(mut all) = caveats.lock() {
+            all.push((*seed, outcome.caveats));
+        }
+        !outcome.as_expected
+    };
+    let Some(seed) = with_jobs(wishes.jobs, || par_find_first((from..until).collect(), fails)) else {
+        let mut report = Report::new(String::new(), serde_json::json!({}), ExitCode::SUCCESS, true);
+        report.caveats = of_all_seeds(caveats.into_inner().unwrap_or_default());
+        report.text = format!("passed with {} from {from}\n", counted(until - from, "seed"));
+        report.caveats.iter().for_each(|caveat| report.text += &format!("caveat: {caveat}\n"));
+        let example = wishes.out.map(|_| Logs::record(loaded, from, &[]));
+        return Ok(Ok((report, example)));
+    };
+    let (outcome, logs) = Logs::record(loaded, seed, &[]);
+    let mut report = Report::new(String::new(), outcome.to_json(), ExitCode::FAILURE, false);
+    let Some(check) = cause(&outcome) else {
+        report.text = format!("seed {seed} failed, and then passed in a second run\n");
+        return Ok(determinism::sample(loaded, seed).map(|()| (report, None)));
+    };
+    let failure = Failure::of(loaded, &outcome, check);
+    report.text = failure.text(loaded, check);
+    report.failure = Some(failure);
+    Ok(Ok((report, Some((outcome, logs)))))
+}
+
+/// Returns the caveats that every seed has. What one seed has left untested, another has tested.
+fn of_all_seeds(mut runs: Vec<(u64, Vec<Caveat>)>) -> Vec<String> {
+    runs.sort_by_key(|(seed, _)| *seed);
+    let Some((_, first)) = runs.first() else { return Vec::new() };
+    let is_in_all = |caveat: &&Caveat| runs.iter().all(|(_, own)| own.iter().any(|other| other.is_like(caveat)));
+    first.iter().filter(is_in_all).map(ToString::to_string).collect()
+}
+
+impl Failure {
+    fn of(loaded: &ValidScenario, outcome: &Outcome, check: &CheckResult) -> Failure {
+        let seed = outcome.record.seed;
+        let at = moment(outcome, check);
+        let rule = match &check.verdict {
+            Verdict::Fail(witness) => witness.anomaly.clone(),
+            _ => check.name.clone(),
+        };
+        // The page shows microseconds. A time that is rounded up includes the event.
+        let seconds = at.0.div_ceil(1000) as f64 / 1e6;
+        let play = format!("{} --at {seconds}s", command("play", &loaded.name, &[], seed));
+        Failure { seed, rule, detail: check.detail.clone(), at_ns: at.0, play }
+    }
+
+    fn text(&self, loaded: &ValidScenario, check: &CheckResult) -> String {
+        let (label, evidence): (_, Vec<&str>) = match &check.verdict {
+            Verdict::Fail(witness) => ("broken", witness.story.iter().map(String::as_str).collect()),
+            Verdict::Unknown(reason) => ("no verdict", reason.lines().skip(1).collect()),
+            Verdict::Pass => ("", Vec::new()),
+        };
+        let mut text = format!("{label}: {}, with seed {}\n  {}\n", self.rule, self.seed, self.detail);
+        evidence.iter().for_each(|line| text += &format!("  {line}\n"));
+        let diagnose = command("diagnose", &loaded.name, &[], self.seed);
+        text + &format!("watch it     {}\nits causes   {diagnose}\n", self.play)
+    }
+}
+
+/// Returns the time at which a failure shows: that of a broken invariant, or the end of the last request of its proof.
+fn moment(outcome: &Outcome, check: &CheckResult) -> Time {
+    let record = &outcome.record;
+    let proof = if let Verdict::Fail(witness) = &check.verdict { &witness.entries[..] } else { &[] };
+    let entries = proof.iter().filter_map(|index| record.history.entries.get(*index));
+    let ends = entries.map(|entry| if entry.completed == Time::NEVER { entry.invoked } else { entry.completed });
+    ends.max().or(record.violation.as_ref().map(|violation| violation.at)).unwrap_or(record.ended)
+}
