@@ -2,7 +2,7 @@
 
 pub use supervisor::is_program;
 
-pub use crate::checks::{Lapse, lapses, node_of, refused_calls, slow_start};
+pub use crate::checks::{Lapse, expects_refusals, lapses, node_of, refused_calls, slow_start};
 pub use crate::consent::{Consent, admit_cluster, admit_file, admit_input, identity, only_read};
 pub use crate::diagnosis::{CRASH, REPORT};
 pub use crate::exception::ExceptionReader;

@@ -29,7 +29,8 @@ mod workload;
 #[doc(hidden)]
 pub use crate::{
     checks::{
-        Answered, Challenge, Echoes, FinalSum, Isolation, KafkaLogs, MajorityDecides, MajorityServes, RECOVERY, SetFull, UniqueIds, ask,
+        Answered, Challenge, Echoes, FinalSum, Isolation, KafkaLogs, MajorityDecides, MajorityServes,
+        RECOVERY, SetFull, UniqueIds, ask,
     },
     config::Program,
     diagnosis::shortened,

@@ -82,7 +82,11 @@ impl Session {
         let names = settings.names(nodes);
         let ignores_logs = settings.workload == MaelstromWorkload::Election;
         let reports = Reports::new(&settings.ignored).of_nodes(&names, ignores_logs);
-        Session { settings: settings.clone(), names, shared: Mutex::new(Shared { reports, ..Shared::default() }) }
+        Session {
+            settings: settings.clone(),
+            names,
+            shared: Mutex::new(Shared { reports, ..Shared::default() }),
+        }
     }
 
     pub(crate) fn shared(&self) -> MutexGuard<'_, Shared> {

@@ -29,7 +29,11 @@ macro_rules! files {
 pub const LAB_STARTERS: [(&str, Starter); 2] = [
     (
         "python",
-        Starter { files: files!("python/lab": "raft.py", "server.py", "store.py"), build: None, bin: "./raft.py" },
+        Starter {
+            files: files!("python/lab": "raft.py", "server.py", "store.py"),
+            build: None,
+            bin: "./raft.py",
+        },
     ),
     (
         "go",

@@ -37,6 +37,8 @@ x-clients:
 
 x-faults:
   - &isolate {Partition: {shape: Isolate}}
+  # Unlike a whole partition, this one spares the messages that are already in flight.
+  - &nearly-isolate {Partition: {shape: Isolate, share: 99.99%}}
   - &shatter {Partition: {shape: Shatter}}
   - &kill {Crash: KeepAll}
   # After these two, n0 leads at 8 s, n2 has its log, and n1 is behind.
@@ -102,7 +104,7 @@ tests:
 
   - <<: *replication
     name: 2a Writes outlive their leader
-    points: 5
+    points: 4
     about: A server that has acknowledged a write is cut off for 11 s. The others must have the write, and go on.
     options: -w lin-kv --node-count 3 --time-limit 15
     clients: [*writer]
@@ -110,32 +112,48 @@ tests:
       - {when: {On: {event: Replies, from: 3s}}, target: Cause, fault: *isolate, duration: 11s}
 
   - <<: *replication
-    name: 2b A follower catches up
-    points: 5
-    about: n0 misses the first writes. When it returns, n1 is cut off, so no write can commit before n0 has caught up.
-    options: -w lin-kv --node-count 3 --time-limit 16 --set run.recovery=0s
-    clients: [*writer]
+    name: 2b Short logs and long logs
+    points: 4
+    about: >-
+      n2 misses writes, and is then needed for the majority. Later, n0 follows a new leader while it has entries beyond that
+      leader's log. They are no copies of the writes that come next.
+    options: -w lin-kv --node-count 3 --time-limit 24 --set run.recovery=0s
+    clients:
+      - {<<: *writer, stop: 15s}
+      - {<<: *patient-writer, count: 10, routing: {Node: 0}, start: 15s, stop: 15200ms}
+      - {<<: *patient-writer, count: 24, start: 22s, stop: 22100ms, load: {Closed: {think: {Uniform: {min: 1ms, max: 20ms}}}}}
+      - {<<: *comparer, start: 22500ms}
     faults:
-      - {when: {At: 0s}, target: {Nodes: [n0]}, fault: *isolate, duration: 5s}
-      - {when: {At: 5s}, target: {Nodes: [n1]}, fault: *isolate}
+      - *n2-misses-writes
+      - {<<: *n1-misses-writes, duration: 11s}
+      - {when: {At: 15s}, target: All, fault: *shatter, duration: 1s}
+      - {when: {At: 16s}, target: {Nodes: [n0]}, fault: *isolate, duration: 4s}
 
   - <<: *replication
     name: 2c Conflicting entries
-    points: 7
-    about: Leaders on the small side of a partition accept writes that must never commit. Later leaders replace them.
-    options: -w lin-kv --node-count 5 --time-limit 20
-    clients: [{<<: *writer, count: 5}, {<<: *writer, count: 5, stop: 20s, retry: {timeout: 4s, attempts: 1}}]
+    points: 6
+    about: >-
+      n0 gives many entries to n1 alone, and a leader with a shorter log replaces them. Then n0 leads again, while n1 is cut
+      off. Neither its old match index for n1 nor a late reply of n1 may count.
+    options: -w lin-kv --node-count 5 --time-limit 23
+    clients:
+      - {<<: *writer, count: 5, stop: 8s}
+      - {<<: *patient-writer, count: 30, routing: {Node: 0}, start: 8s, stop: 8200ms}
+      - {<<: *writer, count: 5, start: 9s, stop: 23s, load: {Closed: {think: {Uniform: {min: 500ms, max: 1s}}}}}
+      - {<<: *writer, count: 5, start: 23s}
     faults:
-      - when: {On: {event: Replies, from: 1s, times: 1000}}
-        target: Cause
-        fault: {Partition: {shape: Minority}}
-        duration: {Uniform: {min: 500ms, max: 2s}}
-        quiet_period: 100ms
-      - {when: {Every: {gap: 2500ms, from: 5s}}, target: InTurn, fault: *isolate, duration: 2s}
+      - {when: {At: 0s}, target: {Nodes: [n1, n2]}, fault: *isolate, duration: 4s}
+      - {when: {At: 4s}, target: {Nodes: [n3, n4]}, fault: *isolate, duration: 4s}
+      - {when: {At: 8s}, target: {Nodes: [n0, n1]}, fault: *isolate, duration: 5s}
+      - {when: {At: 8s}, target: {Nodes: [n1]}, fault: {Reorder: {share: 15%, by: 14s}}}
+      - {when: {At: 13s}, target: {Nodes: [n0, n1, n3]}, fault: *isolate, duration: 4s}
+      - {when: {At: 17s}, target: {Nodes: [n1]}, fault: *nearly-isolate}
+      - {when: {At: 17s}, target: {Nodes: [n3]}, fault: *isolate}
+      - {when: {At: 21s}, target: {Nodes: [n4]}, fault: *isolate}
 
   - <<: *replication
     name: 2d An unreliable network
-    points: 8
+    points: 7
     about: Messages between servers are lost, late and out of order, while the servers are cut off in turn.
     options: -w lin-kv --node-count 3 --time-limit 20
     clients: [*writer, {<<: *writer, load: *quickly, stop: 20s}]
@@ -190,6 +208,20 @@ tests:
         fault: *isolate
         duration: {Uniform: {min: 300ms, max: 1200ms}}
       - {when: {Every: {gap: 1500ms, from: 10s}}, target: InTurn, fault: *isolate, duration: 1s}
+
+  - <<: *replication
+    name: 2g Leaders come and go
+    points: 4
+    about: Leaders on the small side of a partition accept writes that must never commit. Later leaders replace them.
+    options: -w lin-kv --node-count 5 --time-limit 20
+    clients: [{<<: *writer, count: 5}, {<<: *writer, count: 5, stop: 20s, retry: {timeout: 4s, attempts: 1}}]
+    faults:
+      - when: {On: {event: Replies, from: 1s, times: 1000}}
+        target: Cause
+        fault: {Partition: {shape: Minority}}
+        duration: {Uniform: {min: 500ms, max: 2s}}
+        quiet_period: 100ms
+      - {when: {Every: {gap: 2500ms, from: 5s}}, target: InTurn, fault: *isolate, duration: 2s}
 
   - <<: *persistence
     name: 3a Everybody restarts
@@ -293,8 +325,7 @@ tests:
       - *n2-misses-writes
       - *n1-misses-writes
       - {when: {At: 8500ms}, target: {Nodes: [n0]}, fault: {Reorder: {share: 30%, by: 4s}}}
-      # Unlike a whole partition, this one spares the messages that are already in flight.
-      - {when: {At: 10s}, target: {Nodes: [n0]}, fault: {Partition: {shape: Isolate, share: 99.99%}}}
+      - {when: {At: 10s}, target: {Nodes: [n0]}, fault: *nearly-isolate}
 
   - <<: *reads
     name: 4d A new leader's first read

@@ -48,9 +48,15 @@ struct Recorded {
 }
 
 impl Recorded {
-    fn of(loaded: &ValidScenario, outcome: &Outcome, from: Option<Time>, has_story: bool) -> Option<Recorded> {
+    fn of(
+        loaded: &ValidScenario,
+        outcome: &Outcome,
+        from: Option<Time>,
+        has_story: bool,
+    ) -> Option<Recorded> {
         let (recording, annotations) = recording::record_annotated(loaded, outcome, from)?;
-        let is_explained = has_story && cfg!(feature = "reports") && outcome.record.events <= EXPLAINED_EVENTS_MAX;
+        let is_explained =
+            has_story && cfg!(feature = "reports") && outcome.record.events <= EXPLAINED_EVENTS_MAX;
         let explanation =
             if is_explained { story_for_player(loaded, outcome) } else { serde_json::Value::Null };
         Some(Recorded { recording, annotations, explanation })
@@ -106,7 +112,8 @@ pub fn write_run_for(
         );
     }
     // The runs of a story take long with real processes, and a server computes it on request.
-    let is_story_deferred = matches!(engine, EngineLocation::Server(_)) && loaded.scenario.model.external().is_some();
+    let is_story_deferred =
+        matches!(engine, EngineLocation::Server(_)) && loaded.scenario.model.external().is_some();
     let recording = Recorded::of(loaded, &outcome, from, !is_story_deferred);
     #[cfg(feature = "programs")]
     if !matches!(engine, EngineLocation::Server(_)) {

@@ -229,8 +229,12 @@ class Raft(Server):
     def on_read(self, request: Message) -> None:
         recent = sum(time.monotonic() - at < (2.0 if has("long-lease") else -1) for at in self.heard.values())
         is_settled = self.term_at(self.commit) == self.term
-        if has("follower-reads") and self.role == "follower" or self.role == "leader" and is_settled and (
-            has("local-reads") or self.is_majority(1 + recent)
+        if (
+            has("follower-reads")
+            and self.role == "follower"
+            or self.role == "leader"
+            and is_settled
+            and (has("local-reads") or self.is_majority(1 + recent))
         ):
             self.reply(request, self.store.apply(request["body"]))
         elif self.role != "leader" or has("reads-in-log") or has("no-no-op") and not has("reads-too-early"):

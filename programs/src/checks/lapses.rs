@@ -8,7 +8,6 @@ use sim_core::Describe;
 
 use super::answered::{Asked, set_up_at, slow_start, undisturbed};
 use super::final_reads::{RECOVERY, final_from};
-use super::majority::MAJORITY_SERVES;
 use super::{offsets, transactions};
 use crate::signs::{REFUSED, Sign};
 
@@ -46,9 +45,9 @@ fn unreplicated(record: &Record) -> impl Iterator<Item = Witness> {
     .flatten()
 }
 
-/// Returns the lapses of a run of `Program`, whose results have the names `checks`. Other runs have none.
+/// Returns the lapses of a run of `Program`. Other runs have none.
 #[must_use]
-pub fn lapses(record: &Record, checks: &[&str]) -> Vec<Lapse> {
+pub fn lapses(record: &Record, expects_refusals: bool) -> Vec<Lapse> {
     if set_up_at(record).is_none() {
         return Vec::new();
     }
@@ -78,8 +77,7 @@ pub fn lapses(record: &Record, checks: &[&str]) -> Vec<Lapse> {
         })
     });
     let own = [
-        // Under that check, only one node of a majority has to serve.
-        ("errors", errors.filter(|_| !checks.contains(&MAJORITY_SERVES))),
+        ("errors", errors.filter(|_| !expects_refusals)),
         (
             "no answer",
             among("got no reply in time although there was no fault", &|asked| asked.is_unanswered()),

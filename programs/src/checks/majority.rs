@@ -12,8 +12,6 @@ use super::answered::nodes;
 use super::links::{Period, listed, periods};
 use crate::workload::LEADER;
 
-/// The name of [`MajorityServes`] in results.
-pub(super) const MAJORITY_SERVES: &str = "majority serves";
 /// A node may learn of its election this long after the last vote could reach it.
 const VOTE_DELAY_MAX: SimDuration = SimDuration::secs(1);
 
@@ -30,6 +28,12 @@ pub struct MajorityDecides {}
 pub struct MajorityServes {
     /// Time that the majority may take, after the last fault has begun or ended, and between two successes.
     pub within: SimDuration,
+}
+
+/// Returns whether a run's checks let all nodes but one refuse their clients, so that an error reply is no sign of a bug.
+#[must_use]
+pub fn expects_refusals<'a>(mut checks: impl Iterator<Item = &'a str>) -> bool {
+    checks.any(|name| name == "majority serves")
 }
 
 /// A request, with the node that got it.
@@ -92,31 +96,46 @@ impl Check for MajorityDecides {
             let last_reply = last_replies.insert(request.node, request.entry.invoked).unwrap_or(Time::ZERO);
             let (since, what) = if request.has_written() {
                 writes += 1;
-                (request.entry.invoked, format!("acknowledges {}", record.methods.describe(&request.entry.operation)))
+                (
+                    request.entry.invoked,
+                    format!("acknowledges {}", record.methods.describe(&request.entry.operation)),
+                )
             } else if let Some(term) = request.term() {
                 let first = first_claims.entry(term).or_insert(*request);
                 if first.node != request.node {
                     let other = record.name_of(first.node);
-                    let headline = format!("at {at}, {name} answers as the leader of term {term}, as {other} has done");
+                    let headline =
+                        format!("at {at}, {name} answers as the leader of term {term}, as {other} has done");
                     return verdict::fail("election safety", headline, vec![first.index, request.index]);
                 }
                 if first.index != request.index {
                     continue;
                 }
-                (Time(last_reply.0.saturating_sub(VOTE_DELAY_MAX.0)), format!("has become the leader of term {term}"))
+                (
+                    Time(last_reply.0.saturating_sub(VOTE_DELAY_MAX.0)),
+                    format!("has become the leader of term {term}"),
+                )
             } else {
                 continue;
             };
             if let Some(side) = minority(&periods, request.node, since, request.entry.completed) {
-                let company = if side.is_empty() { "no other node".into() } else { format!("only {}", listed(record, &side)) };
+                let company = if side.is_empty() {
+                    "no other node".into()
+                } else {
+                    format!("only {}", listed(record, &side))
+                };
                 let headline = format!("at {at}, {name} {what}, although it could reach {company}");
                 return verdict::fail("majority rule", headline, vec![request.index]);
             }
         }
         match (first_claims.len() as u64, writes) {
-            (0, 0) => verdict::unknown("nothing to check: no node has answered as a leader, or acknowledged a write"),
+            (0, 0) => verdict::unknown(
+                "nothing to check: no node has answered as a leader, or acknowledged a write",
+            ),
             (0, _) => verdict::pass(format!("{}, none from a minority", counted(writes, "write"))),
-            (terms, _) => verdict::pass(format!("{} with one leader, none in a minority", counted(terms, "term"))),
+            (terms, _) => {
+                verdict::pass(format!("{} with one leader, none in a minority", counted(terms, "term")))
+            }
         }
     }
 }
@@ -154,7 +173,8 @@ impl Check for MajorityServes {
         for period in periods(record).iter().filter(|period| period.from + self.within <= period.until) {
             let Some(majority) = period.calm_majority() else { continue };
             let is_inside = |request: &&Request<'_>| {
-                majority.contains(&request.node) && (period.from..period.until).contains(&request.entry.invoked)
+                majority.contains(&request.node)
+                    && (period.from..period.until).contains(&request.entry.invoked)
             };
             let inside: Vec<Request<'_>> = requests.iter().filter(is_inside).copied().collect();
             let calm = Calm { record, period, majority: &majority, within: self.within };
@@ -168,7 +188,9 @@ impl Check for MajorityServes {
         }
         if judged == 0 {
             let within = self.within;
-            return verdict::unknown(format!("nothing to check: no majority had requests and no fault for {within}"));
+            return verdict::unknown(format!(
+                "nothing to check: no majority had requests and no fault for {within}"
+            ));
         }
         verdict::pass(format!("served in {} of at least {}", counted(judged, "calm period"), self.within))
     }

@@ -7,6 +7,8 @@ mod lapses;
 mod laws;
 mod links;
 mod majority;
+#[cfg(test)]
+mod majority_laws;
 mod offsets;
 mod transactions;
 
@@ -22,7 +24,7 @@ use crate::workload::kafka;
 pub use answered::{Answered, node_of, slow_start};
 pub use final_reads::{FinalSum, RECOVERY, SetFull};
 pub use lapses::{Challenge, Lapse, lapses, refused_calls};
-pub use majority::{MajorityDecides, MajorityServes};
+pub use majority::{MajorityDecides, MajorityServes, expects_refusals};
 
 /// Every reply to `echo` has the request's payload.
 #[derive(Clone, Debug, Serialize, Deserialize, Describe)]

@@ -182,7 +182,10 @@ impl ReportedState {
             self.leads = self.term.filter(|_| role == "leader");
         }
         self.commit = line.commit.unwrap_or(self.commit);
-        if self.check >= Checked::Raft && self.term.is_none() && (self.role == Some("leader") || self.commit > 0) {
+        if self.check >= Checked::Raft
+            && self.term.is_none()
+            && (self.role == Some("leader") || self.commit > 0)
+        {
             return Err("lacks \"term\", which the check \"raft\" requires".into());
         }
         for (name, value) in std::mem::take(&mut line.values) {
@@ -222,9 +225,17 @@ impl ReportedState {
         Ok(())
     }
 
-    fn check_rules(&self, node: &str, change: &Change, is_first: bool, reports: &mut Reports) -> Result<(), Breach> {
+    fn check_rules(
+        &self,
+        node: &str,
+        change: &Change,
+        is_first: bool,
+        reports: &mut Reports,
+    ) -> Result<(), Breach> {
         let Some(rules) = &mut reports.rules else {
-            return Err(Breach::malformed("asks for \"raft-rules\", which real servers lack; use \"raft\"".into()));
+            return Err(Breach::malformed(
+                "asks for \"raft-rules\", which real servers lack; use \"raft\"".into(),
+            ));
         };
         rules.check(&Report {
             node,

@@ -35,8 +35,10 @@ struct Known {
     vote: Option<String>,
     /// The votes that the node has reported, by term.
     votes: BTreeMap<u64, Vote>,
-    /// The term of each entry from index 1, or `None` if the node has only ever shown it within a snapshot.
-    log: Vec<Option<u64>>,
+    /// The last index that a snapshot has replaced. A snapshot has only committed entries.
+    snapshot: u64,
+    /// The term of each entry after the snapshot.
+    terms: Vec<u64>,
 }
 
 #[derive(Debug)]
@@ -63,19 +65,21 @@ pub(super) struct Report<'a> {
 }
 
 impl Known {
+    /// Returns `None` if the log ends with a snapshot, whose term no node reports.
     fn end(&self) -> Option<LogEnd> {
-        let term = self.log.last().map_or(Some(0), |last| *last)?;
-        Some((term, self.log.len() as u64))
+        let term = self.terms.last().copied().or((self.snapshot == 0).then_some(0))?;
+        Some((term, self.snapshot + self.terms.len() as u64))
     }
 
     fn lacks(&self, index: u64, term: u64) -> bool {
-        self.log.get(index as usize - 1).is_none_or(|own| own.is_some_and(|own| own != term))
+        index > self.snapshot && self.terms.get((index - self.snapshot - 1) as usize) != Some(&term)
     }
 
     fn copy(&mut self, log: &Log, changed_from: u64) {
-        self.log.truncate(changed_from.saturating_sub(1).min(log.last()) as usize);
-        let next = self.log.len() as u64 + 1;
-        self.log.extend((next..=log.last()).map(|index| log.get(index).map(|entry| entry.term)));
+        let from = if log.snapshot == self.snapshot { changed_from } else { 0 };
+        self.snapshot = log.snapshot;
+        self.terms.truncate(from.saturating_sub(log.snapshot + 1) as usize);
+        self.terms.extend(log.since(from).map(|(_, entry)| entry.term));
     }
 }
 
@@ -134,14 +138,21 @@ impl Rules {
         let known = self.nodes.entry(node.into()).or_default();
         if let Some(earlier) = known.votes.get(&term) {
             return Breach::unless(earlier.candidate == candidate, ONE_VOTE, || {
-                format!("votes for {candidate} in term {term}, in which it has voted for {}", earlier.candidate)
+                format!(
+                    "votes for {candidate} in term {term}, in which it has voted for {}",
+                    earlier.candidate
+                )
             });
         }
         let end = known.end();
         known.votes.insert(term, Vote { candidate: candidate.into(), end, is_sent: false });
         let Some((own, other)) = end.zip(candidates_end) else { return Ok(()) };
         Breach::unless(own <= other, ELECTION_RESTRICTION, || {
-            format!("votes for {candidate} in term {term}, whose log {}, although its own {}", ends(other), ends(own))
+            format!(
+                "votes for {candidate} in term {term}, whose log {}, although its own {}",
+                ends(other),
+                ends(own)
+            )
         })
     }
 
@@ -149,7 +160,10 @@ impl Rules {
         let has_voted = |known: &Known| known.votes.get(&term).is_some_and(|vote| vote.candidate == leader);
         let count = self.nodes.iter().filter(|(name, known)| *name == leader || has_voted(known)).count();
         Breach::unless(self.is_majority(count), MAJORITY, || {
-            format!("leads term {term}, although only {count} of {} nodes voted for it in that term", self.nodes.len())
+            format!(
+                "leads term {term}, although only {count} of {} nodes voted for it in that term",
+                self.nodes.len()
+            )
         })
     }
 
@@ -166,7 +180,8 @@ impl Rules {
             let voters = self.nodes.values().filter(|voter| voter.end().is_some_and(|own| own <= end));
             self.is_majority(voters.count())
         };
-        let Some((rival, _)) = self.nodes.iter().find(|(_, known)| known.lacks(index, term) && can_win(known))
+        let Some((rival, _)) =
+            self.nodes.iter().find(|(_, known)| known.lacks(index, term) && can_win(known))
         else {
             return Ok(());
         };
@@ -178,8 +193,13 @@ impl Rules {
         );
         let (property, what) = match (is_new, report.is_first) {
             (true, _) => (COMMIT_RULE, format!("commits the {entry} in term {}, but {danger}", report.term)),
-            (false, true) => (PERSISTENCE, format!("restarts with another log, so the committed {entry} is not safe: {danger}")),
-            (false, false) => (COMMIT_RULE, format!("changes its log, so the committed {entry} is not safe: {danger}")),
+            (false, true) => (
+                PERSISTENCE,
+                format!("restarts with another log, so the committed {entry} is not safe: {danger}"),
+            ),
+            (false, false) => {
+                (COMMIT_RULE, format!("changes its log, so the committed {entry} is not safe: {danger}"))
+            }
         };
         Err(Breach { property, what, entry: Some(index) })
     }

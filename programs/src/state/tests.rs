@@ -4,14 +4,24 @@ use std::collections::BTreeMap;
 
 use super::{Breach, ReportedState, Reports};
 
-/// Each line of a script is a node's name, and then `restarts` or the fields of a state line.
 fn run(script: &str) -> Result<(), Breach> {
-    let (mut nodes, mut reports) = (BTreeMap::<&str, ReportedState>::new(), Reports::default());
+    run_with("raft", Reports::default(), script)
+}
+
+fn run_rules(script: &str) -> Result<(), Breach> {
+    run_with("raft-rules", Reports::default().of_nodes(&["a", "b", "c"].map(String::from), false), script)
+}
+
+/// Each line of a script is a node's name, and then `restarts`, `tells NODE` or the fields of a state line.
+fn run_with(check: &str, mut reports: Reports, script: &str) -> Result<(), Breach> {
+    let mut nodes = BTreeMap::<&str, ReportedState>::new();
     for (node, fields) in script.lines().filter_map(|line| line.trim().split_once(' ')) {
         if fields == "restarts" {
             nodes.remove(node);
+        } else if let Some(receiver) = fields.strip_prefix("tells ") {
+            reports.sent(node, receiver);
         } else {
-            let line = format!(r#"12:00 @squall {{"check": "raft", {fields}}}"#);
+            let line = format!(r#"12:00 @squall {{"check": "{check}", {fields}}}"#);
             nodes.entry(node).or_default().read(&line, node, &mut reports, |_, _| ())?;
         }
     }
@@ -55,10 +65,78 @@ fn a_sound_history_passes() {
     run(&format!("{START}{script}")).unwrap();
 }
 
+/// The vote of b has made a the leader of term 1, and both have its first entry.
+const ELECTED: &str = r#"
+    a "role": "candidate", "term": 1, "vote": "a", "log": []
+    a tells b
+    b "term": 1, "vote": "a", "log": []
+    b tells a
+    a "role": "leader", "log": [[1, "x"]]
+    b "log": [[1, "x"]]
+"#;
+
+/// The paper's Figure 8, with three nodes. It ends when a and b have the entry "y", of term 1.
+const FIGURE_8: &str = r#"
+    c "term": 1, "vote": null, "log": [[1, "x"]]
+    a "from": 2, "log": [[1, "y"]]
+    c "role": "candidate", "term": 2, "vote": "c"
+    b "term": 2, "vote": "c"
+    c "role": "leader", "from": 2, "log": [[2, "z"]]
+    a "role": "candidate", "term": 3, "vote": "a"
+    b "term": 3, "vote": "a"
+    a "role": "leader"
+    b "from": 2, "log": [[1, "y"]]
+"#;
+
+#[test]
+fn each_rule_has_a_history_that_breaks_it() {
+    let campaign = r#"c "role": "candidate", "term": 2, "vote": "c", "log": []"#;
+    for (next, rule) in [
+        (r#"b "term": 0"#.into(), "term rule"),
+        ("b \"vote\": null\nb \"vote\": \"c\"".into(), "one-vote rule"),
+        (format!("{campaign}\nc \"role\": \"leader\""), "majority rule"),
+        (format!("{campaign}\nb \"term\": 2, \"vote\": \"c\""), "election restriction"),
+        (r#"a "from": 2, "log": [[1, "y"]], "commit": 2"#.into(), "commit rule"),
+        ("a \"commit\": 1\nb \"log\": []".into(), "commit rule"),
+        (format!("{FIGURE_8}a \"commit\": 2"), "commit rule"),
+        ("b restarts\nb \"term\": 0".into(), "persistence rule"),
+        ("b restarts\nb \"term\": 1, \"vote\": \"\"".into(), "persistence rule"),
+        (
+            "a \"commit\": 1\nb restarts\nb \"term\": 1, \"vote\": \"a\", \"log\": []".into(),
+            "persistence rule",
+        ),
+    ] {
+        assert_eq!(run_rules(&format!("{ELECTED}{next}")).expect_err(&next).property, rule, "{next}");
+        assert!(Breach::is_bug(rule));
+    }
+}
+
+#[test]
+fn the_rules_allow_other_designs() {
+    for next in [
+        // An entry of the leader's own term makes the old one safe, and so does a copy on every node.
+        format!("{FIGURE_8}a \"from\": 3, \"log\": [[3, null]]\nb \"from\": 3, \"log\": [[3, null]]\na \"commit\": 3"),
+        format!("{FIGURE_8}c \"role\": \"follower\", \"term\": 3, \"from\": 2, \"log\": [[1, \"y\"]]\na \"commit\": 2"),
+        // A snapshot replaces a conflicting entry that its node has never reported as replaced.
+        format!(
+            "{FIGURE_8}a \"from\": 3, \"log\": [[3, null]]\nb \"from\": 3, \"log\": [[3, null]]\na \"commit\": 2\n\
+             c \"role\": \"follower\", \"term\": 3, \"snapshot\": 2, \"log\": [[3, null]]"
+        ),
+        // A loser keeps the leader in place of its vote.
+        "c \"term\": 1, \"vote\": \"c\", \"log\": []\nc tells a\nc \"vote\": \"a\"".into(),
+        // A crash erases a vote that waited for the disk.
+        "c \"term\": 2, \"vote\": \"c\"\nc restarts\nc \"term\": 0, \"vote\": null\nc \"term\": 2, \"vote\": \"b\"".into(),
+        "a \"commit\": 1\nb restarts\nb \"term\": 1, \"vote\": \"a\", \"snapshot\": 1, \"log\": []".into(),
+    ] {
+        run_rules(&format!("{ELECTED}{next}")).expect(&next);
+    }
+}
+
 #[test]
 fn a_malformed_line_gets_its_reason_and_proves_no_bug() {
     for (fields, reason) in [
         (r#""comit": 1"#, r#"did you mean "commit"?"#),
+        (r#""vote": 1"#, "a node's name, or null"),
         (r#""voted_for": 1"#, r#"put it into "values""#),
         (r#""commit": -1"#, "a whole number from 0"),
         (r#""snapshot": 18446744073709551615"#, "a whole number from 0"),

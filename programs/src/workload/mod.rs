@@ -43,7 +43,8 @@ pub enum MaelstromWorkload {
 }
 
 use MaelstromWorkload::{
-    Broadcast, Echo, Election, GCounter, GSet, Kafka, LinKv, PnCounter, TxnListAppend, TxnRwRegister, UniqueIds,
+    Broadcast, Echo, Election, GCounter, GSet, Kafka, LinKv, PnCounter, TxnListAppend, TxnRwRegister,
+    UniqueIds,
 };
 
 impl MaelstromWorkload {

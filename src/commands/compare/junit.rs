@@ -12,10 +12,17 @@ pub fn write(path: &Path, review: &Review) -> Result<(), CliError> {
     for day in &review.days {
         for passage in &day.found.passages {
             let summary = day.reservations.of_gate(passage, &day.found.labels);
-            let (failure, output) = if passage.passes { (None, summary) } else { (Some(summary), String::new()) };
+            let (failure, output) =
+                if passage.passes { (None, summary) } else { (Some(summary), String::new()) };
             let gate = &passage.gate;
             let name = if day.is_bad_day() { format!("{gate}, {}", day.name()) } else { gate.to_string() };
-            cases.push(TestCase { class: passage.candidate.clone(), name, properties: Vec::new(), failure, output });
+            cases.push(TestCase {
+                class: passage.candidate.clone(),
+                name,
+                properties: Vec::new(),
+                failure,
+                output,
+            });
         }
     }
     let found = &review.usual().found;

@@ -129,7 +129,8 @@ fn moment(args: &PlayArgs) -> Option<String> {
 
 /// Returns the path of a page, or its URL if that has a fragment.
 fn address_of(page: &Path, args: &PlayArgs) -> OsString {
-    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b':').remove(b'.').remove(b'-').remove(b'_');
+    const ESCAPED: &AsciiSet =
+        &NON_ALPHANUMERIC.remove(b'/').remove(b':').remove(b'.').remove(b'-').remove(b'_');
     let (Some(moment), Ok(path)) = (moment(args), std::path::absolute(page)) else { return page.into() };
     let path = path.to_string_lossy().replace(std::path::MAIN_SEPARATOR, "/");
     format!("file:///{}{moment}", utf8_percent_encode(path.trim_start_matches('/'), ESCAPED)).into()

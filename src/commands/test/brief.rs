@@ -30,7 +30,12 @@ pub struct Failure {
     pub play: String,
 }
 
-pub fn run(loaded: &ValidScenario, Seeds { from, until }: Seeds, wishes: &Wishes<'_>) -> Result<Judged, CliError> {
+pub fn run(
+    loaded: &ValidScenario,
+    Seeds { from, until }: Seeds,
+    wishes: &Wishes<'_>,
+) -> Result<Judged, CliError> {
+    say!("squall: {} with seeds {from} to {}", loaded.name, until - 1);
     let stop = on_ctrl_c()?;
     let caveats = Mutex::new(Vec::new());
     let fails = |seed: &u64| {
@@ -67,7 +72,8 @@ pub fn run(loaded: &ValidScenario, Seeds { from, until }: Seeds, wishes: &Wishes
 fn of_all_seeds(mut runs: Vec<(u64, Vec<Caveat>)>) -> Vec<String> {
     runs.sort_by_key(|(seed, _)| *seed);
     let Some((_, first)) = runs.first() else { return Vec::new() };
-    let is_in_all = |caveat: &&Caveat| runs.iter().all(|(_, own)| own.iter().any(|other| other.is_like(caveat)));
+    let is_in_all =
+        |caveat: &&Caveat| runs.iter().all(|(_, own)| own.iter().any(|other| other.is_like(caveat)));
     first.iter().filter(is_in_all).map(ToString::to_string).collect()
 }
 
@@ -103,6 +109,7 @@ fn moment(outcome: &Outcome, check: &CheckResult) -> Time {
     let record = &outcome.record;
     let proof = if let Verdict::Fail(witness) = &check.verdict { &witness.entries[..] } else { &[] };
     let entries = proof.iter().filter_map(|index| record.history.entries.get(*index));
-    let ends = entries.map(|entry| if entry.completed == Time::NEVER { entry.invoked } else { entry.completed });
+    let ends =
+        entries.map(|entry| if entry.completed == Time::NEVER { entry.invoked } else { entry.completed });
     ends.max().or(record.violation.as_ref().map(|violation| violation.at)).unwrap_or(record.ended)
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use checks::verdict::Verdict;
 use scenarios::__private::{Outcome, ValidScenario, replay, visible};
-use scenarios::programs::__private::{Sign, node_of};
+use scenarios::programs::__private::{Sign, expects_refusals, node_of};
 use scenarios::programs::shortened;
 use serde::Serialize;
 use sim_core::{SimDuration, Time};
@@ -62,6 +62,7 @@ impl Logs {
     /// Returns the first line with each sign of trouble. Without any, returns what a node logged on a request that it missed.
     pub fn evidence(&self, outcome: &Outcome) -> Vec<Excerpt> {
         let missed = first_miss(outcome);
+        let expects_refusals = expects_refusals(outcome.checks.iter().map(|check| check.name.as_str()));
         let of_sign = |sign: Sign| {
             let (node, index) = self.marks.get(sign.mark())?;
             match sign {
@@ -78,6 +79,7 @@ impl Logs {
                         EXCERPT.0,
                     )
                 }
+                Sign::ErrorReply if expects_refusals => None,
                 _ => missed.and(self.excerpt(sign.mark(), node, *index, 1)),
             }
         };
@@ -88,7 +90,7 @@ impl Logs {
             self.excerpt("log after a request without a result", &node, index, EXCERPT.0)
         };
         let found: Vec<Excerpt> = Sign::ALL.into_iter().filter_map(of_sign).collect();
-        if found.is_empty() { of_request().into_iter().collect() } else { found }
+        if found.is_empty() && !expects_refusals { of_request().into_iter().collect() } else { found }
     }
 
     fn excerpt(&self, what: &'static str, node: &str, index: usize, count: usize) -> Option<Excerpt> {

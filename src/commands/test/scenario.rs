@@ -5,8 +5,8 @@ use models::Model as _;
 use scenarios::__private::{CheckSpec, ClusterSpec, CustomCheck, Scenario};
 use scenarios::programs::__private::Consent;
 use scenarios::programs::{
-    Answered, Echoes, FinalSum, Isolation, KafkaLogs, MaelstromWorkload, MajorityDecides, Program, RECOVERY, SETUP_TIMEOUT,
-    SetFull, UniqueIds,
+    Answered, Echoes, FinalSum, Isolation, KafkaLogs, MaelstromWorkload, MajorityDecides, Program, RECOVERY,
+    SETUP_TIMEOUT, SetFull, UniqueIds,
 };
 use sim_core::__private::clients::RetryConfig;
 use sim_core::__private::{ClientConfig, Fault, OperationKind, Trigger};

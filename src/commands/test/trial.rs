@@ -204,7 +204,17 @@ impl Trial {
 impl Report {
     pub fn new(text: String, document: Value, code: ExitCode, is_passed: bool) -> Report {
         let caveats = Vec::new();
-        Report { text, document, code, is_passed, cause: None, failure: None, caveats, has_bug: false, slow_start: None }
+        Report {
+            text,
+            document,
+            code,
+            is_passed,
+            cause: None,
+            failure: None,
+            caveats,
+            has_bug: false,
+            slow_start: None,
+        }
     }
 
     /// Adds the evidence of the run that stands for the test.
@@ -258,10 +268,7 @@ fn run_seed(loaded: &ValidScenario, seed: u64, wishes: &Wishes<'_>) -> Judged {
         summary(loaded, &outcome, &SummaryOptions { compared: false, all_metrics: false })
     });
     let (code, is_passed) = (ExitCode::from(u8::from(!outcome.as_expected)), outcome.as_expected);
-    Ok((
-        Report::new(text, outcome.to_json(), code, is_passed),
-        Some((outcome, logs)),
-    ))
+    Ok((Report::new(text, outcome.to_json(), code, is_passed), Some((outcome, logs))))
 }
 
 fn run_seeds(
@@ -319,10 +326,7 @@ fn run_seeds(
     }
     let has_bug = found.iter().flat_map(|finding| &finding.capsule.check).any(|check| judges(loaded, check));
     let (code, is_passed) = (explore::exit_code(result), result.as_expected && !result.stopped);
-    Ok(Ok((
-        Report { has_bug, ..Report::new(text, explored.to_json(), code, is_passed) },
-        example,
-    )))
+    Ok(Ok((Report { has_bug, ..Report::new(text, explored.to_json(), code, is_passed) }, example)))
 }
 
 /// Formats the diagnosis of a broken program, if one has ended the run.

@@ -5,6 +5,7 @@
 mod course;
 mod debugger;
 mod edits;
+mod lab;
 mod state;
 mod stories;
 mod verdicts;

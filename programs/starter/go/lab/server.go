@@ -6,13 +6,17 @@
 package main
 
 import (
+	secure "crypto/rand"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"log"
+	"math/rand"
 	"os"
 	"reflect"
+	"runtime"
 	"sync"
 	"time"
 )
@@ -55,6 +59,10 @@ type Server struct {
 // NewServer returns a server without handlers.
 func NewServer() *Server {
 	log.SetFlags(0)
+	// Before Go 1.20, all processes would draw the same random numbers.
+	var seed int64
+	must(binary.Read(secure.Reader, binary.BigEndian, &seed))
+	rand.Seed(seed)
 	return &Server{handlers: map[string]func(Message, json.RawMessage){}, timers: map[string]*time.Timer{}}
 }
 
@@ -120,6 +128,13 @@ func (s *Server) Save(value any) {
 	must(file.Sync())
 	must(file.Close())
 	must(os.Rename("state.new", "state.json"))
+	// Windows cannot sync a folder.
+	if runtime.GOOS != "windows" {
+		folder, err := os.Open(".")
+		must(err)
+		must(folder.Sync())
+		must(folder.Close())
+	}
 }
 
 // Load decodes the saved value into the pointer value, and returns false if there is none.

@@ -65,6 +65,9 @@ class Server:
             file.flush()
             os.fsync(file.fileno())
         os.replace("state.new", "state.json")
+        folder = os.open(".", os.O_RDONLY)
+        os.fsync(folder)
+        os.close(folder)
 
     def load(self) -> Any:
         """Returns the saved value, or None. JSON turns tuples into lists, and the keys of a dict into strings."""
@@ -119,7 +122,9 @@ class Server:
         news = {field: value for field, value in state.items() if field not in old or value != old[field]}
         if "term" in news and "vote" in state:
             news["vote"] = state["vote"]
-        if "log" in news and "log" in old and "snapshot" not in news:
+        if "snapshot" in news:
+            news["log"] = state["log"]
+        elif "log" in news and "log" in old:
             kept = len(old["log"])
             if state["log"][:kept] == old["log"]:
                 news.update({"from": state.get("snapshot", 0) + kept + 1, "log": state["log"][kept:]})

@@ -9,10 +9,11 @@ use squall_player::{COURSE_SCRIPT, COURSE_STYLE, FRAME, MODULES, STYLE};
 use super::{EngineLocation, source};
 
 /// The pages of the navigation bar, and their labels.
-const SECTIONS: [(&str, &str); 5] = [
+const SECTIONS: [(&str, &str); 6] = [
     ("index", "Sandbox"),
     ("lessons", "Lessons"),
     ("puzzles", "Puzzles"),
+    ("lab", "Lab"),
     ("library", "Library"),
     ("glossary", "Glossary"),
 ];

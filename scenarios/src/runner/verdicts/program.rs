@@ -133,8 +133,11 @@ pub(crate) fn lapses(record: &Record, checks: &[CheckResult]) -> impl Iterator<I
     let is_failed = |name: &str| {
         checks.iter().any(|check| matches!(&check.verdict, Verdict::Fail(witness) if witness.anomaly == name))
     };
-    let names = Vec::from_iter(checks.iter().map(|check| check.name.as_str()));
-    let new = programs::__private::lapses(record, &names).into_iter().filter(move |(name, _)| !is_failed(name));
+    let expects_refusals =
+        programs::__private::expects_refusals(checks.iter().map(|check| check.name.as_str()));
+    let new = programs::__private::lapses(record, expects_refusals)
+        .into_iter()
+        .filter(move |(name, _)| !is_failed(name));
     new.map(|(name, finding)| Caveat::Lapse { name, finding })
 }
 

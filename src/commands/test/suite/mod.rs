@@ -63,7 +63,12 @@ impl Grade {
         Ok(Grade { test, is_passed, verdict: Some(verdict), cause, output, failure, caveats })
     }
 
-    fn without_report(test: SuiteTest, verdict: Option<&'static str>, cause: String, output: String) -> Grade {
+    fn without_report(
+        test: SuiteTest,
+        verdict: Option<&'static str>,
+        cause: String,
+        output: String,
+    ) -> Grade {
         Grade { test, is_passed: false, verdict, cause, output, failure: None, caveats: Vec::new() }
     }
 
@@ -110,7 +115,11 @@ pub fn grade(path: &str, bin: &str, args: &TestArgs) -> Result<ExitCode, CliErro
                 .map(|dir| dir.join(format!("test{}", solutions::words(&test.name).trim_end_matches('-'))));
             let story = if test.brief { Story::OnRequest } else { Story::InReport };
             let wishes = Wishes { jobs: args.jobs, shown: &[], story, out: out.as_deref() };
-            grades.push(Grade::of(test, prepared, &wishes)?);
+            let grade = Grade::of(test, prepared, &wishes)?;
+            if let Some(verdict) = grade.verdict.filter(|_| !stopping.load(Ordering::Relaxed)) {
+                say!("squall: {}: {verdict}", grade.test.name);
+            }
+            grades.push(grade);
         }
         if stopping.load(Ordering::Relaxed) {
             say!("squall: stopped early, so there is no grade");

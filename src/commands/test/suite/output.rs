@@ -61,7 +61,10 @@ pub(super) fn test_suites(suite: &str, grades: &[Grade]) -> Vec<TestSuite> {
         let case = |grade: &Grade| TestCase {
             class: name.into(),
             name: grade.test.name.clone(),
-            properties: vec![("score", grade.score().to_string()), ("max_score", grade.test.points.to_string())],
+            properties: vec![
+                ("score", grade.score().to_string()),
+                ("max_score", grade.test.points.to_string()),
+            ],
             failure: (!grade.is_passed).then(|| grade.cause.clone()),
             output: grade.output.clone(),
         };
@@ -87,8 +90,9 @@ pub(super) fn summary(grades: &[Grade]) -> String {
         }
         for grade in grades {
             let name = format!("{}{}", if stage.is_some() { "  " } else { "" }, grade.test.name);
-            let verdict =
-                grade.verdict.map_or("not run".into(), |word| colour::verdict_word(word, colour::is_enabled()));
+            let verdict = grade
+                .verdict
+                .map_or("not run".into(), |word| colour::verdict_word(word, colour::is_enabled()));
             let remark = match &grade.failure {
                 Some(failure) => failure.rule.clone(),
                 None if grade.is_passed && !grade.caveats.is_empty() => "see the caveats".into(),

@@ -5,6 +5,7 @@ mod bugs;
 pub mod build;
 mod cases;
 mod determinism;
+mod lab;
 pub mod lint;
 mod runtimes;
 mod stops;
@@ -56,6 +57,8 @@ enum Part {
     Stops,
     /// The correct programs pass 200 seeds of the same tests
     Correct,
+    /// Correct designs of Raft earn all points of the lab, and each planted mistake loses some in its stage
+    Lab,
     /// Simulated seconds per CPU second of each runtime, and the supervisor's share
     Bench,
 }
@@ -116,6 +119,9 @@ pub fn run(sh: &Shell, squall: &Path, options: &Options) -> Result<()> {
     }
     if options.includes(Part::Correct) {
         bugs::pass_all(&testbed, &cases, options.quick)?;
+    }
+    if options.includes(Part::Lab) {
+        lab::run(&testbed, options.quick)?;
     }
     if options.includes(Part::Bench) {
         bench::run(&testbed, if options.quick { &gossip } else { &all }, options.quick)?;
