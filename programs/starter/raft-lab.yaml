@@ -46,8 +46,8 @@ x-faults:
   - &n1-misses-writes {when: {At: 4s}, target: {Nodes: [n1]}, fault: *isolate, duration: 4s}
 
 x-stages:
-  - &election {stage: Election, brief: true, checks: [MajorityServes: {within: 10s}]}
-  - &store {brief: true, checks: [MajorityDecides, MajorityServes: {within: 10s}]}
+  - &election {stage: Election, brief: true, checks: [MajorityServes]}
+  - &store {brief: true, checks: [MajorityDecides, MajorityServes]}
   - &replication {<<: *store, stage: Replication}
   - &persistence {<<: *store, stage: Persistence}
   - &reads {<<: *store, stage: Linearizable reads}
@@ -239,7 +239,7 @@ tests:
     points: 7
     about: Servers restart right after an election. They must remember their terms, and whom they have voted for.
     options: -w election --node-count 3 --time-limit 10
-    checks: [MajorityServes: {within: 10s}]
+    checks: [MajorityServes]
     clients: [*client]
     faults:
       - {when: {On: {event: {Becomes: leader}, times: 2}}, target: All, fault: *kill, duration: 10ms}

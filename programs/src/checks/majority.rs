@@ -27,7 +27,13 @@ pub struct MajorityDecides {}
 #[serde(deny_unknown_fields)]
 pub struct MajorityServes {
     /// Time that the majority may take, after the last fault has begun or ended, and between two successes.
+    /// Default: 10s.
+    #[serde(default = "ten_seconds")]
     pub within: SimDuration,
+}
+
+fn ten_seconds() -> SimDuration {
+    SimDuration::secs(10)
 }
 
 /// Returns whether a run's checks let all nodes but one refuse their clients, so that an error reply is no sign of a bug.

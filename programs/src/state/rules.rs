@@ -192,7 +192,10 @@ impl Rules {
             self.nodes.len()
         );
         let (property, what) = match (is_new, report.is_first) {
-            (true, _) => (COMMIT_RULE, format!("commits the {entry} in term {}, but {danger}", report.term)),
+            (true, _) => (
+                COMMIT_RULE,
+                format!("is in term {}, and commits the {entry} too early: {danger}", report.term),
+            ),
             (false, true) => (
                 PERSISTENCE,
                 format!("restarts with another log, so the committed {entry} is not safe: {danger}"),

@@ -11,6 +11,7 @@ use crate::diagnosis::shortened;
 
 /// Maximum number of characters in a cell of the grid of logs.
 const LABEL_MAX: usize = 12;
+const NO_OP: &str = "no-op";
 
 impl ReportedState {
     /// Adds what the node has reported to a view.
@@ -31,6 +32,10 @@ impl ReportedState {
             view.put(name, plain(value));
         }
         let Some(log) = &self.log else { return };
+        view.set_compacted(log.snapshot);
+        if log.snapshot > 0 && !self.values.contains_key("snapshot") {
+            view.put("snapshot", log.snapshot);
+        }
         view.show(&ReplicatedLog::new(log.last(), self.commit.min(log.last())).compacted(log.snapshot));
         let recent = ReplicatedLog::shown(log.last());
         let older = Vec::from_iter(view.entries().iter().copied().filter(|index| index < recent.start()));
@@ -41,7 +46,10 @@ impl ReportedState {
             let position = if self.check >= Checked::Raft { position.term(entry.term) } else { position };
             view.log_entry("log", position, format_args!("t{} {}", entry.term, plain(&entry.command)));
             if view.wants_facts() {
-                let label = request(&entry.command).unwrap_or_else(|| plain(&entry.command));
+                let label = match &entry.command {
+                    Json::Null => NO_OP.into(),
+                    command => request(command).unwrap_or_else(|| plain(command)),
+                };
                 view.show(&ReplicatedEntry::new(index, entry.term, shortened(&label, LABEL_MAX)));
             }
         }
@@ -62,7 +70,7 @@ fn request(command: &Json) -> Option<String> {
         Some("read") => Some(format!("x{}?", field("key")?)),
         Some("write") => Some(format!("x{}={}", field("key")?, field("value")?)),
         Some("cas") => Some(format!("x{}:{}→{}", field("key")?, field("from")?, field("to")?)),
-        _ if command.as_object()?.values().all(Json::is_null) => Some("no-op".into()),
+        _ if command.as_object()?.values().all(Json::is_null) => Some(NO_OP.into()),
         _ => command.as_object()?.values().find_map(request),
     }
 }

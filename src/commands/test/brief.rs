@@ -85,8 +85,7 @@ impl Failure {
             Verdict::Fail(witness) => witness.anomaly.clone(),
             _ => check.name.clone(),
         };
-        // The page shows microseconds. A time that is rounded up includes the event.
-        let seconds = at.0.div_ceil(1000) as f64 / 1e6;
+        let seconds = at.as_secs_f64();
         let play = format!("{} --at {seconds}s", command("play", &loaded.name, &[], seed));
         Failure { seed, rule, detail: check.detail.clone(), at_ns: at.0, play }
     }

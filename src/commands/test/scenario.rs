@@ -32,7 +32,10 @@ pub fn build(options: &TestOptions, bin: &str) -> Result<Scenario, String> {
     let program = program(options, bin)?;
     let named = u32::try_from(program.node_ids.len()).ok().filter(|count| *count > 0);
     let nodes = options.node_count.or(named).unwrap_or(NODES);
-    let about = format!("Maelstrom's {} workload", options.workload.name());
+    let about = match options.workload {
+        MaelstromWorkload::Election => "Clients ask every node whether it leads".into(),
+        workload => format!("Maelstrom's {} workload", workload.name()),
+    };
     let mut scenario = Scenario::new(&about, program, nodes, latency(options), options.time_limit);
     // Latency between clients and nodes would hide anomalies.
     scenario.network.link.kinds = ["request", "reply"].map(|kind| (kind.into(), Distribution::ZERO)).into();

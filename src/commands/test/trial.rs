@@ -50,6 +50,7 @@ pub struct Trial {
 /// The parts of a test that only a suite can state.
 #[derive(Default)]
 pub struct Additions<'a> {
+    pub description: Option<&'a str>,
     /// These replace the workload's clients, unless there are none.
     pub clients: &'a [ClientConfig],
     pub faults: &'a [PlannedFault],
@@ -98,6 +99,9 @@ impl Trial {
     /// Prepares the test that `options` describe.
     pub fn new(options: &TestOptions, bin: &str, additions: &Additions<'_>) -> Result<Trial, String> {
         let mut scenario = scenario::build(options, bin)?;
+        if let Some(description) = additions.description {
+            scenario.about = description.trim_end().into();
+        }
         if !additions.clients.is_empty() {
             scenario.clients = additions.clients.to_vec();
         }

@@ -26,6 +26,7 @@ pub struct StateSnapshot {
     wants_facts: bool,
     is_short_run: bool,
     pub(super) facts: Vec<Fact>,
+    compacted: u64,
 }
 
 /// One field of a [`StateSnapshot`].
@@ -213,6 +214,19 @@ impl StateSnapshot {
         if entry.is_committed {
             field.value.push_str(COMMITTED);
         }
+    }
+
+    /// Notes that the log's entries up to `index` are absent because the node has compacted them.
+    #[doc(hidden)]
+    pub fn set_compacted(&mut self, index: u64) {
+        self.compacted = index;
+    }
+
+    /// Returns whether the node has compacted the entry at `index`.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn has_compacted(&self, index: u64) -> bool {
+        (1..=self.compacted).contains(&index)
     }
 
     /// Adds the value of a stored object.

@@ -171,7 +171,7 @@ fn prepare(test: &SuiteTest, bin: Result<String, String>, args: &TestArgs) -> Re
     let with = |field, additions: &Additions<'_>| {
         Trial::new(&options, &bin, additions).map_err(|reason| (field, first_line(reason)))
     };
-    let mut additions = Additions::default();
+    let mut additions = Additions { description: test.about.as_deref(), ..Additions::default() };
     with("options", &additions)?;
     additions.clients = &test.clients;
     with("clients", &additions)?;

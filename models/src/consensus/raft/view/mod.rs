@@ -151,6 +151,7 @@ impl RaftNode {
         snapshot.headline("voted for", name(self.vote));
         snapshot.put("follows", name(self.leader));
         snapshot.put("committed", self.commit);
+        snapshot.set_compacted(self.log.base().index);
         let last = self.log.last().index;
         let from = (self.log.base().index + 1).max((last + 1).saturating_sub(ENTRIES_PER_STEP));
         let old: Vec<u64> = snapshot.entries().iter().copied().filter(|index| *index < from).collect();

@@ -129,7 +129,8 @@ impl States {
             // A snapshot shows only the tail of a log.
             let is_hidden = gone.index.is_some()
                 && fields.iter().any(|later| later.name == gone.name && later.index > gone.index);
-            if is_hidden { now.push(gone) } else { pairs.push((gone, Field::default())) }
+            let is_compacted = gone.index.is_some_and(|index| snapshot.has_compacted(index));
+            if is_hidden || is_compacted { now.push(gone) } else { pairs.push((gone, Field::default())) }
         }
         *old = now;
         for (before, after) in pairs {
