@@ -226,13 +226,14 @@ tests:
   - <<: *persistence
     name: 3a Everybody restarts
     points: 7
-    about: All servers are killed at the moment of an acknowledgement, three times. No acknowledged write may be lost.
-    options: -w lin-kv --node-count 3 --time-limit 10
-    clients: [*writer]
+    about: All servers are killed at the moment of an acknowledgement, three times. No command may be lost, or applied twice.
+    options: -w lin-kv --node-count 3 --time-limit 13
+    # A second application shows only with a cas, and any later write would hide it.
+    clients: [{<<: *writer, stop: 3s}, {<<: *comparer, load: *quickly, stop: 13s}, {<<: *writer, start: 13s}]
     faults:
-      - {when: {On: {event: Replies, from: 2s}}, target: All, fault: *kill, duration: 10ms}
-      - {when: {On: {event: Replies, from: 5s}}, target: All, fault: *kill, duration: 10ms}
-      - {when: {On: {event: Replies, from: 8s}}, target: All, fault: *kill, duration: 10ms}
+      - {when: {On: {event: Replies, from: 4s}}, target: All, fault: *kill, duration: 10ms}
+      - {when: {On: {event: Replies, from: 7s}}, target: All, fault: *kill, duration: 10ms}
+      - {when: {On: {event: Replies, from: 10s}}, target: All, fault: *kill, duration: 10ms}
 
   - <<: *persistence
     name: 3b Terms and votes survive
