@@ -51,6 +51,7 @@ const CODE: &[&str] = &[
     "programs/supervisor",
     "tests",
     "tools/devtools",
+    "tools/typescript",
     "tools/xtask",
 ];
 

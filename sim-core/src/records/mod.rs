@@ -153,6 +153,7 @@ pub struct Unready {
 
 /// A node's name and zone.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct NodeInfo {
     /// The node's name in the scenario, such as `n0`.
     pub name: String,

@@ -197,7 +197,9 @@ pub fn libraries(sh: &Shell, folder: &Path) -> Result<Vec<Library>> {
         .as_array()
         .context("Cargo lists no packages")?
         .iter()
-        .filter(|package| package["name"] != "workspace-hack" && package["name"] != "devtools")
+        .filter(|package| {
+            ["devtools", "typescript", "workspace-hack"].iter().all(|private| package["name"] != *private)
+        })
         .filter_map(library)
         .collect())
 }

@@ -12,15 +12,16 @@ use crate::verdict::Verdict;
 /// Maximum number of bars. With so few, every search finishes.
 const BARS_MAX: usize = 12;
 
-const MODELS: [(&str, Level); 4] = [
-    ("linearizable", Level::Linearizable),
-    ("sequential", Level::Sequential),
-    ("causal", Level::Isolation(isolation::Level::Causal)),
-    ("causal-memory", Level::CausalMemory),
+const MODELS: [(SketchModel, Level); 4] = [
+    (SketchModel::Linearizable, Level::Linearizable),
+    (SketchModel::Sequential, Level::Sequential),
+    (SketchModel::Causal, Level::Isolation(isolation::Level::Causal)),
+    (SketchModel::CausalMemory, Level::CausalMemory),
 ];
 
 /// A read or a write that succeeded. A bar precedes those that start at its end or later.
 #[derive(Clone, Copy, Debug, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Bar {
     client: u8,
@@ -34,11 +35,31 @@ pub struct Bar {
 
 /// One model's verdict on the bars.
 #[derive(Debug, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SketchVerdict {
-    model: &'static str,
-    verdict: &'static str,
+    model: SketchModel,
+    verdict: SketchResult,
     /// Indexes of bars: the order that shows a pass, or a minimal counterexample.
     bars: Vec<usize>,
+}
+
+#[derive(Clone, Copy, Debug, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "kebab-case")]
+enum SketchModel {
+    Linearizable,
+    Sequential,
+    Causal,
+    CausalMemory,
+}
+
+#[derive(Debug, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "lowercase")]
+enum SketchResult {
+    Pass,
+    Fail,
+    Unknown,
 }
 
 /// Judges bars by linearizability, sequential consistency, causal convergence and causal memory.
@@ -64,16 +85,16 @@ pub fn judge_sketch(bars: &[Bar]) -> Result<Vec<SketchVerdict>, String> {
     let all: Vec<usize> = (0..=u8::MAX).flat_map(starting).collect();
     let history = history_of(bars, &all);
     let judge = |(model, level)| {
-        let verdict = check(&history, level);
-        let bars = match verdict {
-            Verdict::Pass => order_of(&history, Model::KeyValue, level, &Options::default())
-                .map_or_else(Vec::new, |order| {
-                    order.operations.iter().map(|(entry, _)| all[*entry]).collect()
-                }),
-            Verdict::Fail(_) => counterexample(bars, all.clone(), level),
-            Verdict::Unknown(_) => Vec::new(),
+        let (verdict, bars) = match check(&history, level) {
+            Verdict::Pass => {
+                let order = order_of(&history, Model::KeyValue, level, &Options::default());
+                let entries = order.iter().flat_map(|order| &order.operations);
+                (SketchResult::Pass, entries.map(|(entry, _)| all[*entry]).collect())
+            }
+            Verdict::Fail(_) => (SketchResult::Fail, counterexample(bars, all.clone(), level)),
+            Verdict::Unknown(_) => (SketchResult::Unknown, Vec::new()),
         };
-        SketchVerdict { model, verdict: verdict.word(), bars }
+        SketchVerdict { model, verdict, bars }
     };
     Ok(MODELS.into_iter().map(judge).collect())
 }
@@ -125,4 +146,14 @@ fn history_of(bars: &[Bar], kept: &[usize]) -> History {
         }
     };
     History { entries: kept.iter().map(entry).collect() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Bar, SketchVerdict};
+
+    #[test]
+    fn typescript_is_current() {
+        typescript::Module::default().with::<Bar>().with::<SketchVerdict>().check("sketch.ts");
+    }
 }

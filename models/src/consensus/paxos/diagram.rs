@@ -12,6 +12,7 @@ pub(super) const INSTANCES_SHOWN: u64 = 8;
 
 /// A proposal in one instance.
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) struct Proposal {
     pub(super) instance: Instance,
     pub(super) number: Ballot,
@@ -20,6 +21,7 @@ pub(super) struct Proposal {
 
 /// An acceptor's promise. It selects the diagram.
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) struct Acceptor {
     pub(super) promised: Ballot,
     pub(super) refusal: Option<Refusal>,
@@ -27,6 +29,7 @@ pub(super) struct Acceptor {
 
 /// The latest request that an acceptor refused, because it knew the number `higher`.
 #[derive(Clone, Copy, Debug, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) struct Refusal {
     pub(super) request: Request,
     pub(super) number: Ballot,
@@ -35,6 +38,7 @@ pub(super) struct Refusal {
 
 /// A kind of message that an acceptor can refuse.
 #[derive(Clone, Copy, Debug, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) enum Request {
     Prepare,
     Accept,
@@ -43,6 +47,7 @@ pub(super) enum Request {
 
 /// The latest proposal that an acceptor has accepted in an instance. It counts towards a majority once it is durable.
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) struct Accepted {
     pub(super) proposal: Proposal,
     pub(super) is_durable: bool,
@@ -50,10 +55,12 @@ pub(super) struct Accepted {
 
 /// A proposal for which a proposer collects acceptances.
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) struct Issued(pub(super) Proposal);
 
 /// A proposer's current attempt.
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) struct Proposer {
     pub(super) phase: Phase,
     pub(super) number: Ballot,
@@ -68,6 +75,7 @@ pub(super) struct Proposer {
 
 /// The progress of a proposer's attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) enum Phase {
     Idle,
     Preparing,
@@ -77,6 +85,7 @@ pub(super) enum Phase {
 
 /// A learner knows the chosen values of the instances up to `through`. The last of them is `value`.
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) struct Learner {
     pub(super) through: Instance,
     pub(super) value: Option<String>,
@@ -121,3 +130,6 @@ impl Fact for Proposer {
 impl Fact for Learner {
     const KIND: &'static str = "learner";
 }
+
+#[cfg(test)]
+crate::interface::facts::test_typescript!("paxos.ts": Acceptor, Accepted, Issued, Proposer, Learner);

@@ -21,6 +21,7 @@ const SEQUENCE_MAX: Sequence = 64;
 
 /// The settings that the viewer can change.
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 struct Sizes<'a> {
     /// The settings' path for `--set`.
     path: &'static str,
@@ -35,6 +36,7 @@ struct Sizes<'a> {
 
 /// A replica's view and progress.
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 struct Standing {
     view: View,
     primary: usize,
@@ -44,20 +46,26 @@ struct Standing {
 
 /// The messages that a replica holds for one sequence number.
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 struct Certificate {
     sequence: Sequence,
+    /// The view and the request.
     accepted: Option<(View, u64)>,
+    /// The voter, the view and the request of each vote.
     prepares: Vec<(usize, View, u64)>,
     commits: Vec<(usize, View, u64)>,
+    /// The latest view in which the replica was prepared.
     prepared: Option<View>,
     committed: Option<u64>,
 }
 
 /// A request of the client, with the replies so far.
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 struct Replies {
     request: u64,
     operation: String,
+    /// The replica and the result of each reply.
     replies: Vec<(usize, String)>,
     is_complete: bool,
 }
@@ -159,3 +167,6 @@ fn identify(value: &Value) -> u64 {
 fn prefix(digest: u64) -> u64 {
     digest >> 16
 }
+
+#[cfg(test)]
+crate::interface::facts::test_typescript!("pbft.ts": Sizes, Standing, Certificate, Replies);

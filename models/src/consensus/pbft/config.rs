@@ -47,6 +47,7 @@ pub struct Pbft {
 
 /// A Byzantine replica and its behaviour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 pub struct Liar {
     /// Index of the replica.
@@ -59,6 +60,7 @@ pub struct Liar {
 
 /// A Byzantine behaviour. In all other respects, the replica follows the protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 #[serde(rename = "Lie")]
 pub enum ByzantineBehavior {

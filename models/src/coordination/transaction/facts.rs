@@ -17,6 +17,7 @@ use crate::interface::facts::Fact;
 const LISTED_MAX: usize = 16;
 
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 struct TransactionManager {
     is_saga: bool,
     is_replicated: bool,
@@ -30,14 +31,17 @@ struct TransactionManager {
 
 /// A transaction that a coordinator is driving.
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 struct Round {
     transaction: Transaction,
     /// The kind of message that awaits replies; `None` while the coordinator writes to its ledger.
     request: Option<&'static str>,
+    #[cfg_attr(test, ts(as = "Vec<u32>"))]
     missing: Vec<Peer>,
 }
 
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 struct Entry {
     id: String,
     status: TxStatus,
@@ -46,6 +50,7 @@ struct Entry {
 }
 
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 struct ResourceManager {
     in_doubt: InDoubt,
     /// The path of `in_doubt` for `--set`.
@@ -59,15 +64,18 @@ struct ResourceManager {
 }
 
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 struct Part {
     transaction: Transaction,
     state: State,
 }
 
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 struct Transaction {
     id: String,
     value: String,
+    #[cfg_attr(test, ts(as = "Option<u64>"))]
     key: Option<Key>,
 }
 
@@ -148,3 +156,6 @@ fn resource(node: &Service) -> ResourceManager {
     }
     fact
 }
+
+#[cfg(test)]
+crate::interface::facts::test_typescript!("transaction.ts": TransactionManager, ResourceManager);

@@ -48,6 +48,7 @@ pub(super) struct Database {
 
 /// State of a transaction at a service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) enum State {
     /// The service has voted yes and awaits the decision.
     Prepared,

@@ -33,6 +33,7 @@ use crate::interface::StateView;
 /// }
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct ReplicatedLog {
     last: u64,
@@ -42,6 +43,7 @@ pub struct ReplicatedLog {
 
 /// One entry of a [`ReplicatedLog`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct ReplicatedEntry {
     #[serde(skip)]
@@ -52,6 +54,7 @@ pub struct ReplicatedEntry {
 
 /// The agreement that a node has collected for its election or for a log entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct Tally {
     #[serde(skip)]
@@ -64,6 +67,7 @@ pub struct Tally {
 
 /// A leader's knowledge of one follower's log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct FollowerProgress {
     #[serde(skip)]
@@ -74,6 +78,7 @@ pub struct FollowerProgress {
 
 /// The timeout after which a node gives up on its leader. Show it only while it runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct ElectionTimer {
     due_us: u64,
@@ -81,6 +86,7 @@ pub struct ElectionTimer {
 
 /// The candidate that a node supports.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct Vote {
     candidate: usize,
@@ -89,6 +95,7 @@ pub struct Vote {
 
 /// The latest message that a node refused. The diagram explains it when the fact changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct Refusal {
     sender: usize,
@@ -98,6 +105,7 @@ pub struct Refusal {
 
 /// The reason for a [`Refusal`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub enum RefusalReason {
     /// The node knows a later term than that of the message.
@@ -116,6 +124,7 @@ pub enum RefusalReason {
 
 /// Marks a node that does not follow the protocol.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct Byzantine {
     behavior: &'static str,
@@ -123,6 +132,7 @@ pub struct Byzantine {
 
 /// The latest lie that a [`Byzantine`] node told one receiver.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct Falsehood {
     #[serde(skip)]

@@ -29,9 +29,11 @@ use super::Fact;
 /// }
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct Knowledge {
     #[serde(serialize_with = "as_text")]
+    #[cfg_attr(test, ts(as = "String"))]
     update: u64,
     duplicates: u32,
     is_spreading: bool,
@@ -39,6 +41,7 @@ pub struct Knowledge {
 
 /// The length of the rounds in which all nodes gossip together. Round `r` begins at `r` times the length.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct Rounds {
     length_ns: u64,
@@ -46,15 +49,18 @@ pub struct Rounds {
 
 /// A digest of the node's data, for models whose messages carry many updates at once.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct Digest {
     #[serde(serialize_with = "as_text")]
+    #[cfg_attr(test, ts(as = "String"))]
     hash: u64,
     summary: String,
 }
 
 /// The members that the node suspects or has declared dead. It considers all others alive.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct Beliefs {
     suspects: Vec<u32>,
@@ -64,6 +70,7 @@ pub struct Beliefs {
 
 /// The node's latest probe of a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct Probe {
     member: u32,
@@ -72,6 +79,7 @@ pub struct Probe {
 
 /// The progress of a [`Probe`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum ProbeStage {
@@ -85,6 +93,7 @@ pub enum ProbeStage {
 
 /// The members whose heartbeats the node expects. Without this fact, a node has a belief about every member.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct Heartbeats {
     members: Vec<u32>,

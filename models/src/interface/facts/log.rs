@@ -18,11 +18,13 @@ use super::Fact;
 /// }
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct PartitionReplica {
     partition: u32,
     start: u64,
     end: u64,
     high_watermark: u64,
+    /// Each epoch, with the offset of its first record.
     epochs: Vec<(u64, u64)>,
 }
 
@@ -52,10 +54,13 @@ impl Fact for PartitionReplica {
 
 /// The leader and the in-sync replicas of a partition. Only the node that decides them shows this fact.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct PartitionLeader {
     partition: u32,
+    #[cfg_attr(test, ts(as = "Option<u32>"))]
     leader: Option<Peer>,
     epoch: u64,
+    #[cfg_attr(test, ts(as = "Vec<u32>"))]
     in_sync: Vec<Peer>,
 }
 
@@ -77,9 +82,11 @@ impl Fact for PartitionLeader {
 
 /// The offset of the next record that a consumer reads from a partition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ConsumerOffset {
     partition: u32,
     offset: u64,
+    /// The group of a committed offset; `None` for a consumer's position.
     group: Option<String>,
 }
 
@@ -107,10 +114,21 @@ impl Fact for ConsumerOffset {
 
 /// The tasks at a broker or at a worker. A model that shows them gets the diagram of a task queue.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct HeldTasks {
-    holder: &'static str,
+    holder: Holder,
     count: usize,
+    /// The ID of each of the first tasks, and whether it is active.
     first: Vec<(u64, bool)>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "lowercase")]
+enum Holder {
+    Leader,
+    Replica,
+    Worker,
 }
 
 impl HeldTasks {
@@ -120,19 +138,19 @@ impl HeldTasks {
     /// The tasks of the broker that delivers them, oldest first. Each has an ID, and is at a worker or not.
     #[must_use]
     pub fn leader(count: usize, tasks: impl Iterator<Item = (u64, bool)>) -> HeldTasks {
-        HeldTasks { holder: "leader", count, first: tasks.take(HeldTasks::DRAWN).collect() }
+        HeldTasks { holder: Holder::Leader, count, first: tasks.take(HeldTasks::DRAWN).collect() }
     }
 
     /// The IDs of the tasks of a broker that keeps a copy, oldest first.
     #[must_use]
     pub fn replica(count: usize, tasks: impl Iterator<Item = u64>) -> HeldTasks {
-        HeldTasks { holder: "replica", ..HeldTasks::leader(count, tasks.map(|id| (id, false))) }
+        HeldTasks { holder: Holder::Replica, ..HeldTasks::leader(count, tasks.map(|id| (id, false))) }
     }
 
     /// The tasks of a worker. Each has an ID, and is running or not.
     #[must_use]
     pub fn worker(count: usize, tasks: impl Iterator<Item = (u64, bool)>) -> HeldTasks {
-        HeldTasks { holder: "worker", ..HeldTasks::leader(count, tasks) }
+        HeldTasks { holder: Holder::Worker, ..HeldTasks::leader(count, tasks) }
     }
 }
 

@@ -34,3 +34,25 @@ pub trait Fact: Serialize {
         String::new()
     }
 }
+
+/// Defines the test that `$file` in `reports/player/generated/` has the types and the kinds of these facts.
+#[cfg(test)]
+macro_rules! test_typescript {
+    ($file:literal: $($fact:ty),+ $(,)?) => {
+        #[test]
+        fn typescript_is_current() {
+            typescript::Module::default()$(.with_kind::<$fact>(<$fact as Fact>::KIND))+.check($file);
+        }
+    };
+}
+#[cfg(test)]
+pub(crate) use test_typescript;
+
+#[cfg(test)]
+test_typescript!("facts.ts":
+    Byzantine, ElectionTimer, Falsehood, FollowerProgress, Refusal, ReplicatedEntry, ReplicatedLog, Tally, Vote,
+    Beliefs, Digest, Heartbeats, Knowledge, Probe, Rounds,
+    ConsumerOffset, HeldTasks, PartitionLeader, PartitionReplica,
+    QuorumRound, QuorumSizes, ReplicaValue,
+    Dependency, HeldAttempts, Instance, Occupancy, OpenAttempt, HeldResource, PeriodicJob, TopicSubscription,
+);

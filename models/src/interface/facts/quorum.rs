@@ -31,17 +31,21 @@ const ITEMS_MAX: usize = 6;
 /// }
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ReplicaValue {
+    #[cfg_attr(test, ts(as = "Option<u64>"))]
     key: Option<Key>,
     /// `None` if the key has no value.
     value: Option<String>,
     version: (u64, u64),
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(as = "Option<u32>", optional))]
     hint_for: Option<Peer>,
 }
 
 /// The number of replicas of a key (N), and the replies that a read (R) and a write (W) wait for.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct QuorumSizes {
     n: Size,
     r: Option<Size>,
@@ -50,6 +54,7 @@ pub struct QuorumSizes {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 struct Size {
     count: u32,
     control: Option<SizeControl>,
@@ -57,6 +62,7 @@ struct Size {
 
 /// The setting with which the viewer changes one of the [`QuorumSizes`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SizeControl {
     path: &'static str,
     notation: &'static str,
@@ -67,6 +73,7 @@ pub struct SizeControl {
 /// The progress of a read or a write. Its coordinator shows this fact from the client's request on, and for at least
 /// one step after the operation has [succeeded](QuorumRound::succeeded) or [failed](QuorumRound::failed).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct QuorumRound {
     #[serde(skip)]
     id: u64,
@@ -75,15 +82,20 @@ pub struct QuorumRound {
     is_storing: bool,
     value: ReplicaValue,
     needed: u32,
+    #[cfg_attr(test, ts(as = "Vec<u32>"))]
     asked: Vec<Peer>,
+    #[cfg_attr(test, ts(as = "Vec<(u32, ReplicaValue)>"))]
     replies: Vec<(Peer, ReplicaValue)>,
+    #[cfg_attr(test, ts(as = "Vec<u32>"))]
     acknowledged: Vec<Peer>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
     counted: Option<u32>,
     outcome: Option<Outcome>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "lowercase")]
 enum Outcome {
     Succeeded,

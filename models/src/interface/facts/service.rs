@@ -24,12 +24,14 @@ use super::Fact;
 /// }
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Instance<'a> {
     service: &'a str,
     product: Option<&'a str>,
     workers: Option<u32>,
     queue_capacity: Option<u32>,
     is_stopped: bool,
+    /// `None` unless the instance is a pod.
     is_ready: Option<bool>,
 }
 
@@ -84,6 +86,7 @@ impl Fact for Instance<'_> {
 
 /// The number of an instance's busy workers, and of the requests in its queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Occupancy {
     busy: u32,
     queued: u64,
@@ -103,9 +106,11 @@ impl Fact for Occupancy {
 
 /// An edge of the call graph, from the node that shows the fact to another service.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Dependency<'a> {
     #[serde(skip)]
     index: usize,
+    /// The topic whose calls a consumer makes.
     from: Option<&'a str>,
     to: &'a str,
     /// The innermost timeout in nanoseconds, and the position of its layer.
@@ -114,12 +119,22 @@ pub struct Dependency<'a> {
     attempts: Option<(u32, usize)>,
     is_hedged: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[cfg_attr(test, ts(as = "Option<bool>", optional))]
     retries_by_policy: bool,
     path: Option<String>,
-    breaker: Option<&'static str>,
+    breaker: Option<Breaker>,
     /// The numbers of calls, failed calls and slow calls that last opened the breaker.
     opened_by: Option<(u32, u32, u32)>,
     may_retry: Option<bool>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "kebab-case")]
+enum Breaker {
+    Closed,
+    HalfOpen,
+    Open,
 }
 
 impl<'a> Dependency<'a> {
@@ -154,9 +169,9 @@ impl<'a> Dependency<'a> {
             }
         }
         self.breaker = stack.breaker(now).map(|state| match state {
-            BreakerState::Closed => "closed",
-            BreakerState::HalfOpen { .. } => "half-open",
-            BreakerState::Open { .. } => "open",
+            BreakerState::Closed => Breaker::Closed,
+            BreakerState::HalfOpen { .. } => Breaker::HalfOpen,
+            BreakerState::Open { .. } => Breaker::Open,
         });
         Dependency { opened_by: stack.breaker_opened_by(), may_retry: stack.may_retry(now), ..self }
     }
@@ -186,6 +201,7 @@ impl Fact for Dependency<'_> {
 /// An attempt for whose reply the node waits, from the step that sends it. With [`HeldAttempts`], it lets the diagram
 /// follow single requests. Show both only if `StateSnapshot::is_short_run` is true.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct OpenAttempt {
     id: String,
     request: String,
@@ -213,6 +229,7 @@ impl Fact for OpenAttempt {
 
 /// The attempts that an instance has received and not answered, by the IDs of their [`OpenAttempt`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct HeldAttempts {
     running: Vec<String>,
     queued: Vec<String>,

@@ -21,10 +21,12 @@ use super::Fact;
 /// }
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct HeldResource<'a> {
     name: &'a str,
     /// `None` for a lock.
     size: Option<u32>,
+    /// The numbers of holders and of waiting requests; `None` if the instances share the resource.
     used: Option<(u32, u32)>,
 }
 
@@ -59,6 +61,7 @@ impl Fact for HeldResource<'_> {
 /// A subscription of the topic that a node belongs to. The diagram draws an edge to the consuming service, and takes the
 /// lag from the measure `lag TOPIC/SUBSCRIPTION`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct TopicSubscription<'a> {
     name: &'a str,
     to: &'a str,
@@ -89,6 +92,7 @@ impl Fact for TopicSubscription<'_> {
 
 /// A job that an instance runs at an interval.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct PeriodicJob<'a> {
     name: &'a str,
     every: u64,

@@ -19,6 +19,7 @@ pub(crate) use steps::{Step, outcome_words, peer_code, steps, violated_at};
 
 /// A short summary of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Story {
     /// The whole run in a sentence or two.
     pub sentence: String,
@@ -28,7 +29,9 @@ pub struct Story {
 
 /// A notable event in a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Moment {
+    #[cfg_attr(test, ts(as = "u64"))]
     pub at: Time,
     /// Short description of the event.
     pub text: String,

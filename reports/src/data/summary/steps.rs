@@ -33,17 +33,20 @@ const MOMENT: u8 = 3;
 
 /// One step of the player.
 #[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub(crate) struct Step {
+    #[cfg_attr(test, ts(as = "u64"))]
     at: Time,
     text: String,
-    /// Category of the step: any `kind` that a `Moment` can have, or `role` or `end`.
+    /// Category of the step: any `kind` that a `Moment` can have, or `role` or `end`. The page's views add their own.
     kind: &'static str,
-    /// Among the steps of one instant, the highest rank comes first.
+    /// From 1 (a detail) to 3 (a key moment). Among the steps of one instant, the highest rank comes first.
     rank: u8,
     /// The nodes and clients that the player highlights, encoded by `peer_code`.
     who: Vec<i64>,
     /// The kind and the text of each step that this one joins. Empty if it is a single step.
     #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(test, ts(as = "Option<Vec<(String, String)>>", optional))]
     parts: Vec<(&'static str, String)>,
 }
 

@@ -23,6 +23,7 @@ const STATUSES_MAX: usize = 50_000;
 const TIME_BINS: usize = 120;
 
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) struct Document<'a> {
     schema: u32,
     scenario: &'a str,
@@ -31,11 +32,13 @@ pub(super) struct Document<'a> {
     replay: &'a str,
     verdict: &'static str,
     as_expected: Option<bool>,
+    #[cfg_attr(test, ts(as = "u64"))]
     ended: Time,
     events: u64,
     node_count: u32,
     /// The number of nodes without the managed ones, which come last.
     own_nodes: u32,
+    #[cfg_attr(test, ts(type = "import('./recording.ts').NodeInfo[]"))]
     nodes: &'a [NodeInfo],
     clients: &'a [String],
     /// The protocol's word for an epoch, such as "term" or "view".
@@ -46,6 +49,7 @@ pub(super) struct Document<'a> {
     faults: Vec<FaultRow<'a>>,
     fault_lines: &'a [u32],
     /// Time at which all faults heal.
+    #[cfg_attr(test, ts(as = "u64"))]
     heals: Time,
     /// Counts of `[succeeded, other]` operations per time bin, by invocation time.
     outcomes: Vec<[u32; 2]>,
@@ -54,20 +58,26 @@ pub(super) struct Document<'a> {
     lives: ProcessEvents,
     checks: Vec<Check<'a>>,
     operations: Operations,
+    #[cfg_attr(test, ts(type = "import('./recording.ts').Recording"))]
     recording: &'a Recording,
+    #[cfg_attr(test, ts(type = "import('./recording.ts').Annotations"))]
     annotations: &'a Annotations,
     #[serde(flatten)]
+    #[cfg_attr(test, ts(skip))]
     extra: Option<&'a serde_json::Map<String, serde_json::Value>>,
 }
 
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 struct FaultRow<'a> {
     fault: &'a str,
     detail: std::borrow::Cow<'a, str>,
     /// The fault's start and its end in words, if the recording reaches them.
     text: Option<String>,
     end_text: Option<String>,
+    #[cfg_attr(test, ts(as = "u64"))]
     at: Time,
+    #[cfg_attr(test, ts(as = "Option<u64>"))]
     until: Option<Time>,
     /// ID of the scenario's fault entry that caused this injection; `None` for a manual intervention.
     line: Option<u32>,
@@ -80,12 +90,22 @@ struct FaultRow<'a> {
     without_clients: Vec<i64>,
     /// The direction that a one-way partition blocks, as its targets see it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    one_way: Option<&'static str>,
+    #[cfg_attr(test, ts(optional))]
+    one_way: Option<Direction>,
     is_idle: bool,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "lowercase")]
+enum Direction {
+    Outbound,
+    Inbound,
 }
 
 /// Role changes, stored as columns. `rank` is 2 for a leader, 1 for a candidate and 0 otherwise.
 #[derive(Default, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 struct Statuses<'a> {
     at: Vec<u64>,
     node: Vec<u32>,
@@ -96,6 +116,7 @@ struct Statuses<'a> {
 
 /// Process state changes (`up`, `down`, `paused`), stored as columns.
 #[derive(Default, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 struct ProcessEvents {
     at: Vec<u64>,
     node: Vec<u32>,
@@ -103,6 +124,7 @@ struct ProcessEvents {
 }
 
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 struct Check<'a> {
     name: &'a str,
     verdict: &'static str,
@@ -115,11 +137,13 @@ struct Check<'a> {
     /// The objects that the violation's operations access, named as the player shows them in a node's state.
     objects: BTreeSet<String>,
     /// Time of the violation.
+    #[cfg_attr(test, ts(as = "Option<u64>"))]
     at: Option<Time>,
 }
 
 /// The operations that overlap the recorded interval or are part of a violation, stored as columns.
 #[derive(Default, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 struct Operations {
     /// 1-based index in the history.
     place: Vec<usize>,
@@ -202,8 +226,8 @@ fn faults<'r>(record: &'r Record, recording: &Recording, lines: &[u32]) -> Vec<F
             .collect(),
         without_clients: without_clients(fault, groups(index)),
         one_way: match fault.planned() {
-            Some(Fault::Partition { shape: PartitionShape::Outbound, .. }) => Some("outbound"),
-            Some(Fault::Partition { shape: PartitionShape::Inbound, .. }) => Some("inbound"),
+            Some(Fault::Partition { shape: PartitionShape::Outbound, .. }) => Some(Direction::Outbound),
+            Some(Fault::Partition { shape: PartitionShape::Inbound, .. }) => Some(Direction::Inbound),
             _ => None,
         },
         is_idle: fault.no_effect.is_some(),
@@ -326,4 +350,14 @@ fn operations(run: &Run<'_>, recording: &Recording) -> Operations {
         all.by.push(entry.answered_by.map_or(0, code));
     }
     all
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Document;
+
+    #[test]
+    fn typescript_is_current() {
+        typescript::Module::default().with::<Document>().check("document.ts");
+    }
 }

@@ -12,6 +12,7 @@ use sim_core::{Measure, Peer, Time};
 const BINS_MAX: u64 = 180;
 
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) struct Traffic<'a> {
     /// The length of a bin in nanoseconds: a multiple of `window`, if there is one.
     bin: u64,
@@ -33,6 +34,7 @@ pub(super) struct Traffic<'a> {
 
 /// The sum and the number of the samples in each bin.
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 struct Samples {
     sums: Vec<i64>,
     counts: Vec<u32>,

@@ -14,6 +14,7 @@ use crate::types::units::Rate;
 
 /// Metadata that interprets a recording's texts, such as message kinds and log entries.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Annotations {
     /// The label of each message kind that has one.
     labels: BTreeMap<&'static str, &'static str>,
@@ -31,6 +32,7 @@ pub struct Annotations {
 pub(super) type Entries = BTreeMap<u32, Entry>;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) struct Entry {
     /// The text without the check mark of a committed entry.
     pub(super) content: String,

@@ -15,6 +15,7 @@ pub(super) struct Fact {
 
 /// The facts of all nodes over time.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) struct Facts {
     /// The kind and key of each track's fact.
     slots: IndexSet<(&'static str, String)>,

@@ -37,10 +37,13 @@ pub const NODES_MAX: u32 = 1_000;
 
 /// The events and node states of a time range of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Recording {
     /// Start of the recorded range, inclusive.
+    #[cfg_attr(test, ts(as = "u64"))]
     pub from: Time,
     /// End of the recorded range, inclusive.
+    #[cfg_attr(test, ts(as = "u64"))]
     pub until: Time,
     /// True if the event limit cut the recording short at `until`.
     pub is_cut: bool,
@@ -63,6 +66,7 @@ pub struct Recording {
 /// Events in columnar form. Times and line numbers are delta-encoded to keep them small. A peer is encoded as 0 for
 /// none, i + 1 for node i, and −(i + 1) for client i.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Events {
     /// The event's line number in the run's trace, minus that of the previous event.
     pub line: Vec<u64>,
@@ -110,5 +114,18 @@ fn encode_peer(peer: Option<Peer>) -> i64 {
         None => 0,
         Some(peer) if peer.is_client() => -(peer.index() as i64) - 1,
         Some(peer) => peer.index() as i64 + 1,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use typescript::Module;
+
+    use super::{Annotations, Recording};
+    use crate::records::NodeInfo;
+
+    #[test]
+    fn typescript_is_current() {
+        Module::default().with::<Recording>().with::<Annotations>().with::<NodeInfo>().check("recording.ts");
     }
 }

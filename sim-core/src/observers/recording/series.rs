@@ -9,6 +9,7 @@ const ABSENT: u32 = 0;
 
 /// The history of one state field of one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Track {
     /// Index into [`Recording::fields`](super::Recording::fields).
     pub field: u32,

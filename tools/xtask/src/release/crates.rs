@@ -39,6 +39,7 @@ pub fn pack(sh: &Shell, target: &Path) -> Result<()> {
     let path = format!("path = {ENGINE:?}");
     edit("Cargo.toml", &path, &format!("package = {PUBLISHED_ENGINE:?}, {path}"))?;
     edit("sim-core/Cargo.toml", &format!("name = {ENGINE:?}"), &format!("name = {PUBLISHED_ENGINE:?}"))?;
-    let private = ["devtools", "xtask", "workspace-hack"].map(|name| format!("--exclude={name}"));
+    let private =
+        ["devtools", "typescript", "xtask", "workspace-hack"].map(|name| format!("--exclude={name}"));
     Ok(cmd!(sh, "cargo package --workspace {private...} --no-verify --quiet --target-dir {target}").run()?)
 }

@@ -12,6 +12,7 @@ use crate::interface::facts::Fact;
 
 /// The latest configuration in a server's log. Servers are named by index.
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 struct Configuration {
     /// The index of its entry, or of the snapshot that holds it.
     index: u64,
@@ -24,6 +25,7 @@ struct Configuration {
 
 /// The administrator's commands, and the overrides that append one. The player fills in `{at}` and `{node}`.
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 struct MembershipControl {
     add: &'static str,
     remove: &'static str,
@@ -31,10 +33,19 @@ struct MembershipControl {
 }
 
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 struct Command {
     at: u64,
-    /// `add` or `remove`, and the server. `None` for other commands.
-    change: Option<(&'static str, u32)>,
+    /// The verb and the server. `None` for other commands.
+    change: Option<(Verb, u32)>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "lowercase")]
+enum Verb {
+    Add,
+    Remove,
 }
 
 impl Fact for Configuration {
@@ -68,8 +79,8 @@ impl RaftNode {
         let command = |admin: &Admin| Command {
             at: admin.at.0,
             change: match admin.action {
-                Action::AddServer(node) => Some(("add", node)),
-                Action::RemoveServer(node) => Some(("remove", node)),
+                Action::AddServer(node) => Some((Verb::Add, node)),
+                Action::RemoveServer(node) => Some((Verb::Remove, node)),
                 _ => None,
             },
         };
@@ -90,3 +101,6 @@ pub(super) fn configuration_label(membership: &Membership) -> String {
         voters => format!("{voters} voters"),
     }
 }
+
+#[cfg(test)]
+crate::interface::facts::test_typescript!("raft.ts": Configuration, MembershipControl);
