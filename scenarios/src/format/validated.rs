@@ -348,11 +348,17 @@ fn read_with_defaults(
         return rewritten(&[], overrides);
     }
     // The rewritten text has only long forms, so every override that the file itself accepts applies before.
-    let (mut first, mut rest) = (Vec::new(), Vec::new());
-    for line in overrides {
-        first.push(line.clone());
-        if read(name, text, arrivals, &first).is_err() {
-            rest.extend(first.pop());
+    let (mut first, mut rest) = (Vec::<String>::new(), Vec::new());
+    // Runs of overrides are tried together, and halved if they fail: a page's link may have hundreds.
+    let mut pending = vec![overrides];
+    while let Some(lines) = pending.pop() {
+        if read(name, text, arrivals, &[&first, lines].concat()).is_ok() {
+            first.extend_from_slice(lines);
+        } else if let [line] = lines {
+            rest.push(line.clone());
+        } else {
+            let (earlier, later) = lines.split_at(lines.len() / 2);
+            pending.extend([later, earlier]);
         }
     }
     if rest.iter().any(|line| short_forms::sets(line, "load")) { None } else { rewritten(&first, &rest) }

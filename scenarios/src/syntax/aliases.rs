@@ -19,6 +19,16 @@ pub(super) fn standardize_tree(root: &mut Node, shape: Shape) -> Result<(), Pars
     Renamer::default().value(root, shape)
 }
 
+/// Like `standardize_tree`, for a tree that was standard until the override `source` set the value at `path`.
+pub(super) fn standardize_change(
+    root: &mut Node,
+    shape: Shape,
+    path: &[Segment],
+    source: u32,
+) -> Result<(), ParseError> {
+    Renamer { change: Some(Change { path, source }), ..Renamer::default() }.value(root, shape)
+}
+
 /// Replaces the aliases in RON text with standard names, keeping the layout. Serializer output needs this, because
 /// serde's name for a field may be an alias.
 pub(crate) fn standard_text(text: &str, shape: Shape) -> String {
@@ -65,7 +75,7 @@ pub(super) fn target_shape(
 }
 
 /// Renames one path step to its standard name, and returns the shape that it leads to.
-fn descend(step: &mut Step, node: Option<&Node>, shape: Shape) -> Option<Shape> {
+pub(super) fn descend(step: &mut Step, node: Option<&Node>, shape: Shape) -> Option<Shape> {
     match (&mut *step, shape) {
         (_, Shape::Optional(inner)) => {
             let is_wrapped = node.is_some_and(|node| node.name() == Some("Some"));
@@ -116,12 +126,39 @@ fn splice<'a>(text: &str, replacements: impl Iterator<Item = (usize, usize, &'a 
 
 /// A walk through a tree that replaces aliases.
 #[derive(Default)]
-struct Renamer {
+struct Renamer<'a> {
     /// The position and standard name of each alias found, in text order.
     renamed: Vec<(SourceSpan, &'static str)>,
+    /// Limits the walk to the items of lists and maps that one override may have changed.
+    change: Option<Change<'a>>,
 }
 
-impl Renamer {
+struct Change<'a> {
+    path: &'a [Segment],
+    source: u32,
+}
+
+impl Change<'_> {
+    /// Returns the indexes of the items that the override has passed through or appended.
+    fn indexes(&self, items: &[Node]) -> Vec<usize> {
+        let appended = items.iter().rev().take_while(|item| item.span.source == self.source).count();
+        let earlier = items.len() - appended;
+        let passed = self.path.iter().filter_map(|segment| match segment.step {
+            Step::Index(index) if index < earlier => Some(index),
+            _ => None,
+        });
+        passed.chain(earlier..items.len()).collect()
+    }
+
+    /// Returns whether the override has passed through or added an entry of a map.
+    fn touches(&self, key: &Node, value: &Node) -> bool {
+        let is_key =
+            |segment: &Segment| matches!(&segment.step, Step::Name(name) if key.scalar() == Some(name));
+        value.span.source == self.source || self.path.iter().any(is_key)
+    }
+}
+
+impl Renamer<'_> {
     fn value(&mut self, node: &mut Node, shape: Shape) -> Result<(), ParseError> {
         match (shape, &mut node.kind) {
             (Shape::Optional(inner), Kind::Tuple(Some(name), items))
@@ -130,12 +167,17 @@ impl Renamer {
                 self.value(&mut items[0], *inner)
             }
             (Shape::Optional(inner), _) => self.value(node, *inner),
-            (Shape::List(item), Kind::List(items)) => self.items(items, std::iter::repeat(*item)),
-            (Shape::Tuple(parts), Kind::Tuple(_, items)) => self.items(items, parts.iter().copied()),
+            (Shape::List(item), Kind::List(items)) => self.items(items, |_| Some(*item)),
+            (Shape::Tuple(parts), Kind::Tuple(_, items)) => {
+                self.items(items, |index| parts.get(index).copied())
+            }
             (Shape::Map([_, shape]), Kind::Map(entries)) => {
-                entries.iter_mut().try_for_each(|(key, value)| {
-                    self.value(value, *shape).map_err(|problem| problem.within(key.as_segment()))
-                })
+                for (key, value) in entries {
+                    if self.change.as_ref().is_none_or(|change| change.touches(key, value)) {
+                        self.value(value, *shape).map_err(|problem| problem.within(key.as_segment()))?;
+                    }
+                }
+                Ok(())
             }
             (Shape::Fields(members), Kind::Record(_, fields)) => self.fields(fields, members),
             (Shape::Named(describe), kind) => match (describe(), kind) {
@@ -149,17 +191,27 @@ impl Renamer {
                     Ok(())
                 }
                 // An entry of `load` may be a list of what its shape describes.
-                (_, Kind::List(items)) => self.items(items, std::iter::repeat(shape)),
+                (_, Kind::List(items)) => self.items(items, |_| Some(shape)),
                 _ => Ok(()),
             },
             _ => Ok(()),
         }
     }
 
-    fn items(&mut self, items: &mut [Node], shapes: impl Iterator<Item = Shape>) -> Result<(), ParseError> {
-        items.iter_mut().zip(shapes).enumerate().try_for_each(|(index, (item, shape))| {
-            self.value(item, shape).map_err(|problem| problem.within(format!("[{index}]")))
-        })
+    fn items(
+        &mut self,
+        items: &mut [Node],
+        shape_at: impl Fn(usize) -> Option<Shape>,
+    ) -> Result<(), ParseError> {
+        let indexes = match &self.change {
+            Some(change) => change.indexes(items),
+            None => (0..items.len()).collect(),
+        };
+        for index in indexes {
+            let Some(shape) = shape_at(index) else { continue };
+            self.value(&mut items[index], shape).map_err(|problem| problem.within(format!("[{index}]")))?;
+        }
+        Ok(())
     }
 
     fn fields(&mut self, fields: &mut [(Name, Node)], members: &[Member]) -> Result<(), ParseError> {
@@ -210,6 +262,35 @@ impl Renamer {
         if name != member.name {
             *name = member.name.to_string();
             self.renamed.push((span, member.name));
+        }
+    }
+}
+
+#[cfg(all(test, feature = "services"))]
+mod tests {
+    use super::standardize_tree;
+    use crate::format::schema::FILE_SHAPE;
+    use crate::syntax::Document;
+    use crate::syntax::write::on_one_line;
+
+    #[test]
+    fn an_override_leaves_nothing_for_a_walk_of_the_whole_tree() {
+        let text = r#"(model: Service(services: {"a": (steps: []), "b": (steps: [])}), faults: [(), ()])"#;
+        let mut document = Document::parse(text, "a.ron", FILE_SHAPE, &[]).expect("a tree");
+        // Each line has the alias `lasts` or `chance`.
+        for line in [
+            "faults[0]=(lasts: 1s)",
+            "faults+=[(lasts: 2s), (lasts: 3s)]",
+            "model.services.c=(steps: [Call(chance: 1%)])",
+            "model.services.a.steps+=Call(chance: 2%)",
+            "model.services.c.steps[0].Call=(chance: 3%)",
+        ] {
+            document.apply(line).unwrap_or_else(|why| panic!("{why}"));
+            let mut whole = document.root().clone();
+            standardize_tree(&mut whole, FILE_SHAPE).expect(line);
+            let found = on_one_line(document.root());
+            assert_eq!(found, on_one_line(&whole), "{line}");
+            assert!(!found.contains("lasts") && !found.contains("chance"), "{found}");
         }
     }
 }

@@ -57,6 +57,8 @@ pub(crate) struct Document {
     shape: Shape,
     /// The generated parts of the tree, most specific first.
     generated: Vec<Generated>,
+    /// Whether the tree was edited other than by an override. A generated part may still have aliases.
+    is_edited: bool,
 }
 
 /// A part of a tree that derives from another field, whose path errors should name.
@@ -90,7 +92,7 @@ impl Document {
         let root = if is_data(text, origin) { data::document(text, shape) } else { parse::document(text, 0) };
         let mut root = root.map_err(|problem| Diagnostic::new(problem, &sources))?;
         aliases::standardize_tree(&mut root, shape).map_err(|problem| Diagnostic::new(problem, &sources))?;
-        let mut document = Document { sources, root, shape, generated: Vec::new() };
+        let mut document = Document { sources, root, shape, generated: Vec::new(), is_edited: false };
         for (label, line) in lines {
             document.apply_labeled(label, line)?;
         }
@@ -99,8 +101,7 @@ impl Document {
 
     /// Applies one more `path=value` override.
     pub(crate) fn apply(&mut self, line: &str) -> Result<(), Box<Diagnostic>> {
-        // A generated part may still have aliases.
-        aliases::standardize_tree(&mut self.root, self.shape).map_err(|problem| self.report(problem))?;
+        self.standardize_edits()?;
         self.apply_labeled("--set", line)
     }
 
@@ -111,7 +112,7 @@ impl Document {
         line: &str,
         from: usize,
     ) -> Result<(), Box<Diagnostic>> {
-        aliases::standardize_tree(&mut self.root, self.shape).map_err(|problem| self.report(problem))?;
+        self.standardize_edits()?;
         self.sources.push(Source { label: "--set".into(), text: line.into() });
         let source = self.last_override().source;
         let apply =
@@ -127,6 +128,14 @@ impl Document {
     ) -> Box<Diagnostic> {
         self.sources.push(Source { label: "--set".into(), text: line.into() });
         self.report(problem(self.last_override()))
+    }
+
+    fn standardize_edits(&mut self) -> Result<(), Box<Diagnostic>> {
+        if self.is_edited {
+            aliases::standardize_tree(&mut self.root, self.shape).map_err(|problem| self.report(problem))?;
+            self.is_edited = false;
+        }
+        Ok(())
     }
 
     fn apply_labeled(&mut self, label: &str, line: &str) -> Result<(), Box<Diagnostic>> {
@@ -197,6 +206,7 @@ impl Document {
             }
         }
         *items = expanded;
+        self.is_edited = true;
         Ok(self)
     }
 
@@ -267,6 +277,7 @@ impl Document {
     }
 
     pub(crate) fn root_mut(&mut self) -> &mut Node {
+        self.is_edited = true;
         &mut self.root
     }
 
@@ -274,6 +285,12 @@ impl Document {
     pub(crate) fn field(&self, name: &str) -> Option<Document> {
         let root = self.root.field(name)?.clone();
         let shape = self.shape.member(name).map_or(Shape::NOTHING, |field| field.shape);
-        Some(Document { sources: self.sources.clone(), root, shape, generated: Vec::new() })
+        Some(Document {
+            sources: self.sources.clone(),
+            root,
+            shape,
+            generated: Vec::new(),
+            is_edited: self.is_edited,
+        })
     }
 }

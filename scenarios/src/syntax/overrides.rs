@@ -3,7 +3,7 @@
 
 use sim_core::__private::Shape;
 
-use crate::syntax::aliases::{standardize_tree, target_shape};
+use crate::syntax::aliases::{standardize_change, target_shape};
 use crate::syntax::error::{ParseError, nearest};
 use crate::syntax::path::{self, Segment, Step};
 use crate::syntax::tree::{Kind, Name, Node, SourceSpan};
@@ -26,17 +26,18 @@ pub(super) fn apply_below(
     line: &str,
     source: u32,
 ) -> Result<(), ParseError> {
-    insert(root, shape, (above, from), line, source)?;
-    standardize_tree(root, shape)
+    let path = insert(root, shape, (above, from), line, source)?;
+    standardize_change(root, shape, &path, source)
 }
 
+/// Puts the override's value into the tree, and returns its path.
 fn insert(
     root: &mut Node,
     shape: Shape,
     (above, from): (&[Step], usize),
     line: &str,
     source: u32,
-) -> Result<(), ParseError> {
+) -> Result<Vec<Segment>, ParseError> {
     let span = |start: usize, end: usize| SourceSpan { source, start, end };
     let Some(equals) = line.find('=') else {
         let problem = ParseError::new("expected `path=value`").at(span(0, line.len()));
@@ -63,11 +64,13 @@ fn insert(
     });
     let value = value.map_err(|problem| problem.within(line[..end].trim()))?;
     if !adds {
+        let mut value = value;
         if let Some(distribution) = distributions::with_mean_at(root, shape, &mut segments) {
             segments.pop();
-            return put(root, &segments, 0, distributions::scaled(&distribution, &value)?, source, line);
+            value = distributions::scaled(&distribution, &value)?;
         }
-        return put(root, &segments, 0, value, source, line);
+        put(root, &segments, 0, value, source, line)?;
+        return Ok(segments);
     }
     let start = segments.last().map_or(0, |segment| segment.start);
     segments.push(Segment { step: Step::Index(APPEND), start, end });
@@ -75,7 +78,8 @@ fn insert(
         Kind::List(items) => items,
         _ => vec![value],
     };
-    items.into_iter().try_for_each(|item| put(root, &segments, 0, item, source, line))
+    items.into_iter().try_for_each(|item| put(root, &segments, 0, item, source, line))?;
+    Ok(segments)
 }
 
 /// Returns whether a value is an object, a list or null in JSON, in which programs state values more easily.

@@ -5,9 +5,8 @@ use sim_core::{Crash, Distribution, Load, PartitionShape, Routing, SimDuration, 
 
 use crate::format::schema::Scenario;
 use crate::format::schema::teaching::Move;
-use crate::format::validated::ValidScenario;
 use crate::runner::driver;
-use crate::runner::probe::{client_override, request_override};
+use crate::runner::probe::Requests;
 
 /// A list of a scenario that a viewer can append to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,26 +27,30 @@ pub(super) struct Addition {
     pub is_free: bool,
     /// The time at which it takes effect, if the scenario states one.
     pub at: Option<SimDuration>,
+    /// The ID of the fault that it adds or ends.
+    pub fault: Option<u32>,
 }
 
 impl Addition {
     fn new(list: List, text: String, moves: &[Move]) -> Addition {
-        Addition { list, text, moves: moves.to_vec(), is_free: false, at: None }
+        Addition { list, text, moves: moves.to_vec(), is_free: false, at: None, fault: None }
     }
 }
 
 /// Returns the items that `scenario` has beyond `base`: faults, then interventions, then clients.
 pub(super) fn additions(base: &Scenario, scenario: &Scenario) -> Vec<Addition> {
     let nodes = driver::names(scenario, scenario.model.get());
-    let faults = scenario.faults.iter().skip(base.faults.len());
-    let mut all: Vec<Addition> = faults.map(|planned| fault(planned, &nodes)).collect();
+    let ids = scenario.fault_ids();
+    let mut all = Vec::new();
+    for (planned, id) in scenario.faults.iter().zip(&ids).skip(base.faults.len()) {
+        all.push(Addition { fault: Some(*id), ..fault(planned, &nodes) });
+    }
     let changes = scenario.changes.iter().skip(base.changes.len());
-    all.extend(changes.map(|own| change(own, scenario, base.faults.len())));
-    // A request's client depends on the clients before it.
-    let mut before = ValidScenario::bare(Scenario { clients: base.clients.clone(), ..scenario.clone() });
+    all.extend(changes.map(|own| change(own, scenario, &ids, base.faults.len())));
+    let mut requests = Requests::after(scenario, &base.clients);
     for added in scenario.clients.iter().skip(base.clients.len()) {
-        all.push(client(added, &before, &nodes));
-        before.scenario.clients.push(added.clone());
+        all.push(client(added, &requests, &nodes));
+        requests.push(added.clone());
     }
     all
 }
@@ -92,8 +95,8 @@ fn split(groups: &[Vec<String>], nodes: &[String]) -> (String, Vec<Move>) {
     (format!("Split {}", sides.join(" from ")), moves)
 }
 
-/// `own_from` is the index of the viewer's first fault.
-fn change(change: &Change, scenario: &Scenario, own_from: usize) -> Addition {
+/// `ids` are those of the scenario's faults, and `own_from` is the index of the viewer's first fault.
+fn change(change: &Change, scenario: &Scenario, ids: &[u32], own_from: usize) -> Addition {
     let addition = |text, moves: &[Move]| Addition::new(List::Changes, text, moves);
     match change {
         Change::Drop { from, to, kind, number }
@@ -114,10 +117,10 @@ fn change(change: &Change, scenario: &Scenario, own_from: usize) -> Addition {
         }
         Change::End { fault, at } => {
             // The first fault with this id, so that a viewer's fault cannot borrow the id of the scenario's.
-            let index = scenario.fault_ids().iter().position(|id| id == fault);
+            let index = ids.iter().position(|id| id == fault);
             let text = index.map_or_else(|| change.to_string(), |index| ending(&scenario.faults[index]));
             let is_free = index.is_some_and(|index| index >= own_from);
-            Addition { is_free, at: Some(*at), ..addition(text, &[Move::Heal]) }
+            Addition { is_free, at: Some(*at), fault: Some(*fault), ..addition(text, &[Move::Heal]) }
         }
         Change::Reseed { from, .. } => Addition { at: Some(*from), ..addition(change.to_string(), &[]) },
     }
@@ -141,13 +144,13 @@ fn ending(planned: &PlannedFault) -> String {
 }
 
 /// A client is a read or a write only if it is exactly the client that this request adds to `before`.
-fn client(client: &ClientConfig, before: &ValidScenario, nodes: &[String]) -> Addition {
+fn client(client: &ClientConfig, before: &Requests<'_>, nodes: &[String]) -> Addition {
     let request = || {
         let Load::Script(steps) = &client.load else { return None };
         let (Routing::Node(index) | Routing::StickyFrom(index)) = client.routing else { return None };
         let (at, node) = (steps.first()?.at, nodes.get(index as usize)?);
-        let line = client_override(&before.scenario, client).ok()?;
-        let is = |word: &str| request_override(before, &format!("{at} {node} {word}")).as_ref() == Ok(&line);
+        let line = before.override_of(client).ok()?;
+        let is = |word: &str| before.override_for(&format!("{at} {node} {word}")).as_ref() == Ok(&line);
         // A service has the same client for a read and for a write.
         let kinds = [("read", Move::Read), ("write", Move::Write)];
         let (words, moves): (Vec<&str>, Vec<Move>) = kinds.into_iter().filter(|(word, _)| is(word)).unzip();

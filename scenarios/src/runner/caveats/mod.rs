@@ -229,7 +229,12 @@ fn of_lost_zones(scenario: &Scenario, record: &Record) -> Vec<Caveat> {
 }
 
 fn of_faults(scenario: &Scenario, record: &Record) -> impl Iterator<Item = Caveat> {
-    let injections = |line: usize| record.faults.iter().filter(move |fault| fault.line == line);
+    let mut by_line = vec![Vec::new(); scenario.faults.len()];
+    // The later lines are those of interventions.
+    for fault in record.faults.iter().filter(|fault| fault.line < scenario.faults.len()) {
+        by_line[fault.line].push(fault);
+    }
+    let injections = |line: usize| by_line[line].iter();
     let (idle, injected): (Vec<usize>, Vec<usize>) =
         (0..scenario.faults.len()).partition(|line| injections(*line).next().is_none());
     let among = |is_meant: &dyn Fn(usize) -> bool| -> Vec<usize> {
