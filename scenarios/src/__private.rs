@@ -88,7 +88,7 @@ pub use crate::search::shrink::{
 pub use crate::search::suite::{Suite, SuiteTest};
 pub use crate::search::verify::{VerifyResult, capsule, repeat_across_builds};
 pub use crate::shards::{MANIFEST, Manifest, Merged, MergedResult};
-pub use crate::teaching::{Judgement, Link, Referee, World, for_player};
+pub use crate::teaching::{Judgement, Link, Referee, Refusal, World, for_player};
 
 pub mod catalog {
     pub use crate::catalog::{explain, glossary_page, list, model_suffix, terms_named, types_in, words};

@@ -315,10 +315,10 @@ fn the_player_gets_the_changes_in_words_and_the_original_puzzle() {
         "set": ["model.Quorum.w=All"], "faults": [cut], "changes": ["End(fault: 7, at: 1s)"], "requests": ["3s n1 read"],
     }));
     let added = json!([
-        { "list": "set", "text": "Set W to 3", "at": null },
-        { "list": "requests", "text": "Send a read to n1", "at": 3_000_000_000_u64 },
-        { "list": "faults", "text": "Cut the link between n0 and n2", "at": 500_000_000 },
-        { "list": "changes", "text": "Mend the link between n0 and n2", "at": 1_000_000_000 },
+        { "list": "set", "text": "Set W to 3", "at": null, "fault": null },
+        { "list": "requests", "text": "Send a read to n1", "at": 3_000_000_000_u64, "fault": null },
+        { "list": "faults", "text": "Cut the link between n0 and n2", "at": 500_000_000, "fault": 7 },
+        { "list": "changes", "text": "Mend the link between n0 and n2", "at": 1_000_000_000, "fault": 7 },
     ]);
     assert_eq!(document["added"], added);
     let setting = &document["puzzle"]["settings"][0];

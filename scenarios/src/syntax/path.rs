@@ -1,7 +1,11 @@
 //! Parses field paths such as `faults[0].duration` and `model.Raft.pre_vote`.
 
+use serde::Serialize;
+
 /// One component of a field path.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS), ts(rename = "PathStep"))]
+#[serde(untagged)]
 pub(crate) enum Step {
     /// The name of a field, variant or map key.
     Name(String),

@@ -31,12 +31,17 @@ impl Edits {
         Edits { settings, base, additions: additions.unwrap_or_default(), lists }
     }
 
-    /// Returns the item that the override with this index appends, if each override of its list appends exactly one.
-    pub(super) fn addition_of(&self, index: usize) -> Option<&Addition> {
-        let list = (*self.lists.get(index)?)?;
-        let count = |lists: &[Option<List>]| lists.iter().filter(|own| **own == Some(list)).count();
-        let mut items = self.additions.iter().filter(|addition| addition.list == list);
-        (items.clone().count() == count(&self.lists)).then(|| items.nth(count(&self.lists[..index])))?
+    /// Returns the item that each override appends, if all overrides of its list append exactly one.
+    pub(super) fn addition_of_each(&self) -> Vec<Option<&Addition>> {
+        let mut found = vec![None; self.lists.len()];
+        for list in [List::Faults, List::Changes, List::Clients] {
+            let overrides = (0..self.lists.len()).filter(|index| self.lists[*index] == Some(list));
+            let items = self.additions.iter().filter(|addition| addition.list == list);
+            if overrides.clone().count() == items.clone().count() {
+                overrides.zip(items).for_each(|(index, item)| found[index] = Some(item));
+            }
+        }
+        found
     }
 }
 

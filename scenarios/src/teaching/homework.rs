@@ -12,6 +12,7 @@ use crate::teaching::world::World;
 
 /// The variant of a puzzle that a referee judges.
 #[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct Variant {
     /// Its number, from 1.
@@ -22,6 +23,7 @@ pub struct Variant {
 
 /// A puzzle's question, with the solver's answer.
 #[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct JudgedPrediction {
     /// The question.
@@ -133,7 +135,7 @@ impl Referee {
             requests: solution.requests,
             ..World::default()
         };
-        moves.with_moves(loaded.map_err(|why| why.to_string())?)
+        moves.with_moves(loaded.map_err(|why| why.to_string())?).map_err(|why| why.to_string())
     }
 
     /// Returns the text of the puzzle's file without its solutions and the answer to its prediction.

@@ -23,6 +23,7 @@ pub struct Referee {
 
 /// The answer to an attempt at a puzzle.
 #[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct Judgement {
     /// The name of the puzzle's scenario.
@@ -53,6 +54,7 @@ pub struct Judgement {
 
 /// A verdict that a puzzle requires, and how a run compares with it.
 #[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct Subgoal {
     /// The name of the check.

@@ -161,7 +161,7 @@ impl Link {
         let set = [set.as_slice(), overrides].concat();
         let world = World { name, text, set, faults, changes, requests, seed, student, ..World::default() };
         let note = if self.is_received { DAMAGED } else { "" };
-        let (loaded, seed) = world.load().map_err(|why| ScenarioError::Comparison(why + note))?;
+        let (loaded, seed) = world.load().map_err(|why| ScenarioError::Comparison(format!("{why}{note}")))?;
         if loaded.scenario.model.external().is_some() {
             return Err(ScenarioError::Comparison(
                 "a link cannot start a program; name its scenario file".into(),

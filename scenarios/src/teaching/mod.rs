@@ -5,14 +5,18 @@
 //! sees only the loaded scenario, so a link, a page and `--set` get the same answer.
 
 mod edits;
+mod extras;
 mod homework;
 mod judge;
 mod link;
 mod moves;
+mod outline;
 mod player;
+mod refusal;
 mod world;
 
 pub use judge::{Judgement, Referee};
 pub use link::Link;
 pub use player::for_player;
+pub use refusal::Refusal;
 pub use world::World;

@@ -1,8 +1,8 @@
-//! The keys that captions, changes and a puzzle add to the player's document.
+//! Computes the keys that captions, changes and a puzzle add to the player's document.
 
 use std::borrow::Cow;
 
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 use sim_core::__private::Record;
 
 use crate::format::library;
@@ -12,11 +12,13 @@ use crate::format::teaching::teaching_field;
 use crate::format::validated::ValidScenario;
 use crate::runner::verdicts::CheckResult;
 use crate::teaching::edits::{Edits, offered_choice, split_override};
+use crate::teaching::extras::{Added, Choice, Extras, JudgedPuzzle, OfferedSetting, Sandbox, TimedCaption};
 use crate::teaching::judge::Referee;
+use crate::teaching::outline::Outline;
 use crate::teaching::world::World;
 
-/// Returns `captions`, `added`, `puzzle`, `sandbox` and `in_library` for a run of `loaded`. `world` is the request
-/// that `loaded` came from, if a page sent one.
+/// Returns the keys of `Extras` for a run of `loaded`. `world` is the request that `loaded` came from, if a page sent
+/// one.
 #[must_use]
 pub fn for_player(
     loaded: &ValidScenario,
@@ -38,33 +40,30 @@ pub fn for_player(
     let captions = written
         .zip(edits.as_ref())
         .and_then(|(written, edits)| true_captions(&written, loaded, edits, record));
-    let caption = |Caption { at, text }| json!({ "at": at.0, "text": text });
-    let added = added(loaded, world, edits.as_ref(), referee.as_ref());
-    Map::from_iter([
-        ("captions".into(), captions.into_iter().flatten().map(caption).collect()),
-        ("added".into(), added),
-        ("sandbox".into(), sandbox),
-        ("is_external".into(), loaded.scenario.model.external().is_some().into()),
-        (
-            "puzzle".into(),
-            referee.map_or(Value::Null, |referee| puzzle(&referee, loaded, record.seed, checks)),
-        ),
-        // A link to any other scenario must hold its text.
-        ("in_library".into(), (library::text(&loaded.name) == Some(loaded.text.as_str())).into()),
-    ])
+    let caption = |Caption { at, text }| TimedCaption { at: at.0, text };
+    let extras = Extras {
+        captions: captions.into_iter().flatten().map(caption).collect(),
+        added: added(loaded, world, edits.as_ref(), referee.as_ref()),
+        sandbox,
+        is_external: loaded.scenario.model.external().is_some(),
+        puzzle: referee.as_ref().map(|referee| puzzle(referee, loaded, record.seed, checks)),
+        in_library: library::text(&loaded.name) == Some(loaded.text.as_str()),
+        outline: Outline::of(loaded),
+    };
+    let Ok(Value::Object(keys)) = serde_json::to_value(extras) else { unreachable!("a struct is an object") };
+    keys
 }
 
-/// Returns the facts with which the page extends a run, and tells safety from service.
-fn sandbox(loaded: &ValidScenario, written: &ValidScenario) -> Value {
+fn sandbox<'a>(loaded: &'a ValidScenario, written: &ValidScenario) -> Sandbox<'a> {
     let scenario = &loaded.scenario;
     let safety = scenario.all_checks().filter(|check| check.holds_under_any_faults());
-    json!({
-        "is_endless": Teaching::of(&loaded.name, &loaded.text, &loaded.overrides).is_ok_and(|own| own.endless),
-        "written_duration": written.scenario.run.duration.0,
-        "has_stop": scenario.run.stop.is_some(),
-        "model": scenario.model.name(),
-        "safety_checks": safety.map(CheckSpec::name).collect::<Vec<_>>(),
-    })
+    Sandbox {
+        is_endless: Teaching::of(&loaded.name, &loaded.text, &loaded.overrides).is_ok_and(|own| own.endless),
+        written_duration: written.scenario.run.duration.0,
+        has_stop: scenario.run.stop.is_some(),
+        model: scenario.model.name(),
+        safety_checks: safety.map(CheckSpec::name).collect(),
+    }
 }
 
 /// Returns whether `base` is `written` with a later end.
@@ -82,7 +81,7 @@ fn added(
     world: Option<&World>,
     edits: Option<&Edits>,
     referee: Option<&Referee>,
-) -> Value {
+) -> Vec<Added> {
     let setting = |line: &str| match referee.and_then(|referee| offered_choice(&referee.puzzle, line)) {
         Some((setting, choice)) => format!("Set {} to {}", setting.label, setting.label_of(choice)),
         None => {
@@ -91,13 +90,15 @@ fn added(
         }
     };
     let lists = world.into_iter().flat_map(World::lists).chain(std::iter::repeat("set"));
-    let describe = |(index, (line, list)): (usize, (&String, &str))| match edits
-        .and_then(|edits| edits.addition_of(index))
-    {
-        Some(own) => json!({ "list": list, "text": own.text, "at": own.at.map(|at| at.0) }),
-        None => json!({ "list": list, "text": setting(line), "at": null }),
-    };
-    loaded.overrides.iter().zip(lists).enumerate().map(describe).collect()
+    let additions = edits.into_iter().flat_map(Edits::addition_of_each).chain(std::iter::repeat(None));
+    let mut added = Vec::new();
+    for ((line, list), addition) in loaded.overrides.iter().zip(lists).zip(additions) {
+        added.push(match addition {
+            Some(own) => Added { list, text: own.text.clone(), at: own.at.map(|at| at.0), fault: own.fault },
+            None => Added { list, text: setting(line), at: None, fault: None },
+        });
+    }
+    added
 }
 
 /// Returns the captions, in order, of the part of the run that is as its author saw it.
@@ -129,22 +130,27 @@ fn true_captions(
     Some(captions)
 }
 
-/// Returns the judgement with the puzzle's hint, moves and settings. The solution stays out.
-fn puzzle(referee: &Referee, loaded: &ValidScenario, seed: u64, checks: &[CheckResult]) -> Value {
-    let setting = |setting: &PuzzleSetting| {
-        let value = |choice: Option<usize>| choice.map(|choice| &setting.choices[choice]);
-        let choice = |(index, value)| json!({ "label": setting.label_of(index), "value": value });
-        json!({
-            "label": setting.label,
-            "path": setting.path,
-            "choices": setting.choices.iter().enumerate().map(choice).collect::<Value>(),
-            "value": value(referee.chosen(setting, &loaded.overrides)),
-            "written": value(referee.written_choice(setting)),
-        })
+fn puzzle<'a>(
+    referee: &'a Referee,
+    loaded: &ValidScenario,
+    seed: u64,
+    checks: &[CheckResult],
+) -> JudgedPuzzle<'a> {
+    let setting = |setting: &'a PuzzleSetting| {
+        let value = |index: usize| setting.choices[index].as_str();
+        let choice = |index| Choice { label: setting.label_of(index).to_string(), value: value(index) };
+        OfferedSetting {
+            label: &setting.label,
+            path: &setting.path,
+            choices: (0..setting.choices.len()).map(choice).collect(),
+            value: referee.chosen(setting, &loaded.overrides).map(value),
+            written: referee.written_choice(setting).map(value),
+        }
     };
-    let mut document = json!(referee.judge(loaded, seed, checks));
-    document["hint"] = json!(referee.puzzle.hint);
-    document["moves"] = json!(referee.puzzle.moves);
-    document["settings"] = referee.puzzle.settings.iter().map(setting).collect();
-    document
+    JudgedPuzzle {
+        judgement: referee.judge(loaded, seed, checks),
+        hint: &referee.puzzle.hint,
+        moves: referee.puzzle.moves.clone(),
+        settings: referee.puzzle.settings.iter().map(setting).collect(),
+    }
 }

@@ -8,6 +8,7 @@ use crate::format::error::ScenarioError;
 use crate::format::schema::teaching::Teaching;
 use crate::format::validated::ValidScenario;
 use crate::runner::probe::with_requests;
+use crate::teaching::refusal::Refusal;
 
 /// Placeholder file name for a pasted capsule. The capsule contains the scenario's real name.
 const PASTED: &str = "scenario.ron";
@@ -52,8 +53,8 @@ impl World {
     ///
     /// # Errors
     /// Describes the first invalid part.
-    pub fn load(&self) -> Result<(ValidScenario, u64), String> {
-        let wrong = |why: ScenarioError| why.to_string();
+    pub fn load(&self) -> Result<(ValidScenario, u64), Refusal> {
+        let wrong = |why: ScenarioError| Refusal::of(&why, &self.text);
         let held = Capsule::is_capsule(&self.text).then(|| Capsule::parse(&self.text, PASTED));
         let held = held.transpose().map_err(wrong)?;
         let text = held.as_ref().map_or(&self.text, |capsule| &capsule.loaded.text);
@@ -71,8 +72,8 @@ impl World {
     }
 
     /// Adds the requests, faults and interventions to `loaded`.
-    pub(super) fn with_moves(&self, mut loaded: ValidScenario) -> Result<ValidScenario, String> {
-        let wrong = |why: ScenarioError| why.to_string();
+    pub(super) fn with_moves(&self, mut loaded: ValidScenario) -> Result<ValidScenario, Refusal> {
+        let wrong = |why: ScenarioError| Refusal::of(&why, &self.text);
         // Requests come first, because a fault or an intervention can name the client of one.
         if !self.requests.is_empty() {
             loaded = with_requests(&loaded, &self.requests)?;

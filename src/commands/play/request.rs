@@ -4,7 +4,7 @@
 use reports::__private::{Player, PlayerData};
 use reports::Finding;
 use scenarios::__private::{
-    Outcome, SeedSummary, World, for_player, library, recording, replay, run, story_for_player,
+    Outcome, Refusal, SeedSummary, World, for_player, library, recording, replay, run, story_for_player,
 };
 use scenarios::RunOptions;
 use scenarios::checks::__private::{Bar, judge_sketch};
@@ -36,20 +36,21 @@ enum Request {
     Check(Vec<Bar>),
 }
 
-/// Handles a JSON request and returns the JSON reply. A failure is reported in the reply's `error` field.
+/// Handles a JSON request and returns the JSON reply. The reply to an invalid request is a [`Refusal`].
 pub fn reply(request: &[u8]) -> Vec<u8> {
-    let reply = serde_json::from_slice(request).map_err(|why| why.to_string()).and_then(answer);
-    let reply = reply.unwrap_or_else(|why| json!({ "error": why }).to_string());
+    let reply =
+        serde_json::from_slice(request).map_err(|why| Refusal::from(why.to_string())).and_then(answer);
+    let reply = reply.unwrap_or_else(|refusal| json!(refusal).to_string());
     reply.into_bytes()
 }
 
-fn answer(request: Request) -> Result<String, String> {
+fn answer(request: Request) -> Result<String, Refusal> {
     Ok(match request {
         Request::Build => json!({ "build": scenarios::build() }).to_string(),
         Request::Library => json!({ "names": library::names() }).to_string(),
         Request::Show(name) => match library::text(&name) {
             Some(text) => json!({ "text": text }).to_string(),
-            None => return Err(format!("the library has no scenario \"{name}\"")),
+            None => return Err(format!("the library has no scenario \"{name}\"").into()),
         },
         Request::Play { world, from } => play(&world, from.map(Time))?,
         Request::Check(bars) => json!({ "models": judge_sketch(&bars)? }).to_string(),
@@ -74,12 +75,12 @@ fn answer(request: Request) -> Result<String, String> {
 }
 
 /// Runs and records a scenario. Returns JSON with the player's data and the equivalent command line.
-fn play(world: &World, from: Option<Time>) -> Result<String, String> {
+fn play(world: &World, from: Option<Time>) -> Result<String, Refusal> {
     let (loaded, seed) = world.load()?;
     let loaded = &loaded;
     let outcome = run(loaded, seed, &RunOptions::default());
     let (recording, annotations) = recording::record_annotated(loaded, &outcome, from)
-        .ok_or("the player shows runs of at most 1,000 nodes with at least one event")?;
+        .ok_or_else(|| "the player shows runs of at most 1,000 nodes with at least one event".to_string())?;
     let caveats: Vec<String> = outcome.caveats.iter().map(ToString::to_string).collect();
     let notes = [loaded.notes.clone(), outcome.unapplied(loaded)].concat();
     let teaching = for_player(loaded, Some(world), &outcome.record, &outcome.checks);

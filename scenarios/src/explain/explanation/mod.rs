@@ -11,6 +11,7 @@ mod detectors;
 mod findings;
 mod index;
 mod plans;
+mod player;
 mod story;
 mod subject;
 mod trail;
@@ -19,17 +20,16 @@ mod wording;
 
 use checks::__private::findings::Kind;
 use serde::Serialize;
-use serde_json::{Value, json};
 use sim_core::__private::TraceLine;
 use sim_core::Time;
 
 use crate::format::schema::Scenario;
 use crate::format::validated::ValidScenario;
 use crate::runner::Outcome;
-use crate::runner::determinism::is_repeatable;
 use crate::runner::verdicts::CheckResult;
 use case::Case;
 use index::Index;
+pub use player::story_for_player;
 use story::Story;
 use subject::Subject;
 use trail::Trail;
@@ -134,20 +134,6 @@ impl Narrative {
 #[must_use]
 pub fn story(loaded: &ValidScenario, outcome: &Outcome, failed: &CheckResult) -> Explanation {
     narrate(loaded, outcome, failed, Budget::of(&loaded.scenario), &|_| true).explanation()
-}
-
-/// Returns the story of a run's first failed check as the player reads it, or null if no check fails. A run that
-/// does not repeat has no story, since its trace would be of another run.
-#[must_use]
-pub fn story_for_player(loaded: &ValidScenario, outcome: &Outcome) -> Value {
-    let failed = outcome.checks.iter().find(|check| check.verdict.is_fail());
-    let Some(failed) = failed.filter(|_| is_repeatable(&loaded.scenario)) else {
-        return Value::Null;
-    };
-    let story = narrate(loaded, outcome, failed, Budget::of(&loaded.scenario), &|_| true);
-    let list =
-        |all: &[Statement]| Value::from_iter(all.iter().map(|one| json!({ "at": one.at, "text": one.text })));
-    json!({ "causes": list(&story.causes), "events": list(&story.events) })
 }
 
 /// Tells the story of a failed check, on the calling thread. Before each trial, `goes_on` gets the budget spent so far.

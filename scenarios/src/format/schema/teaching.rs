@@ -80,6 +80,7 @@ pub(crate) struct Puzzle {
 
 /// A kind of change that a puzzle's solver may make. Each has a fixed time and named targets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 pub(crate) enum Move {
     /// Crash one node. It keeps its synced data.

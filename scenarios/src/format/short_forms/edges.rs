@@ -29,7 +29,7 @@ fn caller(line: &str) -> Option<(&str, usize)> {
 }
 
 /// Applies an override, to each call that it addresses if it names an edge.
-pub(super) fn apply(document: &mut Document, line: &str) -> Result<(), Box<Diagnostic>> {
+pub(crate) fn apply(document: &mut Document, line: &str) -> Result<(), Box<Diagnostic>> {
     let Some((from, start)) = caller(line) else { return apply_to_service(document, line) };
     let path = line[start..].split('=').next().unwrap_or_default().trim_end_matches('+');
     let (all, callee) = (calls(document.root()), path.trim_start());

@@ -7,7 +7,7 @@ use crate::syntax::{Kind, Node};
 
 /// The calls that the names of `load` had in the file, before any override.
 #[derive(Default)]
-pub(super) struct EntryPoints {
+pub(crate) struct EntryPoints {
     /// Index in `users.calls`, by name. An override may point that call at another service, and the load follows it.
     written: BTreeMap<String, usize>,
 }

@@ -17,6 +17,7 @@ mod shared_names;
 mod traffic;
 
 pub(crate) use contract::contracted;
+pub(crate) use edges::apply;
 pub(crate) use listing::{ShortField, fields};
 
 use sim_core::__private::Shape;
@@ -28,11 +29,7 @@ use entry_points::EntryPoints;
 /// Applies the overrides to a scenario's document, and expands its short forms. Overrides of `clients` apply last,
 /// because they may address the groups that `load` expands to.
 pub(crate) fn expand(document: &mut Document, overrides: &[String]) -> Result<(), Box<Diagnostic>> {
-    // With the default in the tree, an override of one field keeps the others.
-    document.root_mut().field_or("network", DEFAULT_NETWORK);
-    traffic::normalize(document.root_mut(), None);
-    let mut entry_points = EntryPoints::default();
-    entry_points.add_plain_calls(document.root_mut());
+    let entry_points = add_implied(document);
     let written_count = node_count::stated(document.root());
     let written_users = client_groups::user_nodes(document.root());
     let (of_clients, others): (Vec<&String>, _) = overrides.iter().partition(|line| sets(line, "clients"));
@@ -41,7 +38,7 @@ pub(crate) fn expand(document: &mut Document, overrides: &[String]) -> Result<()
         if sets(line, "load") {
             traffic::apply(document, line, replaces_clients)?;
         } else {
-            edges::apply(document, line)?;
+            apply(document, line)?;
         }
     }
     ranges::remove_settled(document.root_mut());
@@ -51,6 +48,16 @@ pub(crate) fn expand(document: &mut Document, overrides: &[String]) -> Result<()
     let users = if of_clients.is_empty() { users } else { users.min(written_users) };
     client_groups::expand(document, &entry_points, users)?;
     of_clients.into_iter().try_for_each(|line| document.apply(line))
+}
+
+/// Adds the values that a text implies, so that overrides can address them.
+pub(crate) fn add_implied(document: &mut Document) -> EntryPoints {
+    // With the default in the tree, an override of one field keeps the others.
+    document.root_mut().field_or("network", DEFAULT_NETWORK);
+    traffic::normalize(document.root_mut(), None);
+    let mut entry_points = EntryPoints::default();
+    entry_points.add_plain_calls(document.root_mut());
+    entry_points
 }
 
 /// Returns whether a scenario's text or its overrides may use a short form.
