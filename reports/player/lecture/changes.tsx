@@ -1,12 +1,14 @@
 // The viewer's changes in words, each with a button that takes it back.
 
 import { useLayoutEffect, useRef } from 'preact/hooks';
+import type { Added } from '../generated/teaching.ts';
 import { lectureTime } from '../src/time.js';
+import { descriptionsOf } from './added.ts';
 import { isExtension } from './endless.ts';
 import type { Edit } from './moves.ts';
 import type { LecturePage } from './page.tsx';
 
-function wordsFor({ run, scene, edits }: LecturePage, edit: Edit): string {
+function wordsFor({ run, scene }: LecturePage, edit: Edit, description: Added | undefined): string {
   // A setting that has a control goes by the control's words.
   for (const { label, path, choices } of run.document.puzzle ? [] : (scene.settings ?? [])) {
     const choice = choices.find(({ value }) => edit.line === `${path}=${value}`);
@@ -14,8 +16,7 @@ function wordsFor({ run, scene, edits }: LecturePage, edit: Edit): string {
   }
   const words = scene.words?.(edit) ?? scene.editor?.words(edit);
   if (words) return words;
-  const index = edits.filter(({ list }) => list === edit.list).indexOf(edit);
-  const { text, at } = run.document.added?.filter(({ list }) => list === edit.list)[index] ?? { text: edit.line };
+  const { text, at } = description ?? { text: edit.line };
   return typeof at === 'number' ? `${text} at ${lectureTime(at, run.ended).replace(' ', '\u00a0')}` : text;
 }
 
@@ -27,6 +28,7 @@ export function Changes({ page }: { page: LecturePage }) {
   const row = useRef<HTMLOListElement>(null);
   useLayoutEffect(() => row.current?.scrollTo(row.current.scrollWidth, 0), [edits.length]);
   const { editor } = page.scene;
+  const descriptions = descriptionsOf(page.edits, page.run.document.added ?? []);
   const undo = (edit: Edit) => (editor?.words(edit) ? editor.undo(edit) : page.change((live) => live.undo(edit)));
   // The row is there before the first change, which would otherwise shrink the picture.
   if (!page.host.live) return null;
@@ -34,7 +36,7 @@ export function Changes({ page }: { page: LecturePage }) {
     <ol ref={row} id="l-changes" aria-label="Your changes">
       {edits.map((edit, index) => {
         if (editor?.words(edit) === null) return null;
-        const words = wordsFor(page, edit);
+        const words = wordsFor(page, edit, descriptions.get(edit));
         return (
           <li key={`${index} ${edit.line}`}>
             <span>{words}</span>

@@ -1,16 +1,7 @@
 // The engine ends all faults and boots all nodes when a scenario's duration is over. Without a recovery period, that
 // is the run's last instant, and the player stops just before it.
 
-import type { RunDocument, Track } from './run.ts';
-
-type Columns = { at: number[] } & Record<string, unknown[]>;
-
-interface Recorded extends RunDocument {
-  ended: number;
-  lives: Columns;
-  statuses: Columns;
-  recording: { texts: string[]; events: Columns & { what: number[] }; nodes: Track[][] };
-}
+import type { RunDocument } from './run.ts';
 
 /** The number of gaps whose sum stays below a limit. */
 function countBelow(gaps: number[], limit: number): number {
@@ -27,7 +18,7 @@ function truncate(columns: unknown[][], count: number) {
 }
 
 /** Removes the final healing and its effects from a document, unless it violated an invariant. */
-export function keepLastFaults(document: Recorded) {
+export function keepLastFaults(document: RunDocument) {
   const { ended, heals, checks, faults, lives, statuses, recording, annotations } = document;
   if (heals !== ended || checks.some(({ at, operations }) => at === ended && operations.length === 0)) return;
   for (const fault of faults) if (fault.until === ended && fault.at < ended) fault.until = null;

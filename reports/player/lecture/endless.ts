@@ -5,23 +5,13 @@ import { exact } from '../src/time.js';
 import type { Edit } from './moves.ts';
 import type { Run } from './run.ts';
 
-/** See `scenarios/src/teaching/player.rs`. */
-interface Sandbox {
-  is_endless: boolean;
-  written_duration: number;
-  has_stop: boolean;
-  model: string;
-  /** The names of the checks that must hold under any faults. */
-  safety_checks: string[];
-}
-
 /** A run doubles until it grows by this many usual message delays, or by its written duration. */
 const STRIDE_DELAYS = 800;
 /** The number of events before the moment that a moved recording keeps. */
 const EVENTS_BEHIND = 4000;
 const [ENDLESS, NO_STOP, DURATION] = ['endless=true', 'run.stop=None', 'run.duration='];
 
-export const sandboxOf = (run: Run) => (run.document as { sandbox?: Sandbox }).sandbox;
+export const sandboxOf = (run: Run) => run.document.sandbox;
 
 /** Whether the scenario or the viewer asks for time without an end. */
 export const isSandbox = (run: Run) => Boolean(sandboxOf(run)?.is_endless) && !run.document.puzzle;

@@ -1,7 +1,17 @@
 // The facts that a model shows for its diagram (`models/src/interface/facts`), at any moment of a run.
 
+import type { Kinds as CommonKinds } from '../generated/facts.ts';
+import type { Kinds as PaxosKinds } from '../generated/paxos.ts';
+import type { Kinds as PbftKinds } from '../generated/pbft.ts';
+import type { Kinds as RaftKinds } from '../generated/raft.ts';
+import type { Kinds as TransactionKinds } from '../generated/transaction.ts';
 import { after } from '../src/time.js';
 import type { Run } from './run.ts';
+
+type Kinds = CommonKinds & PaxosKinds & PbftKinds & RaftKinds & TransactionKinds;
+
+/** The name under which a model shows facts of one type. */
+export type Kind = keyof Kinds;
 
 /** A fact that appears, changes or ends at a node. */
 export interface Change<T> {
@@ -25,7 +35,11 @@ export class Facts<T> {
   private readonly series: Series[][];
   private readonly parsed = new Map<number, T>();
 
-  constructor(run: Run, kind: string) {
+  static of<K extends Kind>(run: Run, kind: K): Facts<Kinds[K]> {
+    return new Facts(run, kind);
+  }
+
+  private constructor(run: Run, kind: Kind) {
     const { slots, nodes } = run.document.annotations.facts;
     this.run = run;
     this.series = nodes.map((tracks) =>
@@ -40,7 +54,7 @@ export class Facts<T> {
   }
 
   /** Whether any node ever shows a fact of this kind. */
-  static exist(run: Run, kind: string): boolean {
+  static exist(run: Run, kind: Kind): boolean {
     return run.document.annotations.facts.slots.some(([own]) => own === kind);
   }
 

@@ -1,5 +1,6 @@
 // The election timers of a run, each as an arc that runs down around its node.
 
+import type { ElectionTimer } from '../generated/facts.ts';
 import { Facts } from './facts.ts';
 import { clamp } from './geometry.ts';
 import { nodePeers } from './places.ts';
@@ -9,13 +10,13 @@ import type { Frame } from './view.ts';
 export class ElectionTimers {
   readonly exist: boolean;
   private readonly run: Run;
-  private readonly facts: Facts<{ due_us: number }>;
+  private readonly facts: Facts<ElectionTimer>;
   /** The time that a full arc stands for. All timers share it, so the shortest arc expires first. */
   private readonly full: number;
 
   constructor(run: Run) {
     this.run = run;
-    this.facts = new Facts(run, 'election timer');
+    this.facts = Facts.of(run, 'election timer');
     const lengths = this.facts.changes().flatMap(({ at, now }) => (now ? [now.due_us * 1e3 - at] : []));
     this.exist = lengths.length > 0;
     this.full = Float64Array.from(lengths).sort()[Math.floor(lengths.length * 0.98)] ?? 1;

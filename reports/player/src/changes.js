@@ -21,7 +21,10 @@ export function addressOf(run, { sent, from, to }) {
   return address('request', count);
 }
 
-/** What can be done to a message: name of the action, explanation, and a function from a length of time to the line. */
+/**
+ * What can be done to a message: name of the action, explanation, a function from a length of time to the line, and
+ * whether the change takes effect at the cursor.
+ */
 export function messageChanges(run, flight, time) {
   const address = addressOf(run, flight);
   if (!address) return [];
@@ -30,7 +33,7 @@ export function messageChanges(run, flight, time) {
     ['Delay', 'Deliver this message later', (length) => `Delay(${address}, by: "${exact(length)}")`],
   ];
   const isOnItsWay = flight.fate !== FATE.lost && flight.at <= time && time < flight.until;
-  if (isOnItsWay) all.push(['Deliver now', 'Deliver this message at this instant', (_, at) => `Deliver(${address}, after: "${exact(at - flight.at)}")`]);
+  if (isOnItsWay) all.push(['Deliver now', 'Deliver this message at this instant', (_, at) => `Deliver(${address}, after: "${exact(at - flight.at)}")`, true]);
   const isBetweenNodes = flight.from > 0 && flight.to > 0;
   if (isBetweenNodes) all.push(['Duplicate', 'Deliver this message twice', (length) => `Duplicate(${address}, after: "${exact(length)}")`]);
   return all;
@@ -43,7 +46,7 @@ const CURES = { Crash: 'Start', Pause: 'Resume', Partition: 'Reconnect' };
 export function cures(run, node, time) {
   const affects = ({ line, targets, groups }) => line !== null && (targets.length > 0 ? targets : groups.flat()).includes(node + 1);
   return run.faultsAt(time).filter(affects).map(({ fault, line }) =>
-    [CURES[fault] ?? `End ${spaced(fault).toLowerCase()}`, 'End this fault before its time', (_, at) => `End(fault: ${line}, at: "${exact(at)}")`]);
+    [CURES[fault] ?? `End ${spaced(fault).toLowerCase()}`, 'End this fault before its time', (_, at) => `End(fault: ${line}, at: "${exact(at)}")`, true]);
 }
 
 /** What can be done to a node: as above, from an instant on. `id` names the fault, so that it can be ended. */
@@ -66,7 +69,7 @@ export function nodeChanges(name, isUp, id) {
 }
 
 /** The node's next timer, before its time. */
-export const timeoutOf = (name) => ['Time out', 'Fire the timer that is due next, such as an election timeout', (_, at) => `Timeout(node: ${quoted(name)}, at: "${exact(at)}")`];
+export const timeoutOf = (name) => ['Time out', 'Fire the timer that is due next, such as an election timeout', (_, at) => `Timeout(node: ${quoted(name)}, at: "${exact(at)}")`, true];
 
 /** One more request to a node. */
 export const requestTo = (name) => ['Request', 'A new client sends a request to this node', (_, at) => `${exact(at)} ${name}`];

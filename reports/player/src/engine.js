@@ -44,15 +44,20 @@ function serve(send, unpack) {
   };
 }
 
-/** A scenario that cannot run, with the engine's explanation. */
-export class Refusal extends Error {}
+/** A scenario that cannot run, with the engine's explanation. `span` is the place in the scenario's text, if any. */
+export class Refusal extends Error {
+  constructor(message, span = null) {
+    super(message);
+    this.span = span;
+  }
+}
 /** Work that was stopped. */
 export class Stopped extends Error {}
 
 /** Returns the engine's reply, or throws the failure that it reports. */
 function checked(reply) {
   if (reply.panic) throw new Error(`Squall failed: ${reply.panic}`);
-  if (reply.error) throw new Refusal(reply.error);
+  if (reply.error) throw new Refusal(reply.error, reply.span);
   return reply;
 }
 

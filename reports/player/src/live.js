@@ -1,16 +1,12 @@
 // The panel beside the run: changes made by hand, each undone by a click, and the command that does the same.
 
+import { withoutEdit } from '../lecture/added.ts';
+import { selectSpan } from '../lecture/selection.ts';
 import { copy } from './copy.js';
 import { Refusal, Stopped } from './engine.js';
 import { World } from './world.js';
 
 const find = (id) => document.getElementById(`p-${id}`);
-
-/** Changes without one, and without those that end its fault. */
-function without(made, change) {
-  const id = change.list === 'faults' && /^\(id: (\d+),/.exec(change.line)?.[1];
-  return made.filter((own) => own !== change && !(id && own.line.startsWith(`End(fault: ${id},`)));
-}
 
 export class Live {
   /** `show` gets each run's document, and whether it is of the same scenario as the last. `news` has what goes on. */
@@ -23,6 +19,8 @@ export class Live {
     this.isOtherPart = false;
     /** Worlds that the page has shown and left: address, changes and verdict of each. */
     this.earlier = new Map();
+    /** The engine's description of each change of the shown run. */
+    this.added = [];
     /** The world of each run that the engine has played, by its document. */
     this.played = new WeakMap();
     /** The latest request for a story, and the document that it is for. */
@@ -38,7 +36,7 @@ export class Live {
   }
 
   undo(change) {
-    return this.remake(without(this.world.made, change));
+    return this.remake(withoutEdit(this.world.made, change, this.added));
   }
 
   /** Shows the run with these changes, from the instant `at` on; if it cannot run, the changes stay as they were. */
@@ -94,6 +92,7 @@ export class Live {
   adopt({ about, document: found }, world, isSame, from) {
     this.played.set(found, world);
     this.about = about;
+    this.added = found.added;
     this.now = found.verdict;
     this.isOtherPart = from > 0;
     this.earlier.set(this.world.address(), { label: this.world.label(), verdict: found.verdict });
@@ -132,15 +131,7 @@ export class Live {
   /** Shows what is wrong, and selects it where it is in the text. */
   complain(trouble) {
     this.news.tell({ wrong: trouble.message });
-    const place = trouble instanceof Refusal && /^ *--> (?!--set).*:(\d+):(\d+)$/m.exec(trouble.message);
-    if (!place || find('scenario').hidden) return;
-    const [line, column] = [Number(place[1]), Number(place[2])];
-    const text = find('text');
-    const start = text.value.split('\n').slice(0, line - 1).reduce((sum, own) => sum + own.length + 1, column - 1);
-    text.focus({ preventScroll: true });
-    // A browser scrolls to what is selected only when somebody types.
-    text.scrollTop = (text.scrollHeight / text.value.split('\n').length) * Math.max(line - 5, 0);
-    text.setSelectionRange(start, start + (/\^+/.exec(trouble.message)?.[0].length ?? 1));
+    if (trouble instanceof Refusal && trouble.span && !find('scenario').hidden) selectSpan(find('text'), trouble.span);
   }
 
   /** Links to the other runs of this visit, at the same moment. */

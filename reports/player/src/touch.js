@@ -61,14 +61,14 @@ export class Touch {
     return row;
   }
 
-  add(row, list, [label, title, line]) {
+  add(row, list, [label, title, line, isTimed = list === 'faults']) {
     const button = row.appendChild(document.createElement('button'));
     [button.type, button.textContent, button.title] = ['button', label, title];
     button.addEventListener('click', () => {
       const now = this.now();
       const change = { list, line: line(this.length[list], now) };
       // What a message is told may be before this instant.
-      this.apply(change, list === 'faults' || /^(End|Timeout|Deliver)\(/.test(change.line) ? now : 0);
+      this.apply(change, isTimed ? now : 0);
     });
   }
 

@@ -206,6 +206,7 @@ test('an edited scenario runs, or says what is wrong', async () => {
   await player.type(text.replace('cluster:', 'clutser:'));
   await player.ask(run);
   assert.match(await player.text('wrong'), /\^\^\^[^]*cluster/);
+  assert.equal(await page.$eval('#p-text', (field) => field.value.slice(field.selectionStart, field.selectionEnd)), 'clutser');
   await player.type(text.replace(/nodes: \d+/, 'nodes: 2'));
   await player.ask(run);
   assert.equal(await page.locator('#p-wrong').isVisible(), false);

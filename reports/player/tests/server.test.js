@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { after, test } from 'node:test';
 import { lecture } from './lecture.js';
-import { close } from './page.js';
+import { close, openDebugger } from './page.js';
 import { serve } from './server.js';
 
 after(close);
@@ -52,4 +52,36 @@ test('the server runs the change of a link, stops an endless run, and is missed 
   await change('run.duration=400ms');
   await page.locator('.l-notice', { hasText: 'The server of this page has ended' }).waitFor();
   await player.end();
+});
+
+test('an error is selected in the text, also after carets and wide characters', async () => {
+  const server = await serve(SCENARIO);
+  const player = await openDebugger(server.address);
+  /** @type {import('playwright-core').Page} */
+  const page = player.page;
+  await page.click('#p-edit');
+  const field = page.locator('#p-text');
+  await field.fill((await field.inputValue()).replace('cluster:', '/* ^ 🌩🌩 */ clutser:'));
+  await page.getByRole('button', { name: 'Run', exact: true }).click();
+  await page.locator('#p-wrong', { hasText: 'clutser' }).waitFor();
+  /** @param {HTMLTextAreaElement} own */
+  const selection = (own) => own.value.slice(own.selectionStart, own.selectionEnd);
+  assert.equal(await field.evaluate(selection), 'clutser');
+  await Promise.all([player.end(), server.stop()]);
+});
+
+test('undoing a fault of a link takes back its end, however the link writes them', async () => {
+  const server = await serve('lesson/raft-sandbox');
+  const link = new URLSearchParams([
+    ['faults', '(when:At(1s),target:Nodes(["n1"]),fault:Pause)'],
+    ['faults', '(when:At(1s),target:Nodes(["n2"]),fault:Pause)'],
+    ['changes', 'End(at:2s,fault:0)'],
+    ['changes', 'End(at:2s,fault:1)'],
+  ]);
+  const player = await lecture(`${server.address}#t=3s&${link}`);
+  await player.page.locator('[aria-label^="Undo: Pause n2"]').click();
+  await player.settled();
+  const verbs = (await player.changes()).map((/** @type {string} */ words) => words.split(' at ')[0]);
+  assert.deepEqual(verbs, ['Pause n1', 'Resume n1']);
+  await Promise.all([player.end(), server.stop()]);
 });

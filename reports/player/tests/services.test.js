@@ -143,3 +143,42 @@ test('the editor changes, adds, connects and removes services', async () => {
   await player.end();
   await stop();
 });
+
+test('the editor understands overrides in any form that the engine takes', async () => {
+  const { address, stop } = await serve('lesson/retry-storm');
+  const lines = [
+    'shop.instances=2',
+    'model.services.db=(workers: 1, steps: [Work(LogNormal(sigma: 0.5, median: 2ms))])',
+    'model.services.shop.steps+=Call(to: "db", policies: [Timeout(1s)])',
+    'model.services.shop.steps+=Work(3ms)',
+  ];
+  const player = await lecture(`${address}#t=1s&${new URLSearchParams(lines.map((line) => ['set', line]))}`);
+  const field = (label) => player.page.locator('#s-editor').getByLabel(label, { exact: true });
+  const enter = async (label, text) => {
+    await field(label).fill(text);
+    await player.press('Enter');
+  };
+  await player.page.locator('[aria-label="Undo: Add db"]').waitFor();
+  await player.settled();
+  await player.touch('#l-edit');
+  await field('Service').selectOption('db');
+  assert.equal(await field('Work (median)').inputValue(), '2ms');
+  await enter('Work (median)', '4ms');
+  await field('Service').selectOption('shop');
+  assert.equal(await field('Instances').inputValue(), '2');
+  await enter('Attempts', '2');
+  await player.touch('button:text-is("Disconnect")');
+  const kept = ['Set shop.instances to 2', 'Set the work time of shop to 3ms'];
+  assert.deepEqual(await player.changes(), [
+    kept[0],
+    'Add db',
+    kept[1],
+    'Set the work time of db to 4ms',
+    'Set the attempts from shop to db to 2',
+    'Disconnect shop from db',
+  ]);
+  await player.touch('[aria-label="Undo: Add db"]');
+  assert.deepEqual(await player.changes(), kept);
+  await player.end();
+  await stop();
+});

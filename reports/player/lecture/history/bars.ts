@@ -1,14 +1,8 @@
 // A history as bars: its form in an address, the edits that keep it possible, and the examples.
 
-/** `Bar` in `checks/squall-checks/src/query/sketch.rs`. A value of null is nil. */
-export interface Bar {
-  client: number;
-  isWrite: boolean;
-  key: number;
-  value: number | null;
-  start: number;
-  end: number;
-}
+import type { Bar } from '../../generated/sketch.ts';
+
+export type { Bar } from '../../generated/sketch.ts';
 
 /** The length of the time axis. */
 export const TICKS = 30;

@@ -1,17 +1,11 @@
 // Each model's verdict from the engine, and the order or the counterexample in words.
 
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { SketchModel as Model, SketchVerdict as Verdict } from '../../generated/sketch.ts';
 import { joined } from '../text.ts';
 import { type Bar, content, KEYS, letter, verb } from './bars.ts';
 
-export type Model = 'linearizable' | 'sequential' | 'causal' | 'causal-memory';
-
-/** `SketchVerdict` in `checks/squall-checks/src/query/sketch.rs`. */
-export interface Verdict {
-  model: Model;
-  verdict: 'pass' | 'fail' | 'unknown';
-  bars: number[];
-}
+export type { SketchModel as Model, SketchVerdict as Verdict } from '../../generated/sketch.ts';
 
 export interface Checker {
   ask(request: { check: Bar[] }): Promise<{ models: Verdict[] }>;

@@ -22,7 +22,7 @@ const ROOMY_MAX = 5;
 export const byzantine: View = {
   name: 'byzantine',
   scene(run) {
-    const sizes = new Facts<Sizes>(run, KIND.sizes).changes()[0]?.now;
+    const sizes = Facts.of(run, KIND.sizes).changes()[0]?.now;
     if (!sizes || run.from > 0 || run.operations.length > REQUESTS_MAX) return null;
     const ledger = new Ledger(run, sizes);
     const steps = stepsOf(ledger);

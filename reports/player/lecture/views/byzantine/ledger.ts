@@ -44,10 +44,10 @@ export class Ledger {
     this.replicas = Array.from({ length: sizes.replicas }, (_, node) => node);
     this.honest = this.replicas.filter((node) => !this.behavior(node));
     this.client = sizes.replicas + 1;
-    this.standings = new Facts(run, KIND.standing);
-    this.certificates = new Facts(run, KIND.certificate);
+    this.standings = Facts.of(run, KIND.standing);
+    this.certificates = Facts.of(run, KIND.certificate);
     this.votes = this.certificates.changes();
-    this.calls = new Facts<Replies>(run, KIND.replies).changes();
+    this.calls = Facts.of(run, KIND.replies).changes();
     this.requests = [...new Set(this.calls.flatMap(({ now }) => now?.request ?? []))];
   }
 

@@ -1,57 +1,29 @@
 // The facts of `models/src/coordination/transaction/facts.rs`. A node is its index here, not a peer.
 
+import type {
+  Entry,
+  TransactionManager as Manager,
+  Part,
+  ResourceManager as Resource,
+  Round,
+  Transaction,
+} from '../../../generated/transaction.ts';
 import { IS } from '../../../src/kinds.js';
 import { type Change, Facts } from '../../facts.ts';
 import { allNodes } from '../../places.ts';
 import type { Flight, Run } from '../../run.ts';
 
-export interface Transaction {
-  id: string;
-  value: string;
-  key: number | null;
-}
+export type {
+  Entry,
+  Part,
+  ResourceManager as Resource,
+  Round,
+  Transaction,
+  TransactionManager as Manager,
+} from '../../../generated/transaction.ts';
 
-/** The kinds of messages from a manager. */
-export type Request = 'prepare' | 'commit' | 'abort' | 'do' | 'undo';
-
-export interface Round {
-  transaction: Transaction;
-  request: Request | null;
-  missing: number[];
-}
-
-export interface Entry {
-  id: string;
-  status: 'Begun' | 'Committed' | 'Cancelled';
-  is_stable: boolean;
-}
-
-/** `TransactionManager`. */
-export interface Manager {
-  is_saga: boolean;
-  is_replicated: boolean;
-  is_leader: boolean;
-  is_listed: boolean;
-  rounds: Round[];
-  log: Entry[];
-}
-
-export interface Part {
-  transaction: Transaction;
-  state: 'Prepared' | 'Done' | 'Undone';
-}
-
-export type Reply = [id: string, request: Request, isYes: boolean];
-
-/** `ResourceManager`. */
-export interface Resource {
-  in_doubt: 'Wait' | 'Abort' | 'Commit';
-  path: string;
-  prepared: number;
-  is_listed: boolean;
-  parts: Part[];
-  replies: Reply[];
-}
+/** The transaction's ID, the kind of request, and yes or no. */
+export type Reply = Resource['replies'][number];
 
 /** A new state of a transaction at a service. `cause` is `boot`, `timer` or the kind of a message. */
 export interface Transition extends Part {
@@ -68,7 +40,7 @@ export interface Vote {
   isYes: boolean;
 }
 
-export const KIND = { manager: 'transaction manager', resource: 'resource manager' };
+export const KIND = { manager: 'transaction manager', resource: 'resource manager' } as const;
 
 const RECORDS = { Begun: 'begin', Committed: 'commit', Cancelled: 'abort' };
 
@@ -98,8 +70,8 @@ export class Commits {
 
   constructor(run: Run) {
     this.run = run;
-    this.managers = new Facts(run, KIND.manager);
-    this.resources = new Facts(run, KIND.resource);
+    this.managers = Facts.of(run, KIND.manager);
+    this.resources = Facts.of(run, KIND.resource);
     const [managed, served] = [this.managers.changes(), this.resources.changes()];
     const nodes = allNodes(run);
     this.services = nodes.filter((node) => served.some((change) => change.node === node));

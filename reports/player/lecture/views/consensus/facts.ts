@@ -1,57 +1,23 @@
 // The facts of `models/src/interface/facts/consensus.rs`, indexed by node and key.
 
+import type { ReplicatedEntry } from '../../../generated/facts.ts';
 import { after } from '../../../src/time.js';
-import { type Change, Facts } from '../../facts.ts';
+import { type Change, Facts, type Kind } from '../../facts.ts';
 import type { Run } from '../../run.ts';
 import { ElectionTimers } from '../../timers.tsx';
 
-export interface Extent {
-  last: number;
-  committed: number;
-  compacted: number;
-}
+export type {
+  Falsehood,
+  Refusal,
+  RefusalReason as Reason,
+  ReplicatedLog as Extent,
+  Tally,
+} from '../../../generated/facts.ts';
 
-export interface Entry {
-  /** Null for an entry of `log_entry` without a term. */
-  term: number | null;
-  label: string;
-}
+export type { Configuration, MembershipControl, Verb } from '../../../generated/raft.ts';
 
-export interface Tally {
-  unit: string;
-  count: number;
-  needed: number;
-  of: number;
-}
-
-export type Reason = 'OldTerm' | 'AlreadyVoted' | 'OutdatedLog' | 'HasLeader' | 'NotVoter' | { Mismatch: number };
-
-export interface Refusal {
-  sender: number;
-  term: number;
-  reason: Reason;
-}
-
-export interface Falsehood {
-  index: number | null;
-  claim: string;
-  truth: string;
-}
-
-/** This fact and the next are in `models/src/consensus/raft/view/members.rs`. */
-export interface Configuration {
-  index: number;
-  voters: number[];
-  outgoing: number[];
-  learners: number[];
-  commands_done: number;
-}
-
-export type Verb = 'add' | 'remove';
-
-export interface MembershipControl extends Record<Verb, string> {
-  commands: { at: number; change: [verb: Verb, node: number] | null }[];
-}
+/** The term is null for an entry of `log_entry` without one. */
+export type Entry = Omit<ReplicatedEntry, 'term'> & { term: ReplicatedEntry['term'] | null };
 
 /** The changes of one kind of fact. A long run has thousands of keys, so a lookup must not visit them all. */
 export class History<T> {
@@ -83,23 +49,23 @@ export class History<T> {
   }
 }
 
-export const historyOf = <T>(run: Run, kind: string) => new History(new Facts<T>(run, kind).changes());
+export const historyOf = <K extends Kind>(run: Run, kind: K) => new History(Facts.of(run, kind).changes());
 
 /** Everything but the logs. A history is empty if the model does not show its fact. */
 export function factsOf(run: Run) {
   return {
     /** The key is an entry's index, or empty for an election. */
-    tallies: historyOf<Tally>(run, 'tally'),
+    tallies: historyOf(run, 'tally'),
     /** The key is the follower. */
-    progress: historyOf<{ matched: number; next: number | null }>(run, 'follower progress'),
+    progress: historyOf(run, 'follower progress'),
     timers: new ElectionTimers(run),
-    votes: historyOf<{ candidate: number; term: number }>(run, 'vote'),
-    refusals: historyOf<Refusal>(run, 'refusal'),
-    configurations: historyOf<Configuration>(run, 'configuration'),
-    controls: historyOf<MembershipControl>(run, 'membership control'),
-    liars: historyOf<{ behavior: string }>(run, 'byzantine'),
+    votes: historyOf(run, 'vote'),
+    refusals: historyOf(run, 'refusal'),
+    configurations: historyOf(run, 'configuration'),
+    controls: historyOf(run, 'membership control'),
+    liars: historyOf(run, 'byzantine'),
     /** The key is the receiver. */
-    lies: historyOf<Falsehood>(run, 'falsehood'),
+    lies: historyOf(run, 'falsehood'),
   };
 }
 

@@ -32,8 +32,8 @@ export function mostUpToDate({ members, extents, entries }: Logs, event: number)
 /** Null if no node shows a log. */
 export function logsOf(run: Run): Logs | null {
   if (!Facts.exist(run, 'replicated log')) return fromFields(run);
-  const extents = historyOf<Extent>(run, 'replicated log');
-  const shown = new Facts<Entry>(run, 'replicated entry').changes();
+  const extents = historyOf(run, 'replicated log');
+  const shown = Facts.of(run, 'replicated entry').changes();
   if (!run.document.is_external) return assemble(extents, shown, String);
   return assemble(new History(extents.changes.filter(({ now }) => now)), deferLosses(extents, shown), String);
 }

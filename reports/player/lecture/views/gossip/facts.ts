@@ -1,48 +1,17 @@
 // The facts of `models/src/interface/facts/gossip.rs`, and their changes with the cause of each.
 
 import { IS } from '../../../src/kinds.js';
-import { Facts } from '../../facts.ts';
+import { Facts, type Kind } from '../../facts.ts';
 import type { Run } from '../../run.ts';
 
-export interface Knowledge {
-  update: string;
-  duplicates: number;
-  is_spreading: boolean;
-}
+export type { Beliefs, Digest, Heartbeats, Knowledge, Probe } from '../../../generated/facts.ts';
 
-export interface Digest {
-  hash: string;
-  summary: string;
-}
+/** The kinds of gossip, without their prefix. */
+type Topic = { [K in Kind]: K extends `gossip.${infer Name}` ? Name : never }[Kind];
 
-export interface Beliefs {
-  suspects: number[];
-  dead: number[];
-  incarnation: number;
-}
+export const shows = (run: Run, topic: Topic) => Facts.exist(run, `gossip.${topic}`);
 
-export interface Probe {
-  member: number;
-  stage: 'sent' | 'overdue' | 'acknowledged';
-}
-
-export interface Heartbeats {
-  members: number[];
-  timeout_ns: number | null;
-}
-
-interface Kinds {
-  knowledge: Knowledge;
-  rounds: { length_ns: number };
-  digest: Digest;
-  beliefs: Beliefs;
-  probe: Probe;
-  heartbeats: Heartbeats;
-}
-
-export const shows = (run: Run, kind: keyof Kinds) => Facts.exist(run, `gossip.${kind}`);
-
-export const factsOf = <K extends keyof Kinds>(run: Run, kind: K) => new Facts<Kinds[K]>(run, `gossip.${kind}`);
+export const factsOf = <T extends Topic>(run: Run, topic: T) => Facts.of(run, `gossip.${topic}` as const);
 
 /** A node's fact from an event on. A crashed node has none. */
 export interface Entry<T> {

@@ -1,35 +1,19 @@
 // The facts of logs and queues (`models/src/interface/facts/log.rs`), gathered by partition.
 
+import type {
+  PartitionLeader as Leader,
+  ConsumerOffset as Offset,
+  PartitionReplica as Replica,
+} from '../../../generated/facts.ts';
 import { Facts } from '../../facts.ts';
 import type { Run } from '../../run.ts';
 
-export interface Replica {
-  partition: number;
-  start: number;
-  end: number;
-  high_watermark: number;
-  epochs: [epoch: number, firstOffset: number][];
-}
-
-export interface Leader {
-  partition: number;
-  leader: number | null;
-  epoch: number;
-  in_sync: number[];
-}
-
-export interface Offset {
-  partition: number;
-  offset: number;
-  /** The group of a committed offset; null for a consumer's position. */
-  group: string | null;
-}
-
-export interface Tasks {
-  holder: 'leader' | 'replica' | 'worker';
-  count: number;
-  first: [id: number, isActive: boolean][];
-}
+export type {
+  ConsumerOffset as Offset,
+  HeldTasks as Tasks,
+  PartitionLeader as Leader,
+  PartitionReplica as Replica,
+} from '../../../generated/facts.ts';
 
 export type AtNode<T> = T & { node: number };
 
@@ -56,9 +40,9 @@ export class Partitions {
 
   constructor(run: Run) {
     this.run = run;
-    this.replicas = new Facts(run, 'partition replica');
-    this.leaders = new Facts(run, 'partition leader');
-    this.offsets = new Facts(run, 'consumer offset');
+    this.replicas = Facts.of(run, 'partition replica');
+    this.leaders = Facts.of(run, 'partition leader');
+    this.offsets = Facts.of(run, 'consumer offset');
   }
 
   at(event: number): Partition[] {

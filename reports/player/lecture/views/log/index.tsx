@@ -6,7 +6,7 @@ import { Cluster } from '../../cluster.tsx';
 import { Facts } from '../../facts.ts';
 import type { Run } from '../../run.ts';
 import type { Box, Frame, Scene, View } from '../../view.ts';
-import { everywhere, Partitions, type Tasks } from './facts.ts';
+import { everywhere, Partitions } from './facts.ts';
 import { PartitionPanels } from './partitions.tsx';
 import { logSteps, queueSteps } from './steps.ts';
 import { TaskPanel } from './tasks.tsx';
@@ -41,7 +41,7 @@ function scene(run: Run): Scene | null {
     };
   }
   if (!Facts.exist(run, 'held tasks')) return null;
-  const facts = new Facts<Tasks>(run, 'held tasks');
+  const facts = Facts.of(run, 'held tasks');
   return {
     steps: queueSteps(run, facts),
     picture: (frame) =>

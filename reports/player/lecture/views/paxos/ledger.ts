@@ -48,11 +48,11 @@ export class Ledger {
 
   constructor(run: Run) {
     this.run = run;
-    this.acceptor = new Facts(run, 'acceptor');
-    this.accepted = new Facts(run, 'accepted proposal');
-    this.proposer = new Facts(run, 'proposer');
-    this.issued = new Facts(run, 'issued proposal');
-    this.learner = new Facts(run, 'learner');
+    this.acceptor = Facts.of(run, 'acceptor');
+    this.accepted = Facts.of(run, 'accepted proposal');
+    this.proposer = Facts.of(run, 'proposer');
+    this.issued = Facts.of(run, 'issued proposal');
+    this.learner = Facts.of(run, 'learner');
     this.timers = new ElectionTimers(run);
     this.proposers = this.enrol(this.proposer);
     this.learners = this.enrol(this.learner);

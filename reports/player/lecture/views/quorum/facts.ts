@@ -1,42 +1,17 @@
 // The facts of `models/src/interface/facts/quorum.rs`. A node is its index here, not a peer.
 
-export type Key = number | null;
+import type { ReplicaValue as Copy, QuorumRound as Progress } from '../../../generated/facts.ts';
 
-/** `ReplicaValue`. */
-export interface Copy {
-  key: Key;
-  value: string | null;
-  version: [number, number];
-  hint_for?: number;
-}
+export type {
+  QuorumRound as Progress,
+  QuorumSizes as Sizes,
+  ReplicaValue as Copy,
+  Size,
+} from '../../../generated/facts.ts';
 
-export interface Size {
-  count: number;
-  control: { path: string; notation: string; min: number; max: number } | null;
-}
+export type Key = Copy['key'];
 
-/** `QuorumSizes`. */
-export interface Sizes {
-  n: Size;
-  r: Size | null;
-  w: Size | null;
-  is_sloppy: boolean;
-}
-
-/** `QuorumRound`. */
-export interface Progress {
-  is_write: boolean;
-  is_storing: boolean;
-  value: Copy;
-  needed: number;
-  asked: number[];
-  replies: [node: number, copy: Copy][];
-  acknowledged: number[];
-  counted?: number;
-  outcome: 'succeeded' | 'failed' | null;
-}
-
-export const KIND = { copy: 'replica value', sizes: 'quorum sizes', progress: 'quorum round' };
+export const KIND = { copy: 'replica value', sizes: 'quorum sizes', progress: 'quorum round' } as const;
 
 /** Whether `a` has a lower version than `b`, and another value. */
 export const isOlder = (a: Copy, b: Copy) =>

@@ -40,8 +40,8 @@ export class Store {
 
   constructor(run: Run) {
     this.run = run;
-    this.copies = new Facts<Copy>(run, KIND.copy);
-    this.sizes = new Facts<Sizes>(run, KIND.sizes).changes()[0]?.now;
+    this.copies = Facts.of(run, KIND.copy);
+    this.sizes = Facts.of(run, KIND.sizes).changes()[0]?.now;
     this.rounds = roundsOf(run);
     const shown = this.copies.changes().flatMap(({ now }) => (now ? [now.key] : []));
     this.keys = [...new Set(shown)].sort((a, b) => (a ?? -1) - (b ?? -1));
@@ -112,7 +112,7 @@ export function belongsTo({ events }: Run, { sent }: Flight, { first, operation 
 function roundsOf(run: Run): Round[] {
   const rounds: Round[] = [];
   const open = new Map<string, Round>();
-  for (const { at, event, node, key, before, now } of new Facts<Progress>(run, KIND.progress).changes()) {
+  for (const { at, event, node, key, before, now } of Facts.of(run, KIND.progress).changes()) {
     const id = `${node} ${key}`;
 
     if (!now) continue;

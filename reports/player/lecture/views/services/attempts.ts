@@ -1,21 +1,9 @@
 // The single attempts of a short run: their requests, messages and ends.
 
+import type { HeldAttempts } from '../../../generated/facts.ts';
 import { IS } from '../../../src/kinds.js';
 import { Facts } from '../../facts.ts';
 import type { Flight, Run } from '../../run.ts';
-
-interface OpenAttempt {
-  id: string;
-  request: string;
-  number: number;
-  to: number;
-}
-
-interface HeldAttempts {
-  running: string[];
-  queued: string[];
-  errors: number;
-}
 
 export interface Attempt {
   /** The place of the user's request in the history; 0 if it is unknown. */
@@ -50,7 +38,7 @@ export class Attempts {
 
   private constructor(run: Run) {
     this.run = run;
-    this.held = new Facts(run, 'held attempts');
+    this.held = Facts.of(run, 'held attempts');
     this.sentBy = Map.groupBy(run.flights.all, ({ sent }) => run.stepOf(sent));
     this.readCalls();
     this.readReplies();
@@ -74,7 +62,7 @@ export class Attempts {
   private readCalls() {
     const { what, number: numbers, peer } = this.run.events;
     const places = new Map<string, number>();
-    for (const { at, event, node, key, now } of new Facts<OpenAttempt>(this.run, 'open attempt').changes()) {
+    for (const { at, event, node, key, now } of Facts.of(this.run, 'open attempt').changes()) {
       const known = this.byId.get(key);
       if (!now && known) {
         const isAnswered = what[event] === IS.message && peer[event] === known.to + 1;

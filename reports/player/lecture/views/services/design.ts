@@ -1,61 +1,60 @@
-// Changes of the graph of services as overrides: how to write them, tell them in words, and take them back.
+// The viewer's changes of the graph of services, written as overrides.
 
+import type { Item } from '../../../generated/teaching.ts';
 import type { Edit } from '../../moves.ts';
 import type { LecturePage } from '../../page.tsx';
 import type { Graph, Service } from './graph.ts';
-import { find, type Item, outline, split, unquoted } from './outline.ts';
+import { isSame, itemsOf, type Outline, type Path, pathText } from './outline.ts';
+import { calleeOf, NO_STEP, without } from './overrides.ts';
 
-/** `--set` cannot delete an item of a list. This step takes the place of a call, so that later steps keep their paths. */
-export const NO_STEP = 'Work(Fixed("0"))';
-export const FIELDS = { instances: 'Instances', workers: 'Workers', queue_capacity: 'Queue limit' };
-
-const set = (line: string): Edit => ({ list: 'set', line });
-const firstText = (value: string) => /"(.*?)"/.exec(value)?.[1] ?? value;
-const isBelow = (line: string, path: string) => line.startsWith(`${path}.`) || line.startsWith(`${path}[`);
-
-/** The service that a change removes. It stays in the scenario, without steps or callers. */
-export const removedBy = ({ line }: Edit) => /\.services\.([^.]+)\.steps=\[\]$/.exec(line)?.[1];
+/** A path with its new value. */
+type Assignment = [path: Path, value: string];
 
 export class Design {
   readonly graph: Graph;
-  readonly now: Item;
+  readonly outline: Outline;
   private readonly page: LecturePage;
-  /** The path of the model. */
-  private readonly root: string;
-  private readonly earlier = new Map<Edit, Item>();
 
-  constructor(page: LecturePage, graph: Graph, root: string) {
-    [this.page, this.graph, this.root] = [page, graph, root];
-    this.now = this.after(page.edits);
+  constructor(page: LecturePage, graph: Graph, outline: Outline) {
+    [this.page, this.graph, this.outline] = [page, graph, outline];
   }
 
-  path(name: string): string {
-    return `${this.root}.services.${name}`;
+  /** The path of a service, or of a value below it. */
+  path(name: string, ...below: Path): Path {
+    return [...this.outline.root, 'services', name, ...below];
   }
 
   /** Undefined for the users, a topic or a database. */
   steps(name: string): Item[] | undefined {
-    return find(this.now, `${this.path(name)}.steps`)?.items;
+    return itemsOf(this.outline.at(this.path(name, 'steps')));
   }
 
   /** The path of a step after the last one. */
-  nextStep(name: string): string {
-    return `${this.path(name)}.steps[${this.steps(name)?.length}]`;
+  nextStep(name: string): Path {
+    return this.path(name, 'steps', this.steps(name)?.length ?? 0);
+  }
+
+  /** The paths of a service's calls, apart from those within another step. */
+  calls({ name, isEntry }: Service): Path[] {
+    const list = isEntry ? this.userCalls : this.path(name, 'steps');
+    const items = this.outline.at(list)?.parts ?? [];
+    if (isEntry) return items.map(([index]) => [...list, index]);
+    return items.filter(([, step]) => calleeOf(step)).map(([index]) => [...list, index, 'Call']);
   }
 
   /** Sets a value in place of its earlier override. `label` names it in a refusal. */
-  choose(label: string, path: string, value: string) {
-    const others = this.page.edits.filter(({ line }) => !line.startsWith(`${path}=`));
-    this.make(label, [`${path}=${value}`], others);
+  choose(label: string, path: Path, value: string) {
+    const others = this.page.edits.filter((edit) => !isSame(this.outline.overrideOf(edit)?.path ?? [], path));
+    this.make(label, [[path, value]], others);
   }
 
   /** The users get the new service in front of the one that they call. */
   add(from: Service, name: string) {
     if (!/^[a-z][\w-]*$/.test(name)) return this.refuse('Begin the name with a small letter, and use no spaces.');
-    if (find(this.now, this.path(name))) return this.refuse(`The name ${name} is taken.`);
+    if (this.outline.at(this.path(name))) return this.refuse(`The name ${name} is taken.`);
     const next = from.isEntry ? `,${callTo(this.graph.outOf(from)[0]?.to.name)}` : '';
-    const line = `${this.path(name)}=(workers:4,steps:[Work(Fixed("10ms"))${next}])`;
-    this.make(`Cannot add ${name}`, [line, this.call(from, name)]);
+    const service = `(workers:4,steps:[Work(Fixed("10ms"))${next}])`;
+    this.make(`Cannot add ${name}`, [[this.path(name), service], this.call(from, name)]);
   }
 
   connect(from: Service, to: Service) {
@@ -66,12 +65,12 @@ export class Design {
     else this.make(`Cannot connect ${from.name} to ${to.name}`, [this.call(from, to.name)]);
   }
 
-  disconnect(step: string) {
-    this.make('Cannot disconnect', [`${step}=${NO_STEP}`]);
+  disconnect(step: Path) {
+    this.make('Cannot disconnect', [[step, NO_STEP]]);
   }
 
   remove(service: Service) {
-    const lines = [`${this.path(service.name)}.steps=[]`];
+    const assignments: Assignment[] = [[this.path(service.name, 'steps'), '[]']];
     for (const { from, calls, subscriptions } of this.graph.into(service).filter((edge) => edge.from !== service)) {
       if (from.isEntry) return this.refuse(`The users call ${service.name}. Connect them to another service first.`);
       if (subscriptions.length > 0)
@@ -81,102 +80,38 @@ export class Design {
       if (calls.some(({ path }) => !path))
         return this.refuse(`The call from ${from.name} is part of another step. Remove it in the debugger’s text.`);
       this.steps(from.name)?.forEach((step, index) => {
-        const isCall = unquoted(find(step, 'Call.to')?.head) === service.name;
-        if (isCall) lines.push(`${this.path(from.name)}.steps[${index}]=${NO_STEP}`);
+        if (calleeOf(step) === service.name) assignments.push([this.path(from.name, 'steps', index), NO_STEP]);
       });
     }
-    this.make(`Cannot remove ${service.name}`, lines);
+    this.make(`Cannot remove ${service.name}`, assignments);
   }
 
-  /** Null for a line that belongs to the one before it; undefined for one that is not about the graph. */
-  words(edit: Edit): string | null | undefined {
-    const [path, value = ''] = split(edit.line);
-    const [, users, service, rest] = /\.(?:(users)|services\.([^.]+))(.*)/.exec(path) ?? [];
-    const name = users ?? service;
-    if (edit.list !== 'set' || !name) return undefined;
-    if (this.leadOf(edit) !== edit) return null;
-    const to = (call: string) => unquoted(find(this.before(edit), `${call}.to`)?.head);
-    const [call = '', policy = ''] = path.split('.policies');
-    const text = firstText(value);
-    const field = Object.entries(FIELDS)
-      .find(([key]) => rest === `.${key}`)?.[1]
-      .toLowerCase();
-    if (field) return `Set the ${field} of ${name} to ${value.toLowerCase()}`;
-    if (service && !rest) return `Add ${name}`;
-    if (removedBy(edit)) return `Remove ${name}`;
-    if (value === NO_STEP) return `Disconnect ${name} from ${to(`${path}.Call`)}`;
-    if (value.startsWith('Call(') || path.endsWith('.to')) return `Connect ${name} to ${text}`;
-    if (/Work[=(]/.test(edit.line)) return `Set the work time of ${name} to ${text}`;
-    const attempts = /(?:\.attempts=|=\[Retry\(\(attempts:)(\d+)/.exec(edit.line)?.[1];
-    if (attempts) return `Set the attempts from ${name} to ${to(call)} to ${attempts}`;
-    if (/^\[\d+\].Timeout/.test(`${policy}=${value}`)) return `Set the timeout from ${name} to ${to(call)} to ${text}`;
-    return undefined;
-  }
-
-  /** Takes back a change, and the later ones that need it. Later steps of its list move up. */
+  /** Takes back a change, and the later ones that need it. */
   undo(edit: Edit) {
-    const { edits } = this.page;
-    const gone = new Set([edit]);
-    const kept = edits.flatMap((own) => {
-      let { line } = own;
-      if (gone.has(this.leadOf(own))) gone.add(own);
-      for (const earlier of [...gone].reverse()) {
-        const [path] = split(earlier.line);
-        const isNew = !find(this.before(earlier), path);
-        const name = isNew && /\.services\.([^.]+)$/.exec(path)?.[1];
-        const [, list, index] = (isNew && /(.*\[)(\d+)\]$/.exec(path)) || [];
-        if (edits.indexOf(earlier) > edits.indexOf(own) || own.list !== 'set' || earlier === own) continue;
-        const isNeeded = isNew || path.endsWith('.policies');
-        if (isNeeded && (isBelow(own.line, path) || (list && own.line.startsWith(`${path}=`)))) gone.add(own);
-        else if (name && own.line.includes(`"${name}"`)) gone.add(own);
-        else if (list && line.startsWith(list))
-          line = list + line.slice(list.length).replace(/\d+/, (at) => `${+at > Number(index) ? +at - 1 : at}`);
-      }
-      return gone.has(own) ? [] : { ...own, line };
-    });
-    this.make('Cannot undo this', [], kept);
+    this.make('Cannot undo this', [], without(this.outline, this.page.edits, edit));
   }
 
-  /** The first line of the viewer's action: a new service comes with a call, and a removal with the ends of calls. */
-  private leadOf(edit: Edit): Edit {
-    const { edits } = this.page;
-    const last = edits[edits.indexOf(edit) - 1];
-    const [path, value = ''] = split(edit.line);
-    if (!last) return edit;
-    if (last.line.startsWith(`${this.path(firstText(value))}=`)) return last;
-    if (value !== NO_STEP) return edit;
-    const lead = this.leadOf(last);
-    return removedBy(lead) === unquoted(find(this.before(edit), `${path}.Call.to`)?.head) ? lead : edit;
+  private get userCalls(): Path {
+    return [...this.outline.root, 'users', 'calls'];
   }
 
-  private call(from: Service, to: string): string {
-    return from.isEntry ? `${this.root}.users.calls[0].to="${to}"` : `${this.nextStep(from.name)}=${callTo(to)}`;
-  }
-
-  private after(edits: Edit[]): Item {
-    const lines = edits.flatMap(({ list, line }) => (list === 'set' ? line : []));
-    return outline(this.page.host.live?.world.text ?? '', lines);
-  }
-
-  private before(edit: Edit): Item {
-    const { edits } = this.page;
-    const item = this.earlier.get(edit) ?? this.after(edits.slice(0, edits.indexOf(edit)));
-    this.earlier.set(edit, item);
-    return item;
+  private call(from: Service, to: string): Assignment {
+    return from.isEntry ? [[...this.userCalls, 0, 'to'], JSON.stringify(to)] : [this.nextStep(from.name), callTo(to)];
   }
 
   private refuse(wrong: string) {
     this.page.host.news.tell({ wrong });
   }
 
-  private make(label: string, lines: string[], kept = this.page.edits) {
+  private make(label: string, assignments: Assignment[], kept = this.page.edits) {
     const { news } = this.page.host;
+    const added = assignments.map(([path, value]) => ({ list: 'set', line: `${pathText(path)}=${value}` }));
     this.page.change(async (live) => {
-      await live.remake([...kept, ...lines.map(set)]);
+      await live.remake([...kept, ...added]);
       // The rest of a refusal quotes an override, which the viewer has not typed.
       if (news.wrong) this.refuse(`${label}: ${news.wrong.split('\n')[0]}`);
     });
   }
 }
 
-const callTo = (name = '') => `Call((to:"${name}",policies:[Retry((attempts:1)),Timeout("1s")]))`;
+const callTo = (name = '') => `Call((to:${JSON.stringify(name)},policies:[Retry((attempts:1)),Timeout("1s")]))`;

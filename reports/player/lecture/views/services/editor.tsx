@@ -3,9 +3,11 @@
 import './editor.css';
 import type { LecturePage } from '../../page.tsx';
 import type { Editor } from '../../view.ts';
-import { Design, FIELDS, NO_STEP } from './design.ts';
+import { Design } from './design.ts';
 import type { Dependency, Graph, Service } from './graph.ts';
-import { entryName, find, unquoted, written } from './outline.ts';
+import { find, itemsOf, type Outline, pathText } from './outline.ts';
+import { FIELDS, isNoStep, wordsOf } from './overrides.ts';
+import { workTimeOf } from './work.ts';
 
 interface Props {
   design: Design;
@@ -35,17 +37,15 @@ function Field({ label, value, empty = 'none', onSet }: FieldProps) {
 }
 
 function Capacity({ design, service: { name, workers, queueCapacity } }: Props) {
-  const [path, steps = []] = [design.path(name), design.steps(name)];
-  const instances = find(design.now, `${path}.instances`)?.head ?? 1;
+  const steps = design.steps(name) ?? [];
+  const instances = design.outline.at(design.path(name, 'instances'))?.text ?? 1;
   const values: Record<string, string | number | null> = { instances, workers, queue_capacity: queueCapacity };
-  const index = steps.findIndex((step) => step.head === 'Work' && written(step) !== NO_STEP);
-  const work = steps[index]?.items.map(written)[0] ?? '';
-  // A distribution with a mean or a median keeps its shape. A plain time is short for a fixed one.
-  const [, start = 'Fixed(', kind, time, end = ')'] =
-    /^(Fixed\(|\w+\((mean|median):)("[^"]*")([^"]*)$/.exec(work.startsWith('"') ? `Fixed(${work})` : work) ?? [];
+  const index = steps.findIndex((step) => find(step, 'Work') && !isNoStep(step));
+  const distribution = find(steps[index], 'Work');
+  const work = workTimeOf(distribution);
   const setWork = (text: string) => {
-    const value = start + JSON.stringify(text || '0') + end;
-    if (work) design.choose('Work time', `${path}.steps[${index}].Work`, value);
+    const value = work.withTime(JSON.stringify(text || '0'));
+    if (distribution) design.choose('Work time', design.path(name, 'steps', index, 'Work'), value);
     else design.choose('Work time', design.nextStep(name), `Work(${value})`);
   };
   return (
@@ -55,37 +55,44 @@ function Capacity({ design, service: { name, workers, queueCapacity } }: Props) 
           key={key}
           label={label}
           value={values[key]}
-          onSet={(text) => design.choose(label, `${path}.${key}`, text.replace(/^(none)?$/, 'None'))}
+          onSet={(text) => design.choose(label, design.path(name, key), ['', 'none'].includes(text) ? 'None' : text)}
         />
       ))}
-      <Field label={kind ? `Work (${kind})` : 'Work time'} value={unquoted(time)} empty={work} onSet={setWork} />
+      <Field
+        label={work.name ? `Work (${work.name})` : 'Work time'}
+        value={work.time}
+        empty={distribution?.text ?? ''}
+        onSet={setWork}
+      />
     </fieldset>
   );
 }
 
-function Call({ design, call }: { design: Design; call: Dependency }) {
-  const { to, path, timeout, attempts } = call;
-  if (!path) return <p>The call to {to} has its settings in the debugger’s text.</p>;
-  const own = find(design.now, path.replace(/\.policies$/, ''));
+function Call({ design, service, call }: Props & { call: Dependency }) {
+  const { to, timeout, attempts } = call;
+  if (!call.path) return <p>The call to {to} has its settings in the debugger’s text.</p>;
+  const path = design.calls(service).find((own) => pathText([...own, 'policies']) === call.path);
   // The text has no call for a route in `load` that inherits the policies of its service.
-  if (!own) return null;
-  const name = path.includes('.users.calls[') ? entryName(own) : to;
-  const layers = find(design.now, path)?.items.map(written) ?? [];
+  if (!path) return null;
+  const policies = [...path, 'policies'];
+  const route = service.isEntry && find(design.outline.at(path), 'route');
+  // `load` refers to a call of the users by this name.
+  const name = route && route.text !== 'None' ? `${to}/${route.scalar}` : to;
+  const layers = itemsOf(design.outline.at(policies))?.map(({ text }) => text) ?? [];
   const setTimeLimit = (text: string) =>
     timeout
-      ? design.choose('Timeout', `${path}[${timeout[1]}].Timeout`, JSON.stringify(text))
-      : design.choose('Timeout', `${path}[${layers.length}]`, `Timeout(${JSON.stringify(text)})`);
+      ? design.choose('Timeout', [...policies, timeout[1], 'Timeout'], JSON.stringify(text))
+      : design.choose('Timeout', [...policies, layers.length], `Timeout(${JSON.stringify(text)})`);
   const setAttempts = (text: string) =>
     attempts
-      ? design.choose('Attempts', `${path}[${attempts[1]}].Retry.attempts`, text)
-      : design.choose('Attempts', path, `[${[`Retry((attempts:${text}))`, ...layers]}]`);
-  const step = /(.*)\.Call\.policies$/.exec(path)?.[1];
+      ? design.choose('Attempts', [...policies, attempts[1], 'Retry', 'attempts'], text)
+      : design.choose('Attempts', policies, `[${[`Retry((attempts:${text}))`, ...layers]}]`);
   return (
     <fieldset aria-label={`Call to ${name}`}>
       <b>
         Call to {name}
-        {step && (
-          <button type="button" onClick={() => design.disconnect(step)}>
+        {!service.isEntry && (
+          <button type="button" onClick={() => design.disconnect(path.slice(0, -1))}>
             Disconnect
           </button>
         )}
@@ -111,7 +118,9 @@ function Panel({ design, service, connect }: Props & { connect(from: string, to:
   return (
     <>
       {!isEntry && <Capacity design={design} service={service} />}
-      {edges.flatMap(({ calls }) => calls.map((call) => <Call key={call.path} design={design} call={call} />))}
+      {edges.flatMap(({ calls }) =>
+        calls.map((call) => <Call key={call.path} design={design} service={service} call={call} />),
+      )}
       <form key={graph.services.length} onSubmit={submit((to) => design.add(service, to))}>
         <input type="text" name="to" aria-label="New service" placeholder="new service" autocapitalize="none" />
         <button type="submit">Add and call</button>
@@ -135,12 +144,11 @@ function Panel({ design, service, connect }: Props & { connect(from: string, to:
   );
 }
 
-/** Undefined in a puzzle, without an engine, and for a model that shows no paths. */
-export function editorOf(page: LecturePage, graph: Graph): Editor | undefined {
-  const paths = graph.edges.flatMap(({ calls }) => calls.map(({ path }) => path));
-  const root = paths.map((path) => /(.*)\.users\.calls\[/.exec(path ?? '')?.[1]).find(Boolean);
-  if (!root || !page.host.live || page.run.document.puzzle) return undefined;
-  const design = new Design(page, graph, root);
+/** Undefined in a puzzle, and without an engine. */
+export function editorOf(page: LecturePage, graph: Graph, outline: Outline): Editor | undefined {
+  if (!page.host.live || page.run.document.puzzle) return undefined;
+  const design = new Design(page, graph, outline);
+  const words = new Map(page.edits.map((edit) => [edit, wordsOf(outline, page.edits, edit)]));
   const named = (name: string | null) => graph.services.find((own) => own.name === name);
   const connect = (from: string, to: string) => {
     const [a, b] = [named(from), named(to)];
@@ -148,7 +156,7 @@ export function editorOf(page: LecturePage, graph: Graph): Editor | undefined {
   };
   return {
     connect,
-    words: (edit) => design.words(edit),
+    words: (edit) => words.get(edit),
     undo: (edit) => design.undo(edit),
     panel({ part, setPart, letGo }) {
       const service = named(part);

@@ -1,42 +1,25 @@
 // The call graph, from the facts of `models/src/interface/facts/service.rs`.
 
+import type {
+  Dependency,
+  HeldResource,
+  Instance,
+  Occupancy,
+  PeriodicJob,
+  TopicSubscription as Subscription,
+} from '../../../generated/facts.ts';
 import { Facts } from '../../facts.ts';
 import type { Run } from '../../run.ts';
 
-export interface Instance {
-  service: string;
-  product: string | null;
-  workers: number | null;
-  queue_capacity: number | null;
-  is_stopped: boolean;
-  /** Null unless the instance is a pod. */
-  is_ready: boolean | null;
-}
-
-export interface Occupancy {
-  busy: number;
-  queued: number;
-}
-
-export interface HeldResource {
-  name: string;
-  /** Null for a lock. */
-  size: number | null;
-  /** Null if the instances share the resource. */
-  used: [held: number, waiting: number] | null;
-}
-
-export interface Subscription {
-  name: string;
-  to: string;
-  dead_letters: number;
-}
-
-export interface PeriodicJob {
-  name: string;
-  every: number;
-  is_running: boolean;
-}
+export type {
+  Breaker,
+  Dependency,
+  HeldResource,
+  Instance,
+  Occupancy,
+  PeriodicJob,
+  TopicSubscription as Subscription,
+} from '../../../generated/facts.ts';
 
 /** A row on a service's card. */
 export interface Gauge {
@@ -44,22 +27,6 @@ export interface Gauge {
   name: string;
   /** A job's interval. */
   every?: number;
-}
-
-export type Breaker = 'closed' | 'half-open' | 'open';
-
-export interface Dependency {
-  /** The topic whose calls a consumer makes. */
-  from: string | null;
-  to: string;
-  timeout: [nanoseconds: number, layer: number] | null;
-  attempts: [max: number, layer: number] | null;
-  is_hedged: boolean;
-  retries_by_policy?: true;
-  path: string | null;
-  breaker: Breaker | null;
-  opened_by: [calls: number, failed: number, slow: number] | null;
-  may_retry: boolean | null;
 }
 
 export interface Service {
@@ -101,12 +68,12 @@ export class Graph {
 
   /** The graph leaves out the services in `removed`, unless something calls them. */
   constructor(run: Run, removed: (string | undefined)[]) {
-    this.instances = new Facts(run, 'instance');
-    this.occupancy = new Facts(run, 'occupancy');
-    this.dependencies = new Facts(run, 'dependency');
-    this.resources = new Facts(run, 'held resource');
-    this.subscriptions = new Facts(run, 'subscription');
-    this.jobs = new Facts(run, 'periodic job');
+    this.instances = Facts.of(run, 'instance');
+    this.occupancy = Facts.of(run, 'occupancy');
+    this.dependencies = Facts.of(run, 'dependency');
+    this.resources = Facts.of(run, 'held resource');
+    this.subscriptions = Facts.of(run, 'subscription');
+    this.jobs = Facts.of(run, 'periodic job');
     const first = new Map(this.instances.changes().map(({ node, before, now }) => [node, now ?? before]));
     const byName = new Map<string, Service>();
     for (let node = 0; node < run.nodes; node += 1) {

@@ -11,12 +11,13 @@ import { policySteps } from './captions/policy-steps.ts';
 import { requestSteps, witnessSteps } from './captions/request-steps.ts';
 import { Card } from './card.tsx';
 import { Charts, chartsOf } from './charts.tsx';
-import { removedBy } from './design.ts';
 import { Edges } from './edges.tsx';
 import { editorOf } from './editor.tsx';
 import { Flights } from './flights.tsx';
 import { Graph } from './graph.ts';
 import { layoutsOf } from './layout/index.ts';
+import { Outline } from './outline.ts';
+import { removedBy } from './overrides.ts';
 import { Series, sum } from './series.ts';
 import { settingsOf } from './settings.ts';
 import { Timeline } from './timeline.tsx';
@@ -34,7 +35,9 @@ const VERDICTS = ['violation', 'end'];
 
 function scene(run: Run, page: LecturePage): Scene | null {
   if (!Facts.exist(run, 'instance')) return null;
-  const graph = new Graph(run, page.edits.map(removedBy));
+  const outline = Outline.of(run, page.edits);
+  const removed = page.edits.map((edit) => removedBy(outline?.overrideOf(edit)));
+  const graph = new Graph(run, removed);
   const series = new Series(run, graph);
   const attempts = graph.services.length <= CHIPS_SERVICES_MAX ? Attempts.of(run) : null;
   const isSparse = attempts !== null && sum(run.document.traffic.offered) <= SPARSE_MAX;
@@ -77,7 +80,7 @@ function scene(run: Run, page: LecturePage): Scene | null {
     replaces,
     operationName: ({ place }) => `request ${place}`,
     settings: settingsOf(run, graph),
-    editor: editorOf(page, graph),
+    editor: outline && editorOf(page, graph, outline),
   };
 }
 

@@ -1,83 +1,74 @@
-// The nesting of a scenario's text with its overrides, to find the place for a change. Only the engine judges the text.
+// The model's settings and the viewer's overrides, as the engine has parsed and applied them.
 
-/** A value such as `3`, `[…]` or `workers: Fixed(…)`. */
-export interface Item {
-  key?: string;
-  head: string;
-  brackets?: string;
-  items: Item[];
+import type { Item, Override, PathStep } from '../../../generated/teaching.ts';
+import type { Edit } from '../../moves.ts';
+import type { Run } from '../../run.ts';
+
+/** A path from the root of the scenario, such as `['model', 'Service', 'users', 'calls', 0]`. */
+export type Path = PathStep[];
+
+/** The value at a path below `item`. */
+export function find(item: Item | null | undefined, ...path: Path): Item | undefined {
+  let found = item ?? undefined;
+  for (const step of path) found = found?.parts.find(([own]) => own === step)?.[1];
+  return found;
 }
 
-const TOKENS = /\/\/.*|\/\*[\s\S]*?\*\/|#!\[.*|r#"[\s\S]*?"#|"(?:\\.|[^"\\])*"|[()[\]{},:]|[^\s()[\]{},:"]+/g;
+export const itemsOf = (item: Item | undefined) => item?.parts.map(([, part]) => part);
 
-export const unquoted = (text = '') => text.replaceAll('"', '');
+/** All words, numbers and strings in a value, in order. */
+export const scalarsOf = (item: Item): string[] =>
+  item.scalar === null ? item.parts.flatMap(([, part]) => scalarsOf(part)) : [item.scalar];
 
-function read(tokens: string[]): Item[] {
-  const items: Item[] = [];
-  let item: Item = { head: '', items: [] };
-  for (;;) {
-    const token = tokens.shift() ?? ')';
-    const brackets = ['()', '[]', '{}'].find((pair) => pair[0] === token);
-    if (brackets) item = { ...item, brackets, items: read(tokens) };
-    else if (token === ':') item = { key: item.head, head: '', items: [] };
-    else if (',)]}'.includes(token)) {
-      if (item.head || item.brackets) items.push(item);
-      if (token !== ',') return items;
-      item = { head: '', items: [] };
-    } else if (!/^[/#]/.test(token)) item.head += token;
+export const startsWith = (path: Path, start: Path) => start.every((step, index) => step === path[index]);
+
+export const isSame = (a: Path, b: Path) => a.length === b.length && startsWith(a, b);
+
+function stepText(step: PathStep, index: number): string {
+  if (typeof step === 'number') return `[${step}]`;
+  if (step.includes('.')) return `["${step}"]`;
+  return index === 0 ? step : `.${step}`;
+}
+
+/** A path as `--set` takes it. */
+export const pathText = (path: Path) => path.map(stepText).join('');
+
+export class Outline {
+  /** The path of the model's fields. */
+  readonly root: Path;
+  private readonly model: Item;
+  /** The edits that set one value of the model, in order. */
+  private readonly overrides = new Map<Edit, Override>();
+
+  /** `edits` are those that led to the run. Undefined unless the model is a graph of services. */
+  static of(run: Run, edits: Edit[]): Outline | undefined {
+    const { outline } = run.document;
+    return outline ? new Outline(outline.model, outline.overrides, edits) : undefined;
   }
-}
 
-const parse = (text: string): Item => read([...(text.match(TOKENS) ?? [])])[0] ?? { head: '', items: [] };
-
-export const written = ({ key, head, brackets, items }: Item): string =>
-  `${key ? `${key}:` : ''}${head}${brackets ? brackets[0] + items.map(written).join() + brackets[1] : ''}`;
-
-/** The value at a path of `--set`. `adds` creates what is missing. */
-export function find(root: Item, path: string, adds = false): Item | undefined {
-  let item: Item | undefined = root;
-  for (const step of path.match(/\[\d+|[^.[\]]+/g) ?? []) {
-    if (!item) break;
-    const { head, items }: Item = item;
-    const index = step.startsWith('[') ? Number(step.slice(1)) : -1;
-    if (step === head) item = items.length === 1 && !items[0]?.key ? items[0] : item;
-    else {
-      item = index < 0 ? items.find(({ key }) => unquoted(key) === step) : items[index];
-      if (item || !adds) continue;
-      item = { ...(index < 0 && { key: step }), head: '', items: [] };
-      items.push(item);
+  private constructor(model: Item, overrides: Override[], edits: Edit[]) {
+    this.model = model;
+    this.root = ['model', ...model.parts.map(([variant]) => variant)];
+    const byLine = Map.groupBy(overrides, ({ line }) => line);
+    for (const edit of edits.filter(({ list }) => list === 'set')) {
+      const override = byLine.get(edit.line)?.shift();
+      if (override) this.overrides.set(edit, override);
     }
   }
-  return item;
-}
 
-/** The path and the value of an override. */
-export const split = (line: string) => line.split(/=(.*)/s, 2) as [string, string];
-
-/** The name by which `load` refers to a call of the users: `api` or `api/checkout`. */
-export function entryName(call: Item): string {
-  const route = find(call, 'route');
-  const name = /"(.*)"/.exec(route ? written(route) : '')?.[1];
-  return unquoted(find(call, 'to')?.head) + (name ? `/${name}` : '');
-}
-
-/** Adds the calls that `load` implies, as the engine does. A route that inherits its service's call has none. */
-function addEntryPoints(root: Item) {
-  for (const { key } of find(root, 'load')?.items ?? []) {
-    const calls = find(root, `model.${find(root, 'model')?.head}.users.calls`, true)?.items ?? [];
-    const [to, route] = unquoted(key).split('/');
-    if (calls.some((call) => [unquoted(key), to].includes(entryName(call)))) continue;
-    calls.push(parse(`(to:"${to}"${route ? `,route:"${route}"` : ''})`));
+  overrideOf(edit: Edit | undefined): Override | undefined {
+    return edit && this.overrides.get(edit);
   }
-}
 
-export function outline(text: string, overrides: string[]): Item {
-  const root = parse(text);
-  addEntryPoints(root);
-  for (const [path, value = ''] of overrides.map(split)) {
-    const [item, next] = [find(root, path.replace(/\+$/, ''), true), parse(value)];
-    if (path.endsWith('+')) item?.items.push(...(next.brackets === '[]' ? next.items : [next]));
-    else if (item) Object.assign(item, { brackets: undefined }, next);
+  /** The value at a path, after all overrides. */
+  at(path: Path): Item | undefined {
+    return find(this.model, ...path.slice(1));
   }
-  return root;
+
+  /** The value at a path before an override. The first later one that replaces it has the old value. */
+  before(override: Override, path: Path): Item | undefined {
+    const all = [...this.overrides.values()];
+    const next = all.slice(all.indexOf(override)).find((own) => startsWith(path, own.path));
+    return next ? find(next.old, ...path.slice(next.path.length)) : this.at(path);
+  }
 }
