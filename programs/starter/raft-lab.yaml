@@ -24,6 +24,11 @@ x-clients:
     <<: *client
     workload: {operations: {Write: 1}, keys: 1}
   - &quickly {Closed: {think: {Uniform: {min: 10ms, max: 90ms}}}}
+  - &slowly {Closed: {think: {Uniform: {min: 500ms, max: 1s}}}}
+  - &at-once {Closed: {think: {Uniform: {min: 1ms, max: 20ms}}}}
+  # A forwarded request may never return. These clients do not wait for it, and so reach a new leader early.
+  - &eager-reader {<<: *reader, load: {Open: {rate: 30/s, arrivals: Even}}}
+  - &eager-writer {<<: *unique-writer, count: 1, load: *at-once, retry: {timeout: 40ms, attempts: 1}}
   # These clients still wait when their server returns from a partition.
   - &patient-writer
     <<: *writer
@@ -121,7 +126,7 @@ tests:
     clients:
       - {<<: *writer, stop: 15s}
       - {<<: *patient-writer, count: 10, routing: {Node: 0}, start: 15s, stop: 15200ms}
-      - {<<: *patient-writer, count: 24, start: 22s, stop: 22100ms, load: {Closed: {think: {Uniform: {min: 1ms, max: 20ms}}}}}
+      - {<<: *patient-writer, count: 24, start: 22s, stop: 22100ms, load: *at-once}
       - {<<: *comparer, start: 22500ms}
     faults:
       - *n2-misses-writes
@@ -139,7 +144,7 @@ tests:
     clients:
       - {<<: *writer, count: 5, stop: 8s}
       - {<<: *patient-writer, count: 30, routing: {Node: 0}, start: 8s, stop: 8200ms}
-      - {<<: *writer, count: 5, start: 9s, stop: 23s, load: {Closed: {think: {Uniform: {min: 500ms, max: 1s}}}}}
+      - {<<: *writer, count: 5, start: 9s, stop: 23s, load: *slowly}
       - {<<: *writer, count: 5, start: 23s}
     faults:
       - {when: {At: 0s}, target: {Nodes: [n1, n2]}, fault: *isolate, duration: 4s}
@@ -271,12 +276,12 @@ tests:
   - <<: *persistence
     name: 3d A repaired log survives
     points: 5
-    about: n2 replaces entries in the log of n0, and commits its own with that copy. Then all restart, and n2 is cut off.
+    about: n2 replaces many entries of n0 by a few of its own, and commits them with that copy. Then all restart, and n2 is cut off.
     options: -w lin-kv --node-count 3 --time-limit 22
     clients:
       - {<<: *writer, stop: 8s}
-      - {<<: *patient-writer, start: 8s, stop: 8300ms}
-      - {<<: *writer, start: 9s, stop: 13s}
+      - {<<: *patient-writer, count: 20, routing: {Node: 0}, start: 8s, stop: 8300ms}
+      - {<<: *writer, load: *slowly, start: 9s, stop: 13s}
       - {<<: *patient-writer, start: 13s, stop: 13300ms}
       - {<<: *comparer, start: 17s, stop: 22s}
       - {<<: *writer, start: 22s}
@@ -291,16 +296,20 @@ tests:
 
   - <<: *reads
     name: 4a Reads see every write
-    points: 5
+    points: 4
     about: Clients read from every server while others write, and each server is cut off in turn.
     options: -w lin-kv --node-count 3 --time-limit 12
-    clients: [*reader, *unique-writer, {<<: *reader, load: *quickly, stop: 12s}]
+    clients:
+      - *reader
+      - *unique-writer
+      - {<<: *reader, load: *quickly, stop: 12s}
+      - {<<: *eager-writer, count: 3, load: {Closed: {think: {Uniform: {min: 50ms, max: 150ms}}}}, start: 3s, stop: 11s}
     faults:
       - {when: {Every: {gap: 3s}}, target: InTurn, fault: *isolate, duration: 2500ms}
 
   - <<: *reads
     name: 4b A leader wakes up
-    points: 5
+    points: 4
     about: The leader is paused and cut off. It wakes up with old replies and new reads in its queue, and has been replaced.
     options: -w lin-kv --node-count 3 --time-limit 18 --latency 20
     clients: [*reader, *unique-writer, {<<: *reader, load: *quickly, start: 7s, stop: 18s}]
@@ -314,7 +323,7 @@ tests:
 
   - <<: *reads
     name: 4c Late replies prove nothing
-    points: 4
+    points: 3
     about: The leader is cut off, while replies that its followers sent before are still on their way.
     options: -w lin-kv --node-count 3 --time-limit 14
     clients:
@@ -330,7 +339,7 @@ tests:
 
   - <<: *reads
     name: 4d A new leader's first read
-    points: 6
+    points: 5
     about: >-
       Reads reach a new leader before it knows which of its entries are committed: first after a partition, and then after
       a restart.
@@ -338,14 +347,40 @@ tests:
     clients:
       - {<<: *unique-writer, stop: 8s}
       - {<<: *unique-writer, load: *quickly, start: 7s, stop: 8s}
-      - {<<: *reader, load: *quickly, count: 6, start: 8s, stop: 11s}
+      - {<<: *eager-reader, start: 8s, stop: 10s}
       - {<<: *unique-writer, start: 11s, stop: 15s}
-      - {<<: *reader, load: *quickly, count: 6, start: 15s, stop: 18s}
+      - {<<: *eager-reader, start: 15s, stop: 17s}
       - {<<: *unique-writer, start: 20s}
       - {<<: *reader, start: 18s}
     faults:
       - *n2-misses-writes
       - *n1-misses-writes
-      - {when: {On: {event: Replies, from: 7700ms}}, target: {Nodes: [n0]}, fault: *isolate, duration: 7s}
+      - {when: {On: {event: Replies, from: 7700ms}}, target: {Nodes: [n0]}, fault: *isolate, until: Crashes}
       - {when: {At: 15s}, target: All, fault: *kill, duration: 10ms}
       - {when: {At: 15s}, target: {Nodes: [n2]}, fault: *isolate}
+
+  - <<: *reads
+    name: 4e Replaced between two heartbeats
+    points: 4
+    about: >-
+      One follower loses its link to the leader, and wins an election with the other. It acknowledges a write before the old
+      leader's next heartbeat.
+    options: -w lin-kv --node-count 3 --time-limit 20
+    # Nobody else writes, so that the follower's log stays up to date. More reads would make more heartbeats.
+    clients:
+      - {<<: *eager-writer, routing: {Node: 1}, start: 3100ms, stop: 4300ms}
+      - {<<: *eager-writer, routing: {Node: 2}, start: 6100ms, stop: 7300ms}
+      - {<<: *eager-writer, routing: {Node: 0}, start: 9100ms, stop: 10300ms}
+      - {<<: *eager-writer, routing: {Node: 1}, start: 12100ms, stop: 13300ms}
+      - {<<: *eager-writer, routing: {Node: 2}, start: 15100ms, stop: 16300ms}
+      - {<<: *eager-writer, routing: {Node: 0}, start: 18100ms, stop: 19300ms}
+      - {<<: *reader, load: {Open: {rate: 8/s, arrivals: Even}}, stop: 20s}
+      - {<<: *unique-writer, start: 20s}
+      - {<<: *reader, start: 20s}
+    faults:
+      - {when: {At: 3s}, fault: {Partition: {shape: {Groups: [[n0], [n1]]}}}, duration: 1300ms}
+      - {when: {At: 6s}, fault: {Partition: {shape: {Groups: [[n1], [n2]]}}}, duration: 1300ms}
+      - {when: {At: 9s}, fault: {Partition: {shape: {Groups: [[n2], [n0]]}}}, duration: 1300ms}
+      - {when: {At: 12s}, fault: {Partition: {shape: {Groups: [[n0], [n1]]}}}, duration: 1300ms}
+      - {when: {At: 15s}, fault: {Partition: {shape: {Groups: [[n1], [n2]]}}}, duration: 1300ms}
+      - {when: {At: 18s}, fault: {Partition: {shape: {Groups: [[n2], [n0]]}}}, duration: 1300ms}

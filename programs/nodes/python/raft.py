@@ -168,7 +168,7 @@ class Raft(Server):
         for index, entry in enumerate(entries, previous + 1):
             if self.term_at(index) != entry[0] and not (has("never-truncates") and index <= len(self.log)):
                 self.log[index - 1 :] = [entry]
-        if self.log != old:
+        if len(self.log) > len(old) if has("saves-only-growth") else self.log != old:
             self.persist("entry" if self.log[: len(old)] == old else "truncation")
 
     def on_appended(self, message: Message) -> None:
@@ -241,6 +241,9 @@ class Raft(Server):
             self.on_write(request)
         else:
             index = self.commit if is_settled or has("reads-too-early") else len(self.log)
+            if has("trusts-last-round"):
+                self.reads.append((index, self.round, request))
+                return self.serve_reads()
             self.reads.append((index, self.round + 1, request))
             self.heartbeat()
 

@@ -51,11 +51,13 @@ const MISTAKES: &[(&str, &str, &str)] = &[
     ("saves-no-vote", "3b", "persistence rule"),
     ("saves-no-own-entry", "3c", "persistence rule"),
     ("saves-no-truncation", "3d", "persistence rule"),
+    ("saves-only-growth", "3d", "persistence rule"),
     ("follower-reads", "4a", "stale read"),
     ("local-reads", "4a", "stale read"),
     ("long-lease", "4b", "stale read"),
     ("any-reply-confirms", "4c", "stale read"),
     ("reads-too-early", "4d", "stale read"),
+    ("trusts-last-round", "4e", "stale read"),
 ];
 
 /// The sample has one seed of each design, and one mistake of each test.
