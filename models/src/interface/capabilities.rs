@@ -84,6 +84,11 @@ pub trait ClientRules {
     fn first_local_node(&self, _cluster: &Cluster, _clients: &ClientConfig) -> u32 {
         0
     }
+
+    /// Returns a key whose reads the node with index `node` answers itself, if it redirects the reads of other keys.
+    fn key_served_by(&self, _cluster: &Cluster, _node: u32) -> Option<u64> {
+        None
+    }
 }
 
 /// A model that reacts to some faults unlike the products that users may take it for.

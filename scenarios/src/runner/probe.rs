@@ -33,8 +33,9 @@ fn plain_client(scenario: &Scenario, at: SimDuration, node: &str) -> Result<Clie
 
 /// Returns the override for a request in the form `TIME NODE [read|write]`, such as `1.2s n0 write`.
 ///
-/// A read or a write uses the scenario's first key and has one attempt, so that no retry takes it to another node. It
-/// follows redirects if the scenario's clients do. Without the last word, this is [`one_request`].
+/// A read or a write uses the scenario's first key, unless the node serves reads of another key only. It has one attempt,
+/// so that no retry takes it to another node. It follows redirects if the scenario's clients do. Without the last word,
+/// this is [`one_request`].
 ///
 /// # Errors
 /// The request is malformed, the scenario has no clients or no such node, or its model has no such operation.
@@ -83,7 +84,7 @@ fn request_client(scenario: &Scenario, request: &str) -> Result<ClientConfig, St
     let group = at_node.or_else(|| alike.next()).unwrap_or(first);
     let step = Scripted {
         ask: Some(kind),
-        key: first_key(scenario),
+        key: served_key(scenario, group, node).filter(|_| access == Access::Read).or(first_key(scenario)),
         value: unused_value(scenario).filter(|_| has_value(kind)),
         ..Scripted::new(at.parse()?)
     };
@@ -101,11 +102,7 @@ fn probe(group: &ClientConfig, step: Scripted, node: u32) -> ClientConfig {
     let mut client = group.clone();
     (client.count, client.start, client.stop) = (1, SimDuration::ZERO, None);
     client.load = Load::Script(vec![step]);
-    // If the original client follows redirects, so does the probe.
-    client.routing = match client.routing {
-        Routing::Sticky | Routing::Near | Routing::StickyFrom(_) => Routing::StickyFrom(node),
-        _ => Routing::Node(node),
-    };
+    client.routing = if follows_redirects(group) { Routing::StickyFrom(node) } else { Routing::Node(node) };
     client.mix.values = Values::Apart;
     client
 }
@@ -158,10 +155,26 @@ fn script(group: &ClientConfig) -> Option<&[Scripted]> {
     if let Load::Script(steps) = &group.load { Some(steps) } else { None }
 }
 
+fn scripted_key(scenario: &Scenario) -> Option<u64> {
+    scenario.clients.iter().filter_map(script).flatten().find_map(|step| step.key)
+}
+
 /// Returns the first key that a script names, else key 0. Returns `None` if the workloads have no keys.
 fn first_key(scenario: &Scenario) -> Option<u64> {
-    let scripted = scenario.clients.iter().filter_map(script).flatten().find_map(|step| step.key);
-    scripted.or_else(|| scenario.clients.iter().any(|group| group.mix.keys > 0).then_some(0))
+    scripted_key(scenario).or_else(|| scenario.clients.iter().any(|group| group.mix.keys > 0).then_some(0))
+}
+
+/// Returns the key that a read at `node` must ask for, if the node serves only some keys. The checks concern the key of
+/// a script, so a client that follows redirects keeps that key.
+fn served_key(scenario: &Scenario, group: &ClientConfig, node: u32) -> Option<u64> {
+    if follows_redirects(group) && scripted_key(scenario).is_some() {
+        return None;
+    }
+    scenario.model.get().capabilities().clients?.key_served_by(&scenario.cluster.machines(), node)
+}
+
+fn follows_redirects(group: &ClientConfig) -> bool {
+    matches!(group.routing, Routing::Sticky | Routing::Near | Routing::StickyFrom(_))
 }
 
 /// Returns a value above all that the scenario's clients write. Returns `None` if their values have no bound; the probe

@@ -27,11 +27,11 @@ mod view;
 
 use std::sync::Arc;
 
-use sim_core::__private::node_enum;
+use sim_core::__private::{ClientConfig, node_enum};
 use sim_core::{Call, NodeGroup, Peer, RequestId, Terminology};
 
 use crate::consensus::raft::{self, RaftConfig};
-use crate::interface::capabilities::{Capabilities, Sizing};
+use crate::interface::capabilities::{Capabilities, ClientRules, Sizing};
 use crate::interface::{Cluster, Knob, Model, NodeCount, NodeState, StateView, Vocabulary, built_in_model};
 use config::{GROUPS, SERVICES};
 pub use config::{IdempotencyKeys, KeyWritePoint, Protocol, Publish, ReplyPoint, Transactions};
@@ -178,6 +178,7 @@ impl Model for Transactions {
     fn capabilities(&self) -> Capabilities<'_> {
         Capabilities {
             sizing: Some(self),
+            clients: Some(self),
             safe_defaults: &["protocol", "in_doubt"],
             ..Capabilities::default()
         }
@@ -187,6 +188,17 @@ impl Model for Transactions {
 impl Sizing for Transactions {
     fn other_nodes(&self) -> u32 {
         SERVICES
+    }
+}
+
+impl ClientRules for Transactions {
+    /// Every node redirects the requests that it does not serve.
+    fn check_clients(&self, _: &Cluster, _: &[ClientConfig]) -> Result<(), (String, String)> {
+        Ok(())
+    }
+
+    fn key_served_by(&self, cluster: &Cluster, node: u32) -> Option<u64> {
+        node.checked_sub(cluster.nodes - SERVICES).map(u64::from)
     }
 }
 
