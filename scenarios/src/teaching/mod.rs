@@ -5,6 +5,7 @@
 //! sees only the loaded scenario, so a link, a page and `--set` get the same answer.
 
 mod edits;
+mod header;
 mod homework;
 mod judge;
 mod link;

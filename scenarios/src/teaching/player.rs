@@ -12,11 +12,12 @@ use crate::format::teaching::teaching_field;
 use crate::format::validated::ValidScenario;
 use crate::runner::verdicts::CheckResult;
 use crate::teaching::edits::{Edits, offered_choice, split_override};
+use crate::teaching::header::PageHeader;
 use crate::teaching::judge::Referee;
 use crate::teaching::world::World;
 
-/// Returns `captions`, `added`, `puzzle`, `sandbox` and `in_library` for a run of `loaded`. `world` is the request
-/// that `loaded` came from, if a page sent one.
+/// Returns `header`, `captions`, `added`, `puzzle`, `sandbox` and `in_library` for a run of `loaded`. `world` is the
+/// request that `loaded` came from, if a page sent one.
 #[must_use]
 pub fn for_player(
     loaded: &ValidScenario,
@@ -41,6 +42,7 @@ pub fn for_player(
     let caption = |Caption { at, text }| json!({ "at": at.0, "text": text });
     let added = added(loaded, world, edits.as_ref(), referee.as_ref());
     Map::from_iter([
+        ("header".into(), json!(PageHeader::of(loaded))),
         ("captions".into(), captions.into_iter().flatten().map(caption).collect()),
         ("added".into(), added),
         ("sandbox".into(), sandbox),
