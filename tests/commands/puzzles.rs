@@ -187,7 +187,7 @@ fn the_variants_of_the_library_need_different_moves() {
     use scenarios::__private::library;
     let has_variants = |name: &&str| library::text(name).is_some_and(|text| text.contains(" variants: ("));
     let names: Vec<&str> = library::names().into_iter().filter(has_variants).collect();
-    assert!(names.len() >= 3, "{names:?}");
+    assert!(names.len() >= 9, "{names:?}");
     for name in names {
         let output = squall(&["grade", "--puzzle", name, "--variants", "--json"]);
         assert_eq!(code(&output), 0, "{}", out(&output));
