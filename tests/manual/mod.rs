@@ -1,4 +1,5 @@
 //! Tests of the book and the other Markdown files.
 
 mod book;
+mod course;
 mod markdown;

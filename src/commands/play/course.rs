@@ -40,6 +40,11 @@ const BOOK: &[(&str, &str)] = book_files![
     "library.md",
     "player.md",
     "figures/cap/two-servers/staleness.svg",
+    "figures/lessons/gossip-detection.svg",
+    "figures/lessons/gossip-mistakes.svg",
+    "figures/lessons/quorums-latency.svg",
+    "figures/lessons/retries-availability.svg",
+    "figures/stale-reads.svg",
 ];
 
 /// Returns the files of the course, for players that find their engine at `engine`.
