@@ -23,6 +23,7 @@ export async function firstRun(): Promise<[unknown, unknown] | null> {
     const source = { name, text, set: query.getAll('set'), seed: query.get('seed') };
     const { about, document: run } = await engine.ask({ play: { world: new World(source).request() } });
     status.remove();
+    if (!query.has('scenario')) document.title = `${run.about} · Squall`;
     return [run, { ...source, seed: about.seed }];
   } catch (error) {
     status.role = 'alert';

@@ -47,7 +47,7 @@ interface Live {
   undo(edit: Edit): Promise<void>;
   remake(edits: Edit[], at?: number): Promise<void>;
   extend(edits: Edit[], from: number, isAhead: boolean): Promise<boolean>;
-  play(isSame: boolean, from: number): Promise<boolean>;
+  play(isSame: boolean, from?: number): Promise<boolean>;
 }
 
 /** The parts of the page that outlast a run. */

@@ -1,5 +1,6 @@
 // The layout of the lecture view: a caption, a picture, the viewer's tools and the playback controls.
 
+import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { copy } from '../src/copy.js';
 import { lectureTime } from '../src/time.js';
@@ -13,11 +14,13 @@ import { Playback, useKeys } from './playback.tsx';
 import { PuzzleBar, PuzzlePanel } from './puzzle/panel.tsx';
 import { Settings } from './settings.tsx';
 import { safetyOf, serviceOf } from './standing.ts';
+import { headerOf } from './story/header.ts';
+import { Prose, Story, storyOf } from './story/panel.tsx';
 import { Tools } from './tools.tsx';
 import { ClocksButton } from './views/time/button.tsx';
 import { Witness } from './witness.tsx';
 
-/** From this width on, a witness fits beside the picture. */
+/** From this width on, a witness or the story fits beside the picture. */
 const WIDE = 1000;
 
 /** The size of normal text for the window's size. */
@@ -32,13 +35,23 @@ function useEm(): number {
   return em;
 }
 
-export function Shell({ page }: { page: LecturePage }) {
-  const { run, scene, step, cursor, isRevealed, host } = page;
-  const { puzzle } = run.document;
-  const [em, hands] = [useEm(), useHands(page)];
+/** Whether the window has room for a panel beside the picture. */
+function useIsWide(): boolean {
+  const [isWide, setIsWide] = useState(innerWidth >= WIDE);
+  useLayoutEffect(() => {
+    const resized = () => setIsWide(innerWidth >= WIDE);
+    addEventListener('resize', resized);
+    return () => removeEventListener('resize', resized);
+  }, []);
+  return isWide;
+}
+
+/** Whether the witness is open, and the ways to open and close it. */
+function useWitness(page: LecturePage, isWide: boolean) {
+  const { run, step, cursor, isRevealed } = page;
   /** The viewer's choice to open or close the witness holds at the moment where it was made. */
   const [choice, setChoice] = useState<{ at: number; isOpen: boolean } | null>(null);
-  const hasRoom = innerWidth >= WIDE && !puzzle;
+  const hasRoom = isWide && !run.document.puzzle;
   const isAtViolation = hasRoom && step?.kind === 'violation' && step.at === cursor.time;
   const isOpen = isRevealed && (choice?.at === cursor.time ? choice.isOpen : isAtViolation);
   const explain = (isWanted: boolean) => {
@@ -52,10 +65,53 @@ export function Shell({ page }: { page: LecturePage }) {
     // Where the witness covers the picture, it gives way.
     setChoice({ at: time, isOpen: hasRoom });
   };
+  return { isOpen, explain, visit, close: () => setChoice({ at: cursor.time, isOpen: false }) };
+}
+
+/** Whether the page begins with a title and one thing to try. In a lesson, the lesson's text does that. */
+const hasWelcome = ({ run, host }: LecturePage) =>
+  Boolean(headerOf(run)?.is_sandbox && run.document.about) && !run.document.puzzle && !host.options.isEmbedded;
+
+export function Shell({ page }: { page: LecturePage }) {
+  const [isWide, header] = [useIsWide(), storyOf(page)];
+  const isBeside = isWide && !page.scene.needsWidth;
+  return (
+    <>
+      <Player page={page} isWide={isWide} isStoryBeside={isBeside} />
+      {header && !isBeside && <Story page={page} header={header} />}
+    </>
+  );
+}
+
+function Player({ page, isWide, isStoryBeside }: { page: LecturePage; isWide: boolean; isStoryBeside: boolean }) {
+  const { run, scene, host } = page;
+  const { puzzle } = run.document;
+  const [em, hands, header] = [useEm(), useHands(page), storyOf(page)];
+  const { isOpen, explain, visit, close } = useWitness(page, isWide);
+  const [wantsStory, setWantsStory] = useState<boolean | null>(null);
+  // The witness and the editor take the story's place.
+  const showsStory = isStoryBeside && (wantsStory ?? !hasWelcome(page)) && !isOpen && hands.tool !== 'Edit';
+  const toggleStory = () => {
+    if (!isStoryBeside) return document.getElementById('l-story')?.scrollIntoView();
+    setWantsStory(!showsStory);
+    if (hands.tool === 'Edit') hands.take(null);
+    close();
+  };
   useKeys(page, hands, () => explain(!isOpen));
   return (
     <div class="l-shell" style={{ fontSize: em }} data-scene={page.viewName} aria-busy={host.news.doing !== ''}>
-      <Head page={page} isOpen={isOpen} explain={explain} />
+      <Head page={page} isOpen={isOpen} explain={explain}>
+        {header && (
+          <button
+            type="button"
+            id="l-tell"
+            aria-expanded={isStoryBeside ? showsStory : undefined}
+            onClick={toggleStory}
+          >
+            {isStoryBeside ? 'Story' : 'Story ↓'}
+          </button>
+        )}
+      </Head>
       <Caption page={page} em={em} />
       <div class="l-body">
         <div class="l-stage">
@@ -64,7 +120,8 @@ export function Shell({ page }: { page: LecturePage }) {
           <Notice page={page} />
         </div>
         {hands.tool === 'Edit' && scene.editor?.panel(hands)}
-        {isOpen && <Witness page={page} go={visit} close={() => setChoice({ at: cursor.time, isOpen: false })} />}
+        {isOpen && <Witness page={page} go={visit} close={close} />}
+        {header && showsStory && <Story page={page} header={header} />}
         {puzzle && (
           <aside class="l-aside" aria-label="Puzzle">
             <PuzzlePanel page={page} puzzle={puzzle} />
@@ -87,7 +144,29 @@ export function Shell({ page }: { page: LecturePage }) {
   );
 }
 
-function Head({ page, isOpen, explain }: { page: LecturePage; isOpen: boolean; explain(isOpen: boolean): void }) {
+function Welcome({ page: { run, isRevealed } }: { page: LecturePage }) {
+  const lookFor = isRevealed && headerOf(run)?.look_for;
+  return (
+    <div class="l-welcome">
+      <h1>{run.document.about}</h1>
+      {lookFor && (
+        <p>
+          <b>Try this:</b> <Prose text={lookFor} />
+        </p>
+      )}
+    </div>
+  );
+}
+
+interface HeadProps {
+  page: LecturePage;
+  isOpen: boolean;
+  explain(isOpen: boolean): void;
+  /** Further buttons. */
+  children: ComponentChildren;
+}
+
+function Head({ page, isOpen, explain, children }: HeadProps) {
   const { host, isRevealed } = page;
   const { scenario } = page.run.document;
   const [safety, service] = [safetyOf(page), serviceOf(page)];
@@ -97,7 +176,7 @@ function Head({ page, isOpen, explain }: { page: LecturePage; isOpen: boolean; e
   };
   return (
     <header class="l-head">
-      <h1>{scenario}</h1>
+      {hasWelcome(page) ? <Welcome page={page} /> : <h1>{scenario}</h1>}
       <div class="l-standing">
         <p id="l-service" data-kind={service?.kind}>
           {service?.text}
@@ -119,7 +198,8 @@ function Head({ page, isOpen, explain }: { page: LecturePage; isOpen: boolean; e
           Full page
         </a>
       ) : (
-        <nav>
+        <nav aria-label="Run">
+          {children}
           <button type="button" id="l-link" onClick={(event) => copy(event.currentTarget, page.link())}>
             Copy link
           </button>
@@ -140,7 +220,7 @@ function Head({ page, isOpen, explain }: { page: LecturePage; isOpen: boolean; e
 function Caption({ page, em }: { page: LecturePage; em: number }) {
   const { run, step, isRevealed } = page;
   const prompt = page.isEndless && run.from > 0 ? 'Time goes on.' : 'Press Next to see what happens.';
-  const opening = (isRevealed && page.edits.length === 0 && run.document.about) || prompt;
+  const opening = (isRevealed && page.edits.length === 0 && !hasWelcome(page) && run.document.about) || prompt;
   const text = step?.text ?? opening;
   const box = useRef<HTMLParagraphElement>(null);
   // The caption has a fixed height, so that the picture stays still. A long text gets smaller letters.

@@ -26,6 +26,8 @@ import { sidesAt, Walls } from './walls.tsx';
 const SPARSE_MAX = 12;
 /** The most services whose cards have room for single requests. */
 const CHIPS_SERVICES_MAX = 4;
+/** The most services that stay readable beside the story. */
+const NARROW_SERVICES_MAX = 6;
 /** The kinds of the run's own steps that the view's captions do not cover. */
 const KEPT = ['fault', 'heal', 'leader', 'role'];
 /** A mark of this rank is an action of the platform, such as a rollout. */
@@ -72,6 +74,7 @@ function scene(run: Run, page: LecturePage): Scene | null {
   return {
     picture,
     coversWholeRun,
+    needsWidth: graph.services.length > NARROW_SERVICES_MAX,
     entrance: graph.services.find(({ isEntry }) => isEntry)?.nodes[0],
     steps: [...own.filter(isKept), ...steps],
     replaces,
