@@ -1,4 +1,4 @@
-// The library's scenarios by topic. Each opens in the player.
+// The library: its topics, and the runs of a topic or of a search. Each run opens in the player.
 
 import { useMemo } from 'preact/hooks';
 import {
@@ -11,10 +11,13 @@ import {
   scenarios,
   tokensOf,
 } from './content.ts';
+import { anchorOf } from './markdown.tsx';
 import { matches, Search, useParameter } from './search.tsx';
 
 interface Group {
   topic: string;
+  /** The question of the topic. */
+  summary: string;
   title: string;
   members: Scenario[];
 }
@@ -24,15 +27,23 @@ function readGroups(): Group[] {
   const rows = tokensOf('library').findLast(isTable)?.rows ?? [];
   const folders = Map.groupBy(scenarios, ({ name }) => name.slice(0, name.indexOf('/')));
   const groups: Group[] = [];
-  for (const [topic, cell] of rows) {
+  for (const [topic, summary, cell] of rows) {
     for (const { href, text } of linksOf(cell)) {
       const folder = href.replace(/.*\/|\.md$/g, '');
-      groups.push({ topic: topic?.text ?? '', title: text, members: folders.get(folder) ?? [] });
+      groups.push({
+        topic: topic?.text ?? '',
+        summary: summary?.text ?? '',
+        title: text,
+        members: folders.get(folder) ?? [],
+      });
       folders.delete(folder);
     }
   }
-  const topic = groups.at(-1)?.topic ?? '';
-  return [...groups, ...[...folders].map(([folder, members]) => ({ topic, title: capitalized(folder), members }))];
+  const { topic = '', summary = '' } = groups.at(-1) ?? {};
+  return [
+    ...groups,
+    ...[...folders].map(([folder, members]) => ({ topic, summary, title: capitalized(folder), members })),
+  ];
 }
 
 export function Library() {
@@ -40,6 +51,7 @@ export function Library() {
   const subjects = useMemo(readSubjects, []);
   const [query, setQuery] = useParameter('q');
   const [topic, setTopic] = useParameter('topic');
+  const topics = [...new Set(groups.map((group) => group.topic))];
   const found = groups.map((group) => {
     const isFound = ({ name, about, tags, story }: Scenario) =>
       matches(query, [group.topic, group.title, name, about, story, subjects.get(name), ...tags].join(' '));
@@ -63,16 +75,26 @@ export function Library() {
         onInput={setQuery}
         found={`${count(topic)} of ${scenarios.length} runs`}
       />
-      <nav class="c-chips" aria-label="Topics">
-        {['', ...new Set(groups.map((group) => group.topic))].map((own) => (
-          <button key={own} type="button" class="c-chip" aria-pressed={own === topic} onClick={() => setTopic(own)}>
-            {capitalized(own || 'all')} <small>{count(own)}</small>
-          </button>
-        ))}
-      </nav>
-      {within(topic).map((group) => (
-        <Shelf key={group.title} {...group} />
-      ))}
+      {query || topic ? (
+        <>
+          <nav class="c-chips" aria-label="Topics">
+            {['', ...topics].map((own) => (
+              <button key={own} type="button" class="c-chip" aria-pressed={own === topic} onClick={() => setTopic(own)}>
+                {capitalized(own || 'all topics')} <small>{count(own)}</small>
+              </button>
+            ))}
+          </nav>
+          {within(topic).map((group) => (
+            <Shelf key={group.title} {...group} />
+          ))}
+        </>
+      ) : (
+        <div class="c-cards c-topics">
+          {topics.map((own) => (
+            <Topic key={own} topic={own} groups={within(own)} />
+          ))}
+        </div>
+      )}
       {count(topic) === 0 && (
         <p class="c-note">No run matches. Try {count('') > 0 ? 'another topic' : 'other words'}.</p>
       )}
@@ -80,10 +102,30 @@ export function Library() {
   );
 }
 
+function Topic({ topic, groups }: { topic: string; groups: Group[] }) {
+  const address = `?topic=${encodeURIComponent(topic)}`;
+  return (
+    <section class="c-card">
+      <h2>
+        <a href={address}>{capitalized(topic)}</a>
+        <small>{groups.flatMap(({ members }) => members).length} runs</small>
+      </h2>
+      <p>{groups[0]?.summary}</p>
+      <nav class="c-chips" aria-label={capitalized(topic)}>
+        {groups.map(({ title, members }) => (
+          <a key={title} class="c-chip" href={`${address}#${anchorOf(title)}`}>
+            {title} <small>{members.length}</small>
+          </a>
+        ))}
+      </nav>
+    </section>
+  );
+}
+
 function Shelf({ title, members }: Group) {
   return (
     <section>
-      <h2>{title}</h2>
+      <h2 id={anchorOf(title)}>{title}</h2>
       <div class="c-cards c-runs">
         {members.map(({ name, about, tags }) => (
           <a key={name} class="c-card" href={playerOf(name)}>

@@ -84,12 +84,13 @@ test('every link and image leads somewhere, and every page fits a phone', async 
   const library = JSON.parse(shell('squall list scenarios --json').stdout).items.map(({ name }) => name);
   const [links, anchors, dead] = [new Set([page.url()]), new Map(), []];
   for (const link of links) {
-    const { pathname, searchParams, hash } = new URL(link);
+    const { pathname, search, searchParams, hash } = new URL(link);
+    const path = pathname + search;
     if (searchParams.has('scenario')) {
       if (!library.includes(searchParams.get('scenario'))) dead.push(link);
       continue;
     }
-    if (!anchors.has(pathname)) {
+    if (!anchors.has(path)) {
       assert.equal((await page.goto(link.split('#')[0])).status(), 200, link);
       const found = await page.evaluate(() => ({
         ids: [...document.querySelectorAll('[id]')].map(({ id }) => `#${id}`),
@@ -100,11 +101,11 @@ test('every link and image leads somewhere, and every page fits a phone', async 
         width: document.documentElement.scrollWidth,
       }));
       assert.equal(found.width, SCREENS.phone.viewport.width, link);
-      anchors.set(pathname, found.ids);
+      anchors.set(path, found.ids);
       dead.push(...found.broken);
       for (const next of found.links) links.add(next);
     }
-    if (hash && !anchors.get(pathname).includes(decodeURIComponent(hash))) dead.push(link);
+    if (hash && !anchors.get(path).includes(decodeURIComponent(hash))) dead.push(link);
   }
   assert.deepEqual(dead, []);
   assert.ok(anchors.size >= LESSONS.length + 5);
@@ -114,7 +115,12 @@ test('every link and image leads somewhere, and every page fits a phone', async 
 test('the library finds a run by topic and words, and Back restores the search', async () => {
   const { page, end } = await open(`${server.address}library.html`, {}, 'h1');
   const names = () => page.locator('.c-runs code').allTextContents();
+  assert.deepEqual([await names(), await page.locator('.c-topics h2 a').first().textContent()], [[], 'Consensus']);
+  await follow(page, '.c-topics a:has-text("Failure detectors")');
+  assert.equal(await page.textContent(':target'), 'Failure detectors');
+  assert.ok((await names()).includes('gossip/lossy'));
   assert.ok(!(await names()).includes('gossip/million'), 'the player cannot show that many nodes');
+  await page.getByRole('button', { name: 'All topics' }).click();
   await page.getByRole('searchbox').fill('vector clock');
   assert.ok((await names()).includes('lesson/time-messages'), 'the headings of a lesson find its runs');
   await page.getByRole('searchbox').fill('FIGURE 8 raft');
