@@ -3,7 +3,6 @@
 import { FATE } from '../src/flights.js';
 import { IS } from '../src/kinds.js';
 import { duration } from '../src/time.js';
-import { nodePeers } from './places.ts';
 import type { Flight, Operation, Run, Step } from './run.ts';
 
 /** The most retries of one operation that have steps, besides its last one. */
@@ -43,16 +42,29 @@ export function retrySteps(run: Run, operation: Operation): Step[] {
     const [from = 0, until = operation.left] = [at[attempt], at[all[index + 1] ?? -1]];
     const redirects = replies.filter((own) => run.texts[own.kind] === 'redirect' && from <= own.at && own.at < until);
     const retries = index > 0 ? [retry(run, operation, index, replies)] : [];
-    return [...retries, ...redirects.map((reply) => redirect(run, reply))];
+    return [...retries, ...redirects.map((reply) => redirect(run, operation, reply))];
   });
 }
 
-function redirect(run: Run, { at, from, to }: Flight): Step {
-  const leader = nodePeers(run)
-    .map((peer) => run.status(peer - 1, at))
-    .find((status) => status?.rank === 2);
-  const own = run.status(from - 1, at);
-  const why = leader && own?.role && own.rank < 2 ? `is not the ${leader.role}` : 'does not serve the request';
+const verbOf = ({ asked }: Operation) => asked.split(' ')[0];
+
+/** The role of the nodes that took the successful operations of this kind; undefined unless they all had the same. */
+function servingRole(run: Run, operation: Operation): string | undefined {
+  const served = run.operations.filter(
+    (own) => own.end === 'ok' && own.attempts.length > 0 && verbOf(own) === verbOf(operation),
+  );
+  // A node can gain or lose its role while the operation is under way.
+  const rolesOf = ({ attempts, until }: Operation) => {
+    const last = attempts.at(-1) ?? 0;
+    return [run.events.at[last] ?? 0, until].map((time) => run.status((run.events.peer[last] ?? 0) - 1, time)?.role);
+  };
+  const [first = [], ...others] = served.map(rolesOf);
+  return first.findLast((role) => role && others.every((roles) => roles.includes(role)));
+}
+
+function redirect(run: Run, operation: Operation, { at, from, to }: Flight): Step {
+  const [needed, own] = [servingRole(run, operation), run.status(from - 1, at)?.role];
+  const why = needed && own && own !== needed ? `is not the ${needed}` : 'does not serve the request';
   const text = `${run.name(from)} ${why}, and tells ${run.name(to)} to ask another node`;
   return { at, text, kind: 'retry', rank: 1, who: [from] };
 }

@@ -82,8 +82,7 @@ function join(steps: Step[]): Step {
   // A fault comes before its effects.
   const isCause = ({ kind }: Step) => ['fault', 'heal', 'change'].includes(kind);
   const sorted = steps.toSorted((a, b) => Number(isCause(b)) - Number(isCause(a)));
-  const others = sorted.filter(({ kind }, index) => index < JOINED_MAX || kind === 'end');
-  const spoken = [...(captions.length > 0 ? captions : violations.length > 0 ? [] : others), ...violations];
+  const spoken = [...(captions.length > 0 ? captions : violations.length > 0 ? [] : shortened(sorted)), ...violations];
   const texts = [...new Set(spoken.map(({ text }) => text))];
   return {
     at: steps[0]?.at ?? 0,
@@ -92,6 +91,18 @@ function join(steps: Step[]): Step {
     rank: Math.max(...steps.map(({ rank }) => rank)),
     who: steps.flatMap(({ who }) => who),
   };
+}
+
+/** The first steps of an instant, the number of the others, and the end of the run. */
+function shortened(steps: Step[]): Step[] {
+  const distinct = steps.filter(({ text }, index) => steps.findIndex((own) => own.text === text) === index);
+  const ends = distinct.filter(({ kind }) => kind === 'end');
+  const others = distinct.filter(({ kind }) => kind !== 'end');
+  const [first, ...rest] = others.slice(JOINED_MAX);
+  // A single step is hardly longer than its count.
+  if (!first || rest.length === 0) return distinct;
+  const count = { ...first, text: `${rest.length + 1} more things happen at this instant` };
+  return [...others.slice(0, JOINED_MAX), count, ...ends];
 }
 
 /** Replaces the steps that tell the verdict with what happened at their instants. */

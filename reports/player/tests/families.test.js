@@ -1,8 +1,11 @@
 // Every family of models can be opened and stepped through, forwards and backwards.
 
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { close, openDebugger, report } from './page.js';
+import { lecture } from './lecture.js';
+import { close, folder, openDebugger, report } from './page.js';
 
 after(close);
 
@@ -37,3 +40,18 @@ for (const scenario of FAMILIES) {
     await player.end();
   });
 }
+
+test('a redirect names the role that serves this kind of operation', async () => {
+  for (const [operation, role] of [
+    ['Read', 'tail'],
+    ['Write', 'head'],
+  ]) {
+    const file = join(folder, `chain-${operation}.ron`);
+    const client = `count: 1, routing: StickyFrom(1), load: Script([(at: "1s")]), workload: (operations: [(${operation}, 1)], keys: 1)`;
+    const network = 'network: (link: (latency: Fixed("10ms")))';
+    writeFileSync(file, `(model: Chain(), cluster: (nodes: 4), ${network}, clients: [(${client})], run: (duration: "2s"))`);
+    const player = await lecture(`${report(file)}#t=1.011s`);
+    assert.equal(await player.caption(), `n1 is not the ${role}, and tells c0 to ask another node`);
+    await player.end();
+  }
+});

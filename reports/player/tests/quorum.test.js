@@ -122,3 +122,12 @@ test('a chain shows a write on its way from the head to the tail', async () => {
   assert.deepEqual(await table(player), ['copies of x0 | all the same | 7 7 7']);
   await player.end();
 });
+
+test('the rule of quorums speaks only of completed writes', async () => {
+  for (const screen of [SCREENS.phone, SCREENS.lesson]) {
+    const player = await lecture(`${report('lesson/cap-one-copy')}#t=0s&verdict=shown`, screen);
+    assert.ok((await player.texts()).includes('every read shares a replica with every completed write'));
+    assert.deepEqual(await player.clipped(), []);
+    await player.end();
+  }
+});

@@ -143,3 +143,10 @@ test('the editor changes, adds, connects and removes services', async () => {
   await player.end();
   await stop();
 });
+
+test('a caption counts the steps of its instant that it does not tell', async () => {
+  const server = await serve('puzzle/retry-queue-limit');
+  const player = await lecture(`${server.address}#t=0.5s`);
+  assert.match(await player.caption(), /request 3 to shop\. 9 more things happen at this instant$/);
+  await Promise.all([player.end(), server.stop()]);
+});

@@ -26,6 +26,7 @@ export const COMMON: Rule[] = [
   ),
   rule(/<peer>: timer “(.+)”/, (s, who, text) => s.has({ what: 'timer', who, text })),
   rule(/<peer>: disk write is (\w+)/, (s, who, text) => s.has({ what: 'synced', who, text })),
+  rule(/<n> more things happen at this instant/, (s, count) => s.now().length > +count),
   rule(/the run starts/, (s) => s.at === 0),
   rule(
     /[Tt]he run ends(?:, verdict: (\w+)|\. What is your verdict\?)?/,

@@ -96,11 +96,21 @@ function roles(source: Source): Told[] {
     if (now.epoch > race.epoch) race = { epoch: now.epoch, candidates: new Set(), isWon: false };
     if (now.epoch === race.epoch) race.candidates.add(node);
     const isRival = now.epoch === race.epoch && !race.isWon && race.candidates.size > 1;
-    const request = `${hasVotes(source) ? 'asks for' : 'starts to collect'} ${tallies.at(node, event)?.unit}`;
-    const text = `${lead}${name} ${isRival ? 'also ' : ''}${isTimeout ? 'times out and ' : ''}${request}${inEpoch}`;
-    return [told(at, node, MAJOR, text)];
+    const topic = `${at} ${bid(source, turn, '')}${inEpoch}`;
+    const say = (names: string, s: string) =>
+      `${lead}${names} ${isRival ? 'also ' : ''}${bid(source, turn, s)}${inEpoch}`;
+    // The candidates of one instant share a step, in the words of the first.
+    acts.push({ at, topic, say, rank: MAJOR, ...acts.findLast((own) => own.topic === topic), node });
+    return [];
   });
   return [...steps, ...together(run, acts, run.flights.usual)];
+}
+
+/** The deed of a node that begins to collect votes. `s` is the ending of its verbs. */
+function bid(source: Source, { node, event }: Turn, s: string): string {
+  const timeout = source.run.events.what[event] === IS.timer ? `time${s} out and ` : '';
+  const request = hasVotes(source) ? `ask${s} for` : `start${s} to collect`;
+  return `${timeout}${request} ${source.tallies.at(node, event)?.unit}`;
 }
 
 function stepsDown(source: Source, { node, event, before, now }: Turn): string {

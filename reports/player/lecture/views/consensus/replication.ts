@@ -39,7 +39,8 @@ const isLeader = ({ run }: Source, node: number, at: number) => run.status(node,
 function isStart({ run, logs }: Source, node: number, event: number): boolean {
   if (!run.document.is_external) return run.events.what[event] === IS.boot;
   const report = logs.extents.latest(node, event);
-  return report?.event === event && !report.before;
+  // A report at the very instant of a restart replaces the old log in one change.
+  return report?.event === event && (!report.before || run.life(node, report.at - 1) === 'down');
 }
 
 /** Whether a change is the node's own doing, and not the start of the node or of the recording. */

@@ -52,7 +52,9 @@ export function stepsOf(ledger: Ledger): Told[] {
   const sorted = kinds.flatMap((kind) => kind(ledger)).sort((a, b) => a.event - b.event);
   const all = [...Map.groupBy(sorted, ({ at }) => at).values()].flatMap((steps) => {
     const kept = steps.toSorted((a, b) => b.rank - a.rank).slice(0, JOINED_MAX);
-    return steps.filter((step) => kept.includes(step));
+    // Steps that matter as much follow, so that no proposer is left out beside its rivals.
+    const equals = steps.filter((step) => !kept.includes(step) && step.rank === kept.at(-1)?.rank);
+    return [...steps.filter((step) => kept.includes(step)), ...equals];
   });
   return all.length <= STEPS_MAX ? all : sample(ledger.run, all);
 }

@@ -236,8 +236,8 @@ function Rule({ store, isTold, em, x, y }: { store: Store; isTold: boolean; em: 
   const isGreater = r + w > n;
   const guarantee = sizes.is_sloppy
     ? 'but other nodes may stand in for replicas'
-    : 'every read shares a replica with every write';
-  const consequence = isGreater ? guarantee : 'a read can miss a write';
+    : 'every read shares a replica with every completed write';
+  const consequence = isGreater ? guarantee : 'a read can miss a completed write';
   const usual = isTold ? consequence : `a read waits for ${r} of ${n} replicas, a write for ${w}`;
   const meaning = store.hasOwnLevels ? 'but some operations use other quorums' : usual;
   return (

@@ -8,7 +8,7 @@ import type {
   Refusal,
   Tally,
 } from '../../../lecture/views/consensus/facts.ts';
-import { type Family, names, rule, type State } from '../oracle.ts';
+import { each, type Family, names, rule, type State } from '../oracle.ts';
 
 /** A node's fact with a key, such as the entry at an index. */
 export function keyed<T>(
@@ -123,11 +123,11 @@ const lacks = (s: State, holder: string, name: string) =>
 
 const ELECTIONS = [
   rule(
-    /<peer> (also )?(times out and )?asks for (pre-)?votes in term <n>/,
-    (s, who, also, timer, pre, epoch) =>
-      becomes(s, who, `${pre}candidate`, epoch) &&
-      (!timer || timesOut(s, who)) &&
-      (!also || s.past({ what: 'status', word: 'candidate', number: +epoch }).some((row) => row.who !== who)),
+    /<peers> (also )?(times? out and )?asks? for (pre-)?votes in term <n>/,
+    (s, list, also, timer, pre, epoch) =>
+      each(list, (who) => becomes(s, who, `${pre}candidate`, epoch) && (!timer || timesOut(s, who))) &&
+      (!also ||
+        s.past({ what: 'status', word: 'candidate', number: +epoch }).some((row) => !names(list).includes(row.who))),
   ),
   rule(/<peers> times? out and starts? an election \(([\w-]+)(?:, term <n>)?\)/, (s, list, role, epoch) =>
     justDid(s, list, (then, who) => timesOut(then, who) && becomes(then, who, role, epoch)),
