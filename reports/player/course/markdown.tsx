@@ -34,7 +34,7 @@ function htmlOf(page: string, tokens: Token[]): string {
         return linkFrom(page, href, this.parser.parseInline(tokens));
       },
       table(token) {
-        return `<div class="c-table">${Renderer.prototype.table.call(this, token)}</div>`;
+        return `<div class="c-table" tabindex="0">${Renderer.prototype.table.call(this, token)}</div>`;
       },
       codespan({ text }) {
         const play = playOf(text);
@@ -42,7 +42,8 @@ function htmlOf(page: string, tokens: Token[]): string {
       },
       code(token) {
         const play = embeddedBy(token);
-        if (!play) return false;
+        // The keyboard must be able to scroll a wide block or table.
+        if (!play) return Renderer.prototype.code.call(this, token).replace('<pre>', '<pre tabindex="0">');
         const url = escaped(`${play.url}#${play.fragment}&embed`);
         return `<div class="c-player"><iframe loading="lazy" src="${url}" title="Player: ${play.scenario}"></iframe>
           <code>${escaped(token.text)}</code></div>`;

@@ -31,32 +31,36 @@ export interface Plan {
   detail?: Detail;
 }
 
+/** The radius of a node that stands apart, relative to normal text. */
+export const DETACHED_RADIUS = 0.85;
 const ROLES = ['plain', 'rise', 'lead'];
+const LIVES = { down: 'crashed', paused: 'paused' };
 
 export function Cluster(props: ClusterProps) {
-  const { frame, box, place, minor = managedPeers(frame.run), detail } = props;
+  const { frame, box, place, minor = managedPeers(frame.run), detached = [], detail } = props;
   const { run, em } = frame;
   const [nodes, clients] = [nodePeers(run), props.clients ?? activeClients(run)];
   const own = arrange(run, clients, box, em);
   const at = place ? new Map([...nodes, ...clients].map((peer) => [peer, place(peer)])) : own.at;
   const pointOf = (peer: number) => at.get(peer) ?? box;
   const apart =
-    run.nodes > RING_MAX ? own.radius * 3 : nearest(nodes.filter((peer) => !minor.includes(peer)).map(pointOf));
+    run.nodes > RING_MAX
+      ? own.radius * 3
+      : nearest(nodes.filter((peer) => ![...minor, ...detached].includes(peer)).map(pointOf));
   const radius = props.radius ?? Math.min(own.radius, apart / 2.8);
   const isNamed = !detail && clients.length <= NAMED_CLIENTS_MAX;
-  const size = (peer: number) =>
-    minor.includes(peer)
-      ? em * 0.45
-      : peer > 0
-        ? radius
-        : em * (isNamed ? 0.95 : detail && clients.length <= 24 ? 0.45 : 0.35);
+  const size = (peer: number) => {
+    if (peer < 0) return em * (isNamed ? 0.95 : detail && clients.length <= 24 ? 0.45 : 0.35);
+    return minor.includes(peer) ? em * 0.45 : detached.includes(peer) ? em * DETACHED_RADIUS : radius;
+  };
   const plan = { frame, box, at, size, detail };
   const minorRoom = nearest(minor.map(pointOf)) > 2.2 * em ? 5 * em : 0;
+  const room = (peer: number) => (detached.includes(peer) ? 0 : Math.min(detail ? Infinity : apart * 0.95, 14 * em));
   const looks = nodes.map((peer) =>
     // A minor node has its name below it, however short that is.
     minor.includes(peer)
       ? lookOf(plan, peer - 1, 0, minorRoom, props.look)
-      : lookOf(plan, peer - 1, radius, Math.min(detail ? Infinity : apart * 0.95, 14 * em), props.look),
+      : lookOf(plan, peer - 1, size(peer), room(peer), props.look),
   );
   const taken = [...at.keys()].map((peer) => boxOf(plan, peer));
   const notes = detail
@@ -69,7 +73,7 @@ export function Cluster(props: ClusterProps) {
     : usualNotes(plan, looks, isNamed ? clients : [], taken, props);
   return (
     <g class="l-cluster">
-      <Network plan={plan} links={props.links} />
+      <Network plan={plan} links={props.links} detached={detached} />
       {props.underlay?.(pointOf, radius)}
       {clients.map((peer) => (
         <Client key={peer} plan={plan} peer={peer} isNamed={isNamed} />
@@ -99,7 +103,8 @@ export function Cluster(props: ClusterProps) {
   );
 }
 
-function Network({ plan, links }: { plan: Plan; links: ClusterProps['links'] }) {
+function Network({ plan: whole, links, detached = [] }: { plan: Plan } & Pick<ClusterProps, 'links' | 'detached'>) {
+  const plan = { ...whole, at: new Map([...whole.at].filter(([peer]) => !detached.includes(peer))) };
   const sides = sidesOf(plan);
   return (
     <>
@@ -129,6 +134,8 @@ interface Look {
   notes: string[];
   /** The name inside the circle; empty if none fits. */
   label: string;
+  /** The notes in full, whether or not they have room. */
+  state: string;
   isTroubled: boolean;
 }
 
@@ -139,15 +146,26 @@ export function roleOf(run: Run, node: number, time: number): string {
   return status.epoch > 0 ? `${status.role}, ${run.document.epoch} ${status.epoch}` : status.role;
 }
 
+const troublesOf = (run: Run, node: number, time: number) => [
+  ...new Set(run.troubles(node, time).map(({ fault }) => spaced(fault).toLowerCase())),
+];
+
+/** The `data-state` of a node's element, which completes its accessible name. `running` applies while it is up. */
+export function stateOf(run: Run, node: number, time: number, running: string): string {
+  const life = run.life(node, time) ?? 'up';
+  const parts = [...(life === 'up' ? running.split('\n') : [LIVES[life]]), ...troublesOf(run, node, time)];
+  return parts.filter(Boolean).join(', ');
+}
+
 function lookOf(plan: Plan, node: number, radius: number, room: number, look: ClusterProps['look']): Look {
   const { run, time, em } = plan.frame;
   const [given, life, name] = [look?.(node), run.life(node, time) ?? 'up', run.name(node + 1)];
   const role = ROLES[run.status(node, time)?.rank ?? 0];
-  const troubles = [...new Set(run.troubles(node, time).map(({ fault }) => spaced(fault).toLowerCase()))];
-  // A long name such as `worker7` shrinks to `w7`.
-  const names = [name, name.replace(/(?<=^.)\D+/, '')];
+  const troubles = troublesOf(run, node, time);
+  // A long name such as `worker7` shrinks to `w7`, but `controller0` to `co0`, because `c0` is a client.
+  const names = [name, name.replace(name.startsWith('c') ? /(?<=^..)\D+/ : /(?<=^.)\D+/, '')];
   const label = names.find((own) => textWidth(own, plan.detail ? 9 : Math.max(10, em * 0.65)) <= radius * 1.75) ?? '';
-  const state = life === 'up' ? (given?.note ?? roleOf(run, node, time)) : life === 'down' ? 'crashed' : life;
+  const state = life === 'up' ? (given?.note ?? roleOf(run, node, time)) : LIVES[life];
   const hasRoom = run.nodes <= (plan.detail ? DETAILED.ringMax : RING_MAX) && room > 3.5 * em;
   const title = label === name ? '' : name;
   const notes = hasRoom ? [title, ...state.split('\n'), troubles.join(', ')] : isMarked(plan, node + 1) ? [title] : [];
@@ -156,6 +174,7 @@ function lookOf(plan: Plan, node: number, radius: number, room: number, look: Cl
     ink: life === 'up' ? (given?.ink ?? `var(--${role}-ink)`) : 'var(--muted)',
     notes: notes.filter(Boolean).map((note) => fitted(note, em * 0.8, room)),
     label,
+    state: stateOf(run, node, time, given?.state ?? state),
     isTroubled: troubles.length > 0,
   };
 }
@@ -170,6 +189,7 @@ function Node({ plan, node, radius, look }: { plan: Plan; node: number; radius: 
       {look.isTroubled && <circle class="l-troubled" r={radius + 3} />}
       <g
         data-peer={node + 1}
+        data-state={look.state}
         data-walled={isWalled(plan, node + 1) || undefined}
         class={`l-node l-${run.life(node, time) ?? 'up'}`}
       >
@@ -188,13 +208,16 @@ const latest = ({ run, time }: Frame, peer: number) =>
   run.operations.findLast(({ client, from }) => client === peer && from <= time);
 
 /** A client's latest operation, and its result once there is one. */
-function clientNotes(frame: Frame, peer: number): string[] {
+function clientLines(frame: Frame, peer: number): string[] {
   const operation = latest(frame, peer);
   if (!operation) return [];
   const result =
     operation.left <= frame.time && operation.left < frame.run.ended ? `→ ${resultOf(operation)}` : 'waiting…';
-  return [operation.asked, result].map((line) => fitted(line, frame.em * NOTE_SIZE, frame.em * 8.5));
+  return [operation.asked, result];
 }
+
+const clientNotes = (frame: Frame, peer: number) =>
+  clientLines(frame, peer).map((line) => fitted(line, frame.em * NOTE_SIZE, frame.em * 8.5));
 
 function Client({ plan, peer, isNamed }: { plan: Plan; peer: number; isNamed: boolean }) {
   const { run, time, step, em } = plan.frame;
@@ -211,6 +234,7 @@ function Client({ plan, peer, isNamed }: { plan: Plan; peer: number; isNamed: bo
       {plan.detail?.peer === peer && <rect class="l-selected" {...around(centre, width + 8, 2 * half + 8)} />}
       <g
         data-peer={peer}
+        data-state={isNamed ? clientLines(plan.frame, peer).join(' ') : undefined}
         data-walled={isWalled(plan, peer) || undefined}
         class={isBusy ? 'l-client l-busy' : 'l-client'}
       >

@@ -2,7 +2,6 @@
 
 import './picture.css';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { roleOf } from './cluster.tsx';
 import { distance } from './geometry.ts';
 import { type Hands, partOf, TARGETS } from './hands.ts';
 import type { LecturePage } from './page.tsx';
@@ -28,7 +27,7 @@ export function Picture({ page, hands, em }: { page: LecturePage; hands: Hands; 
     return () => observer.disconnect();
   }, []);
   useLayoutEffect(() => {
-    if (svg.current && !cursor.isPlaying && !cursor.travel) describe(svg.current, page, hands);
+    if (svg.current) describe(svg.current, page, hands);
   });
   const { line, handlers } = usePointer(hands);
   const pressed = (event: KeyboardEvent) => {
@@ -42,8 +41,10 @@ export function Picture({ page, hands, em }: { page: LecturePage; hands: Hands; 
   const box = { x: em / 2, y: em / 2, width: size.width - em, height: size.height - em };
   const origin = line.length > 0 ? svg.current?.getBoundingClientRect() : undefined;
   return (
+    // biome-ignore lint/a11y/useSemanticElements: SVG has no fieldset.
     <svg
       ref={svg}
+      role="group"
       id="l-picture"
       aria-label="The cluster"
       data-tool={hands.tool}
@@ -112,12 +113,17 @@ function usePointer(hands: Hands) {
 function describe(svg: SVGSVGElement, { run, cursor }: LecturePage, hands: Hands) {
   const targets = [...svg.querySelectorAll<SVGElement>(TARGETS)];
   const flights = targets.filter(({ dataset }) => dataset.flight).length;
+  // Nobody can choose a message that moves, and its name takes time to find.
+  const namesFlights = flights <= RING_MAX && !cursor.isPlaying && !cursor.travel;
   for (const target of targets) {
     const peer = Number(target.dataset.peer ?? 0);
     const part = hands.tool === 'Edit' && partOf(target);
     target.toggleAttribute('data-chosen', hands.side.includes(peer) || part === hands.part);
     if (target.dataset.part) continue;
-    if (target.dataset.flight && flights > RING_MAX) continue;
+    if (target.dataset.flight && !namesFlights) {
+      for (const name of ['role', 'aria-label', 'tabindex']) target.removeAttribute(name);
+      continue;
+    }
     const move = hands.moveAt(target);
     const choice = hands.tool === 'Partition' && peer !== 0 ? `Choose ${run.name(peer)}` : null;
     const isInspected = hands.tool === 'Inspect' && (peer > 0 || target.dataset.flight);
@@ -126,10 +132,21 @@ function describe(svg: SVGSVGElement, { run, cursor }: LecturePage, hands: Hands
       (part ? `Edit ${part}` : null) ??
       (isInspected ? `Inspect ${run.name(peer) || 'this message'}` : null) ??
       (move?.refusal ? null : move?.label);
-    const state = peer > 0 ? roleOf(run, peer - 1, cursor.time) : '';
-    target.setAttribute('role', label ? 'button' : 'img');
-    target.setAttribute('aria-label', `${label ?? (run.name(peer) || move?.label)}${state && ` (${state})`}`);
-    if (label || peer > 0) target.setAttribute('tabindex', '0');
+    update(target, 'role', label ? 'button' : 'img');
+    update(target, 'aria-label', nameOf(target, label ?? (run.name(peer) || move?.label) ?? ''));
+    if (label || peer > 0) update(target, 'tabindex', '0');
     else target.removeAttribute('tabindex');
   }
+}
+
+/** A target's label, its state, and any other text that it shows, so that voice control finds it by that text. */
+function nameOf({ dataset: { state }, textContent }: SVGElement, label: string): string {
+  const shown = textContent?.trim() ?? '';
+  const isSaid = shown === '' || ` ${label} `.includes(` ${shown} `);
+  return `${label}${state ? ` (${state})` : ''}${isSaid ? '' : `, shown as ${shown}`}`;
+}
+
+/** A screen reader may announce an attribute that is set, even if its value stays. */
+function update(target: Element, name: string, value: string) {
+  if (target.getAttribute(name) !== value) target.setAttribute(name, value);
 }

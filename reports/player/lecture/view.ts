@@ -72,6 +72,8 @@ export interface Scene {
   operationName?(operation: Operation): string;
   /** Whether the picture is complete outside the recorded part too. */
   coversWholeRun?: boolean;
+  /** Whether the picture needs the whole width of the window, so that the story goes below it. */
+  needsWidth?: boolean;
   /** The node that takes every request, in a system where the viewer can choose neither the node nor the operation. */
   entrance?: number;
   /** The running nodes, as peers, that wait for an election timeout. The viewer can time them out together. */
@@ -115,8 +117,13 @@ export interface ClusterProps {
   radius?: number;
   /** The nodes to draw small and quiet, as peers. Default: the managed nodes. */
   minor?: number[];
-  /** A node's colour and the line below its name. Default: by its role. */
-  look?: (node: number) => { fill?: string; ink?: string; note?: string };
+  /** The nodes that stand apart, as peers. They are small, and have no notes, links or side of a partition. */
+  detached?: number[];
+  /**
+   * A node's colour and the line below its name. Default: by its role. `state` has all that the picture tells of the
+   * node, for its accessible name. Default: the note.
+   */
+  look?: (node: number) => { fill?: string; ink?: string; note?: string; state?: string };
   /** Draws around a node, with the origin at its centre. */
   decorate?: (node: number, radius: number) => ComponentChildren;
   /** Draws between the links and the nodes. */

@@ -15,11 +15,37 @@ const count = (player, selector) => player.page.locator(selector).count();
 const standing = (player) => player.page.locator('#l-verdict, #l-service').allTextContents();
 const row = (player, index) => player.page.locator(`[data-log="${index}"] .c-label`).allTextContents();
 const outsiders = (player) => player.page.locator('.c-out').allTextContents();
+const spares = (player) => player.page.locator('.l-node[data-state="not a member"]').allTextContents();
 const open = (hash, screen) => lecture(`${server.address}#${hash}`, screen);
 
 async function touch(player, ...selectors) {
   for (const selector of selectors) await player.touch(selector);
 }
+
+test('the first page has a title, one thing to try, and a regular ring of five servers', async () => {
+  for (const screen of [SCREENS.laptop, SCREENS.phone]) {
+    const player = await open('t=1.1s', screen);
+    assert.deepEqual(await player.page.locator('#lecture h1, .l-welcome p').allTextContents(), [
+      'Five Raft servers keep one log',
+      'Try this: Click the leader to crash it. The others elect a new one.',
+    ]);
+    const [top, ...others] = await Promise.all([0, 1, 4, 2, 3].map((index) => player.centre(node(index))));
+    for (const [right, left] of [others.slice(0, 2), others.slice(2)]) {
+      assert.ok(Math.abs(right.y - left.y) < 1 && Math.abs(right.x + left.x - 2 * top.x) < 1, 'the ring is bent');
+    }
+    assert.deepEqual(await player.clipped(), []);
+    await player.touch(node(0));
+    await player.stepTo(/becomes leader in term 2/);
+    await player.end();
+  }
+});
+
+test('a caption names all followers that time out together', async () => {
+  const player = await open('t=1.1s');
+  await touch(player, '#l-timeout', '#l-followers');
+  assert.match(await player.caption(), /n1, n2, n3 and n4 time out and ask for votes in term 2/);
+  await player.end();
+});
 
 test('a write waits in a minority, and faults last for 90 minutes without changing the past', async () => {
   const player = await open('t=1.1s');
@@ -68,7 +94,7 @@ test('playing and Next pass the end, also on request in another run', async () =
 
 test('a click adds a server, and another removes the leader', async () => {
   const player = await open('t=1.1s', SCREENS.phone);
-  assert.deepEqual(await outsiders(player), ['n5', 'n6']);
+  assert.deepEqual([await spares(player), await count(player, '[data-log]')], [['n5', 'n6'], 5]);
   await touch(player, '[data-move="6"]', '[data-move="6"]', '[data-move="5"]');
   assert.deepEqual(await player.changes(), ['Add n5 to the cluster at 1.100 s']);
   await player.stepTo(/n5 gets the log/);
@@ -77,7 +103,7 @@ test('a click adds a server, and another removes the leader', async () => {
   await player.touch('[data-move="0"]');
   await player.stepTo(/n0 steps down, because its removal is committed/);
   await player.stepTo(/has 3 of 5 votes and becomes leader/);
-  assert.deepEqual([await outsiders(player), await player.clipped()], [['n0', 'n6'], []]);
+  assert.deepEqual([await outsiders(player), await spares(player), await player.clipped()], [['n0'], ['n0', 'n6'], []]);
   await player.seek('1s');
   await player.touch('[data-move="6"]');
   assert.match(await player.notice(), /run in order/);
@@ -109,7 +135,8 @@ test('clicks count while the engine works, and a caption counts the faults that 
 });
 
 test('a failed request has its reason, and removed servers do not fill the steps', async () => {
-  const player = await open('t=1.1s');
+  // Otherwise the removed servers depose one leader after another, and each election is a step.
+  const player = await open('t=1.1s&set=model.Raft.leader_stickiness%3Dtrue');
   await touch(player, '#l-write', node(5));
   assert.match(await player.stepTo(/fails/), /the client gives up after the redirect$/);
   await touch(player, node(6), '#l-write', node(6));

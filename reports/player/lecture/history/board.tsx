@@ -78,7 +78,7 @@ function Operation({ bar, index, selected, verdict, select, put }: Props & { bar
       style={{ ...place(bar.start, bar.client), width: `${(100 * (bar.end - bar.start)) / TICKS}%` }}
       data-bar={letter(index)}
       aria-current={index === selected}
-      aria-label={`${letter(index)}: c${bar.client} ${verb(bar)}s ${content(bar)}, from ${bar.start} to ${bar.end}`}
+      aria-label={`${letter(index)}: ${verb(bar)} ${content(bar)} by c${bar.client}, from ${bar.start} to ${bar.end}`}
       title="Arrow keys move it, Shift and an arrow move its end, and Delete removes it"
       onFocus={() => select(index)}
       onKeyDown={pressed}
@@ -102,7 +102,7 @@ function Operation({ bar, index, selected, verdict, select, put }: Props & { bar
       <i data-grip="start" />
       <span>
         <b>{letter(index)}</b> {verb(bar)}
-      </span>
+      </span>{' '}
       <b>{content(bar)}</b>
       <i data-grip="end" />
     </button>

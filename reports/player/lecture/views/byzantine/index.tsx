@@ -88,7 +88,7 @@ function Picture({ ledger, steps, frame }: { ledger: Ledger; steps: Told[]; fram
   const sequence = steps.findLast((own) => own.at <= time && own.sequence)?.sequence ?? 1;
   const backup = ledger.replicas.length > ROOMY_MAX ? '' : 'backup';
   const look: ClusterProps['look'] = (node) => {
-    if (node + 1 === ledger.client) return { note: '' };
+    if (node + 1 === ledger.client) return { note: '', state: 'client' };
     const [{ view, primary, is_changing }, behavior] = [ledger.standing(node, event), ledger.behavior(node)];
     const role = is_changing ? `→ view ${view}` : node === primary ? 'primary' : backup;
     if (!behavior) return { note: role };

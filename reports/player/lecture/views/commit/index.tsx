@@ -1,7 +1,7 @@
 // The diagram of transaction commit: clients, transaction managers and resource managers, from left to right.
 
 import './commit.css';
-import { Cluster } from '../../cluster.tsx';
+import { Cluster, roleOf } from '../../cluster.tsx';
 import { Facts } from '../../facts.ts';
 import { around, clamp } from '../../geometry.ts';
 import { messageName } from '../../messages.tsx';
@@ -102,7 +102,9 @@ function Picture({ commits, frame }: { commits: Commits; frame: Frame }) {
   });
   const look = (node: number) => {
     const tone = serviceCards(commits, node, frame, 1)[0]?.tone ?? 'plain';
-    return tone === 'plain' ? {} : { fill: `var(--tc-${tone})`, ink: 'var(--ink)' };
+    const own = cards.filter((shown) => shown.node === node).map(({ card }) => `${card.title}, ${card.detail}`);
+    const state = [roleOf(run, node, frame.time), ...own].join('\n');
+    return tone === 'plain' ? { state } : { state, fill: `var(--tc-${tone})`, ink: 'var(--ink)' };
   };
   const manager = `${isSaga ? 'saga coordinator' : 'transaction manager'}${coordinators.length > 1 ? 's' : ''}`;
   return (

@@ -35,7 +35,7 @@ interface Sheet {
   showsOnlyTerms: boolean;
 }
 
-export function Grid({ frame, source, box }: { frame: Frame; source: Source; box: Box }) {
+export function Grid({ frame, source, servers, box }: { frame: Frame; source: Source; servers: number[]; box: Box }) {
   const { run, time, event, em } = frame;
   const { logs } = source;
   if (event < 0 && time > 0) {
@@ -45,12 +45,12 @@ export function Grid({ frame, source, box }: { frame: Frame; source: Source; box
       </text>
     );
   }
-  const leaders = logs.members.filter((node) => run.status(node, time)?.rank === 2 && run.life(node, time) !== 'down');
+  const leaders = servers.filter((node) => run.status(node, time)?.rank === 2 && run.life(node, time) !== 'down');
   const leader = leaders.toSorted((a, b) => (run.status(b, time)?.epoch ?? 0) - (run.status(a, time)?.epoch ?? 0))[0];
   const legend = legendOf(source, box.width, em);
   const room = box.height - legend.height - 1.6 * em;
-  const rows = rowsOf(logs.members, leaders, Math.max(2, Math.floor(room / (1.2 * em))));
-  const lines = rows.length + (rows.length < logs.members.length ? 1 : 0);
+  const rows = rowsOf(servers, leaders, Math.max(2, Math.floor(room / (1.2 * em))));
+  const lines = rows.length + (rows.length < servers.length ? 1 : 0);
   const pitch = Math.min(room / lines, 4.2 * em);
   const names = Math.max(...rows.map((node) => textWidth(nameOf(run, node), em))) + 1.2 * em;
   const showsOnlyTerms =
@@ -96,7 +96,7 @@ export function Grid({ frame, source, box }: { frame: Frame; source: Source; box
       ))}
       {lines > rows.length && (
         <text class="c-note" x={box.x} y={top + rows.length * pitch + height / 2} font-size={0.85 * em}>
-          and {logs.members.length - rows.length} more
+          and {servers.length - rows.length} more
         </text>
       )}
       <Legend legend={legend} x={box.x} y={top + lines * pitch + 0.2 * em} em={em} />

@@ -9,7 +9,7 @@ import { factsOf } from './facts.ts';
 import { Grid } from './grid.tsx';
 import { layoutOf } from './layout.ts';
 import { logsOf } from './logs.ts';
-import { controlOf, memberMove, memberWords } from './membership.ts';
+import { controlOf, memberMove, memberWords, sparesOf } from './membership.ts';
 import { marksOf, Servers, Signs } from './servers.tsx';
 import { storyOf } from './steps.ts';
 import { waitsFor } from './waiting.ts';
@@ -19,16 +19,17 @@ function scene(run: Run, page: LecturePage): Scene | null {
   if (!logs) return null;
   const source = { run, logs, ...factsOf(run) };
   const { all, steps, replaces } = storyOf(source);
+  const spares = sparesOf(source);
   const marks = marksOf(source, all);
   const control = page.host.live && !run.document.puzzle ? controlOf(source) : undefined;
   const hasSigns = control !== undefined && (isSandbox(run) || control.commands.length > 0);
   const picture = (frame: Frame) => {
-    const layout = layoutOf(frame, logs.members);
+    const layout = layoutOf(frame, logs.members, spares);
     return (
       <g class="c-consensus">
         <Servers frame={frame} source={source} marks={marks} layout={layout} />
         {hasSigns && frame.event >= 0 && <Signs frame={frame} source={source} layout={layout} />}
-        <Grid frame={frame} source={source} box={layout.grid} />
+        <Grid frame={frame} source={source} servers={layout.servers} box={layout.grid} />
       </g>
     );
   };

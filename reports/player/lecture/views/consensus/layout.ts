@@ -16,12 +16,18 @@ export interface Layout {
   clients: number[];
   /** The nodes without a log, as peers. */
   minor: number[];
+  /** The servers on the ring, and the spare ones in a row below the grid, as nodes. */
+  servers: number[];
+  spares: number[];
   /** Whether there is room for a second line below each server and for the unit of a tally. */
   isRoomy: boolean;
 }
 
 /** More clients than this are background load, which would hide the protocol. */
 const CLIENTS_MAX = 4;
+
+/** The most spare servers that fit in their row. More stay on the ring. */
+const SPARES_MAX = 4;
 
 /** In an endless run, a client leaves this many usual message delays after its last operation. */
 const STAY_DELAYS = 100;
@@ -85,25 +91,32 @@ function seated(frame: Frame, seats: Point[], at: Map<number, Point>): Map<numbe
   return new Map([...taken].filter(([, { until }]) => time <= until + stay).map(([seat, { peer }]) => [peer, seat]));
 }
 
-export function layoutOf(frame: Frame, members: number[]): Layout {
+export function layoutOf(frame: Frame, members: number[], unused: number[]): Layout {
   const { run, box, em } = frame;
+  const spares = unused.length <= SPARES_MAX && run.nodes <= RING_MAX ? unused : [];
+  const servers = members.filter((node) => !spares.includes(node));
   const isWide = box.width > box.height * 1.15;
   const share = isWide ? box.width * 0.58 : box.height * 0.57;
   const cluster = isWide ? { ...box, width: share } : { ...box, height: share };
   const grid = isWide
     ? { ...box, x: box.x + share + em, width: box.width - share - em }
     : { ...box, y: box.y + share, height: box.height - share };
+  if (spares.length > 0) grid.height -= 2 * em;
+  const shared = { cluster, grid, servers, spares };
   if (run.nodes > RING_MAX)
-    return { cluster, ring: cluster, grid, ...arrange(run, [], cluster, em), clients: [], minor: [], isRoomy: false };
+    return { ...shared, ring: cluster, ...arrange(run, [], cluster, em), clients: [], minor: [], isRoomy: false };
   // Nodes without a log, such as client libraries, stand in for the clients.
   const helpers = nodePeers(run).filter((peer) => !members.includes(peer - 1));
   const { ring, seats } = helpers.length > 0 ? column(cluster, helpers.length, em) : margin(run, cluster, em);
   const isRoomy = ring.height > 24 * em && ring.width > 26 * em;
-  const { at, radius } = circle(members, ring, em, isRoomy);
+  const { at, radius } = circle(servers, ring, em, isRoomy);
   const clients = seated(frame, helpers.length > 0 ? [] : seats, at);
   for (const [peer, seat] of clients) at.set(peer, seat);
   for (const [row, peer] of helpers.entries()) at.set(peer, seats[row] ?? cluster);
-  return { cluster, ring, grid, at, radius, clients: [...clients.keys()], minor: helpers, isRoomy };
+  const pitch = Math.min(4.4 * em, (grid.width - 6.2 * em) / spares.length);
+  for (const [seat, node] of spares.entries())
+    at.set(node + 1, { x: grid.x + 7 * em + pitch * seat, y: grid.y + grid.height + 1.1 * em });
+  return { ...shared, ring, at, radius, clients: [...clients.keys()], minor: helpers, isRoomy };
 }
 
 /** Makes room for the nodes without a log: a narrow column to the left of the ring, below a heading. */

@@ -21,6 +21,15 @@ export const configurationAt = ({ configurations, logs }: Source, event: number)
 
 export const controlOf = ({ controls }: Source) => controls.changes[0]?.now;
 
+/** The servers that no configuration and no command of the whole run names. */
+export function sparesOf(source: Source): number[] {
+  const configurations = source.configurations.changes.flatMap(({ now }) => now ?? []);
+  const named = controlOf(source)?.commands.map(({ change }) => change?.[1]) ?? [];
+  const isSpare = (node: number) =>
+    !named.includes(node) && configurations.every((own) => seatIn(own, node) === 'not a member');
+  return configurations.length > 0 ? source.logs.members.filter(isSpare) : [];
+}
+
 const lineOf = (control: MembershipControl, verb: Verb, node: number, at: number) =>
   control[verb].replace('{at}', exact(at)).replace('{node}', String(node));
 

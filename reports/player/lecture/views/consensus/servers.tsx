@@ -1,7 +1,7 @@
 // The ring of servers, with election timers, tallies, liars, and messages that say no or lie.
 
 import { IS } from '../../../src/kinds.js';
-import { Cluster } from '../../cluster.tsx';
+import { Cluster, DETACHED_RADIUS } from '../../cluster.tsx';
 import { clamp } from '../../geometry.ts';
 import { cutLinks } from '../../links.tsx';
 import { messageName } from '../../messages.tsx';
@@ -62,7 +62,7 @@ interface Props {
 
 export function Servers({ frame, source, marks, layout }: Props) {
   const { run, time, event, em } = frame;
-  const { members } = source.logs;
+  const { servers: members, spares } = layout;
   // The messages of the server at the top leave through the space below it, so its note goes beside it.
   const top = members.length % 2 === 1 && members.length <= 7 && run.nodes <= RING_MAX ? members[0] : undefined;
   const configuration = event < 0 ? undefined : configurationAt(source, event);
@@ -70,6 +70,7 @@ export function Servers({ frame, source, marks, layout }: Props) {
   const notes = (node: number) => notesOf(frame, source, node, layout, seatIn(configuration, node));
   const look = (node: number) => ({
     note: node === top || !members.includes(node) ? '' : notes(node).join('\n'),
+    state: fullState(frame, source, node, seatIn(configuration, node), counters),
     ...(members.includes(node) && !isOut(node) ? {} : { fill: 'var(--paper)', ink: 'var(--muted)' }),
   });
   const beside = top === undefined || (run.life(top, time) ?? 'up') !== 'up' ? [] : notes(top);
@@ -82,7 +83,7 @@ export function Servers({ frame, source, marks, layout }: Props) {
   const width = Math.min(layout.cluster.x + layout.cluster.width - aside.x, 14 * em);
   const counters = countersOf({ frame, source, marks, layout });
   const decorate = (node: number, radius: number) => {
-    if (run.life(node, time) === 'down') return null;
+    if (run.life(node, time) === 'down' || spares.includes(node)) return null;
     return (
       <g class="c-marks">
         {source.timers.arc(frame, node, radius)}
@@ -96,6 +97,7 @@ export function Servers({ frame, source, marks, layout }: Props) {
     return `${messageName(run, flight)}${remark ? `: ${remark}` : ''}`;
   };
   const { cluster, at, radius, clients, minor } = layout;
+  const detached = spares.map((node) => node + 1);
   const place = (peer: number) => at.get(peer) ?? cluster;
   const reserved = [layout.grid, { ...aside, width }, ...counters.map(({ box }) => box)];
   const links = linksOf(
@@ -108,10 +110,10 @@ export function Servers({ frame, source, marks, layout }: Props) {
       <Cluster
         frame={frame}
         box={cluster}
-        {...{ place, radius, clients, minor, links }}
+        {...{ place, radius, clients, minor, detached, links }}
         {...{ look, decorate, message, isAlarming, reserved }}
       />
-      {minor.length > 0 && <MinorHeading x={place(minor[0] ?? 0).x} y={cluster.y + 0.7 * em} em={em} />}
+      <Headings layout={layout} em={em} />
       {beside.map((line, row) => (
         <text key={line} class="c-aside" x={aside.x} y={aside.y + (row + 0.5) * em} font-size={0.85 * em}>
           {fitted(line, 0.78 * em, width)}
@@ -124,15 +126,28 @@ export function Servers({ frame, source, marks, layout }: Props) {
   );
 }
 
-const MinorHeading = ({ x, y, em }: { x: number; y: number; em: number }) => (
-  <text class="c-note" x={x} y={y} font-size={0.85 * em} text-anchor="middle">
-    not replicas
-  </text>
-);
+/** The headings of the small nodes. */
+function Headings({ layout: { at, cluster, grid, minor, spares }, em }: { layout: Layout; em: number }) {
+  const [helper, spare] = [at.get(minor[0] ?? 0), at.get((spares[0] ?? -1) + 1)];
+  return (
+    <g class="c-note" font-size={0.85 * em}>
+      {helper && (
+        <text x={helper.x} y={cluster.y + 0.7 * em} text-anchor="middle">
+          not replicas
+        </text>
+      )}
+      {spare && (
+        <text x={grid.x} y={spare.y} dominant-baseline="central">
+          spare servers
+        </text>
+      )}
+    </g>
+  );
+}
 
 function countersOf({ frame, source, marks, layout }: Props): Counter[] {
   const { run, time, em } = frame;
-  const { members } = source.logs;
+  const members = layout.servers;
   const configuration = configurationAt(source, frame.event);
   return members.flatMap((node) => {
     if (seatIn(configuration, node) === 'not a member' && run.status(node, time)?.rank !== 2) return [];
@@ -167,13 +182,14 @@ export function Signs({ frame: { time, em }, source, layout }: Omit<Props, 'mark
   const [size, arm] = [Math.max(0.6 * em, 9), 0.3 * em];
   return source.logs.members.map((node) => {
     const { x, y } = layout.at.get(node + 1) ?? layout.ring;
-    const side = x > layout.ring.x + layout.ring.width / 2 + 1 ? 1 : -1;
+    const isSpare = layout.spares.includes(node);
+    const side = isSpare || x > layout.ring.x + layout.ring.width / 2 + 1 ? 1 : -1;
     return (
       <g
         key={node}
         data-move={node}
         class={pending.has(node) ? 'c-sign c-pending' : 'c-sign'}
-        transform={`translate(${x + side * (layout.radius + size + 0.3 * em)} ${y})`}
+        transform={`translate(${x + side * ((isSpare ? DETACHED_RADIUS * em : layout.radius) + size + 0.3 * em)} ${y})`}
       >
         <circle r={size} />
         <path d={`M${-arm} 0H${arm}${members.has(node) ? '' : `M0 ${-arm}V${arm}`}`} />
@@ -182,20 +198,31 @@ export function Signs({ frame: { time, em }, source, layout }: Omit<Props, 'mark
   });
 }
 
-/** A server's role and term, and its vote while the election is open. */
-function notesOf(
-  { run, time, event, em }: Frame,
-  { votes, logs }: Source,
-  node: number,
-  { isRoomy, at }: Layout,
-  seat: Seat,
-): string[] {
+/** A server's role and term, or else its seat if it has no vote; and its vote while the election is open. */
+function standingOf({ run, time, event }: Frame, { votes }: Source, node: number, seat: Seat) {
   const [vote, status] = [votes.at(node, event), run.status(node, time)];
+  if (seat !== 'voter' && status?.rank !== 2) return { parts: [seat], choice: '' };
   // A node need not report its role again when it only votes in a later epoch.
   const epoch = Math.max(status?.epoch ?? 0, vote?.term ?? 0);
   const parts = [status?.role ?? '', epoch > 0 ? `${run.document.epoch} ${epoch}` : ''].filter(Boolean);
-  const role = parts.join(', ');
-  const apart = run.nodes > RING_MAX ? 0 : nearest(logs.members.flatMap((member) => at.get(member + 1) ?? []));
+  const isOpen = vote && vote.candidate !== node && run.status(vote.candidate, time)?.rank === 1;
+  return { parts, choice: isOpen ? `voted for ${nameOf(run, vote.candidate)}` : '' };
+}
+
+/** All that the ring tells of a node, for its accessible name. */
+function fullState(frame: Frame, source: Source, node: number, seat: Seat, counters: Counter[]): string {
+  if (!source.logs.members.includes(node)) return 'not a replica';
+  const { parts, choice } = standingOf(frame, source, node, seat);
+  const tallies = counters.filter((own) => own.node === node).map(({ tally }) => counted(tally));
+  return [...parts, choice, ...tallies, isLiar(frame, source, node) ? 'liar' : ''].join('\n');
+}
+
+/** As much of a server's standing as has room below it. */
+function notesOf(frame: Frame, source: Source, node: number, { isRoomy, at, servers }: Layout, seat: Seat): string[] {
+  const { run, time, em } = frame;
+  const { parts, choice } = standingOf(frame, source, node, seat);
+  const [role, status] = [parts.join(', '), run.status(node, time)];
+  const apart = run.nodes > RING_MAX ? 0 : nearest(servers.flatMap((server) => at.get(server + 1) ?? []));
   if (seat !== 'voter' && status?.rank !== 2)
     return seat === 'learner' || textWidth(seat, 0.8 * em) <= apart * 0.95 ? [seat] : ['out'];
   if (textWidth(role, 0.8 * em) > apart * 0.95) {
@@ -203,8 +230,7 @@ function notesOf(
     // The colour of a node tells its role, too.
     return status?.rank ? parts.slice(0, 1) : apart > 5.5 * em ? parts.slice(-1) : [];
   }
-  const isOpen = vote && vote.candidate !== node && run.status(vote.candidate, time)?.rank === 1;
-  return isOpen && isRoomy ? [role, `voted for ${nameOf(run, vote.candidate)}`] : [role];
+  return choice && isRoomy ? [role, choice] : [role];
 }
 
 export function isLiar({ run, time, event }: Frame, { liars }: Source, node: number): boolean {
@@ -236,6 +262,7 @@ function Liar({ radius, em }: { radius: number; em: number }) {
 
 /** A tally as a row of dots and a text, above its node. */
 interface Counter {
+  node: number;
   tally: Tally;
   dots: number;
   text: string;
@@ -250,7 +277,7 @@ function counterOf(tally: Tally, { at, radius, ring, isRoomy }: Layout, node: nu
   const width = (dots * DOT_PITCH + 1.1) * em + textWidth(text, 0.85 * em);
   const centre = at.get(node + 1) ?? ring;
   const x = clamp(centre.x - width / 2, ring.x, ring.x + ring.width - width);
-  return { tally, dots, text, box: { x, y: centre.y - radius - 1.9 * em, width, height: 1.4 * em } };
+  return { node, tally, dots, text, box: { x, y: centre.y - radius - 1.9 * em, width, height: 1.4 * em } };
 }
 
 /** A stroke follows the last dot that is needed. */

@@ -19,6 +19,10 @@ const LOOKS = {
   informed: { fill: 'var(--lead)', ink: 'var(--lead-ink)' },
 };
 
+/** The meaning of a colour. `stops` says whether nodes ever stop passing an update on. */
+const meaningOf = (kind: keyof typeof LOOKS, stops: boolean) =>
+  ({ unaware: 'does not know', stopped: 'knows, has stopped', informed: stops ? 'passes it on' : 'knows' })[kind];
+
 interface Moment {
   frame: Frame;
   spread: Spread;
@@ -56,7 +60,8 @@ function Nodes({ moment, box, rings }: { moment: Moment; box: Box; rings: Rings 
     const state = states[node];
     const heard = run.nodes <= COUNTED_MAX ? copies.filter(({ to }) => to === node).length : 0;
     const note = heard > 0 ? `heard ${heard}×` : '';
-    return { ...LOOKS[state === 'unaware' ? state : state === 'knows' && stops ? 'stopped' : 'informed'], note };
+    const kind = state === 'unaware' ? state : state === 'knows' && stops ? 'stopped' : 'informed';
+    return { ...LOOKS[kind], note, state: `${meaningOf(kind, stops)}\n${note}` };
   };
   const since = spread.round > 0 ? roundAt(spread, time) * spread.round : time - (update.until - update.from) / 12;
   const underlay = (place: (peer: number) => Point, radius: number) => {
@@ -86,9 +91,9 @@ function Panel({ moment: { frame, spread, update, copies }, box }: { moment: Mom
   const { run, time, em } = frame;
   const stops = hasStops(update);
   const [keys, height] = legend(box, em, [
-    dotKey(em, LOOKS.informed.fill, stops ? 'passes it on' : 'knows'),
-    ...(stops ? [dotKey(em, LOOKS.stopped.fill, 'knows, has stopped')] : []),
-    dotKey(em, LOOKS.unaware.fill, 'does not know'),
+    dotKey(em, LOOKS.informed.fill, meaningOf('informed', stops)),
+    ...(stops ? [dotKey(em, LOOKS.stopped.fill, meaningOf('stopped', stops))] : []),
+    dotKey(em, LOOKS.unaware.fill, meaningOf('unaware', stops)),
     arrowKey(em, 'g-told', run.nodes > RING_MAX ? 'told it first; late nodes are further out' : 'told it first'),
     ...(run.nodes > RING_MAX ? [] : [arrowKey(em, 'g-redundant', 'knew already')]),
   ]);

@@ -49,6 +49,24 @@ function runsOf(replica: Replica, { from }: Axis, isWide: boolean): { from: numb
   }));
 }
 
+function standingOf({ leader }: Partition, node: number): string {
+  if (!leader) return '';
+  return leader.leader === node ? 'leader' : leader.in_sync.includes(node) ? 'in sync' : 'out of sync';
+}
+
+/** All that the panels tell of a node, for its accessible name. */
+export function partitionState(all: Partition[], node: number): string[] {
+  return all.flatMap((partition) => {
+    const ends = partition.replicas.filter((own) => own.node === node).map(({ end }) => `ends at ${end}`);
+    const positions = partition.offsets.filter((own) => own.node === node && own.group === null);
+    const parts = [
+      ...ends.flatMap((end) => [standingOf(partition, node), end]),
+      ...positions.map(({ offset }) => `at ${offset}`),
+    ];
+    return parts.length > 0 ? `partition ${partition.number}: ${parts.filter(Boolean).join(', ')}` : [];
+  });
+}
+
 function ReplicaRow({
   row,
   replica,
@@ -62,9 +80,7 @@ function ReplicaRow({
   const { run, em, time } = frame;
   const { node } = replica;
   const isDown = run.life(node, time) === 'down';
-  const isInSync = partition.leader?.in_sync.includes(node);
-  const place = partition.leader?.leader === node ? 'leader' : isInSync ? 'in sync' : 'out of sync';
-  const state = isDown ? 'down' : partition.leader ? place : '';
+  const state = isDown ? 'down' : standingOf(partition, node);
   const cell = axis.x(axis.from + 1) - axis.x(axis.from);
   const isNumbered = cell >= em * 0.5 * (String(axis.until).length + 0.8);
   return (

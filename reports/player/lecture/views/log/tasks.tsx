@@ -6,6 +6,12 @@ import type { AtNode, Tasks } from './facts.ts';
 
 const HOLDERS = { leader: 'queue', replica: 'copy', worker: '' };
 
+/** All that the panel tells of a node, for its accessible name. */
+export const taskState = (all: AtNode<Tasks>[], node: number) =>
+  all
+    .filter((own) => own.node === node)
+    .map(({ holder, count }) => `${HOLDERS[holder] || holder} with ${count} ${count === 1 ? 'task' : 'tasks'}`);
+
 function TaskRow({ frame, box, tasks }: { frame: Frame; box: Box; tasks: AtNode<Tasks> }): JSX.Element {
   const { run, em, time } = frame;
   const isDown = run.life(tasks.node, time) === 'down';

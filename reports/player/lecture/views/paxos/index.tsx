@@ -93,7 +93,8 @@ function Roles({ ledger, frame, box }: Props) {
       : proposal
         ? titleOf(proposal)
         : (learned ?? '');
-    return value ? { note, fill: colorOf(ledger, value), ink: 'var(--paper)' } : { note };
+    const state = note.replace('\n', ' ');
+    return value ? { note, state, fill: colorOf(ledger, value), ink: 'var(--paper)' } : { note, state };
   };
   const message = ({ sent }: Flight) => run.texts[run.events.text[sent] ?? 0] ?? '';
   return (

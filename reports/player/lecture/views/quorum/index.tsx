@@ -87,11 +87,12 @@ function Picture({ store, rounds, frame }: { store: Store; rounds: Round[]; fram
     const hints = store.hints(node, moment.key, event).map((hint) => `hint for ${run.name((hint.hint_for ?? 0) + 1)}`);
     const age = copy && isOutdated(copy, moment.newest) ? 'outdated' : '';
     const note = [roleOf(run, node, time), age, ...hints.slice(0, 1)].filter(Boolean).join('\n');
-    if (age && run.nodes > RING_MAX) return { fill: 'var(--odd)', ink: 'var(--ink)', note };
+    const state = copy ? `${keyName(moment.key)} is ${valueText(copy)}\n${note}` : undefined;
+    if (age && run.nodes > RING_MAX) return { fill: 'var(--odd)', ink: 'var(--ink)', note, state };
     const isIdle = !copy && !run.status(node, time)?.role && moment.copies.size > 0;
     return isIdle
       ? { fill: 'var(--paper)', ink: 'var(--muted)', note: note || `no copy of ${keyName(moment.key)}` }
-      : { note };
+      : { note, state };
   };
   const underlay: ClusterProps['underlay'] = (place, radius) => (
     <>

@@ -1,6 +1,7 @@
 // A service: its instances, its queue and its workers.
 
 import { spaced } from '../../../src/words.js';
+import { stateOf } from '../../cluster.tsx';
 import { crossAt } from '../../links.tsx';
 import { fitted, textWidth } from '../../text.ts';
 import type { Box } from '../../view.ts';
@@ -50,7 +51,11 @@ export function Card({ drawing, service }: Props) {
       data-part={service.name}
     >
       {isActor && <rect class="s-actor" x={-0.2} y={-0.2} width={width + 0.4} height={height + 0.4} rx={0.6} />}
-      <g data-peer={isSingle ? node + 1 : undefined} class={`s-card s-${life}${status ? ' s-troubled' : ''}`}>
+      <g
+        data-peer={isSingle ? node + 1 : undefined}
+        data-state={isSingle ? nodeState(drawing, service, node) : undefined}
+        class={`s-card s-${life}${status ? ' s-troubled' : ''}`}
+      >
         <rect class="s-frame" width={width} height={height} rx={0.45} />
         <Text x={PAD} y={0.95} class="s-name" size={NAME_SIZE}>
           {fitted(service.name, NAME_SIZE, width - 2 * PAD)}
@@ -68,6 +73,17 @@ export function Card({ drawing, service }: Props) {
       {!isSingle && <Instances {...inside} y={1.7} />}
     </g>
   );
+}
+
+/** All that a card tells of one instance, for its accessible name. */
+function nodeState({ frame, series }: Drawing, service: Service, node: number): string {
+  const { run, time } = frame;
+  const own = series.occupancy(node, frame);
+  const isLeader = run.status(node, time)?.rank === 2;
+  const role = isLeader ? 'leader' : service.workers > 0 && roleOf(series, node, frame);
+  const busy = own && service.workers > 0 && `${amount(own.busy)} of ${amount(service.workers)} workers busy`;
+  const parts = [role, service.hasQueue && own && `queue ${amount(own.queued)}`, service.hasQueue && busy];
+  return stateOf(run, node, time, parts.filter(Boolean).join('\n'));
 }
 
 /** Beside the name if there is room, and else on the card's upper border. */
@@ -150,6 +166,7 @@ function Instances({ drawing, service, width, y }: Inside) {
           <g
             key={node}
             data-peer={node + 1}
+            data-state={nodeState(drawing, service, node)}
             data-role={role || undefined}
             class={`s-instance s-${state}${isOff ? ' s-off' : ''}`}
           >

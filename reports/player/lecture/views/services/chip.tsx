@@ -17,9 +17,12 @@ interface TextProps {
 
 export function Text({ x = 0, y = 0, size = 0.85, children, ...rest }: TextProps) {
   return (
-    <text {...rest} transform={`translate(${x} ${y}) scale(${size / FONT_SIZE})`} font-size={FONT_SIZE}>
-      {children}
-    </text>
+    // The space separates the texts of a card or an edge in its accessible name.
+    <>
+      <text {...rest} transform={`translate(${x} ${y}) scale(${size / FONT_SIZE})`} font-size={FONT_SIZE}>
+        {children}
+      </text>{' '}
+    </>
   );
 }
 

@@ -1,6 +1,7 @@
 // One sheet of the space-time diagram: a line for each process, a dot for each event and an arrow for each message.
 
 import { FATE } from '../../../src/flights.js';
+import { stateOf } from '../../cluster.tsx';
 import { between, clamp, distance } from '../../geometry.ts';
 import type { ClockKind } from '../../options.ts';
 import type { Flight } from '../../run.ts';
@@ -60,7 +61,12 @@ function Line({ frame: { run, time, em }, layout, sheet, path, process }: Props 
     <>
       <path class="t-line" d={segment(start, point(last))} />
       <path class="t-path" d={stretches.join('')} />
-      <g class="t-process" data-peer={process} data-life={run.life(process - 1, time)}>
+      <g
+        class="t-process"
+        data-peer={process}
+        data-life={run.life(process - 1, time)}
+        data-state={process > 0 ? stateOf(run, process - 1, time, '') : undefined}
+      >
         <rect x={x - width / 2} y={y - 0.8 * em} width={width} height={1.6 * em} rx={process > 0 ? 0.8 * em : 3} />
         <text x={x} y={y}>
           {run.name(process)}
