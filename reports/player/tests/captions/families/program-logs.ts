@@ -22,7 +22,7 @@ export const family: Family = {
       /<peer> starts without the committed entry <n> \(([^)]+)\)/,
       (s, who, index, label) =>
         hasReported(s, who) &&
-        !hasReported(s.before, who) &&
+        (!hasReported(s.before, who) || s.has({ what: 'boot', who })) &&
         !holds(s, who, index, label) &&
         history(s, who).some((then) => holds(then, who, index, label)),
     ),
