@@ -4,6 +4,7 @@ use serde::Serialize;
 use sim_core::__private::NODES_MAX;
 use sim_core::SimDuration;
 
+use crate::catalog::short_names;
 use crate::format::header_comment::{Action, Header, Suggestion};
 use crate::format::library;
 use crate::format::schema::teaching::Teaching;
@@ -58,13 +59,29 @@ impl PageHeader {
 fn page_action(loaded: &ValidScenario, action: Action) -> Option<PageAction> {
     match action {
         Action::Set(lines) => {
-            let changed = playable(&loaded.name, &loaded.text, &lines)?;
+            let (changed, lines) = match playable(&loaded.name, &loaded.text, &lines) {
+                Some(changed) => (changed, lines),
+                None => {
+                    let lines = with_full_paths(loaded, &lines)?;
+                    (playable(&loaded.name, &loaded.text, &lines)?, lines)
+                }
+            };
             Some(PageAction::Set { lines, changes_seed: changed.seed() != loaded.seed() })
         }
         Action::Other(scenario) => is_playable(&scenario).then_some(PageAction::Open { scenario }),
         Action::Command(words) => replay_action(&words),
         Action::None => None,
     }
+}
+
+/// Replaces short names such as `loss`, because a page's request takes only paths.
+fn with_full_paths(loaded: &ValidScenario, lines: &[String]) -> Option<Vec<String>> {
+    // The descriptions of all settings would make the WebAssembly engine larger.
+    if cfg!(target_arch = "wasm32") {
+        return None;
+    }
+    let written = ValidScenario::embedded(&loaded.name, &loaded.text, &[]).ok()?;
+    Some(short_names::expand(written, lines).ok()?.overrides)
 }
 
 /// The debugger shows all that `squall replay` prints.
@@ -104,7 +121,7 @@ mod tests {
         let text = r#"// Mine.
 //
 // Change next:
-// - `cluster.nodes=5`, `seed=3`: more nodes.
+// - `nodes=5`, `seed=3`: more nodes.
 // - `cluster.nodes=1001`: too many nodes.
 // - `cluster.nods=5`: a typo.
 // - `raft/healthy`: another scenario.
