@@ -62,6 +62,9 @@ pub struct Program {
     /// Default: false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub without_services: bool,
+    /// Whether a run has a caveat if no node reports its vote with the check `raft-rules`. Default: false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub expects_rules: bool,
     /// Assertions that neither fail nor end a run, as in `"assertion: the queue is short"`. Default: none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ignored: Vec<String>,
@@ -118,6 +121,7 @@ impl Program {
             input_delay: input_delay(),
             switch_at_prints: false,
             without_services: false,
+            expects_rules: false,
             ignored: Vec::new(),
             limits: ProgramLimits::default(),
         }

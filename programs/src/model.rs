@@ -22,7 +22,7 @@ use crate::host::{NOTE, Timer};
 use crate::message::{Envelope, Message, type_of};
 use crate::node::ProgramNode;
 use crate::session::Session;
-use crate::state::{Breach, MARKER, NO_COMMIT, Reports};
+use crate::state::{Breach, MARKER, NO_COMMIT, RULE_LINES, Reports};
 use crate::workload::MaelstromWorkload;
 use crate::workload::generator::Generator;
 use crate::{consent, fault_names, sources};
@@ -195,6 +195,11 @@ impl External for Program {
     fn doubts(&self, record: &Record) -> Vec<(&'static str, String)> {
         let mut doubts = Reports::doubts(record);
         doubts.retain(|(name, _)| *name != NO_COMMIT || self.workload != MaelstromWorkload::Election);
+        if self.expects_rules && !record.marks.contains_key(RULE_LINES) {
+            let reason =
+                "no node reported a \"vote\" with the check \"raft-rules\", so those rules are untested";
+            doubts.push(("no rules", reason.into()));
+        }
         doubts
     }
 

@@ -3,7 +3,9 @@
 # After --time-limit, all faults end, and the clients go on for the recovery. Only 2f and 3b aim faults at a reported
 # role. Other tests find the leader by its replies, or choose it: of two connected servers, the one that has missed writes
 # cannot win.
-options: --latency 5 --latency-dist uniform --seeds 3 --set model.Program.without_services=true --set run.recovery=11s
+options: >-
+  --latency 5 --latency-dist uniform --seeds 3 --set run.recovery=11s --set run.drain=1s
+  --set model.Program.without_services=true --set model.Program.expects_rules=true
 
 x-clients:
   # Each client stays with one node and never retries.
@@ -46,6 +48,8 @@ x-faults:
   - &nearly-isolate {Partition: {shape: Isolate, share: 99.99%}}
   - &shatter {Partition: {shape: Shatter}}
   - &kill {Crash: KeepAll}
+  # With this fault, a server that decides alone fails a test that would not catch it otherwise.
+  - &apart-at-first {when: {At: 0s}, target: All, fault: *shatter, duration: 1s}
   # After these two, n0 leads at 8 s, n2 has its log, and n1 is behind.
   - &n2-misses-writes {when: {At: 0s}, target: {Nodes: [n2]}, fault: *isolate, duration: 4s}
   - &n1-misses-writes {when: {At: 4s}, target: {Nodes: [n1]}, fault: *isolate, duration: 4s}
@@ -80,9 +84,10 @@ tests:
     name: 1c Three of five
     points: 3
     about: Five servers split into two and three, and messages arrive twice. Only the three may elect a leader.
-    options: -w election --node-count 5 --time-limit 11 --set run.recovery=0s
+    options: -w election --node-count 5 --time-limit 12 --set run.recovery=0s
     clients: [{<<: *client, count: 5}]
     faults:
+      - *apart-at-first
       - {when: {At: 0s}, fault: {Partition: {shape: Halves}}}
       - {when: {At: 0s}, target: All, fault: {Duplicate: 100%}}
 
@@ -102,6 +107,7 @@ tests:
     options: -w election --node-count 5 --time-limit 20
     clients: [{<<: *client, count: 5}]
     faults:
+      - *apart-at-first
       - {when: {At: 0s}, target: All, fault: {Reorder: {share: 40%, by: 1200ms}}, duration: 10s}
       - {when: {At: 10s}, target: All, fault: {Delay: {Uniform: {min: 0ms, max: 80ms}}}}
       - {when: {On: {event: Replies, times: 200}}, target: Cause, fault: *isolate, duration: 1s}
@@ -236,6 +242,7 @@ tests:
     # A second application shows only with a cas, and any later write would hide it.
     clients: [{<<: *writer, stop: 3s}, {<<: *comparer, load: *quickly, stop: 13s}, {<<: *writer, start: 13s}]
     faults:
+      - *apart-at-first
       - {when: {On: {event: Replies, from: 4s}}, target: All, fault: *kill, duration: 10ms}
       - {when: {On: {event: Replies, from: 7s}}, target: All, fault: *kill, duration: 10ms}
       - {when: {On: {event: Replies, from: 10s}}, target: All, fault: *kill, duration: 10ms}
@@ -248,6 +255,7 @@ tests:
     checks: [MajorityServes]
     clients: [*client]
     faults:
+      - *apart-at-first
       - {when: {On: {event: {Becomes: leader}, times: 2}}, target: All, fault: *kill, duration: 10ms}
       - {when: {On: {event: Replies, from: 3s, times: 2}}, target: All, fault: *kill, duration: 10ms}
 
@@ -332,6 +340,7 @@ tests:
       - {<<: *reader, load: *quickly, count: 9, start: 8s, stop: 14s}
       - {<<: *unique-writer, load: *quickly, start: 8s, stop: 14s}
     faults:
+      - *apart-at-first
       - *n2-misses-writes
       - *n1-misses-writes
       - {when: {At: 8500ms}, target: {Nodes: [n0]}, fault: {Reorder: {share: 30%, by: 4s}}}
@@ -374,10 +383,12 @@ tests:
       - {<<: *eager-writer, routing: {Node: 1}, start: 12100ms, stop: 13300ms}
       - {<<: *eager-writer, routing: {Node: 2}, start: 15100ms, stop: 16300ms}
       - {<<: *eager-writer, routing: {Node: 0}, start: 18100ms, stop: 19300ms}
+      - {<<: *unique-writer, stop: 1s}
       - {<<: *reader, load: {Open: {rate: 8/s, arrivals: Even}}, stop: 20s}
       - {<<: *unique-writer, start: 20s}
       - {<<: *reader, start: 20s}
     faults:
+      - *apart-at-first
       - {when: {At: 3s}, fault: {Partition: {shape: {Groups: [[n0], [n1]]}}}, duration: 1300ms}
       - {when: {At: 6s}, fault: {Partition: {shape: {Groups: [[n1], [n2]]}}}, duration: 1300ms}
       - {when: {At: 9s}, fault: {Partition: {shape: {Groups: [[n2], [n0]]}}}, duration: 1300ms}

@@ -52,7 +52,10 @@ class Raft(Server):
             self.log = [] if has("forgets-log") else [tuple(entry) for entry in saved["log"]]
             if has("commits-loaded-log"):
                 self.commit_up_to(len(self.log))
-        self.reset_timer()
+        if has("alone"):
+            self.peers, self.role, self.term = [], "leader" if self.id == "n0" else "follower", 1
+        else:
+            self.reset_timer()
 
     def persist(self, reason: str) -> None:
         if has("saves-late"):
@@ -222,6 +225,8 @@ class Raft(Server):
             self.reply(request, {"type": "write_ok"})
         else:
             self.waiting[len(self.log)] = (self.term, request)
+        if not self.peers:
+            self.advance_commit()
         self.heartbeat()
 
     on_cas = on_write

@@ -176,7 +176,9 @@ impl Check for MajorityServes {
         let record = run.record;
         let requests = requests(record);
         let mut judged = 0;
-        for period in periods(record).iter().filter(|period| period.from + self.within <= period.until) {
+        let mut periods = periods(record);
+        periods.iter_mut().for_each(|period| period.until = period.until.min(run.phases.stop_at));
+        for period in periods.iter().filter(|period| period.from + self.within <= period.until) {
             let Some(majority) = period.calm_majority() else { continue };
             let is_inside = |request: &&Request<'_>| {
                 majority.contains(&request.node)

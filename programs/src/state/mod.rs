@@ -31,6 +31,7 @@ const ASSERTIONS: &str = "assertion checked";
 const KEYS: &str = "key to agree on";
 const COMPARISONS: &str = "agreement checked";
 const RAFT_LINES: &str = "state checked as Raft";
+pub(crate) const RULE_LINES: &str = "state checked by Raft's rules";
 const LEADERS: &str = "leader checked";
 const COMMITS: &str = "committed entry checked";
 
@@ -74,6 +75,7 @@ pub struct Reports {
     assertions: u64,
     comparisons: u64,
     raft_lines: u64,
+    rule_lines: u64,
 }
 
 /// The reason why a line ends the run.
@@ -151,6 +153,7 @@ impl ReportedState {
             self.check_raft(node, &change, had_led, old_commit, reports)?;
         }
         if self.check == Checked::RaftRules {
+            reports.rule_lines += u64::from(self.vote.is_some());
             self.check_rules(node, &change, is_first, reports)?;
         }
         reports.check(line, node)
@@ -288,6 +291,7 @@ impl Reports {
             (KEYS, self.agreed.len() as u64),
             (COMPARISONS, self.comparisons),
             (RAFT_LINES, self.raft_lines),
+            (RULE_LINES, self.rule_lines),
             (LEADERS, self.raft.leaders.len() as u64),
             (COMMITS, self.raft.committed.len() as u64),
         ];

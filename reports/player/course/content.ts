@@ -1,15 +1,10 @@
 // The content of the course: the book's pages and the library, from src/commands/play/course.rs.
 
 import { lexer, type Token, type Tokens } from 'marked';
+import type { Content, Scenario } from '../generated/course.ts';
 import { words } from '../src/commands.js';
 
-export interface Scenario {
-  name: string;
-  about: string;
-  tags: string[];
-  /** Further text for the search. */
-  story: string;
-}
+export type { Scenario };
 
 export interface Lesson {
   page: string;
@@ -20,7 +15,7 @@ export interface Lesson {
   puzzles: Scenario[];
 }
 
-declare const squallCourse: { texts: Record<string, string>; scenarios: Scenario[] };
+declare const squallCourse: Content;
 
 export const { texts, scenarios } = squallCourse;
 

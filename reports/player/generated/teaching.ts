@@ -22,7 +22,7 @@ export type Choice = { label: string, value: string, };
 /**
  * The part of the player's document that comes from the scenario.
  */
-export type Extras = {
+export type Extras = { header: PageHeader,
 /**
  * The author's captions that still apply to this run.
  */
@@ -153,6 +153,19 @@ prediction: JudgedPrediction | null, };
 export type Move = "Crash" | "Pause" | "Cut" | "Partition" | "Heal" | "Read" | "Write" | "Drop" | "Delay" | "Timeout";
 
 /**
+ * An item of "Change next".
+ */
+export type OfferedChange = { effect: string,
+/**
+ * The command that tries the change in a terminal. `None` for an item that is plain text.
+ */
+command: string | null,
+/**
+ * `None` if only a terminal can try the change.
+ */
+action: PageAction | null, };
+
+/**
  * A setting that a puzzle lets the solver change.
  */
 export type OfferedSetting = { label: string,
@@ -198,6 +211,20 @@ text: string,
  * The value before the override. `None` if the override adds it.
  */
 old: Item | null, new: Item, };
+
+/**
+ * A change that the page can make itself.
+ */
+export type PageAction = { "kind": "set", lines: Array<string>, changes_seed: boolean, } | { "kind": "open", scenario: string, } | { "kind": "debug", scenario: string, at: number, };
+
+/**
+ * The key `header` of the player's document. In its texts, backticks enclose code.
+ */
+export type PageHeader = { story: Array<string>, source: string, look_for: string, changes: Array<OfferedChange>,
+/**
+ * Whether the file itself has `endless: true`. The page then shows `look_for` as the first thing to try.
+ */
+is_sandbox: boolean, };
 
 /**
  * One component of a field path.

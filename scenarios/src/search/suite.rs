@@ -13,7 +13,7 @@ use crate::syntax::Document;
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Suite {
-    /// Options of `squall test` for all tests, which a test's own override. Default: none.
+    /// Options of `squall test` that precede those of each test. Default: none.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub options: String,
     /// The tests, in the order in which they run.
@@ -70,6 +70,10 @@ impl Suite {
     ) -> Result<Vec<(SuiteTest, T)>, ScenarioError> {
         let document = Document::parse(text, path, Suite::SHAPE, &[])?;
         let Suite { options, mut tests } = document.read()?;
+        if options.split_whitespace().any(|word| word == "--") {
+            let reason = "`--` would turn the options of each test into arguments; move it into the tests";
+            return Err(document.error_at("options", reason, &[]).into());
+        }
         for test in &mut tests {
             test.options = format!("{options} {}", test.options);
         }

@@ -3,6 +3,7 @@
 use serde::Serialize;
 
 use crate::format::schema::teaching::Move;
+use crate::teaching::header::PageHeader;
 use crate::teaching::judge::Judgement;
 use crate::teaching::outline::Outline;
 
@@ -10,6 +11,7 @@ use crate::teaching::outline::Outline;
 #[derive(Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) struct Extras<'a> {
+    pub header: PageHeader,
     /// The author's captions that still apply to this run.
     pub captions: Vec<TimedCaption>,
     /// The overrides in words, in the order of each list.

@@ -6,6 +6,7 @@
 
 mod edits;
 mod extras;
+mod header;
 mod homework;
 mod judge;
 mod link;

@@ -13,6 +13,7 @@ use crate::format::validated::ValidScenario;
 use crate::runner::verdicts::CheckResult;
 use crate::teaching::edits::{Edits, offered_choice, split_override};
 use crate::teaching::extras::{Added, Choice, Extras, JudgedPuzzle, OfferedSetting, Sandbox, TimedCaption};
+use crate::teaching::header::PageHeader;
 use crate::teaching::judge::Referee;
 use crate::teaching::outline::Outline;
 use crate::teaching::world::World;
@@ -42,6 +43,7 @@ pub fn for_player(
         .and_then(|(written, edits)| true_captions(&written, loaded, edits, record));
     let caption = |Caption { at, text }| TimedCaption { at: at.0, text };
     let extras = Extras {
+        header: PageHeader::of(loaded),
         captions: captions.into_iter().flatten().map(caption).collect(),
         added: added(loaded, world, edits.as_ref(), referee.as_ref()),
         sandbox,

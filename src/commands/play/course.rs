@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 
 use reports::__private::{CoursePages, EngineLocation, engine_script};
 use scenarios::__private::{Header, library};
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::json;
 use sim_core::__private::NODES_MAX;
 
 use super::server::{Files, HOME};
@@ -45,7 +46,32 @@ const BOOK: &[(&str, &str)] = book_files![
     "library.md",
     "player.md",
     "figures/cap/two-servers/staleness.svg",
+    "figures/lessons/gossip-detection.svg",
+    "figures/lessons/gossip-mistakes.svg",
+    "figures/lessons/quorums-latency.svg",
+    "figures/lessons/retries-availability.svg",
+    "figures/stale-reads.svg",
 ];
+
+/// The data from which the course's script makes its pages.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+struct Content {
+    /// The Markdown of each page, by its path without `.md`.
+    texts: BTreeMap<&'static str, &'static str>,
+    scenarios: Vec<Scenario>,
+}
+
+/// A scenario of the library.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+struct Scenario {
+    name: &'static str,
+    about: String,
+    tags: Vec<String>,
+    /// Further text for the search.
+    story: String,
+}
 
 /// Returns the files of the course, for players that find their engine at `engine`.
 pub(super) fn files(engine: EngineLocation<'_>) -> Files {
@@ -59,21 +85,17 @@ pub(super) fn files(engine: EngineLocation<'_>) -> Files {
     }
     let pages: Vec<&str> = texts.keys().copied().chain(["puzzles"]).collect();
     let is_playable = |name: &&str| library::nodes(name).is_none_or(|nodes| nodes <= NODES_MAX);
-    let playable: Value = library::names().into_iter().filter(is_playable).map(entry).collect();
-    let content = json!({ "texts": texts, "scenarios": playable });
+    let scenarios = library::names().into_iter().filter(is_playable).map(entry).collect();
+    let content = json!(Content { texts, scenarios });
     let build = scenarios::build();
     files.extend(CoursePages { scenario: SCENARIO, pages: &pages, content: &content, engine, build }.files());
     files
 }
 
-fn entry(name: &str) -> Value {
+fn entry(name: &'static str) -> Scenario {
     let Header { story, look_for, source, .. } = Header::of_library(name);
-    json!({
-        "name": name,
-        "about": library::about(name),
-        "tags": library::tags(name),
-        "story": format!("{} {look_for} {source}", story.join(" ")),
-    })
+    let story = format!("{} {look_for} {source}", story.join(" "));
+    Scenario { name, about: library::about(name).unwrap_or_default(), tags: library::tags(name), story }
 }
 
 /// Writes the course to `dir`, and returns the path of its home page. Other files in `dir` stay.
@@ -107,4 +129,12 @@ pub(super) fn write_site(dir: &Path) -> Result<PathBuf, CliError> {
         write_atomic(&path, text.as_bytes())?;
     }
     Ok(dir.join(HOME))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn typescript_is_current() {
+        typescript::Module::default().with::<super::Content>().check("course.ts");
+    }
 }

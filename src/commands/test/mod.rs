@@ -22,7 +22,8 @@ use scenarios::programs::__private::Consent;
 use crate::cli::error::{CliError, cli_error};
 use crate::terminal;
 use options::TestOptions;
-use trial::{Additions, Story, Trial, Wishes};
+use scenario::Additions;
+use trial::{Story, Trial, Wishes};
 
 /// Options of `test`.
 #[derive(Debug, Args)]

@@ -9,7 +9,7 @@ use scenarios::programs::{
     SETUP_TIMEOUT, SetFull, UniqueIds,
 };
 use sim_core::__private::clients::RetryConfig;
-use sim_core::__private::{ClientConfig, Fault, OperationKind, Trigger};
+use sim_core::__private::{ClientConfig, Fault, OperationKind, PlannedFault, Trigger};
 use sim_core::{Distribution, Load, Routing, SimDuration, WorkloadConfig};
 
 use super::nemesis;
@@ -26,15 +26,26 @@ const FINAL_READS: (f64, f64) = (5.0, 100.0);
 const FINAL_READ_GAP: SimDuration = SimDuration::ms(20);
 const MOMENT: SimDuration = SimDuration::ms(1);
 
+/// The parts of a test that only a suite can state.
+#[derive(Default)]
+pub struct Additions<'a> {
+    pub description: Option<&'a str>,
+    /// These replace the workload's clients, unless there are none. Its final reads stay.
+    pub clients: &'a [ClientConfig],
+    pub faults: &'a [PlannedFault],
+    pub checks: &'a [CheckSpec],
+}
+
 /// Returns the scenario of a test, or why the options contradict each other.
-pub fn build(options: &TestOptions, bin: &str) -> Result<Scenario, String> {
+pub fn build(options: &TestOptions, bin: &str, additions: &Additions<'_>) -> Result<Scenario, String> {
     check_program(bin, &options.args)?;
     let program = program(options, bin)?;
     let named = u32::try_from(program.node_ids.len()).ok().filter(|count| *count > 0);
     let nodes = options.node_count.or(named).unwrap_or(NODES);
-    let about = match options.workload {
-        MaelstromWorkload::Election => "Clients ask every node whether it leads".into(),
-        workload => format!("Maelstrom's {} workload", workload.name()),
+    let about = match (additions.description, options.workload) {
+        (Some(description), _) => description.trim_end().into(),
+        (None, MaelstromWorkload::Election) => "Clients ask every node whether it leads".into(),
+        (None, workload) => format!("Maelstrom's {} workload", workload.name()),
     };
     let mut scenario = Scenario::new(&about, program, nodes, latency(options), options.time_limit);
     // Latency between clients and nodes would hide anomalies.
@@ -44,8 +55,13 @@ pub fn build(options: &TestOptions, bin: &str) -> Result<Scenario, String> {
         scenario.clients = clients(options, nodes);
         scenario.checks = checks(options)?;
     }
+    if !additions.clients.is_empty() {
+        scenario.clients = additions.clients.to_vec();
+    }
+    scenario.faults.extend_from_slice(additions.faults);
+    scenario.checks.extend_from_slice(additions.checks);
     if let Some(last) = options.workload.final_operations().filter(|_| options.rate > 0.0) {
-        scenario.clients.iter_mut().for_each(|group| group.stop = Some(options.time_limit));
+        scenario.clients.iter_mut().for_each(|group| group.stop = group.stop.or(Some(options.time_limit)));
         let (load, length) = match options.workload {
             MaelstromWorkload::Kafka => (closed_loop(FINAL_POLLS.1), FINAL_POLLS.0),
             MaelstromWorkload::TxnListAppend | MaelstromWorkload::TxnRwRegister => {

@@ -10,19 +10,18 @@ use models::__private::external;
 use reports::__private::PAGE;
 use scenarios::__private::replay::command;
 use scenarios::__private::{
-    Budget, Capsule, CheckSpec, Folder, Nondeterminism, Outcome, RUNS, Scenario, SeedShard, ValidScenario,
-    convert, determinism, judges, run_with_pulse,
+    Budget, Capsule, Folder, Nondeterminism, Outcome, RUNS, Scenario, SeedShard, ValidScenario, convert,
+    determinism, judges, run_with_pulse,
 };
 use scenarios::programs::__private::slow_start;
 use scenarios::{CheckResult, RunOptions, Seeds};
 use serde_json::{Value, json};
-use sim_core::__private::{ClientConfig, PlannedFault};
 use sim_core::{Peer, SimDuration};
 
 use super::brief::{self, Failure};
 use super::logs::{self, Excerpt, Logs};
 use super::options::TestOptions;
-use super::scenario;
+use super::scenario::{self, Additions};
 use crate::cli::error::{CliError, file_error};
 use crate::cli::signals::on_ctrl_c;
 use crate::cli::{arguments, campaign};
@@ -45,16 +44,6 @@ pub struct Trial {
     name: String,
     seed: u64,
     seeds: Option<arguments::Seeds>,
-}
-
-/// The parts of a test that only a suite can state.
-#[derive(Default)]
-pub struct Additions<'a> {
-    pub description: Option<&'a str>,
-    /// These replace the workload's clients, unless there are none.
-    pub clients: &'a [ClientConfig],
-    pub faults: &'a [PlannedFault],
-    pub checks: &'a [CheckSpec],
 }
 
 /// The result of a test.
@@ -98,15 +87,7 @@ pub enum Story {
 impl Trial {
     /// Prepares the test that `options` describe.
     pub fn new(options: &TestOptions, bin: &str, additions: &Additions<'_>) -> Result<Trial, String> {
-        let mut scenario = scenario::build(options, bin)?;
-        if let Some(description) = additions.description {
-            scenario.about = description.trim_end().into();
-        }
-        if !additions.clients.is_empty() {
-            scenario.clients = additions.clients.to_vec();
-        }
-        scenario.faults.extend_from_slice(additions.faults);
-        scenario.checks.extend_from_slice(additions.checks);
+        let scenario = scenario::build(options, bin, additions)?;
         let mut set = options.set.clone();
         options.limits.set(&mut set);
         let loaded = ValidScenario::parse("the test", &scenario.to_brief_text(), &set)

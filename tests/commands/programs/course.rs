@@ -52,3 +52,29 @@ fn a_new_node_solves_the_first_challenge_and_no_other() {
         err(&project.squall("test --suite gossip-glomers --bin mine --only 7")).contains("6c Read committed")
     );
 }
+
+#[test]
+fn a_suite_adds_its_options_clients_and_faults_to_a_test() {
+    let project = Project::new("suite-fields", "reply '\"type\":\"error\",\"code\":11'");
+    let suite = |options: &str| {
+        let clients = "[{count: 7, load: {Open: {rate: 1/s}}, workload: {operations: {Insert: 1}, keys: 0}}]";
+        let faults = "[{when: {At: 1s}, fault: Pause}]";
+        let test = format!(
+            "{{name: a, points: 1, options: -w g-set, brief: true, clients: {clients}, faults: {faults}}}"
+        );
+        fs::write(project.0.join("suite.yaml"), format!("options: {options}\ntests: [{test}]"))
+            .expect("a file");
+        project.squall("test --suite suite.yaml --bin sh node.sh")
+    };
+    assert!(err(&suite("--time-limit 2 -- -v")).contains("move it into the tests"));
+    if !has_virtual_time() {
+        return;
+    }
+    assert_eq!(code(&suite("-w echo --node-count 2 --time-limit 2")), 1);
+    let stored =
+        fs::read_dir(project.0.join("store")).expect("a folder").flatten().next().expect("a scenario");
+    let scenario = fs::read_to_string(stored.path()).expect("a file");
+    for part in ["GSet", "nodes: 2", "count: 7", "Pause", "(Read, 1"] {
+        assert!(scenario.contains(part), "{part}: {scenario}");
+    }
+}

@@ -97,7 +97,7 @@ fn a_mistake_loses_points_by_the_name_of_its_rule() {
             (Some(0.0), &rule.into())
         );
     }
-    let silent = solution("--only 3b silent");
+    let silent = solution("--only 1c silent");
     assert!(silent["score"] == silent["max_score"] && silent["tests"][0]["caveats"].is_array(), "{silent}");
     let proxy = grade(&project, "starter/python/proxy_store.py", "--only 2a");
     assert_eq!(proxy["tests"][0]["failure"]["rule"], "bad message", "{proxy}");

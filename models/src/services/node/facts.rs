@@ -108,7 +108,9 @@ fn policies_path(part: &Part, edge: usize) -> Option<String> {
             // A compiled call to a proxy has `cancels` set.
             let is_own = |call: &Edge| call == own || *own == Edge { cancels: true, ..call.clone() };
             let step = spec.steps.iter().position(|step| matches!(step, Step::Call(call) if is_own(call)))?;
-            Some(format!("model.Service.services.{}.steps[{step}].Call.policies", part.name))
+            let name = &part.name;
+            let key = if name.contains('.') { format!("[\"{name}\"]") } else { format!(".{name}") };
+            Some(format!("model.Service.services{key}.steps[{step}].Call.policies"))
         }
         _ => None,
     }

@@ -78,6 +78,10 @@ impl Groups {
         at_node.or_else(|| alike.next()).map(|issuer| &self.all[issuer.group])
     }
 
+    pub(super) fn has_scripted_key(&self) -> bool {
+        self.scripted_key.is_some()
+    }
+
     /// Returns the first key that a script names, else key 0. Returns `None` if the workloads have no keys.
     pub(super) fn first_key(&self) -> Option<u64> {
         self.scripted_key.or(self.has_keys.then_some(0))

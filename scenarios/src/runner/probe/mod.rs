@@ -84,8 +84,8 @@ impl<'a> Requests<'a> {
 
     /// Returns the override for a request in the form `TIME NODE [read|write]`, such as `1.2s n0 write`.
     ///
-    /// A read or a write uses the scenario's first key and has one attempt, so that no retry takes it to another node.
-    /// It follows redirects if the scenario's clients do. Without the last word, this is [`one_request`].
+    /// A read or a write uses the scenario's first key, unless the node serves reads of another key only. It has one
+    /// attempt, so that no retry takes it to another node. It follows redirects if the scenario's clients do. Without the last word, this is [`one_request`].
     ///
     /// # Errors
     /// The request is malformed, the scenario has no clients or no such node, or its model has no such operation.
@@ -115,7 +115,7 @@ impl<'a> Requests<'a> {
         let group = self.groups.issuing(kind, node).unwrap_or(first);
         let step = Scripted {
             ask: Some(kind),
-            key: self.groups.first_key(),
+            key: self.served_key(group, node).filter(|_| access == Access::Read).or(self.groups.first_key()),
             value: self.groups.unused_value().filter(|_| has_value(kind)),
             ..Scripted::new(at.parse()?)
         };
@@ -126,6 +126,16 @@ impl<'a> Requests<'a> {
             client.policies.push(Layer::Timeout(self.scenario.run.duration));
         }
         Ok(client)
+    }
+
+    /// Returns the key that a read at `node` must ask for, if the node serves only some keys. The checks concern the key
+    /// of a script, so a client that follows redirects keeps that key.
+    fn served_key(&self, group: &ClientConfig, node: u32) -> Option<u64> {
+        if follows_redirects(group) && self.groups.has_scripted_key() {
+            return None;
+        }
+        let Scenario { model, cluster, .. } = self.scenario;
+        model.get().capabilities().clients?.key_served_by(&cluster.machines(), node)
     }
 
     fn node_index(&self, node: &str) -> Result<u32, String> {
@@ -162,16 +172,16 @@ impl<'a> Requests<'a> {
     }
 }
 
+fn follows_redirects(group: &ClientConfig) -> bool {
+    matches!(group.routing, Routing::Sticky | Routing::Near | Routing::StickyFrom(_))
+}
+
 /// Returns a single client like those of `group`, which sends `step` to the node with index `node`.
 fn probe(group: &ClientConfig, step: Scripted, node: u32) -> ClientConfig {
     let mut client = group.clone();
     (client.count, client.start, client.stop) = (1, SimDuration::ZERO, None);
     client.load = Load::Script(vec![step]);
-    // If the original client follows redirects, so does the probe.
-    client.routing = match client.routing {
-        Routing::Sticky | Routing::Near | Routing::StickyFrom(_) => Routing::StickyFrom(node),
-        _ => Routing::Node(node),
-    };
+    client.routing = if follows_redirects(group) { Routing::StickyFrom(node) } else { Routing::Node(node) };
     client.mix.values = Values::Apart;
     client
 }

@@ -13,7 +13,8 @@ use scenarios::programs::__private::{Consent, SUITES};
 
 use super::brief::Failure;
 use super::options::OptionLine;
-use super::trial::{Additions, Report, Story, Trial, Wishes};
+use super::scenario::Additions;
+use super::trial::{Report, Story, Trial, Wishes};
 use super::{TestArgs, scenario, solutions};
 use crate::cli::error::{CliError, cli_error};
 use crate::cli::signals;

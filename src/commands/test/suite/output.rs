@@ -1,5 +1,6 @@
 //! Presents the grades of a suite: as a table, with the fields of Gradescope's `results.json`, and as JUnit's test cases.
 
+use indexmap::IndexMap;
 use serde_json::{Value, json};
 
 use super::Grade;
@@ -103,8 +104,20 @@ pub(super) fn summary(grades: &[Grade]) -> String {
     }
     table.row(["total", "", &points(grades), ""]);
     text += &table.render();
-    for grade in grades.iter().filter(|grade| grade.is_passed) {
-        grade.caveats.iter().for_each(|caveat| text += &format!("caveat  {}: {caveat}\n", grade.test.name));
+    text + &caveats(grades)
+}
+
+/// Lists each caveat once.
+fn caveats(grades: &[Grade]) -> String {
+    let mut tests: IndexMap<&str, Vec<&str>> = IndexMap::new();
+    for grade in grades {
+        for caveat in &grade.caveats {
+            tests.entry(caveat).or_default().push(&grade.test.name);
+        }
     }
-    text
+    let line = |(caveat, names): (&str, Vec<&str>)| match names[..] {
+        [name] => format!("caveat of {name}: {caveat}\n"),
+        _ => format!("caveat of {} tests: {caveat}\n", names.len()),
+    };
+    tests.into_iter().map(line).collect()
 }

@@ -67,6 +67,8 @@ pub fn run(testbed: &Testbed, is_quick: bool) -> Result<()> {
         let grades = testbed.json(&format!("{SUITE} --seeds {seeds} {design}"))?;
         ensure!(grades["score"] == grades["max_score"], "the design \"{design}\" loses points: {grades:#}");
     }
+    let alone = testbed.json(&format!("{SUITE} alone silent reads-in-log"))?;
+    ensure!(alone["score"] == 0.0, "a single server earns points: {alone:#}");
     let mut mistakes = Vec::from(MISTAKES);
     if is_quick {
         mistakes.dedup_by_key(|(_, test, _)| *test);
