@@ -164,7 +164,7 @@ tests:
 
   - <<: *replication
     name: 2d An unreliable network
-    points: 7
+    points: 6
     about: Messages between servers are lost, late and out of order, while the servers are cut off in turn.
     options: -w lin-kv --node-count 3 --time-limit 20
     clients: [*writer, {<<: *writer, load: *quickly, stop: 20s}]
@@ -176,7 +176,7 @@ tests:
 
   - <<: *replication
     name: 2e Figure 8
-    points: 6
+    points: 5
     about: >-
       n0 and then n2 accept writes that nobody else gets. n0 leads again, and copies its old entries to n1. They are not
       safe yet, for n2 can still win and replace them.
@@ -222,7 +222,7 @@ tests:
 
   - <<: *replication
     name: 2g Leaders come and go
-    points: 4
+    points: 3
     about: Leaders on the small side of a partition accept writes that must never commit. Later leaders replace them.
     options: -w lin-kv --node-count 5 --time-limit 20
     clients: [{<<: *writer, count: 5}, {<<: *writer, count: 5, stop: 20s, retry: {timeout: 4s, attempts: 1}}]
@@ -233,6 +233,23 @@ tests:
         duration: {Uniform: {min: 500ms, max: 2s}}
         quiet_period: 100ms
       - {when: {Every: {gap: 2500ms, from: 5s}}, target: InTurn, fault: *isolate, duration: 2s}
+
+  - <<: *replication
+    name: 2h The shorter log must win
+    points: 3
+    about: n0 has a long log of an old term, and n1 a short one of a new term. They are the only majority.
+    options: -w lin-kv --node-count 3 --time-limit 24 --set run.recovery=0s
+    clients:
+      - {<<: *writer, stop: 8s}
+      - {<<: *patient-writer, count: 30, routing: {Node: 0}, start: 8s, stop: 8300ms}
+      - {<<: *writer, load: *slowly, start: 9s, stop: 13s}
+      - {<<: *writer, start: 13s}
+    faults:
+      - *n2-misses-writes
+      - *n1-misses-writes
+      - {when: {At: 8s}, target: All, fault: *shatter, duration: 1s}
+      - {when: {At: 9s}, target: {Nodes: [n0]}, fault: *isolate, duration: 4s}
+      - {when: {At: 13s}, target: {Nodes: [n2]}, fault: *isolate}
 
   - <<: *persistence
     name: 3a Everybody restarts
@@ -304,7 +321,7 @@ tests:
 
   - <<: *reads
     name: 4a Reads see every write
-    points: 4
+    points: 3
     about: Clients read from every server while others write, and each server is cut off in turn.
     options: -w lin-kv --node-count 3 --time-limit 12
     clients:
@@ -317,7 +334,7 @@ tests:
 
   - <<: *reads
     name: 4b A leader wakes up
-    points: 4
+    points: 3
     about: The leader is paused and cut off. It wakes up with old replies and new reads in its queue, and has been replaced.
     options: -w lin-kv --node-count 3 --time-limit 18 --latency 20
     clients: [*reader, *unique-writer, {<<: *reader, load: *quickly, start: 7s, stop: 18s}]
@@ -348,7 +365,7 @@ tests:
 
   - <<: *reads
     name: 4d A new leader's first read
-    points: 5
+    points: 4
     about: >-
       Reads reach a new leader before it knows which of its entries are committed: first after a partition, and then after
       a restart.
@@ -395,3 +412,26 @@ tests:
       - {when: {At: 12s}, fault: {Partition: {shape: {Groups: [[n0], [n1]]}}}, duration: 1300ms}
       - {when: {At: 15s}, fault: {Partition: {shape: {Groups: [[n1], [n2]]}}}, duration: 1300ms}
       - {when: {At: 18s}, fault: {Partition: {shape: {Groups: [[n2], [n0]]}}}, duration: 1300ms}
+
+  - <<: *reads
+    name: 4f A leader's second term
+    points: 3
+    about: >-
+      n0 serves many reads, and is cut off with some in its queue. When it leads again, messages of its first term arrive. It
+      must serve reads, and stop when it is cut off again.
+    options: -w lin-kv --node-count 3 --time-limit 34 --set run.recovery=0s
+    clients:
+      - *reader
+      - *unique-writer
+      - {<<: *eager-reader, routing: {Node: 0}, start: 5s, stop: 9200ms}
+      - {<<: *eager-reader, count: 1, routing: {Node: 0}, start: 31s, stop: 33s}
+      - {<<: *eager-writer, routing: {Node: 2}, start: 31s, stop: 33s}
+    faults:
+      - *n2-misses-writes
+      - {<<: *n1-misses-writes, duration: 5s}
+      # The messages that this fault holds back arrive at its end.
+      - {when: {At: 8s}, target: {Nodes: [n0]}, fault: {Reorder: {share: 10%, by: 1h}}, duration: 12s}
+      - {when: {At: 9s}, target: {Nodes: [n0]}, fault: *isolate, duration: 4s}
+      - {when: {At: 13s}, target: {Nodes: [n2]}, fault: *isolate, duration: 4s}
+      - {when: {At: 17s}, target: {Nodes: [n1]}, fault: *isolate, duration: 14s}
+      - {when: {At: 31s}, target: {Nodes: [n0]}, fault: *isolate}

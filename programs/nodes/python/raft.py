@@ -105,6 +105,8 @@ class Raft(Server):
         part = slice(0, 1) if has("ignores-length") else part
         is_free = self.voted_for in (None, message["src"]) or has("votes-twice") and self.role == "follower"
         is_granted = body["term"] == self.term and is_free and body["end"][part] >= end[part]
+        if has("needs-term-and-length") and body["end"][1] < end[1]:
+            is_granted = False
         if is_granted:
             self.voted_for = message["src"]
             self.persist("vote")

@@ -43,6 +43,7 @@ const MISTAKES: &[(&str, &str, &str)] = &[
     ("figure-8 one-by-one", "2f", "commit rule"),
     ("commits-own-tail one-by-one", "2f", "state machine safety"),
     ("commits-with-two", "2g", "commit rule"),
+    ("needs-term-and-length", "2h", "no progress"),
     ("forgets-log", "3a", "persistence rule"),
     ("saves-no-entry", "3a", "persistence rule"),
     ("saves-late", "3a", "persistence rule"),
