@@ -1,8 +1,8 @@
 # The tests of the lab on Raft. The course's lab describes them.
 #
-# After --time-limit, all faults end, and the clients go on for the recovery. Only 2f and 3b aim faults at a reported
-# role. Other tests find the leader by its replies, or choose it: of two connected servers, the one that has missed writes
-# cannot win.
+# After --time-limit, all faults end, and the clients go on for the recovery. Only 1f, 2f and 3b aim faults at a
+# reported role. Other tests find the leader by its replies, or choose it: of two connected servers, the one that has
+# missed writes cannot win.
 options: >-
   --latency 5 --latency-dist uniform --seeds 3 --set run.recovery=11s --set run.drain=1s
   --set model.Program.without_services=true --set model.Program.expects_rules=true
@@ -102,7 +102,7 @@ tests:
 
   - <<: *election
     name: 1e Contested elections
-    points: 6
+    points: 5
     about: Leaders are cut off again and again, several servers time out at once, and votes arrive late.
     options: -w election --node-count 5 --time-limit 20
     clients: [{<<: *client, count: 5}]
@@ -112,6 +112,17 @@ tests:
       - {when: {At: 10s}, target: All, fault: {Delay: {Uniform: {min: 0ms, max: 80ms}}}}
       - {when: {On: {event: Replies, times: 200}}, target: Cause, fault: *isolate, duration: 1s}
       - {when: {Every: {gap: 3s}}, target: All, fault: Pause, duration: 1100ms}
+
+  - <<: *election
+    name: 1f Different terms
+    points: 1
+    about: Two leaders in a row are cut off as they win. The first returns, and must learn the term of the third server.
+    options: -w election --node-count 3 --time-limit 18 --set run.recovery=0s
+    clients: [*client]
+    faults:
+      - *apart-at-first
+      - {when: {On: {event: {Becomes: leader}}}, target: Cause, fault: *isolate, duration: 4s}
+      - {when: {On: {event: {Becomes: leader}, skip: 1}}, target: Cause, fault: *isolate}
 
   - <<: *replication
     name: 2a Writes outlive their leader
@@ -368,16 +379,15 @@ tests:
     points: 4
     about: >-
       Reads reach a new leader before it knows which of its entries are committed: first after a partition, and then after
-      a restart.
-    options: -w lin-kv --node-count 3 --time-limit 20 --latency 30
+      a restart. From then on, nobody writes.
+    options: -w lin-kv --node-count 3 --time-limit 26 --latency 30 --set run.recovery=0s
     clients:
       - {<<: *unique-writer, stop: 8s}
       - {<<: *unique-writer, load: *quickly, start: 7s, stop: 8s}
       - {<<: *eager-reader, start: 8s, stop: 10s}
       - {<<: *unique-writer, start: 11s, stop: 15s}
       - {<<: *eager-reader, start: 15s, stop: 17s}
-      - {<<: *unique-writer, start: 20s}
-      - {<<: *reader, start: 18s}
+      - {<<: *reader, start: 17s}
     faults:
       - *n2-misses-writes
       - *n1-misses-writes

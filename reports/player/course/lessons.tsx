@@ -45,7 +45,9 @@ export function Chapter({ lessons }: { lessons: Lesson[] }) {
   return (
     <main class="c-chapter">
       <header>
-        <p class="c-kicker">{lesson ? `Lesson ${lesson.number} of ${lessons.length}` : 'Manual'}</p>
+        <p class="c-kicker">
+          {lesson ? `Lesson ${lesson.number} of ${lessons.length}` : PAGE.startsWith('lab') ? 'Lab' : 'Manual'}
+        </p>
         <Markdown page={PAGE} tokens={tokens.slice(0, 1)} />
         <nav class="c-chips" aria-label="Sections">
           {sections.map(({ text }) => (

@@ -68,9 +68,16 @@ async function findings(page) {
 const SCREENS_AND_THEMES = [SCREENS.laptop, { ...SCREENS.phone, colorScheme: 'dark' }];
 
 test('axe-core finds nothing serious on the pages of the course', async () => {
-  const pages = ['lessons', 'lessons/quorums', 'puzzles', 'library', 'glossary', 'player'].map(
-    (name) => `${name}.html`,
-  );
+  const pages = [
+    'lessons',
+    'lessons/quorums',
+    'puzzles',
+    'lab',
+    'lab/replication',
+    'library',
+    'glossary',
+    'player',
+  ].map((name) => `${name}.html`);
   const found = [];
   for (const screen of SCREENS_AND_THEMES) {
     for (const path of [...pages, 'library.html?topic=stores']) {
