@@ -39,7 +39,7 @@ interface Cursor {
 
 /** The members of `src/live.js` that the lecture view uses. */
 interface Live {
-  world: { made: Edit[]; text: string; source: { set: string[] } } & Homework;
+  world: { made: Edit[]; text: string; seed: string | null; source: { set: string[] } } & Homework;
   engine: { stop(): void };
   /** The instant of the change that is being made. */
   changedAt?: number;

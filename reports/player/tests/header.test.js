@@ -90,6 +90,8 @@ test('a file of your own gets the same buttons, and its text stays text', async 
   assert.equal(await page.locator('#l-story li').last().textContent(), 'whatever you like');
   await player.touch(offer('seed=7'));
   assert.match(await page.textContent('#p-command'), /--seed 7/);
+  await player.touch(offer('seed=7'));
+  assert.doesNotMatch(await page.textContent('#p-command'), /--seed 7/);
   await player.touch(offer('raft/healthy'));
   await page.locator('.l-head h1', { hasText: 'raft/healthy' }).waitFor();
   await page.goBack();

@@ -130,9 +130,7 @@ impl Suggestion {
         // After splitting on backticks, every second piece is a code span.
         let codes: Vec<String> = actions.split('`').skip(1).step_by(2).map(String::from).collect();
         let action = match codes.first() {
-            Some(first) if first.starts_with("squall ") => {
-                Action::Command(first.split(' ').map(String::from).collect())
-            }
+            Some(first) if first.starts_with("squall ") => Action::Command(words(first)),
             Some(first) if first.contains('=') => Action::Set(codes),
             Some(first) if library::either(first).is_some() => Action::Other(first.clone()),
             _ => return plain(),
@@ -158,9 +156,28 @@ impl Suggestion {
     }
 }
 
+/// Splits a command at its spaces. A word that begins with a quotation mark goes on to the closing one.
+fn words(command: &str) -> Vec<String> {
+    let mut words = Vec::new();
+    let mut rest = command.trim();
+    while !rest.is_empty() {
+        let quoted = ['\'', '"'].into_iter().find_map(|mark| rest.strip_prefix(mark)?.split_once(mark));
+        let (word, after) = quoted.or_else(|| rest.split_once(' ')).unwrap_or((rest, ""));
+        words.push(word.into());
+        rest = after.trim_start();
+    }
+    words
+}
+
 #[cfg(test)]
 mod tests {
-    use super::{Action, Header};
+    use super::{Action, Header, words};
+
+    #[test]
+    fn a_quoted_argument_is_one_word() {
+        let found = words(r#"squall run a --set 'faults[0].when=At("2 s")' "b c" d="e""#);
+        assert_eq!(found, ["squall", "run", "a", "--set", r#"faults[0].when=At("2 s")"#, "b c", r#"d="e""#]);
+    }
 
     #[test]
     fn a_comment_has_three_parts() {

@@ -11,6 +11,7 @@ use crate::format::schema::{CheckSpec, Expect, FILE_SHAPE, LimitsSpec, Scenario}
 use crate::format::teaching::{self, scenario_document, with_teaching_of};
 use crate::format::warnings::{self, Warning};
 use crate::format::{presets, short_forms, world_config};
+use crate::syntax::comment::marked;
 use crate::syntax::{Diagnostic, Document, Source, brief, is_data, standard_text, with_former_names};
 
 /// A parsed and validated scenario, ready to run.
@@ -105,13 +106,16 @@ impl ValidScenario {
         let translated =
             is_data(text, name).then(|| Document::parse(text, name, FILE_SHAPE, &[])).transpose()?;
         let text = &*translated.as_ref().map_or(text.into(), Document::to_ron);
-        // Re-serialize only if arrival files must be inlined, since that loses comments and formatting.
+        // Re-serialize only if arrival files must be inlined, since that loses formatting and most comments.
+        let rewritten = |scenario: &Scenario| {
+            marked(&comment_of(text), "//") + &with_teaching_of(scenario.to_text(), text)
+        };
         let text = match arrivals {
             [] => text.to_string(),
             // Overrides of a short form must still apply to the text.
             _ if short_forms::are_in(text, &[]) => Arrivals::inlined(arrivals, name, text)?,
-            _ if overrides.is_empty() => with_teaching_of(scenario.to_text(), text),
-            _ => with_teaching_of(read(name, text, arrivals, &[])?.to_text(), text),
+            _ if overrides.is_empty() => rewritten(&scenario),
+            _ => rewritten(&read(name, text, arrivals, &[])?),
         };
         let end = scenario.run.duration;
         let understood = arrivals.iter().map(|arrivals| arrivals.note(end));

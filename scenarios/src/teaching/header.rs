@@ -69,7 +69,13 @@ fn page_action(loaded: &ValidScenario, action: Action) -> Option<PageAction> {
                     (playable(&loaded.name, &loaded.text, &lines)?, lines)
                 }
             };
-            Some(PageAction::Set { lines, changes_seed: changed.seed() != loaded.seed() })
+            let written_seed = match &loaded.overrides[..] {
+                [] => loaded.seed(),
+                _ => {
+                    playable(&loaded.name, &loaded.text, &[]).map_or(loaded.seed(), |written| written.seed())
+                }
+            };
+            Some(PageAction::Set { lines, changes_seed: changed.seed() != written_seed })
         }
         Action::Other(scenario) => is_playable(&scenario).then_some(PageAction::Open { scenario }),
         Action::Command(words) => replay_action(&words),
@@ -150,8 +156,24 @@ mod tests {
                 null,
             ])
         );
+        let seeded = ValidScenario::parse("mine.ron", text, &["seed=3".into()]).expect("a scenario");
+        assert_eq!(PageHeader::of(&seeded).changes[0].action, changes[0].action);
         assert_eq!(changes[5].command.as_deref(), Some("squall compare compare/jitter"));
         assert_eq!((changes[8].command.as_deref(), changes[8].effect.as_str()), (None, "anything else"));
+    }
+
+    #[test]
+    fn a_file_with_recorded_arrivals_keeps_its_header() {
+        let table = std::env::temp_dir().join(format!("squall-header-{}.csv", std::process::id()));
+        std::fs::write(&table, "time\n0.5\n").expect("a file");
+        let clients =
+            format!("[(count: 1, load: ReplayCsv({table:?}), workload: (operations: [(Read, 1)], keys: 1))]");
+        let text = format!(
+            "// Mine.\n(model: Raft(), cluster: (nodes: 3), clients: {clients}, run: (duration: 1s))"
+        );
+        let loaded = ValidScenario::parse("mine.ron", &text, &[]);
+        std::fs::remove_file(table).expect("a file");
+        assert_eq!(PageHeader::of(&loaded.expect("a scenario")).story, ["Mine."]);
     }
 
     #[test]

@@ -26,15 +26,25 @@ export function take(page: LecturePage, action: PageAction) {
   location.hash = `#${view}scenario=${escaped(action.scenario)}`;
 }
 
+/** The seed that a page had before it took an offer with a seed of its own. */
+const earlierSeeds = new WeakMap<LecturePage, string | null>();
+
 /** The author describes each offer alone, so it replaces the others. The viewer's own changes stay. */
 function toggle(page: LecturePage, offer: Overrides) {
   const added = isApplied(page, offer) ? [] : offer.lines.map((line) => ({ list: 'set', line }));
   const made = [...page.edits.filter((edit) => !isOffered(page, edit)), ...added];
   page.change(async (live) => {
-    if (page.isEndless && !offer.changes_seed) return live.remake(made);
+    const earlier = earlierSeeds.get(page);
+    if (page.isEndless && !offer.changes_seed && earlier === undefined) return live.remake(made);
     const before = { ...live.world };
-    Object.assign(live.world, { made }, offer.changes_seed ? { seed: null } : {});
+    const setsSeed = offer.changes_seed && added.length > 0;
+    // Without a seed, the world has that of its scenario and overrides.
+    let seed = offer.changes_seed ? null : before.seed;
+    if (!setsSeed && earlier !== undefined) seed = earlier;
+    Object.assign(live.world, { made, seed });
     // Another part of the changed run may matter, so the engine chooses the recording anew.
     if (!(await live.play(false))) Object.assign(live.world, before);
+    else if (!setsSeed) earlierSeeds.delete(page);
+    else if (earlier === undefined) earlierSeeds.set(page, before.seed);
   });
 }
