@@ -85,11 +85,11 @@ fn a_mistake_loses_points_by_the_name_of_its_rule() {
     assert_eq!(correct["score"], correct["max_score"], "{correct}");
     assert!(!correct.to_string().contains("caveat"), "{correct}");
     for (rest, rule) in [
-        ("--only 1c counts-votes-twice", "majority rule"),
+        ("--only 1c counts-votes-twice", "election safety"),
         ("--only 2e figure-8 no-no-op", "commit rule"),
         ("--only 3b forgets-vote", "persistence rule"),
         ("--only 4d reads-too-early no-no-op", "stale read"),
-        ("--only 1c counts-votes-twice silent", "majority rule"),
+        ("--only 1c counts-votes-twice silent", "election safety"),
     ] {
         let grades = solution(rest);
         assert_eq!(

@@ -18,7 +18,7 @@ const MISTAKES: &[(&str, &str, &str)] = &[
     ("rare-heartbeats", "1a", "needless election"),
     ("never-steps-down", "1b", "stale leader"),
     ("needs-all", "1c", "no leader"),
-    ("counts-votes-twice", "1c", "majority rule"),
+    ("counts-votes-twice", "1c", "election safety"),
     ("half-is-enough", "1d", "majority rule"),
     ("votes-twice", "1e", "one-vote rule"),
     ("clears-vote no-no-op", "1e", "one-vote rule"),
