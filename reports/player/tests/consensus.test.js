@@ -41,6 +41,8 @@ const shortened = (duration) =>
 test('timers run down, votes and copies are counted, and an entry is dashed until it commits', async () => {
   const player = await lecture(report('lesson/raft-election'));
   assert.equal(await player.scene(), 'consensus');
+  // Beside the story, a tally has no room for its unit.
+  await player.page.click('#l-tell');
   const start = await timers(player);
   assert.equal(Math.min(...start), start[0]);
   await player.seek('0.327s');
