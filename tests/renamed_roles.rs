@@ -8,7 +8,7 @@ use std::ops::ControlFlow;
 use models::__private::{chain, lock, log, paxos, pbft, primary_backup, queue, raft, services, zab};
 use reports::__private::{Player, PlayerData, Run};
 use reports::Finding;
-use scenarios::__private::recording::record_annotated;
+use scenarios::__private::recording::WholeRecording;
 use scenarios::__private::{ModelSpec, ValidScenario, run};
 use scenarios::RunOptions;
 use serde::{Deserialize, Serialize};
@@ -274,7 +274,8 @@ fn results(loaded: &ValidScenario, wording: &Wording) -> Results {
     let fills = shapes.filter_map(|shape| shape.split_once(" fill=\"")?.1.split('"').next());
     let fills = fills.filter(|fill| !fill.eq_ignore_ascii_case("#ffffff")).map(String::from).collect();
 
-    let (recording, annotations) = record_annotated(loaded, &outcome, None).expect("a small run");
+    let (recording, annotations) =
+        WholeRecording::default().window(loaded, &outcome, None).expect("a small run");
     let played =
         PlayerData { recording: &recording, notes: &[], fault_lines: &[], duration: SimDuration::secs(3) };
     let document: Json =

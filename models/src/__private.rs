@@ -25,8 +25,7 @@ pub use crate::interface::planning::{Component, MarkCounts, Resource, Unknown};
 pub use crate::interface::prices::check_prices;
 pub use crate::interface::progress::{Observed, Promise, Scope};
 pub use crate::interface::runnable::{
-    ClusterSample, Convergence, Ending, Runnable, SampleKind, Setup, Simulation, StopAt, StopTrigger,
-    TypedRun,
+    ClusterSample, Convergence, Ending, Runnable, SampleKind, Setup, Simulation, StopTrigger, TypedRun, Watch,
 };
 pub use crate::interface::runtime::{FaultReach, Hosting, Runtime, RuntimeSpec};
 pub use crate::interface::spans::{SpanKind, TraceDetails};

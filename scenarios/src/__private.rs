@@ -69,7 +69,9 @@ pub use crate::runner::panics::{install_hook, quietly};
 pub use crate::runner::parallel::{par_find_first, par_map, with_jobs};
 pub use crate::runner::recording::record;
 pub use crate::runner::replay::{ReplayOptions, TraceFormat, chain, numbered, write_trace};
-pub use crate::runner::{Outcome, PartialRun, attempt, run, run_interruptible, run_with_pulse};
+pub use crate::runner::{
+    Outcome, PartialRun, attempt, run, run_for_summary, run_interruptible, run_with_pulse,
+};
 pub use crate::search::explore::{
     Explored, PANIC, SeedRun, SeedSummary, causes, explore, explore_with_caveats,
 };
@@ -166,7 +168,7 @@ pub mod panics {
 }
 
 pub mod recording {
-    pub use crate::runner::recording::{record_annotated, start_before};
+    pub use crate::runner::recording::{WholeRecording, run_for_player, start_before};
 }
 
 pub mod registry {
@@ -191,4 +193,4 @@ pub mod varied {
     pub use crate::decide::varied::{Quantity, Setting, all, varied};
 }
 #[cfg(feature = "programs")]
-pub use crate::explain::server_report::{SERVER_REPORT_TITLE, write_server_report};
+pub use crate::explain::server_report::{SERVER_REPORT_TITLE, ServerEvidence};

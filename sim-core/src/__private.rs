@@ -29,6 +29,9 @@ pub use crate::nodes::machine::{DelegatedFault, LostChange, MachineEvent};
 pub use crate::nodes::tasks::{Command, TaskDelay, TaskEvent, TaskName, TaskOrigin, source_line};
 pub use crate::nodes::test_harness::{Effects, NodeHarness};
 pub use crate::nodes::{Effect, ScheduledWork, Status};
+pub use crate::observers::outline::{
+    EffectOutline, EventOutline, InputOutline, MessageOutline, Outlined, Outliner, StepOutline,
+};
 pub use crate::observers::recording::{
     Annotations, Field, NODES_MAX, Recorder, Recording, RecordingRange, StateSnapshot,
 };
@@ -57,6 +60,7 @@ pub use crate::records::progress::{
     Gap, LogProgress, MemberProgress, NewsProgress, Progress, ProgressSample, Topic,
 };
 pub use crate::records::series::Series;
+pub use crate::records::shared_list::{LongLists, SharedList};
 pub use crate::records::terminology::{MethodNames, Roles};
 pub use crate::records::{
     ConvergedInterval, Injection, NodeInfo, PartitionGroups, ProcessChange, ProcessEvent, Record,

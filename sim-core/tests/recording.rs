@@ -4,9 +4,10 @@
 use std::ops::ControlFlow;
 
 use sim_core::__private::{
-    Fault, FaultSpec, Recorder, Recording, RecordingRange, StateSnapshot, Trace, TraceLine, Trigger,
+    Annotations, Fault, FaultSpec, Recorder, Recording, RecordingRange, StateSnapshot, Trace, TraceLine,
+    Trigger,
 };
-use sim_core::{Crash, Ratio, SimDuration, Target, Time, World};
+use sim_core::{Crash, Involved, Ratio, SimDuration, Target, Terminology, Time, World};
 
 use crate::common::{Beater, at, clients, config};
 
@@ -93,4 +94,78 @@ fn a_part_says_where_it_ends_and_counts_what_was_before() {
     assert!(recording.events.at[0] >= at(1).0);
     assert!(recording.sent_before.iter().all(|(.., count)| (40..60).contains(count)), "some 50 beats a link");
     assert!(recording.nodes.iter().all(|tracks| !tracks.is_empty()), "all nodes are seen at its start");
+}
+
+/// Records `range` with annotations, and lets the run go on after it.
+fn annotated(
+    range: RecordingRange,
+    show: impl FnMut(&Beater, &mut StateSnapshot),
+) -> (Recording, Annotations) {
+    let (mut world, mut recorder) = (world(), Recorder::new(range, StateSnapshot::default(), show));
+    recorder.let_run_continue();
+    assert!(world.run(at(2), &mut recorder).is_continue());
+    recorder.finish_annotated(world.now(), &Terminology::default(), &Involved::default())
+}
+
+/// Returns a recording's events and changes, with texts instead of indexes into its tables.
+fn spelled(recording: &Recording) -> Vec<String> {
+    let (events, text) = (&recording.events, |index: u32| recording.texts[index as usize].as_str());
+    let event = |n: usize| {
+        let words = [events.what[n], events.word[n], events.text[n]].map(text);
+        // A run that is cut may have seen the first arrival after its end.
+        let arrives = events.at[..=n].iter().sum::<u64>() + events.arrived[n].saturating_sub(1);
+        let arrived = if arrives <= recording.until.0 { events.arrived[n] } else { 0 };
+        let numbers = (events.line[n], events.at[n], events.cause[n], events.number[n], arrived);
+        format!("{words:?} {} {} {numbers:?}", events.who[n], events.peer[n])
+    };
+    let mut others = Vec::from_iter(
+        recording
+            .sent_before
+            .iter()
+            .map(|(from, to, kind, count)| format!("{from} {to} {} {count}", text(*kind))),
+    );
+    for (node, tracks) in recording.nodes.iter().enumerate() {
+        others.extend(tracks.iter().map(|track| {
+            let values = Vec::from_iter(track.value.iter().copied().map(text));
+            format!("{node} {:?} {:?} {values:?}", recording.fields[track.field as usize], track.at)
+        }));
+    }
+    others.sort();
+    let range = format!("{:?}", (recording.from, recording.until, recording.is_cut));
+    (0..events.len()).map(event).chain(others).chain([range]).collect()
+}
+
+#[test]
+fn a_window_of_the_whole_is_the_recording_of_its_range() {
+    let show = |node: &Beater, snapshot: &mut StateSnapshot| snapshot.put("beats", node.number / 7);
+    let (whole, annotations) = annotated(WHOLE, show);
+    for (from_ms, events) in [(0, 200), (500, 300), (777, 1), (1_400, usize::MAX)] {
+        let range = RecordingRange { from: Time::ZERO + SimDuration::ms(from_ms), until: at(2), events };
+        let (window, _) = whole.window(&annotations, range).expect("the whole has it");
+        assert_eq!(spelled(&window), spelled(&annotated(range, show).0), "from {from_ms} ms");
+    }
+    let (start, annotations) = annotated(RecordingRange { events: 100, ..WHOLE }, show);
+    assert!(start.window(&annotations, RecordingRange { from: at(1), ..WHOLE }).is_none());
+}
+
+#[test]
+fn of_two_parts_with_the_same_field_the_last_counts() {
+    let last_values = |has_parts: bool| {
+        let show = |node: &Beater, snapshot: &mut StateSnapshot| {
+            let mut put = |name: &str, value: u64| match has_parts {
+                true => snapshot.part((name, value), |snapshot| snapshot.put("field", value)),
+                false => snapshot.put("field", value),
+            };
+            if node.number > 10 {
+                put("first", u64::from(node.number) + 1_000);
+            }
+            put("last", 7);
+        };
+        let (recording, _) = annotated(WHOLE, show);
+        let last = |node: usize| {
+            recording.texts[*recording.nodes[node][0].value.last().expect("a value") as usize].clone()
+        };
+        Vec::from_iter((0..3).map(last))
+    };
+    assert_eq!([last_values(true), last_values(false)], [["7"; 3]; 2]);
 }

@@ -8,6 +8,7 @@ pub(crate) mod charts;
 mod core_file;
 pub(crate) mod deferred_errors;
 pub(crate) mod junit;
+mod observations;
 pub(crate) mod overwrite_guard;
 pub(crate) mod page_engine;
 #[cfg(feature = "programs")]
@@ -16,23 +17,25 @@ mod service_csv;
 pub(crate) mod tables;
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use checks::__private::{KeyNames, write_jepsen_edn_of, write_json_lines_of};
 use checks::verdict::Verdict;
 use reports::__private::{EngineLocation, Player, PlayerData, Run, Source};
 use reports::Finding;
 use scenarios::__private::limits::CHECK;
+use scenarios::__private::recording::WholeRecording;
 use scenarios::__private::replay::command;
 use scenarios::__private::{
-    CAPSULE, Capsule, Caveat, Outcome, PartialRun, ValidScenario, for_player, recording, registry, run,
-    story_for_player,
+    CAPSULE, Capsule, Caveat, Outcome, PartialRun, ValidScenario, for_player, registry, story_for_player,
 };
-use scenarios::{CheckResult, RunOptions};
+use scenarios::CheckResult;
 use serde::{Deserialize, Serialize};
 use sim_core::__private::{Annotations, Record, Recording};
 use sim_core::{History, Time};
 
 use crate::cli::error::{CliError, cli_error};
+pub use observations::Observations;
 use overwrite_guard::{HISTORY_EDN, HISTORY_JSON, RECORD};
 
 /// A page holds the story of a violation if the run has at most this many events. The page of a longer run gets it
@@ -50,11 +53,11 @@ struct Recorded {
 impl Recorded {
     fn of(
         loaded: &ValidScenario,
-        outcome: &Outcome,
+        (outcome, whole): (&Outcome, WholeRecording),
         from: Option<Time>,
         has_story: bool,
     ) -> Option<Recorded> {
-        let (recording, annotations) = recording::record_annotated(loaded, outcome, from)?;
+        let (recording, annotations) = whole.window(loaded, outcome, from)?;
         let is_explained =
             has_story && cfg!(feature = "reports") && outcome.record.events <= EXPLAINED_EVENTS_MAX;
         let explanation =
@@ -91,22 +94,24 @@ struct StoredCheck {
 /// `None`.
 pub fn write_run(
     loaded: &ValidScenario,
-    outcome: Outcome,
+    (outcome, observations): (Outcome, Observations),
     from: Option<Time>,
     dir: &Path,
 ) -> Result<Vec<PathBuf>, CliError> {
-    write_run_for(EngineLocation::Embedded, loaded, outcome, from, dir)
+    write_run_for(EngineLocation::Embedded, loaded, (outcome, observations), from, dir)
 }
 
 /// Like `write_run`, for a page that finds its engine at `engine`.
 pub fn write_run_for(
     engine: EngineLocation<'_>,
     loaded: &ValidScenario,
-    outcome: Outcome,
+    (outcome, observations): (Outcome, Observations),
     from: Option<Time>,
     dir: &Path,
 ) -> Result<Vec<PathBuf>, CliError> {
-    if !scenarios::__private::determinism::is_repeatable(&loaded.scenario) {
+    if !scenarios::__private::determinism::is_repeatable(&loaded.scenario)
+        && !observations.recording.is_complete()
+    {
         say!(
             "squall: the player shows a second run on the wall clock, which differs from that of the verdict and the charts"
         );
@@ -114,11 +119,11 @@ pub fn write_run_for(
     // The runs of a story take long with real processes, and a server computes it on request.
     let is_story_deferred =
         matches!(engine, EngineLocation::Server(_)) && loaded.scenario.model.external().is_some();
-    let recording = Recorded::of(loaded, &outcome, from, !is_story_deferred);
+    let recording = Recorded::of(loaded, (&outcome, observations.recording), from, !is_story_deferred);
     #[cfg(feature = "programs")]
     if !matches!(engine, EngineLocation::Server(_)) {
         let story = recording.as_ref().map_or(&serde_json::Value::Null, |recorded| &recorded.explanation);
-        let report = server_report::write(loaded, &outcome, story, dir);
+        let report = server_report::write(loaded, &outcome, observations.evidence, story, dir);
         let core = core_file::write(loaded, &outcome, dir);
         let mut written = write_recorded(loaded, outcome, recording.as_ref(), engine, dir)?;
         written.extend(report?);
@@ -260,12 +265,12 @@ pub fn regenerate_report(dir: &Path) -> Result<Vec<PathBuf>, CliError> {
 fn record_again(stored: &StoredRun, dir: &Path) -> Option<(Recorded, ValidScenario)> {
     let text = files::read(&dir.join(CAPSULE)).ok()?;
     let capsule = Capsule::parse(&text, CAPSULE).ok()?;
-    let outcome = run(&capsule.loaded, capsule.seed, &RunOptions::default());
+    let (outcome, _, observations) = Observations::for_page(&capsule.loaded, capsule.seed, &Arc::default());
     if outcome.record.fingerprint != stored.record.fingerprint {
         say!("squall: this build runs the scenario differently; the page has no player");
         return None;
     }
-    let recording = Recorded::of(&capsule.loaded, &outcome, None, true)?;
+    let recording = Recorded::of(&capsule.loaded, (&outcome, observations.recording), None, true)?;
     Some((recording, capsule.loaded))
 }
 

@@ -2,8 +2,9 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
-use scenarios::__private::{Outcome, SERVER_REPORT_TITLE, ValidScenario, write_server_report};
+use scenarios::__private::{Outcome, SERVER_REPORT_TITLE, ServerEvidence, ValidScenario};
 
 use super::overwrite_guard::has_signature;
 use crate::cli::error::{CliError, cli_error};
@@ -11,9 +12,11 @@ use crate::cli::error::{CliError, cli_error};
 const README: &str = "README.txt";
 
 /// Returns the path of the report, if the run has servers. `story` is the explanation of its failure, or null.
+/// Without `evidence`, this repeats the run.
 pub fn write(
     loaded: &ValidScenario,
     outcome: &Outcome,
+    evidence: Option<ServerEvidence>,
     story: &serde_json::Value,
     dir: &Path,
 ) -> Result<Option<PathBuf>, CliError> {
@@ -29,9 +32,15 @@ pub fn write(
             folder.display()
         )));
     }
+    let Some(evidence) =
+        evidence.or_else(|| ServerEvidence::run(loaded, outcome.record.seed, &Arc::default()).1)
+    else {
+        return Ok(None);
+    };
     let causes = story["causes"].as_array().into_iter().flatten().filter_map(|cause| cause["text"].as_str());
     let _ = fs::remove_dir_all(&draft);
-    write_server_report(loaded, outcome, &Vec::from_iter(causes), &draft)
+    evidence
+        .write_report(loaded, outcome, &Vec::from_iter(causes), &draft)
         .and_then(|()| if is_own { fs::remove_dir_all(&folder) } else { Ok(()) })
         .and_then(|()| fs::rename(&draft, &folder))
         .inspect_err(|_| drop(fs::remove_dir_all(&draft)))

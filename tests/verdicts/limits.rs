@@ -8,7 +8,10 @@ use crate::common::{code, folder};
 
 #[test]
 fn the_memory_limit_counts_the_lists_that_reads_return() {
-    assert_says("run growing-lists.yaml --max-memory 10MB", 1, "at the memory limit of 10MB");
+    let run = "run growing-lists.yaml --max-memory 30MB --set run.duration=2000s";
+    assert_says(&format!("{run} --set checks=[MonotonicReads]"), 1, "at the memory limit of 30MB");
+    // Without a check of every read, the lists are shared.
+    assert_eq!(document(run)["caveats"], serde_json::json!([]));
 }
 
 /// Each request leaves ten messages in the topic, and only one entry in the history.

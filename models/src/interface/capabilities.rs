@@ -33,6 +33,8 @@ pub struct Capabilities<'a> {
     pub runtime: Option<&'a dyn Runtime>,
     /// A scenario with checks must have `Invariants` among them.
     pub requires_invariants: bool,
+    /// Nodes answer reads with `Context::reply_list`.
+    pub shares_lists: bool,
     /// The settings whose other values can break safety. The story of a violation tries the default of each.
     pub safe_defaults: &'static [&'static str],
 }

@@ -1,5 +1,6 @@
 //! The arguments of [`Model::inspect`]: a node's state, and the view that the model fills from it.
 
+use std::hash::Hash;
 use std::ops::{Deref, DerefMut};
 
 use serde_json::{Map, Value};
@@ -55,10 +56,20 @@ impl<'a> StateView<'a> {
 
     /// Shows a [fact](crate::facts) in the diagram of the player's lecture view.
     pub fn show<F: Fact>(&mut self, fact: &F) {
-        if self.fields.wants_facts()
-            && let Ok(json) = serde_json::to_string(fact)
-        {
-            self.fields.fact(F::KIND, fact.key(), json);
+        if self.fields.wants_facts() {
+            self.fields.part((F::KIND, fact), |fields| {
+                if let Ok(json) = serde_json::to_string(fact) {
+                    fields.fact(F::KIND, fact.key(), json);
+                }
+            });
+        }
+    }
+
+    /// Shows the fact that `make` returns, which must depend on nothing but `inputs`. While those stay the same, a
+    /// recording does not call `make` again.
+    pub(crate) fn show_of<F: Fact>(&mut self, inputs: impl Hash, make: impl FnOnce() -> F) {
+        if self.fields.wants_facts() {
+            self.fields.part((F::KIND, inputs), |fields| StateView::brief(fields).show(&make()));
         }
     }
 

@@ -32,7 +32,7 @@ use crate::format::error::ScenarioError;
 use crate::format::escape::panic_message;
 use crate::format::limits::ProgressHandle;
 use crate::format::validated::ValidScenario;
-use crate::runner::{Outcome, RunOptions, run_with_pulse};
+use crate::runner::{Outcome, RunOptions, run_for_summary, run_with_pulse};
 use folder::Folder;
 use log::Log;
 use manifest::{RUN_MANIFEST, RunManifest};
@@ -52,6 +52,8 @@ pub struct Candidate {
 
 /// The summary of a run that a campaign stores.
 pub trait Summarize: Serialize + DeserializeOwned + Send {
+    /// Whether `of` may look at the values in the history.
+    const READS_VALUES: bool = false;
     /// Summarizes a finished run.
     fn of(outcome: Outcome) -> Self;
     /// Creates the summary of a run that panicked.
@@ -146,7 +148,10 @@ impl<'a> Campaign<'a> {
         seeds: &Seeds,
     ) -> Vec<(RunKey, T)> {
         self.run_by(scenarios, seeds, &|loaded, seed, pulse| {
-            run_with_pulse(loaded, seed, &RunOptions::default(), pulse)
+            if T::READS_VALUES {
+                return run_with_pulse(loaded, seed, &RunOptions::default(), pulse);
+            }
+            run_for_summary(loaded, seed, pulse).0
         })
     }
 

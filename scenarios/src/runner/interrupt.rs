@@ -2,9 +2,9 @@
 
 use std::sync::{Arc, LazyLock};
 
-use sim_core::__private::ProgressHandle;
+use sim_core::__private::{Outliner, ProgressHandle};
 
-use super::driver::{OptionalObserver, drive_with_pulse, run_to_end};
+use super::driver::{run_outlined, run_to_end};
 use super::{Outcome, RunOptions, or_panic, with_scenario_id};
 use crate::format::validated::ValidScenario;
 
@@ -15,12 +15,12 @@ pub fn interrupt_runs() {
     SHARED_PULSE.stop();
 }
 
-/// Like [`super::attempt`], with an optional observer.
-pub(crate) fn attempt(loaded: &ValidScenario, seed: u64, observer: OptionalObserver<'_>) -> Outcome {
+/// Like [`super::attempt`], with an optional outliner.
+pub(crate) fn attempt(loaded: &ValidScenario, seed: u64, outliner: Option<&mut dyn Outliner>) -> Outcome {
     or_panic(loaded, seed, || {
         let (scenario, pulse) = (&loaded.scenario, Some(&*SHARED_PULSE));
-        let record = match observer {
-            Some(_) => drive_with_pulse(scenario, seed, pulse, observer),
+        let record = match outliner {
+            Some(outliner) => run_outlined(scenario, seed, pulse, outliner),
             None => run_to_end(scenario, seed, pulse),
         };
         Outcome::of(loaded, with_scenario_id(loaded, record), &RunOptions::default())

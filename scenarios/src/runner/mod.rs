@@ -33,7 +33,7 @@ use checks::__private::{Measured, SteadyState, metric, steady_state};
 use checks::Metrics;
 use checks::verdict::Verdict;
 use serde_json::{Value, json};
-use sim_core::__private::{Abort, AnyNode, Change, DynObserver, Roles};
+use sim_core::__private::{Abort, AnyNode, Change, DynObserver, Outliner, Roles};
 use sim_core::{Peer, Time};
 
 use crate::format::limits::{self, ProgressHandle};
@@ -127,6 +127,7 @@ impl Outcome {
         }
         let Measured { metrics, upper_bounds, unfinished } =
             metric::measure(&record, &verdicts::phases(scenario), verdicts::load_interval(scenario));
+        record.expand_last_reads();
         let mut caveats = caveats::of_run(scenario, &record, unfinished);
         let mut checks = Vec::new();
         if !options.unchecked {
@@ -387,7 +388,27 @@ pub fn run_interruptible(
     options: &RunOptions,
     pulse: &Arc<ProgressHandle>,
 ) -> (Outcome, Option<PartialRun>) {
-    let record = record(loaded, seed, Some(pulse));
+    judge_interruptible(loaded, record(loaded, seed, Some(pulse)), options, pulse)
+}
+
+/// Like [`run_interruptible`], for a caller that uses only verdicts and metrics. The history may have stand-ins for
+/// long lists, except in the last read of each key.
+#[must_use]
+pub fn run_for_summary(
+    loaded: &ValidScenario,
+    seed: u64,
+    pulse: &Arc<ProgressHandle>,
+) -> (Outcome, Option<PartialRun>) {
+    let record = record_by(loaded, seed, || driver::run_for_summary(&loaded.scenario, seed, pulse));
+    judge_interruptible(loaded, record, &RunOptions::default(), pulse)
+}
+
+fn judge_interruptible(
+    loaded: &ValidScenario,
+    record: Record,
+    options: &RunOptions,
+    pulse: &ProgressHandle,
+) -> (Outcome, Option<PartialRun>) {
     let (events, ..) = pulse.read();
     let Some(part) = truncated_run::truncated(loaded, &record, events) else {
         return (Outcome::of(loaded, record, options), None);
@@ -405,7 +426,11 @@ pub fn run_interruptible(
 }
 
 pub(crate) fn record(loaded: &ValidScenario, seed: u64, pulse: Option<&Arc<ProgressHandle>>) -> Record {
-    let whole = || driver::run_to_end(&loaded.scenario, seed, pulse);
+    record_by(loaded, seed, || driver::run_to_end(&loaded.scenario, seed, pulse))
+}
+
+/// Returns the record of the run that `whole` makes.
+fn record_by(loaded: &ValidScenario, seed: u64, whole: impl FnOnce() -> Record) -> Record {
     if !reports_panics(loaded) {
         return with_scenario_id(loaded, whole());
     }
@@ -421,6 +446,14 @@ pub(crate) fn record(loaded: &ValidScenario, seed: u64, pulse: Option<&Arc<Progr
 pub(crate) fn with_scenario_id(loaded: &ValidScenario, mut record: Record) -> Record {
     (record.scenario, record.scenario_hash) = (loaded.name.clone(), loaded.hash.clone());
     record
+}
+
+/// Like [`attempt`], but with an outliner.
+pub(crate) fn attempt_outlined(loaded: &ValidScenario, seed: u64, outliner: &mut dyn Outliner) -> Outcome {
+    or_panic(loaded, seed, || {
+        let record = driver::run_outlined(&loaded.scenario, seed, None, outliner);
+        Outcome::of(loaded, with_scenario_id(loaded, record), &RunOptions::default())
+    })
 }
 
 /// Like [`attempt`], but with an observer.

@@ -1,30 +1,34 @@
 //! Records a run for the player, choosing the most relevant time window and keys.
 //!
 //! A run is deterministic, so it is recorded by rerunning it once its outcome is known. Runs that are never viewed pay
-//! no recording cost.
+//! no recording cost. A run of real processes costs far more than its recording, so [`run_for_player`] records it whole.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use checks::__private::outage;
 use checks::verdict::Verdict;
 use models::StateView;
 use sim_core::__private::{
-    AnyNode, NODES_MAX, ProcessEvent, Record, Recorder, RecordingRange, StateSnapshot,
+    AnyNode, ErasedObserver, NODES_MAX, ProcessEvent, ProgressHandle, Record, Recorder, RecordingRange,
+    StateSnapshot,
 };
 use sim_core::{Key, Load, Peer, SimDuration, Time};
 
 use crate::format::schema::CheckSpec;
 use crate::format::validated::ValidScenario;
-use crate::runner::Outcome;
 use crate::runner::convergence_sampler::ReplicaSampler;
-use crate::runner::driver::drive_to_panic;
+use crate::runner::driver::{OptionalObserver, drive_to_panic, drive_with_pulse};
 use crate::runner::involved::involved;
 use crate::runner::verdicts::CheckResult;
+use crate::runner::{Outcome, PartialRun, RunOptions, judge_interruptible, record_by, run_interruptible};
 
 pub use sim_core::__private::{Annotations, Recording};
 
 /// Maximum number of events in a recording.
 const EVENTS_MAX: usize = 120_000;
+/// The same for the recording from which such a window is cut. It then takes about 200 MB.
+const WHOLE_EVENTS_MAX: usize = 2_000_000;
 /// Maximum numbers of events and of operations in a run whose single requests the player follows.
 const SHORT_RUN_MAX: (u64, usize) = (20_000, 1_000);
 /// Maximum number of keys whose values are recorded.
@@ -32,46 +36,118 @@ const KEYS_MAX: usize = 6;
 /// Average number of events before a crash during which the recorder keeps the node's state.
 const EVENTS_BEFORE_CRASH: u64 = 2_000;
 
-/// Records the run that produced `outcome`: all of it if short, otherwise a window around its violation or first fault.
-/// `from` overrides the window's start. Returns `None` if the run has more than 1,000 nodes or no events.
+/// A function that fills a snapshot with a node's state.
+type Inspect<'a> = &'a dyn Fn(&AnyNode, &mut StateSnapshot);
+
+/// The recording that a run has made of itself. The default is none.
+#[derive(Debug, Default)]
+pub struct WholeRecording(Option<(Recording, Annotations)>);
+
+/// Runs a scenario that the player will show. A run of processes is recorded, and also shown to `observer`.
 #[must_use]
-pub fn record(loaded: &ValidScenario, outcome: &Outcome, from: Option<Time>) -> Option<Recording> {
-    record_annotated(loaded, outcome, from).map(|(recording, _)| recording)
+pub fn run_for_player(
+    loaded: &ValidScenario,
+    seed: u64,
+    pulse: &Arc<ProgressHandle>,
+    observer: OptionalObserver<'_>,
+) -> (Outcome, Option<PartialRun>, WholeRecording) {
+    let options = &RunOptions::default();
+    if loaded.scenario.model.external().is_none() {
+        let (outcome, part) = run_interruptible(loaded, seed, options, pulse);
+        return (outcome, part, WholeRecording::default());
+    }
+    let inspect: Inspect<'_> = &inspector(loaded);
+    let range = RecordingRange { from: Time::ZERO, until: Time::NEVER, events: WHOLE_EVENTS_MAX };
+    // A process shows no stored objects, so the snapshot needs no keys.
+    let mut recorder = Recorder::new(range, StateSnapshot::default(), inspect);
+    recorder.let_run_continue();
+    let mut both = (ErasedObserver(recorder.erased()), observer.map(ErasedObserver));
+    let record =
+        record_by(loaded, seed, || drive_with_pulse(&loaded.scenario, seed, Some(pulse), Some(&mut both)));
+    let (outcome, part) = judge_interruptible(loaded, record, options, pulse);
+    let whole = finish(recorder, outcome.record.ended, loaded, &outcome);
+    (outcome, part, WholeRecording(Some(whole)))
 }
 
-/// Records a run like `record`, and also returns the annotations that interpret the recorded texts.
+impl WholeRecording {
+    /// Returns the recording of the run that produced `outcome`: all of it if short, otherwise a window around its
+    /// violation or first fault. `from` overrides the window's start. Repeats the run unless `self` has the window.
+    /// Returns `None` if the run has more than 1,000 nodes or no events.
+    #[must_use]
+    pub fn window(
+        self,
+        loaded: &ValidScenario,
+        outcome: &Outcome,
+        from: Option<Time>,
+    ) -> Option<(Recording, Annotations)> {
+        let record = &outcome.record;
+        if record.events == 0 || record.node_count > NODES_MAX {
+            return None;
+        }
+        let from = from.unwrap_or_else(|| window_start(loaded, outcome)).min(record.ended);
+        let range = RecordingRange { from, until: record.ended, events: EVENTS_MAX };
+        let known = self.0.and_then(|(recording, annotations)| recording.window(&annotations, range));
+        Some(known.unwrap_or_else(|| repeat(loaded, outcome, range, &inspector(loaded))))
+    }
+
+    /// Returns whether the run has recorded itself to its end.
+    #[must_use]
+    pub fn is_complete(&self) -> bool {
+        self.0.as_ref().is_some_and(|(recording, _)| !recording.is_cut)
+    }
+}
+
+/// Repeats a run, and returns the recording of [`WholeRecording::window`].
 #[must_use]
-pub fn record_annotated(
+pub fn record(loaded: &ValidScenario, outcome: &Outcome, from: Option<Time>) -> Option<Recording> {
+    WholeRecording::default().window(loaded, outcome, from).map(|(recording, _)| recording)
+}
+
+fn inspector(loaded: &ValidScenario) -> impl Fn(&AnyNode, &mut StateSnapshot) {
+    let model = loaded.scenario.model.get().runnable();
+    move |node, snapshot| model.inspect_node(node, &mut StateView::brief(snapshot))
+}
+
+/// Repeats the run that produced `outcome`, and records `range`.
+fn repeat(
     loaded: &ValidScenario,
     outcome: &Outcome,
-    from: Option<Time>,
-) -> Option<(Recording, Annotations)> {
+    range: RecordingRange,
+    inspect: Inspect<'_>,
+) -> (Recording, Annotations) {
     let record = &outcome.record;
-    if record.events == 0 || record.node_count > NODES_MAX {
-        return None;
-    }
-    let from = from.unwrap_or_else(|| window_start(loaded, outcome)).min(record.ended);
-    let part = RecordingRange { from, until: record.ended, events: EVENTS_MAX };
     let is_short = record.events <= SHORT_RUN_MAX.0 && record.history.entries.len() <= SHORT_RUN_MAX.1;
     let snapshot = StateSnapshot::new(keys(outcome)).of_short_run(is_short);
-    let model = loaded.scenario.model.get();
-    let look: &dyn Fn(&AnyNode, &mut StateSnapshot) =
-        &|node, snapshot| model.runnable().inspect_node(node, &mut StateView::brief(snapshot));
-    let mut recorder = Recorder::new(part, snapshot, look);
+    let mut recorder = Recorder::new(range, snapshot, inspect);
     let lead = (record.ended.0 / record.events).saturating_mul(EVENTS_BEFORE_CRASH);
-    for (node, at) in crashes_before(record, from) {
+    for (node, at) in crashes_before(record, range.from) {
         recorder.keep_last_state(node, Time(at.0.saturating_sub(lead)));
     }
     let watching = (Some(recorder.erased()), &mut ReplicaSampler::default());
-    let (world, _) = drive_to_panic(&loaded.scenario, model, record.seed, record.ended, watching);
+    let mut scenario = loaded.scenario.clone();
+    // Only a violation needs the invariants again, to end the run at the same event.
+    if record.violation.is_none() {
+        scenario.checks.retain(|check| *check != CheckSpec::Invariants);
+    }
+    let (world, _) = drive_to_panic(&scenario, scenario.model.get(), record.seed, record.ended, watching);
+    finish(recorder, world.now(), loaded, outcome)
+}
+
+fn finish(
+    recorder: Recorder<Inspect<'_>>,
+    ended: Time,
+    loaded: &ValidScenario,
+    outcome: &Outcome,
+) -> (Recording, Annotations) {
+    let terminology = loaded.scenario.model.get().terminology();
     let (recording, mut annotations) =
-        recorder.finish_annotated(world.now(), &model.terminology(), &involved(loaded, outcome));
+        recorder.finish_annotated(ended, &terminology, &involved(loaded, outcome));
     for (index, clients) in loaded.scenario.clients.iter().enumerate() {
         if let Load::Open { rate, .. } = clients.load {
             annotations.add_rate(format!("clients[{index}].load.Open.rate"), rate);
         }
     }
-    Some((recording, annotations))
+    (recording, annotations)
 }
 
 /// Returns the nodes that are down just before `time`, each with the time of its crash.
@@ -157,4 +233,44 @@ fn keys(outcome: &Outcome) -> Vec<Option<Key>> {
     request_counts.into_iter().for_each(|(_, key)| add(key));
     keys.sort();
     keys
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use sim_core::__private::{AnyNode, RecordingRange, StateSnapshot};
+    use sim_core::Time;
+
+    use super::{inspector, repeat};
+    use crate::resolve::load;
+    use crate::runner::attempt;
+
+    /// A part that is new in each snapshot has the model fill all the parts within it.
+    #[test]
+    fn unchanged_parts_may_be_left_out() {
+        let chaos = ["faults=swarm", "run.duration=3s", "run.quiet_period=1s", "run.limits.events=6000"];
+        let cases: [(&str, &[&str]); 7] = [
+            ("lesson/raft-membership", &[]),
+            ("raft/snapshot-catch-up", &chaos),
+            ("raft/healthy", &chaos),
+            ("quorum/strict", &chaos),
+            ("paxos/stable-leader", &chaos),
+            ("swim/crash-detection", &chaos),
+            ("service/m-m-1", &["run.duration=3s"]),
+        ];
+        for (name, settings) in cases {
+            let settings = Vec::from_iter(settings.iter().map(ToString::to_string));
+            let loaded = load(name, &settings).unwrap_or_else(|reason| panic!("{reason}"));
+            let (outcome, inspect, count) = (attempt(&loaded, 5), inspector(&loaded), Cell::new(0_u64));
+            let whole = |node: &AnyNode, snapshot: &mut StateSnapshot| {
+                snapshot.part(count.replace(count.get() + 1), |snapshot| inspect(node, snapshot));
+            };
+            let range = RecordingRange { from: Time::ZERO, until: outcome.record.ended, events: 12_000 };
+            let [brief, full] =
+                [&inspect as super::Inspect<'_>, &whole].map(|fill| repeat(&loaded, &outcome, range, fill));
+            assert!(count.get() > 100, "{name} has {} snapshots", count.get());
+            assert!(brief == full, "{name}");
+        }
+    }
 }

@@ -7,16 +7,25 @@ use crate::syntax::de;
 use crate::syntax::tree::{Kind, Name, Node};
 use crate::syntax::write::{self, children, children_mut, on_one_line, pretty_print};
 
+/// The values that are nearly always a field's default.
+const USUAL_DEFAULTS: [&str; 4] = ["None", "false", "[]", "{}"];
+
 /// Serializes `value` without the fields that have their default value. `write` must serialize the full value as RON.
 pub(crate) fn brief<T: DeserializeOwned + PartialEq>(value: &T, write: impl Fn(&T) -> String) -> String {
     let whole = write(value);
     let is_same = |tree: &Node| de::read::<T>(tree).is_ok_and(|read| read == *value);
     let Some(mut root) = tree(&whole).filter(is_same) else { return whole };
-    for field in field_paths(&root) {
-        let members = occurrences(&root, &field);
+    // Each test reads the whole tree, so test many fields at once where they are likely to pass.
+    let (likely, others): (Vec<_>, Vec<_>) = field_paths(&root).into_iter().partition(|field| {
+        occurrences(&root, field).iter().all(|(_, text)| USUAL_DEFAULTS.contains(&text.as_str()))
+    });
+    let mut removed = Vec::new();
+    let kept = remove_if_same(&mut root, &likely, &mut removed, &is_same);
+    for field in others.iter().chain(kept) {
+        let members = occurrences(&root, field);
         let Some((first, text)) = members.first() else { continue };
         let mut without = root.clone();
-        remove(&mut without, &field, first);
+        remove(&mut without, field, first);
         // The same field has the same default in every list item, so test only the first.
         let Ok(read) = de::read::<T>(&without) else { continue };
         let default = match (read == *value, members.len()) {
@@ -26,18 +35,52 @@ pub(crate) fn brief<T: DeserializeOwned + PartialEq>(value: &T, write: impl Fn(&
             }
             (true, _) => Some(text.clone()),
             (false, 1) => None,
-            (false, _) => tree(&write(&read)).and_then(|tree| text_at(&tree, &field, first)),
+            (false, _) => tree(&write(&read)).and_then(|mut tree| {
+                let inner = removed.iter().filter(|inner| inner.starts_with(field));
+                inner.for_each(|inner| remove_usual(&mut tree, inner));
+                text_at(&tree, field, first)
+            }),
         };
         let Some(default) = default else { continue };
         let mut without = root.clone();
         for (items, _) in members.iter().filter(|(_, text)| *text == default) {
-            remove(&mut without, &field, items);
+            remove(&mut without, field, items);
         }
         if is_same(&without) {
             root = without;
         }
     }
     format!("{}\n", pretty_print(&root, 0, 0))
+}
+
+/// Removes as many of `fields` as leave the value the same, and adds them to `removed`. Returns the others.
+fn remove_if_same<'f>(
+    root: &mut Node,
+    fields: &'f [Vec<Step>],
+    removed: &mut Vec<&'f [Step]>,
+    is_same: &dyn Fn(&Node) -> bool,
+) -> Vec<&'f Vec<Step>> {
+    let mut without = root.clone();
+    fields.iter().for_each(|field| remove_usual(&mut without, field));
+    if is_same(&without) {
+        *root = without;
+        removed.extend(fields.iter().map(Vec::as_slice));
+        return Vec::new();
+    }
+    if fields.len() <= 1 {
+        return fields.iter().collect();
+    }
+    let (first, second) = fields.split_at(fields.len() / 2);
+    [first, second].into_iter().flat_map(|half| remove_if_same(root, half, removed, is_same)).collect()
+}
+
+/// Removes the occurrences of a field that have one of the [`USUAL_DEFAULTS`].
+fn remove_usual(root: &mut Node, field: &[Step]) {
+    for (items, text) in occurrences(root, field) {
+        if USUAL_DEFAULTS.contains(&text.as_str()) {
+            remove(root, field, &items);
+        }
+    }
 }
 
 /// Parses serializer output into a syntax tree, with `Some(…)` wrappers removed.

@@ -139,6 +139,7 @@ impl Core {
             local_request: None,
             local_replies: Vec::new(),
             reports_links: false,
+            long_lists: Default::default(),
             is_stopped: false,
             prefetch_enabled: cold_slots.len() >= prefetch::PREFETCH_MIN_NODES,
             cold_slots,

@@ -18,6 +18,7 @@ use crate::env::network::Network;
 use crate::env::random::Streams;
 use crate::nodes::{Reply, Request, RequestId, Sidecars};
 use crate::policy::failures::FailureKind;
+use crate::records::shared_list::LongLists;
 use crate::records::{Measure, Record};
 use crate::types::peer::Peer;
 use crate::types::time::Time;
@@ -50,6 +51,7 @@ pub(super) struct Core {
     pub(super) prefetch_enabled: bool,
     /// Whether to report causal links to observers.
     pub(super) reports_links: bool,
+    pub(super) long_lists: LongLists,
     /// True once an observer has ended the run without a violation.
     pub(super) is_stopped: bool,
     pub(super) engine_seq: u32,

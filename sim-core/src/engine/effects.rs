@@ -249,8 +249,10 @@ impl<N: EngineNode> World<N> {
                 (due, hardware.clock.when(now, due))
             }
         };
-        slot.timers.arm(Armed { timer, due, arming });
-        self.core.schedule_timer(at, (node, slot.seq.advance()), arming);
+        let seq = slot.seq.advance();
+        if slot.timers.arm(Armed { timer, due, arming }, now, (at, seq)) {
+            self.core.schedule_timer(at, (node, seq), arming);
+        }
     }
 }
 
@@ -272,6 +274,7 @@ impl Core {
             MachineEvent::Command(node, command) => {
                 self.schedule_engine(self.now, FaultEvent::Command { node, command })
             }
+            MachineEvent::Shared(list) => self.record.shared_lists.push(list),
             MachineEvent::Task(_, TaskEvent::Delayed(_)) => self.record.task_delays += 1,
             MachineEvent::Lost(_) | MachineEvent::Task(..) => {}
         }

@@ -14,6 +14,7 @@ use crate::engine::observer::{CausalLink, Observer, SimEvent};
 use crate::engine::slots::AnySlots;
 use crate::engine::{Flow, World};
 use crate::env::fingerprint::Fingerprint;
+use crate::observers::outline::EventOutline;
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
 
@@ -147,7 +148,7 @@ impl<'a, N: EngineNode, O: Observer<N>> Adapter<'a, N, O> {
 impl<N: EngineNode, O: Observer<N>> Listener for Adapter<'_, N, O> {
     fn on_engine_event(&mut self, at: Time, fingerprint: Fingerprint, event: &SimEvent<'_, AnyNode>) -> Flow {
         if !O::WANTS_DETAILS {
-            return self.0.before_any(at);
+            return self.0.before_any(at, || EventOutline::of(event));
         }
         self.0.on_engine_event(
             at,

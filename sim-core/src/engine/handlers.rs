@@ -11,6 +11,7 @@ use crate::engine::slots::Hardware;
 use crate::engine::{Flow, World};
 use crate::nodes::context::Conditions;
 use crate::nodes::{Context, Request};
+use crate::observers::outline::{EventOutline, InputOutline, MessageOutline};
 use crate::records::Violation;
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
@@ -75,7 +76,7 @@ impl<N: EngineNode> World<N> {
     pub(super) fn deliver_as<O: Observer<N>, I>(
         &mut self,
         node: Peer,
-        input: I,
+        (input, outline): (I, InputOutline),
         observer: &mut O,
         to_work: impl FnOnce(I) -> NodeInput<N>,
         handler: impl FnOnce(&mut N, I, &mut ContextOf<'_, N>),
@@ -83,7 +84,7 @@ impl<N: EngineNode> World<N> {
         if O::WANTS_DETAILS {
             return finished(self.deliver(node, to_work(input), observer));
         }
-        observer.before_any(self.core.now)?;
+        observer.before_any(self.core.now, || EventOutline::Input { node, input: outline })?;
         self.call_if_up(node, input, handler);
         ControlFlow::Continue(Some(node))
     }
@@ -101,7 +102,10 @@ impl<N: EngineNode> World<N> {
             let message = self.messages.take(stored);
             return finished(self.deliver(to, NodeInput::Message { from, message }, observer));
         }
-        observer.before_any(self.core.now)?;
+        observer.before_any(self.core.now, || {
+            let input = InputOutline::Message(MessageOutline::of::<N>(&self.messages[stored]));
+            EventOutline::Input { node: to, input }
+        })?;
         self.call_handler(to, |state, stores, ctx| {
             let state = state.as_mut().expect("a message arrives only at a node that is up");
             state.handle_message(from, stores.messages.take(stored), ctx);
@@ -121,7 +125,8 @@ impl<N: EngineNode> World<N> {
             let request = self.core.requests.take(stored);
             return finished(self.deliver(to, NodeInput::Request(request), observer));
         }
-        observer.before_any(self.core.now)?;
+        observer
+            .before_any(self.core.now, || EventOutline::Input { node: to, input: InputOutline::Request })?;
         let prepare = self.request_preparation(&self.core.requests[stored]);
         self.call_handler(to, |state, stores, ctx| {
             let state = state.as_mut().expect("a request arrives only at a node that is up");
@@ -207,6 +212,7 @@ impl<N: EngineNode> World<N> {
             life: &rest.boot,
             now,
             may_repeat: false,
+            long_lists: self.core.long_lists,
             conditions,
             rng: &mut slot.rng,
             disk: &mut rest.disk,

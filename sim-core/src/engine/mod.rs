@@ -43,6 +43,7 @@ use crate::env::clock::Clock;
 use crate::env::disk::Disk;
 use crate::env::fingerprint::Fingerprint;
 use crate::nodes::Effect;
+use crate::observers::outline::EventOutline;
 use crate::records::{NodeInfo, Violation};
 use crate::types::peer::Peer;
 use crate::types::time::Time;
@@ -306,7 +307,7 @@ impl<N: EngineNode> World<N> {
         if O::WANTS_DETAILS {
             observer.on_engine_event(self.core.now, self.core.counts.fingerprint, happening)
         } else {
-            observer.before_any(self.core.now)
+            observer.before_any(self.core.now, || EventOutline::of(happening))
         }
     }
 }

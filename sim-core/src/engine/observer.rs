@@ -12,6 +12,7 @@ use crate::engine::nodes::dispatch::{EngineNode, NodeInput};
 use crate::env::fingerprint::Fingerprint;
 use crate::env::network::DropReason;
 use crate::nodes::{Effect, RequestId};
+use crate::observers::outline::EventOutline;
 use crate::records::history::Entry;
 use crate::records::involved::Involved;
 use crate::records::{Injection, ProcessEvent, Violation};
@@ -126,8 +127,8 @@ pub trait Observer<N: EngineNode> {
     /// Called before an event takes effect, if no observer of the run wants details. Requires `is_listening`.
     #[doc(hidden)]
     #[inline(always)]
-    fn before_any(&mut self, at: Time) -> ControlFlow<Violation> {
-        let _ = at;
+    fn before_any(&mut self, at: Time, outline: impl Fn() -> EventOutline) -> ControlFlow<Violation> {
+        let _ = (at, outline);
         ControlFlow::Continue(())
     }
 
@@ -313,9 +314,9 @@ impl<N: EngineNode, A: Observer<N>, B: Observer<N>> Observer<N> for (A, B) {
         self.0.is_listening() || self.1.is_listening()
     }
     #[inline(always)]
-    fn before_any(&mut self, at: Time) -> ControlFlow<Violation> {
-        self.0.before_any(at)?;
-        self.1.before_any(at)
+    fn before_any(&mut self, at: Time, outline: impl Fn() -> EventOutline) -> ControlFlow<Violation> {
+        self.0.before_any(at, &outline)?;
+        self.1.before_any(at, outline)
     }
     #[inline]
     fn on_engine_event(
@@ -354,8 +355,8 @@ impl<N: EngineNode, A: Observer<N>> Observer<N> for Option<A> {
         self.as_ref().is_some_and(A::is_listening)
     }
     #[inline(always)]
-    fn before_any(&mut self, at: Time) -> ControlFlow<Violation> {
-        self.as_mut().map_or(ControlFlow::Continue(()), |observer| observer.before_any(at))
+    fn before_any(&mut self, at: Time, outline: impl Fn() -> EventOutline) -> ControlFlow<Violation> {
+        self.as_mut().map_or(ControlFlow::Continue(()), |observer| observer.before_any(at, outline))
     }
     #[inline]
     fn on_engine_event(
@@ -397,8 +398,8 @@ impl<N: EngineNode, A: Observer<N>> Observer<N> for &mut A {
         (**self).is_listening()
     }
     #[inline(always)]
-    fn before_any(&mut self, at: Time) -> ControlFlow<Violation> {
-        (**self).before_any(at)
+    fn before_any(&mut self, at: Time, outline: impl Fn() -> EventOutline) -> ControlFlow<Violation> {
+        (**self).before_any(at, outline)
     }
     #[inline]
     fn on_engine_event(

@@ -110,8 +110,14 @@ impl<N: EngineNode> Machine<N> {
     /// work runs at once and without deadline checks, as before the fault.
     #[inline]
     pub(super) fn is_bypassed(&self) -> bool {
-        let Processor { is_for_faults, paused, busy, slow, .. } = &self.hardware.processor;
-        *is_for_faults && *paused == 0 && *busy == 0 && slow.is_empty() && self.inbox.queued.is_empty()
+        self.hardware.processor.is_for_faults && self.is_idle()
+    }
+
+    /// Returns whether the CPU has neither work nor a fault.
+    #[inline]
+    pub(super) fn is_idle(&self) -> bool {
+        let Processor { paused, busy, slow, .. } = &self.hardware.processor;
+        *paused == 0 && *busy == 0 && slow.is_empty() && self.inbox.queued.is_empty()
     }
 }
 
@@ -173,7 +179,7 @@ impl<N: EngineNode> AnySlots for Vec<Slot<N>> {
         slot.armings = next_arming(slot.armings);
         (armed.arming, armed.due) = (slot.armings, due);
         let name = humanize(&armed.timer);
-        slot.timers.arm(armed);
+        slot.timers.move_up(armed);
         Some((slot.armings, name))
     }
 }

@@ -109,6 +109,7 @@ pub(crate) struct ContentHasher {
 }
 
 impl Default for ContentHasher {
+    #[inline]
     fn default() -> ContentHasher {
         ContentHasher { state: K[0] }
     }
@@ -125,6 +126,7 @@ impl Hasher for ContentHasher {
     fn finish(&self) -> u64 {
         self.state
     }
+    #[inline]
     fn write(&mut self, bytes: &[u8]) {
         let mut chunks = bytes.chunks_exact(8);
         for chunk in &mut chunks {
@@ -134,9 +136,9 @@ impl Hasher for ContentHasher {
         }
         let rest = chunks.remainder();
         if !rest.is_empty() {
-            let mut word = [0; 8];
-            word[..rest.len()].copy_from_slice(rest);
-            self.word(u64::from_le_bytes(word) ^ ((rest.len() as u64) << 56));
+            // A copy of unknown length would be a call of `memcpy`.
+            let word = rest.iter().rfold(0, |word, byte| word << 8 | u64::from(*byte));
+            self.word(word ^ ((rest.len() as u64) << 56));
         }
     }
     #[inline]

@@ -12,12 +12,14 @@ use crate::env::random::Rng;
 use crate::env::usage::{self, Activity, ActivityCounters};
 use crate::faults::Crash;
 use crate::nodes::effect::{Effect, Status};
-use crate::nodes::machine::DelegatedFault;
+use crate::nodes::machine::{DelegatedFault, MachineEvent};
 use crate::nodes::request::{Reply, RequestId};
 use crate::records::TraceSpan;
 use crate::records::audit::Fact;
+use crate::records::shared_list::{LongLists, SharedList};
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
+use crate::types::value::Value;
 
 /// A handler's interface to the simulation: its node's clock, disk and random stream, and a buffer for its effects.
 pub struct Context<'a, M, T> {
@@ -26,6 +28,7 @@ pub struct Context<'a, M, T> {
     pub(crate) life: &'a u32,
     pub(crate) now: Time,
     pub(crate) may_repeat: bool,
+    pub(crate) long_lists: LongLists,
     /// `None` for a node with a perfect clock and a CPU that no fault has touched.
     pub(crate) conditions: Option<&'a Conditions<'a>>,
     pub(crate) rng: &'a mut Rng,
@@ -87,6 +90,7 @@ impl<M, T> Context<'_, M, T> {
             life: self.life,
             now: self.now,
             may_repeat: self.may_repeat,
+            long_lists: self.long_lists,
             conditions: self.conditions,
             rng: self.rng,
             disk: self.disk,
@@ -103,8 +107,8 @@ impl<M, T> Context<'_, M, T> {
         handler: impl FnOnce(&mut Context<'_, M2, T2>) -> R,
     ) -> R {
         let (now, conditions, rng) = (self.now, self.conditions, &mut *self.rng);
-        let (life, disk) = (&life, &mut None);
-        handler(&mut Context { me, life, now, may_repeat: false, conditions, rng, disk, effects })
+        let (life, disk, long_lists) = (&life, &mut None, self.long_lists);
+        handler(&mut Context { me, life, now, may_repeat: false, long_lists, conditions, rng, disk, effects })
     }
     /// Emits an embedded node's effect, already converted to this node's types.
     #[doc(hidden)]
@@ -190,6 +194,26 @@ impl<M, T> Context<'_, M, T> {
     #[inline]
     pub fn reply(&mut self, id: RequestId, reply: Reply) {
         self.push_effect(|| Effect::Reply { id, reply });
+    }
+    /// Replies with the values of `items` as a list. `shared` is the node's list for this purpose. The node truncates it
+    /// whenever an item goes, so that it stays a beginning of `items`.
+    #[doc(hidden)]
+    pub fn reply_list<I>(
+        &mut self,
+        id: RequestId,
+        items: &[I],
+        value: fn(&I) -> &Value,
+        shared: &mut SharedList,
+    ) {
+        let list = if self.long_lists == LongLists::Shared
+            && let Some(stand_in) = shared.share(items, value)
+        {
+            self.report(MachineEvent::Shared(shared.clone()));
+            stand_in
+        } else {
+            Value::List(items.iter().map(value).cloned().collect())
+        };
+        self.reply(id, Reply::value(list));
     }
     /// Replies `Failed(Unreachable)` for a request that this node passed on over a connection that was then reset. The
     /// client sees the kind `Reset` instead of `Refused`.

@@ -10,6 +10,7 @@ use crate::nodes::tasks::{Command, TaskEvent, TaskName};
 use crate::nodes::{Context, Effect};
 use crate::policy::custom::decider::Decider;
 use crate::records::escape::Escape;
+use crate::records::shared_list::SharedList;
 use crate::types::peer::Peer;
 use crate::types::time::Time;
 
@@ -39,6 +40,8 @@ pub enum MachineEvent {
     Command(Peer, Command),
     /// A custom policy has this error, so the run stops without a verdict.
     PolicyFailed(String),
+    /// The next reply has the stand-in of this list.
+    Shared(SharedList),
 }
 
 /// A change to a file or a folder that a power loss has taken back.
@@ -57,6 +60,7 @@ impl fmt::Display for MachineEvent {
             MachineEvent::Lost(change) => write!(f, "the power loss took {}", change.description),
             MachineEvent::Task(task, event) => write!(f, "squall: {task} {event}"),
             MachineEvent::PolicyFailed(error) => write!(f, "squall: {error}"),
+            MachineEvent::Shared(list) => write!(f, "squall: shares {list:?}"),
             MachineEvent::Escaped(escape, _) => write!(f, "squall: {escape}"),
             MachineEvent::Command(_, Command::Crash(Crash::KeepAll)) => f.write_str("is killed by the test"),
             MachineEvent::Command(_, Command::Crash(_)) => f.write_str("is powered off by the test"),

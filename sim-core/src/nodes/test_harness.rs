@@ -4,6 +4,7 @@
 use crate::env::disk::{Disk, FileId, SyncId, SyncResult};
 use crate::env::random::Rng;
 use crate::nodes::{Context, Effect, Node, Request};
+use crate::records::shared_list::LongLists;
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
 
@@ -37,6 +38,7 @@ impl<N: Node> NodeHarness<N> {
             life: &self.incarnation,
             now: self.now,
             may_repeat: false,
+            long_lists: LongLists::Plain,
             conditions: None,
             rng: &mut self.rng,
             disk: &mut self.disk,

@@ -16,28 +16,75 @@ pub fn humanize(value: &dyn Debug) -> String {
 /// value early.
 #[must_use]
 pub fn humanize_truncated(value: &dyn Debug, max_chars: usize) -> String {
-    let mut start = BoundedWriter(String::new());
-    let is_complete = write!(start, "{value:?}").is_ok();
-    let text = if is_complete { humanize_debug(&start.0) } else { start.0 };
-    match text.char_indices().nth(max_chars) {
-        None if is_complete => text,
-        None => text + "…",
-        Some((end, _)) => format!("{}…", &text[..end]),
+    let mut text = DebugText::new(max_chars);
+    text.set(value);
+    text.humanize()
+}
+
+/// As much of a value's `Debug` output as its description needs, and at most about [`DebugText::BYTES_MAX`] bytes.
+#[derive(Hash)]
+pub(crate) struct DebugText {
+    text: String,
+    is_complete: bool,
+    /// Maximum length of the description.
+    max_chars: usize,
+}
+
+impl DebugText {
+    const BYTES_MAX: usize = 8_000;
+
+    pub(crate) fn new(max_chars: usize) -> DebugText {
+        DebugText { text: String::new(), is_complete: true, max_chars }
+    }
+
+    /// Returns whether the output is its own description, and too long for that already.
+    fn has_enough_words(&self) -> bool {
+        let DebugText { text, max_chars, .. } = self;
+        text.len() > *max_chars
+            && is_in_words(text)
+            && text.contains(' ')
+            && text.chars().count() > *max_chars
+    }
+
+    pub(crate) fn set(&mut self, value: &dyn Debug) {
+        self.text.clear();
+        self.is_complete = write!(self, "{value:?}").is_ok();
+    }
+
+    /// See [`humanize_truncated`].
+    pub(crate) fn humanize(&self) -> String {
+        let max_chars = self.max_chars;
+        let text = if self.is_complete { humanize_debug(&self.text) } else { self.text.clone() };
+        let excess = if text.len() > max_chars { text.char_indices().nth(max_chars) } else { None };
+        match excess {
+            None if self.is_complete => text,
+            None => text + "…",
+            Some((end, _)) => format!("{}…", &text[..end]),
+        }
     }
 }
 
-/// A string writer that fails after 8,000 bytes, to stop the formatting of very large values.
-struct BoundedWriter(String);
-
-impl fmt::Write for BoundedWriter {
+impl fmt::Write for DebugText {
     fn write_str(&mut self, text: &str) -> fmt::Result {
-        self.0.push_str(text);
-        if self.0.len() > 8_000 { Err(fmt::Error) } else { Ok(()) }
+        self.text.push_str(text);
+        if self.text.len() > DebugText::BYTES_MAX || self.has_enough_words() {
+            Err(fmt::Error)
+        } else {
+            Ok(())
+        }
     }
+}
+
+/// Returns whether `Debug` output is written by hand.
+fn is_in_words(text: &str) -> bool {
+    text.starts_with(|first: char| first.is_ascii_lowercase())
 }
 
 /// Converts derived `Debug` output to plain text.
 fn humanize_debug(text: &str) -> String {
+    if is_in_words(text) {
+        return split_identifier(text);
+    }
     let mut reader = DebugParser(text);
     match reader.item() {
         Some(item) if reader.0.is_empty() => item.render(),

@@ -10,6 +10,8 @@ pub(crate) mod involved;
 mod limit;
 pub(crate) mod progress;
 pub(crate) mod series;
+pub(crate) mod shared_list;
+mod shared_reads;
 pub(crate) mod stored;
 pub(crate) mod terminology;
 
@@ -27,6 +29,7 @@ use history::History;
 pub use injection::{FaultParameters, Injection};
 pub use limit::Limit;
 use progress::ProgressSample;
+use shared_list::SharedList;
 use terminology::{EpochName, MethodNames, RoleClass};
 
 /// Everything that was recorded about one finished run.
@@ -107,6 +110,8 @@ pub struct Record {
     pub(crate) group_starts: Option<Vec<(Peer, usize)>>,
     /// See [`Node::managed_nodes`](crate::Node::managed_nodes).
     pub(crate) managed_nodes: u32,
+    /// The lists for which the history has stand-ins, in the order of their replies.
+    pub(crate) shared_lists: Vec<SharedList>,
 }
 
 /// The occurrences of one mark at nodes. Those at clients count only in [`Record::marks`].

@@ -131,7 +131,7 @@ impl Executor {
         builder.enable_time().rng_seed(RngSeed::from_bytes(&process.seed.to_le_bytes()));
         scheduler::install(&mut builder);
         threads::install(&mut builder, weak.clone());
-        builder.on_work_available(move || weak.upgrade().iter().for_each(|process| process.on_wake()));
+        builder.on_work_available(move || Process::on_wake(&weak));
         let now = now - now % TICK_NS;
         ambient::set_clocks(now, now);
         // The standard library must draw this thread's keys from the real source.

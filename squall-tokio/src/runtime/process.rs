@@ -2,9 +2,9 @@
 
 use std::cell::RefCell;
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU32};
+use std::sync::{Arc, Weak};
 
 use models::__private::FaultReach;
 use sim_core::__private::{Command, MachineEvent, TaskEvent, TaskName, TaskOrigin, content_hash};
@@ -159,7 +159,17 @@ impl Process {
     }
 
     /// Handles the waking of a task while tokio is idle. A test's hosts may share a channel.
-    pub(super) fn on_wake(&self) {
+    pub(super) fn on_wake(woken: &Weak<Process>) {
+        // Most wakes come from the node's own code. Those need no reference count.
+        let is_own = |current: &RefCell<Option<Arc<Process>>>| {
+            current.borrow().as_ref().is_some_and(|current| Arc::as_ptr(current) == woken.as_ptr())
+        };
+        if !CURRENT.try_with(is_own).unwrap_or(false) {
+            woken.upgrade().inspect(|process| process.on_other_wake());
+        }
+    }
+
+    fn on_other_wake(&self) {
         match Process::try_current().filter(|waker| Arc::ptr_eq(&waker.run, &self.run)) {
             Some(waker) if waker.me == self.me => {}
             Some(_) => self.run.report(MachineEvent::Command(self.me, Command::Wake)),

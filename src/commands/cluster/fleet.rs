@@ -92,7 +92,7 @@ fn fleet(jobs: &[Finished], out: &Path) -> Result<Fleet, CliError> {
     for (index, (name, (runs, cause, commits))) in causes.into_iter().enumerate() {
         let below = PathBuf::from("failures").join((index + 1).to_string());
         let outcome = run(&cause.loaded, cause.seed, &RunOptions::default());
-        out_dir::write_run(&cause.loaded, outcome, None, &out.join(&below))?;
+        out_dir::write_run(&cause.loaded, (outcome, Default::default()), None, &out.join(&below))?;
         failures.push(FleetFailure {
             cause: name.to_string(),
             detail: cause.detail.clone(),

@@ -9,20 +9,19 @@ use std::ffi::{OsStr, OsString};
 use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::mpsc;
+use std::sync::{Arc, mpsc};
 
 use anyhow::Context as _;
 use clap::{Args, ValueHint};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use reports::__private::{EngineLocation, PAGE, engine_script};
-use scenarios::__private::{Folder, Link, ValidScenario, recording, run};
-use scenarios::RunOptions;
+use scenarios::__private::{Folder, Link, ValidScenario, recording};
 use sim_core::{SimDuration, Time};
 
 use crate::cli::arguments::ScenarioArgs;
 use crate::cli::campaign;
 use crate::cli::error::CliError;
-use crate::out_dir::{self, deferred_errors};
+use crate::out_dir::{self, Observations, deferred_errors};
 use crate::terminal;
 use crate::terminal::summary::{SummaryOptions, summary};
 
@@ -177,18 +176,26 @@ fn write_page(
 ) -> Result<Option<PathBuf>, CliError> {
     // Hold the folder's lock while writing, so that no other process writes to it.
     let folder = campaign::folder_or_defer(Some(dir), None)?;
-    let outcome = run(loaded, seed, &RunOptions::default());
+    let is_served = matches!(engine, EngineLocation::Server(_));
+    let run = if is_served { Observations::for_page } else { Observations::for_files };
+    let (outcome, _, observations) = run(loaded, seed, &Arc::default());
     let result = summary(loaded, &outcome, &SummaryOptions { compared: false, all_metrics: false });
     let around = args.at.map(|at| recording::start_before(&outcome.record, Time::ZERO + at));
     let from = args.from.map(|from| Time::ZERO + from).or(around);
     let write = |folder: &Folder| {
-        deferred_errors::defer(out_dir::write_run_for(engine, loaded, outcome, from, folder.path()))
+        deferred_errors::defer(out_dir::write_run_for(
+            engine,
+            loaded,
+            (outcome, observations),
+            from,
+            folder.path(),
+        ))
     };
     if folder.as_ref().and_then(write).is_none() {
         terminal::print(&result)?;
         return Ok(None);
     }
-    if !matches!(engine, EngineLocation::Server(_)) {
+    if !is_served {
         out_dir::page_engine::warn_if_missing(loaded, false);
     }
     Ok(Some(dir.join(PAGE)))

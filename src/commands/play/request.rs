@@ -1,6 +1,8 @@
 //! Parses and handles the JSON requests that the player sends to its engine. The WebAssembly engine in `reports/player/engine`
 //! includes this file, so it may use only that crate's dependencies.
 
+use std::sync::Arc;
+
 use reports::__private::{Player, PlayerData};
 use reports::Finding;
 use scenarios::__private::{
@@ -78,8 +80,9 @@ fn answer(request: Request) -> Result<String, Refusal> {
 fn play(world: &World, from: Option<Time>) -> Result<String, Refusal> {
     let (loaded, seed) = world.load()?;
     let loaded = &loaded;
-    let outcome = run(loaded, seed, &RunOptions::default());
-    let (recording, annotations) = recording::record_annotated(loaded, &outcome, from)
+    let (outcome, _, whole) = recording::run_for_player(loaded, seed, &Arc::default(), None);
+    let (recording, annotations) = whole
+        .window(loaded, &outcome, from)
         .ok_or_else(|| "the player shows runs of at most 1,000 nodes with at least one event".to_string())?;
     let caveats: Vec<String> = outcome.caveats.iter().map(ToString::to_string).collect();
     let notes = [loaded.notes.clone(), outcome.unapplied(loaded)].concat();

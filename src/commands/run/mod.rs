@@ -14,16 +14,15 @@ use reports::__private::PAGE;
 use scenarios::__private::objectives::Objective;
 use scenarios::__private::{
     Folder, Outcome, PartialRun, ReplayOptions, TraceFormat, ValidScenario, determinism, file_argument,
-    objectives, run_interruptible, write_trace,
+    objectives, run_for_summary, write_trace,
 };
-use scenarios::RunOptions;
 use sim_core::SimDuration;
 
 use crate::cli::arguments::ScenarioArgs;
 use crate::cli::error::CliError;
 use crate::cli::signals::{self, Waiting, on_ctrl_c_with};
 use crate::cli::{campaign, determinism_guard, notes};
-use crate::out_dir::{self, atomic_write, deferred_errors};
+use crate::out_dir::{self, Observations, atomic_write, deferred_errors};
 use crate::terminal;
 use crate::terminal::run_progress::{self, StopConditions};
 use crate::terminal::summary::{SummaryOptions, summary};
@@ -92,12 +91,7 @@ pub fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     let out = folder.as_ref().map(Folder::path);
     #[expect(clippy::disallowed_methods, reason = "wall-clock figures go to standard error only")]
     let started = Instant::now();
-    let (outcome, part) = match args.trace.as_deref().and_then(|path| traced(&loaded, seed, path)) {
-        Some(outcome) => (outcome, None),
-        None => run_progress::with_progress(&loaded, stop_conditions(args)?, |pulse| {
-            run_interruptible(&loaded, seed, &RunOptions::default(), pulse)
-        }),
-    };
+    let (outcome, part, observations) = simulate(args, &loaded, seed, out.is_some())?;
     let wall = started.elapsed().as_secs_f64();
     let simulated = outcome.record.ended.as_secs_f64();
     let pace = simulated / wall.max(1e-9);
@@ -128,7 +122,9 @@ pub fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
         let _waiting = keep_capsule(scenario, run, dir)?;
         let mut written = match part {
             Some(part) => out_dir::write_partial_run(part, dir)?,
-            None => out_dir::write_run(&loaded, ManuallyDrop::into_inner(outcome), None, dir)?,
+            None => {
+                out_dir::write_run(&loaded, (ManuallyDrop::into_inner(outcome), observations), None, dir)?
+            }
         };
         if args.slides {
             written.extend(out_dir::write_slides(dir)?);
@@ -141,6 +137,25 @@ pub fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
         None => terminal::print(&(text + &written.unwrap_or_default()))?,
     }
     Ok(code)
+}
+
+/// Makes the run, with all that its output needs.
+fn simulate(
+    args: &RunArgs,
+    loaded: &ValidScenario,
+    seed: u64,
+    has_files: bool,
+) -> Result<(Outcome, Option<PartialRun>, Observations), CliError> {
+    if let Some(outcome) = args.trace.as_deref().and_then(|path| traced(loaded, seed, path)) {
+        return Ok((outcome, None, Observations::default()));
+    }
+    Ok(run_progress::with_progress(loaded, stop_conditions(args)?, |pulse| {
+        if has_files {
+            return Observations::for_files(loaded, seed, pulse);
+        }
+        let (outcome, part) = run_for_summary(loaded, seed, pulse);
+        (outcome, part, Observations::default())
+    }))
 }
 
 /// Stores the capsule first, so that Ctrl-C need not wait for the large files.

@@ -163,7 +163,7 @@ impl Trial {
             if let Some(dir) = folder.as_ref().map(Folder::path) {
                 let (seed, nodes) = (outcome.record.seed, 0..loaded.scenario.cluster.nodes);
                 logs.write(nodes.map(|node| outcome.record.name_of(Peer::node(node))), dir)?;
-                out_dir::write_run(&loaded, outcome, None, dir)?;
+                out_dir::write_run(&loaded, (outcome, Default::default()), None, dir)?;
                 let [page, logs] = [PAGE, logs::FOLDER].map(|name| dir.join(name).display().to_string());
                 report.text += &format!("\nreport       {page}, of seed {seed}\nlogs         {logs}\n");
             }

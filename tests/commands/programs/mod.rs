@@ -90,6 +90,27 @@ fn a_test_shows_its_caveats_with_one_seed_and_with_several() {
 }
 
 #[test]
+fn the_files_of_a_run_need_no_second_one() {
+    let project = Project::with_script("one-run", "");
+    let starts = project.0.join("starts");
+    let script = format!("echo >> '{}'\n{INIT}\nwhile read -r line; do\n{COUNTER}\ndone", starts.display());
+    fs::write(project.0.join("node.sh"), format!("{LIBRARY}{script}\n")).expect("a file");
+    assert_eq!(code(&project.test("--write-scenario file.ron")), 0);
+    let count = |arguments| {
+        fs::write(&starts, "").expect("a file");
+        let output = project.squall(arguments);
+        assert_eq!(code(&output), 0, "{}", err(&output));
+        fs::read_to_string(&starts).expect("a file").lines().count()
+    };
+    let plain = count("run file.ron --allow-programs");
+    assert!(plain >= 2, "two nodes start");
+    assert_eq!(count("run file.ron --allow-programs --out out"), plain);
+    assert!(
+        fs::read_to_string(project.0.join("out/report.html")).expect("a page").contains(r#"id="player""#)
+    );
+}
+
+#[test]
 fn the_command_has_help_and_needs_a_program() {
     assert!(out(&squall(&["test", "--help"])).contains("--node-count"));
     for (arguments, expected) in

@@ -113,7 +113,9 @@ impl Binary {
         }
     }
 
-    fn command(&self, name: &str, scenario: &Scenario) -> Command {
+    /// Returns a command that prints JSON about a scenario.
+    #[must_use]
+    pub fn command(&self, name: &str, scenario: &Scenario) -> Command {
         let mut command = Command::new(&self.0);
         command.arg(name).arg(&scenario.file).arg("--json");
         command.args(scenario.settings.iter().flat_map(|setting| ["--set", setting]));

@@ -40,7 +40,15 @@ impl Finished {
 /// # Errors
 /// Fails if the program cannot be started. Its exit status is not an error.
 pub fn run(command: &mut Command) -> Result<Finished, String> {
-    observe(command).map_err(|error| format!("{}: {error}", command.get_program().display()))
+    run_with(command, Stdio::null())
+}
+
+/// Like [`run`], with a standard input.
+///
+/// # Errors
+/// Fails if the program cannot be started.
+pub fn run_with(command: &mut Command, input: Stdio) -> Result<Finished, String> {
+    observe(command.stdin(input)).map_err(|error| format!("{}: {error}", command.get_program().display()))
 }
 
 /// Runs a step of a build, which prints to this program's standard error.
@@ -57,7 +65,7 @@ pub fn build_step(command: &mut Command) -> Result<(), String> {
 
 fn observe(command: &mut Command) -> io::Result<Finished> {
     let start = Instant::now();
-    let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
+    let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
     let (stdout, stderr) = child.stdout.take().zip(child.stderr.take()).expect("both are piped");
     let (stdout, stderr) = thread::scope(|scope| {
         let stderr = scope.spawn(|| read_to_string(stderr));

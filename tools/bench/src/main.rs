@@ -9,6 +9,7 @@ mod against;
 mod bare;
 mod binary;
 mod child;
+mod click;
 mod count;
 mod first_build;
 mod jobs;
@@ -59,6 +60,7 @@ fn run(options: Options) -> Result<(), String> {
         Some(Command::Policies { squall }) => {
             policies::compare(home(), &Binary::given_or_built(squall.as_deref())?)
         }
+        Some(Command::Click) => click::compare(repository()),
         Some(Command::FirstBuild) => first_build::compare(home()),
         Some(Command::Worker { engine, workload, size, seconds, first_seed }) => {
             work(&engine, &workload, size, seconds, first_seed)

@@ -37,6 +37,8 @@ pub enum Command {
         #[arg(long, value_name = "PATH")]
         squall: Option<PathBuf>,
     },
+    /// Measures a click in the sandbox with the dev build, at the start and after 50 simulated minutes
+    Click,
     /// Measures the first build of a closure test, beside turmoil's
     FirstBuild,
     /// Takes one measurement and prints it as a line of JSON

@@ -11,7 +11,7 @@ use crate::kit::Voters;
 pub(super) const INSTANCES_SHOWN: u64 = 8;
 
 /// A proposal in one instance.
-#[derive(Serialize)]
+#[derive(Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) struct Proposal {
     pub(super) instance: Instance,
@@ -20,7 +20,7 @@ pub(super) struct Proposal {
 }
 
 /// An acceptor's promise. It selects the diagram.
-#[derive(Serialize)]
+#[derive(Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) struct Acceptor {
     pub(super) promised: Ballot,
@@ -28,7 +28,7 @@ pub(super) struct Acceptor {
 }
 
 /// The latest request that an acceptor refused, because it knew the number `higher`.
-#[derive(Clone, Copy, Debug, Serialize)]
+#[derive(Clone, Copy, Debug, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) struct Refusal {
     pub(super) request: Request,
@@ -37,7 +37,7 @@ pub(super) struct Refusal {
 }
 
 /// A kind of message that an acceptor can refuse.
-#[derive(Clone, Copy, Debug, Serialize)]
+#[derive(Clone, Copy, Debug, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) enum Request {
     Prepare,
@@ -46,7 +46,7 @@ pub(super) enum Request {
 }
 
 /// The latest proposal that an acceptor has accepted in an instance. It counts towards a majority once it is durable.
-#[derive(Serialize)]
+#[derive(Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) struct Accepted {
     pub(super) proposal: Proposal,
@@ -54,12 +54,12 @@ pub(super) struct Accepted {
 }
 
 /// A proposal for which a proposer collects acceptances.
-#[derive(Serialize)]
+#[derive(Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) struct Issued(pub(super) Proposal);
 
 /// A proposer's current attempt.
-#[derive(Serialize)]
+#[derive(Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) struct Proposer {
     pub(super) phase: Phase,
@@ -74,7 +74,7 @@ pub(super) struct Proposer {
 }
 
 /// The progress of a proposer's attempt.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) enum Phase {
     Idle,
@@ -84,7 +84,7 @@ pub(super) enum Phase {
 }
 
 /// A learner knows the chosen values of the instances up to `through`. The last of them is `value`.
-#[derive(Serialize)]
+#[derive(Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) struct Learner {
     pub(super) through: Instance,

@@ -20,7 +20,7 @@ const REPLICAS_MAX: u32 = 8;
 const SEQUENCE_MAX: Sequence = 64;
 
 /// The settings that the viewer can change.
-#[derive(Serialize)]
+#[derive(Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 struct Sizes<'a> {
     /// The settings' path for `--set`.
@@ -35,7 +35,7 @@ struct Sizes<'a> {
 }
 
 /// A replica's view and progress.
-#[derive(Serialize)]
+#[derive(Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 struct Standing {
     view: View,
@@ -45,7 +45,7 @@ struct Standing {
 }
 
 /// The messages that a replica holds for one sequence number.
-#[derive(Serialize)]
+#[derive(Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 struct Certificate {
     sequence: Sequence,
@@ -60,7 +60,7 @@ struct Certificate {
 }
 
 /// A request of the client, with the replies so far.
-#[derive(Serialize)]
+#[derive(Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 struct Replies {
     request: u64,

@@ -149,6 +149,7 @@ impl RaftNode {
         // until their indexes are committed.
         let kept = self.pending.partition_point(|(index, ..)| *index < first);
         self.orphans.extend(self.pending.drain(kept..));
+        self.orphans.make_contiguous().sort_by_key(|(index, ..)| *index);
         while self.memberships.len() > 1 && self.memberships.last().is_some_and(|(at, _)| *at >= first) {
             self.memberships.pop();
         }
@@ -204,7 +205,7 @@ impl RaftNode {
         ctx: &mut Ctx<'_>,
     ) {
         let elsewhere = self.leader.filter(|leader| *leader != ctx.me());
-        self.orphans.retain(|&(index, term, id)| {
+        while let Some((index, term, id)) = self.orphans.pop_front_if(|(index, ..)| *index <= committed) {
             if index == committed {
                 match answer {
                     _ if term != in_term => ctx.reply(id, Reply::Redirect(elsewhere)),
@@ -212,7 +213,6 @@ impl RaftNode {
                     None => {}
                 }
             }
-            index > committed
-        });
+        }
     }
 }

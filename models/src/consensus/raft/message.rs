@@ -245,8 +245,11 @@ impl fmt::Debug for Message {
                     write!(f, " round {round}")?;
                 }
                 let Some(entries) = entries else { return Ok(()) };
-                let list: Vec<String> = entries.iter().map(ToString::to_string).collect();
-                write!(f, " [{}]", list.join(", "))
+                f.write_str(" [")?;
+                for (position, entry) in entries.iter().enumerate() {
+                    write!(f, "{}{entry}", if position == 0 { "" } else { ", " })?;
+                }
+                f.write_str("]")
             }
             Message::Accepted { term, matched, round } => {
                 write!(f, "accepted t{term} up to {matched}")?;

@@ -81,7 +81,7 @@ pub struct RaftNode {
     pub(super) pending: VecDeque<(Index, Term, RequestId)>,
     /// Client requests whose entries were removed from this server's log, but may still be committed because other
     /// servers have them.
-    pub(super) orphans: Vec<(Index, Term, RequestId)>,
+    pub(super) orphans: VecDeque<(Index, Term, RequestId)>,
     pub(super) follower_reads: FollowerReads,
     /// Whether an append from the current term's leader has passed the check against this server's log.
     pub(super) matched_leader: bool,
@@ -279,7 +279,7 @@ impl RaftNode {
             votes: Vec::new(),
             leading: None,
             pending: VecDeque::new(),
-            orphans: Vec::new(),
+            orphans: VecDeque::new(),
             follower_reads: FollowerReads::new(config.raft.reads, ctx),
             matched_leader: false,
             buffered_appends: Vec::new(),

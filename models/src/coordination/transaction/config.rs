@@ -41,7 +41,7 @@ pub struct Transactions {
 
 /// Action of a prepared service that cannot learn the decision. A guess that the coordinator later contradicts records the
 /// mark `wrong guess`, unless the service has restarted in between.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Describe)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, Describe)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 pub enum InDoubt {

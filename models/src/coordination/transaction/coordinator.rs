@@ -34,7 +34,7 @@ pub struct Coordinator {
 }
 
 /// The state of a transaction according to the ledger.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) enum TxStatus {
     Begun,

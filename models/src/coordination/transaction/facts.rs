@@ -16,7 +16,7 @@ use crate::interface::facts::Fact;
 /// A node that has seen more transactions lists none.
 const LISTED_MAX: usize = 16;
 
-#[derive(Serialize)]
+#[derive(Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 struct TransactionManager {
     is_saga: bool,
@@ -30,7 +30,7 @@ struct TransactionManager {
 }
 
 /// A transaction that a coordinator is driving.
-#[derive(Serialize)]
+#[derive(Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 struct Round {
     transaction: Transaction,
@@ -40,7 +40,7 @@ struct Round {
     missing: Vec<Peer>,
 }
 
-#[derive(Serialize)]
+#[derive(Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 struct Entry {
     id: String,
@@ -49,7 +49,7 @@ struct Entry {
     is_stable: bool,
 }
 
-#[derive(Serialize)]
+#[derive(Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 struct ResourceManager {
     in_doubt: InDoubt,
@@ -63,14 +63,14 @@ struct ResourceManager {
     replies: Vec<(String, &'static str, bool)>,
 }
 
-#[derive(Serialize)]
+#[derive(Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 struct Part {
     transaction: Transaction,
     state: State,
 }
 
-#[derive(Serialize)]
+#[derive(Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 struct Transaction {
     id: String,

@@ -179,6 +179,7 @@ impl Model for Transactions {
         Capabilities {
             sizing: Some(self),
             clients: Some(self),
+            shares_lists: true,
             safe_defaults: &["protocol", "in_doubt"],
             ..Capabilities::default()
         }

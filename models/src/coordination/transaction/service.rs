@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::Serialize;
-use sim_core::__private::{Connections, FxIndexMap};
+use sim_core::__private::{Connections, FxIndexMap, SharedList};
 use sim_core::{Call, Context, Key, Node, Peer, Reply, Request, RequestId, SyncId, SyncResult, Time, Value};
 
 use super::NodeConfig;
@@ -40,6 +40,10 @@ pub struct Service {
 pub(super) struct Database {
     /// Orders that this service has completed, oldest first.
     pub(super) done: Vec<(Tx, Value)>,
+    /// The values of a beginning of `done`, which reads share.
+    read: SharedList,
+    /// The number of further times that each repeated transaction is in `done`.
+    repeats: BTreeMap<Tx, usize>,
     /// The state of each transaction known to this service.
     pub(super) states: FxIndexMap<Tx, (State, Order)>,
     /// The transactions whose state is `Prepared`.
@@ -47,7 +51,7 @@ pub(super) struct Database {
 }
 
 /// State of a transaction at a service.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) enum State {
     /// The service has voted yes and awaits the decision.
@@ -213,8 +217,7 @@ impl Service {
                     self.events.push(event);
                 }
                 AfterSync::Reader(id) => {
-                    let done: Vec<_> = self.database.done.iter().map(|(_, value)| value.clone()).collect();
-                    ctx.reply(id, Reply::value(Value::List(done)));
+                    ctx.reply_list(id, &self.database.done, |(_, value)| value, &mut self.database.read);
                 }
             }
         }
@@ -399,14 +402,28 @@ impl Database {
         let value = order.value.clone();
         let before = self.states.insert(tx, (state, order)).map(|(state, _)| state);
         match state {
-            State::Done => self.done.push((tx, value)),
-            State::Undone if before == Some(State::Done) => self.done.retain(|(other, _)| *other != tx),
+            State::Done => {
+                self.done.push((tx, value));
+                if before == Some(State::Done) {
+                    *self.repeats.entry(tx).or_default() += 1;
+                }
+            }
+            State::Undone if before == Some(State::Done) => self.take_back(tx),
             State::Undone => {}
             State::Prepared => _ = self.prepared.insert(tx),
         }
         if before == Some(State::Prepared) && state != State::Prepared {
             self.prepared.remove(&tx);
         }
+    }
+
+    /// Removes a transaction from `done`. It is usually recent, so the search begins at the end.
+    fn take_back(&mut self, tx: Tx) {
+        let repeats = self.repeats.remove(&tx).unwrap_or(0);
+        let mut positions = (0..self.done.len()).filter(|position| self.done[*position].0 == tx);
+        let first = positions.nth_back(repeats).unwrap_or(0);
+        self.done.extract_if(first.., |(other, _)| *other == tx).for_each(drop);
+        self.read.truncate(first);
     }
 }
 
@@ -483,5 +500,14 @@ mod tests {
         assert_eq!(write(&|out| encode_event_ack(tx, TxAction::Forward, out)), (1, vec![]));
         assert_eq!(write(&|out| encode_state(tx, State::Undone, &order, None, out)), (0, vec![]));
         assert_eq!(database.states[&tx].0, State::Undone);
+    }
+
+    #[test]
+    fn a_compensation_takes_back_every_repeat() {
+        let mut database = Database::default();
+        let mut apply = |tx: u64, state| database.apply(Tx(tx), state, Order { key: None, value: 7.into() });
+        [1, 2, 3, 2, 4, 2, 3].into_iter().for_each(|tx| apply(tx, State::Done));
+        apply(2, State::Undone);
+        assert_eq!(Vec::from_iter(database.done.iter().map(|(tx, _)| tx.0)), [1, 3, 4, 3]);
     }
 }

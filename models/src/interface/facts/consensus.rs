@@ -32,7 +32,7 @@ use crate::interface::StateView;
 ///     }
 /// }
 /// ```
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct ReplicatedLog {
@@ -42,7 +42,7 @@ pub struct ReplicatedLog {
 }
 
 /// One entry of a [`ReplicatedLog`].
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct ReplicatedEntry {
@@ -53,7 +53,7 @@ pub struct ReplicatedEntry {
 }
 
 /// The agreement that a node has collected for its election or for a log entry.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct Tally {
@@ -66,7 +66,7 @@ pub struct Tally {
 }
 
 /// A leader's knowledge of one follower's log.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct FollowerProgress {
@@ -77,7 +77,7 @@ pub struct FollowerProgress {
 }
 
 /// The timeout after which a node gives up on its leader. Show it only while it runs.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct ElectionTimer {
@@ -85,7 +85,7 @@ pub struct ElectionTimer {
 }
 
 /// The candidate that a node supports.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct Vote {
@@ -94,7 +94,7 @@ pub struct Vote {
 }
 
 /// The latest message that a node refused. The diagram explains it when the fact changes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct Refusal {
@@ -104,7 +104,7 @@ pub struct Refusal {
 }
 
 /// The reason for a [`Refusal`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub enum RefusalReason {
@@ -123,7 +123,7 @@ pub enum RefusalReason {
 }
 
 /// Marks a node that does not follow the protocol.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct Byzantine {
@@ -131,7 +131,7 @@ pub struct Byzantine {
 }
 
 /// The latest lie that a [`Byzantine`] node told one receiver.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[non_exhaustive]
 pub struct Falsehood {

@@ -17,7 +17,7 @@ use super::Fact;
 ///     view.show(&PartitionReplica::new(0, 0..10, 8).epoch(2, 6));
 /// }
 /// ```
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct PartitionReplica {
     partition: u32,
@@ -53,7 +53,7 @@ impl Fact for PartitionReplica {
 }
 
 /// The leader and the in-sync replicas of a partition. Only the node that decides them shows this fact.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct PartitionLeader {
     partition: u32,
@@ -81,7 +81,7 @@ impl Fact for PartitionLeader {
 }
 
 /// The offset of the next record that a consumer reads from a partition.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ConsumerOffset {
     partition: u32,
@@ -113,7 +113,7 @@ impl Fact for ConsumerOffset {
 }
 
 /// The tasks at a broker or at a worker. A model that shows them gets the diagram of a task queue.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct HeldTasks {
     holder: Holder,
@@ -122,7 +122,7 @@ pub struct HeldTasks {
     first: Vec<(u64, bool)>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "lowercase")]
 enum Holder {

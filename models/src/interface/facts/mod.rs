@@ -10,6 +10,8 @@ mod quorum;
 mod service;
 mod service_parts;
 
+use std::hash::Hash;
+
 use serde::Serialize;
 
 pub use consensus::{
@@ -23,7 +25,7 @@ pub use service::{Dependency, HeldAttempts, Instance, Occupancy, OpenAttempt};
 pub use service_parts::{HeldResource, PeriodicJob, TopicSubscription};
 
 /// A part of a node's state that the player can draw. The types of this module implement it.
-pub trait Fact: Serialize {
+pub trait Fact: Hash + Serialize {
     /// The name under which the player finds facts of this type.
     #[doc(hidden)]
     const KIND: &'static str;

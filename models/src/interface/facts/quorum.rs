@@ -30,7 +30,7 @@ const ITEMS_MAX: usize = 6;
 ///     view.show(&QuorumRound::write(1, copy, 2, &replicas).acknowledged(&replicas[..1]));
 /// }
 /// ```
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ReplicaValue {
     #[cfg_attr(test, ts(as = "Option<u64>"))]
@@ -44,7 +44,7 @@ pub struct ReplicaValue {
 }
 
 /// The number of replicas of a key (N), and the replies that a read (R) and a write (W) wait for.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct QuorumSizes {
     n: Size,
@@ -53,7 +53,7 @@ pub struct QuorumSizes {
     is_sloppy: bool,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 struct Size {
     count: u32,
@@ -61,7 +61,7 @@ struct Size {
 }
 
 /// The setting with which the viewer changes one of the [`QuorumSizes`].
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SizeControl {
     path: &'static str,
@@ -72,7 +72,7 @@ pub struct SizeControl {
 
 /// The progress of a read or a write. Its coordinator shows this fact from the client's request on, and for at least
 /// one step after the operation has [succeeded](QuorumRound::succeeded) or [failed](QuorumRound::failed).
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct QuorumRound {
     #[serde(skip)]
@@ -94,7 +94,7 @@ pub struct QuorumRound {
     outcome: Option<Outcome>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "lowercase")]
 enum Outcome {

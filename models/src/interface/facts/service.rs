@@ -23,7 +23,7 @@ use super::Fact;
 ///     view.show(&Occupancy::new(4, 7));
 /// }
 /// ```
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Instance<'a> {
     service: &'a str,
@@ -85,7 +85,7 @@ impl Fact for Instance<'_> {
 }
 
 /// The number of an instance's busy workers, and of the requests in its queue.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Occupancy {
     busy: u32,
@@ -105,7 +105,7 @@ impl Fact for Occupancy {
 }
 
 /// An edge of the call graph, from the node that shows the fact to another service.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Dependency<'a> {
     #[serde(skip)]
@@ -128,7 +128,7 @@ pub struct Dependency<'a> {
     may_retry: Option<bool>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "kebab-case")]
 enum Breaker {
@@ -200,7 +200,7 @@ impl Fact for Dependency<'_> {
 
 /// An attempt for whose reply the node waits, from the step that sends it. With [`HeldAttempts`], it lets the diagram
 /// follow single requests. Show both only if `StateSnapshot::is_short_run` is true.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct OpenAttempt {
     id: String,
@@ -228,7 +228,7 @@ impl Fact for OpenAttempt {
 }
 
 /// The attempts that an instance has received and not answered, by the IDs of their [`OpenAttempt`].
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct HeldAttempts {
     running: Vec<String>,

@@ -20,7 +20,7 @@ use super::Fact;
 ///     view.show(&HeldResource::pool("db", 10).used(10, 3));
 /// }
 /// ```
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct HeldResource<'a> {
     name: &'a str,
@@ -60,7 +60,7 @@ impl Fact for HeldResource<'_> {
 
 /// A subscription of the topic that a node belongs to. The diagram draws an edge to the consuming service, and takes the
 /// lag from the measure `lag TOPIC/SUBSCRIPTION`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct TopicSubscription<'a> {
     name: &'a str,
@@ -91,7 +91,7 @@ impl Fact for TopicSubscription<'_> {
 }
 
 /// A job that an instance runs at an interval.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct PeriodicJob<'a> {
     name: &'a str,

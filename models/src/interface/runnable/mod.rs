@@ -6,8 +6,8 @@
 mod convergence;
 mod sample;
 mod setup;
-mod stop;
 mod typed;
+mod watch;
 
 use std::ops::ControlFlow;
 
@@ -19,8 +19,8 @@ use super::{Cluster, IS_RELEASE_BUILD, Model, NodeState, StateView};
 pub use convergence::Convergence;
 pub use sample::{ClusterSample, FinalState, SampleKind};
 pub use setup::Setup;
-pub use stop::{StopAt, StopTrigger};
 pub use typed::TypedRun;
+pub use watch::{StopTrigger, Watch};
 
 /// Overrides [`Model::runnable`] with its default, which then compiles in this crate and not in the caller's.
 /// Also defines the deprecated views, which requires `inspect`.
@@ -55,7 +55,7 @@ pub trait Runnable {
     /// [`Model::inspect`] for a node that is down.
     fn inspect_disk(&self, disk: &Disk, view: &mut StateView<'_>);
     /// Runs a `World` of the model's node type. Returns `None` if this build has no event loop for the run.
-    fn run_typed(&self, run: TypedRun<'_>) -> Option<Ending>;
+    fn run_typed(&self, run: TypedRun<'_, '_>) -> Option<Ending>;
 }
 
 /// A run in progress, of any node type.
@@ -125,10 +125,10 @@ impl<M: Model> Runnable for M {
         M::inspect(NodeState::Down(self, disk), view);
     }
 
-    fn run_typed(&self, run: TypedRun<'_>) -> Option<Ending> {
+    fn run_typed(&self, run: TypedRun<'_, '_>) -> Option<Ending> {
         // The conditions are constant, so a build has only the loops that it can reach.
         if const { M::FAST.is_some() }
-            && let Some(fast) = M::FAST.filter(|_| !run.stop.has_trigger())
+            && let Some(fast) = M::FAST.filter(|_| run.watch.is_idle())
         {
             return Some(
                 run.with_loop(self, &move |world, until, invariants, _| fast(world, until, invariants)),

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim_core::__private::{Change, EngineNode, Limits, ProgressHandle, Refiner, WorldConfig};
+use sim_core::__private::{Change, EngineNode, Limits, LongLists, ProgressHandle, Refiner, WorldConfig};
 use sim_core::{NodeGroup, World};
 
 /// Everything that a `World` needs besides its node groups. The caller has validated it.
@@ -15,6 +15,7 @@ pub struct Setup<'a> {
     pub changes: &'a [Change],
     /// The run's resource limits.
     pub limits: Limits,
+    pub long_lists: LongLists,
     /// Handle that reports the run's progress to other threads.
     pub pulse: Option<Arc<ProgressHandle>>,
 }
@@ -36,6 +37,7 @@ impl Setup<'_> {
         if let Err(error) = world.change(self.changes) {
             panic!("a scenario that was loaded must have valid changes: {error}");
         }
+        world.set_long_lists(self.long_lists);
         world.limit(self.limits, self.pulse);
         world
     }

@@ -6,18 +6,18 @@ use std::ops::ControlFlow;
 use sim_core::__private::Record;
 use sim_core::{Time, Violation, World};
 
-use super::{ClusterSample, Ending, FinalState, SampleKind, Setup, Simulation, StopAt};
+use super::{ClusterSample, Ending, FinalState, SampleKind, Setup, Simulation, Watch};
 use crate::interface::progress::{Observed, Scope};
 use crate::interface::{Cluster, Model};
 
 /// The arguments of [`Runnable::run_typed`](super::Runnable::run_typed).
-pub struct TypedRun<'a> {
+pub struct TypedRun<'a, 'w> {
     /// The machines.
     pub cluster: &'a Cluster,
     /// Creates the other settings. Only a run that takes place calls it.
     pub setup: &'a dyn Fn() -> Setup<'a>,
-    /// The condition that ends the run early.
-    pub stop: StopAt<'a>,
+    /// The stop condition and the outliner.
+    pub watch: Watch<'w>,
     /// Whether the nodes record the facts of the audit trail.
     pub is_audited: bool,
     /// Whether the run checks [`Model::invariants`].
@@ -27,11 +27,11 @@ pub struct TypedRun<'a> {
 }
 
 /// A world with its observers and its event loop.
-struct Typed<'a, M: Model> {
+struct Typed<'a, 'w, M: Model> {
     model: &'a M,
     world: World<M::Node>,
     invariants: Option<M::Invariants>,
-    stop: StopAt<'a>,
+    watch: Watch<'w>,
     event_loop: &'a EventLoop<M>,
 }
 
@@ -40,26 +40,27 @@ type EventLoop<M> = dyn Fn(
     &mut World<<M as Model>::Node>,
     Time,
     Option<&mut <M as Model>::Invariants>,
-    &mut StopAt<'_>,
+    &mut Watch<'_>,
 ) -> ControlFlow<Violation>;
 
-impl TypedRun<'_> {
+impl TypedRun<'_, '_> {
     /// Runs the engine's event loop, which this call compiles for `M`.
     pub fn with_generic_loop<M: Model>(self, model: &M) -> Ending {
-        self.with_loop(model, &|world, until, invariants, stop| {
-            let mut both = (invariants, *stop);
+        self.with_loop(model, &|world, until, invariants, watch| {
+            // By value, the loop reads the watch without a further pointer.
+            let mut both = (std::mem::take(watch), invariants);
             let flow = world.run(until, &mut both);
-            *stop = both.1;
+            *watch = both.0;
             flow
         })
     }
 
     pub(super) fn with_loop<M: Model>(self, model: &M, event_loop: &EventLoop<M>) -> Ending {
-        let TypedRun { cluster, setup, stop, is_audited, checks_invariants, drive } = self;
+        let TypedRun { cluster, setup, watch, is_audited, checks_invariants, drive } = self;
         let groups = if is_audited { super::audited_groups(model, cluster) } else { model.groups(cluster) };
         let world = setup().build(groups);
         let invariants = checks_invariants.then(|| model.invariants(cluster));
-        let mut typed = Typed { model, world, invariants, stop, event_loop };
+        let mut typed = Typed { model, world, invariants, watch, event_loop };
         drive(&mut typed);
         let world = typed.world;
         Ending {
@@ -70,9 +71,9 @@ impl TypedRun<'_> {
     }
 }
 
-impl<M: Model> Simulation for Typed<'_, M> {
+impl<M: Model> Simulation for Typed<'_, '_, M> {
     fn run(&mut self, until: Time) -> ControlFlow<Violation> {
-        (self.event_loop)(&mut self.world, until, self.invariants.as_mut(), &mut self.stop)
+        (self.event_loop)(&mut self.world, until, self.invariants.as_mut(), &mut self.watch)
     }
 
     fn now(&self) -> Time {

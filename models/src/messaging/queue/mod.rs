@@ -208,7 +208,7 @@ impl Model for TaskQueue {
     built_in_model!();
 
     fn capabilities(&self) -> Capabilities<'_> {
-        Capabilities { sizing: Some(self), ..Capabilities::default() }
+        Capabilities { sizing: Some(self), shares_lists: true, ..Capabilities::default() }
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use sim_core::__private::Connections;
+use sim_core::__private::{Connections, SharedList};
 use sim_core::{
     Call, Context, Node, Peer, Reply, Request, RequestId, SimDuration, SyncId, SyncResult, Value,
 };
@@ -20,6 +20,8 @@ pub struct Store {
     journal: Journal<PendingReply>,
     /// Results in the order they were written.
     pub(super) results: Vec<Value>,
+    /// The results that reads have returned.
+    read: SharedList,
     known: BTreeSet<Value>,
     /// Write requests already applied, used to ignore retransmissions.
     seen: BTreeSet<WriteId>,
@@ -60,6 +62,7 @@ impl Node for Store {
             shared: shared.clone(),
             journal,
             results,
+            read: SharedList::default(),
             known,
             seen,
             writing: BTreeMap::new(),
@@ -141,7 +144,7 @@ impl Store {
                 PendingReply::Worker(to, delivery) => {
                     ctx.send(to, Message::Written { delivery, taken: true })
                 }
-                PendingReply::Reader(id) => ctx.reply(id, Reply::value(Value::List(self.results.clone()))),
+                PendingReply::Reader(id) => ctx.reply_list(id, &self.results, |value| value, &mut self.read),
             }
         }
     }

@@ -28,7 +28,7 @@ impl Guests {
 
 impl ServiceNode {
     /// Runs `handler` if the node has guests. They first catch up with their process, so none outlives it.
-    #[inline(never)]
+    #[inline]
     pub(super) fn with_host(
         &mut self,
         plan: &Plan,
@@ -46,17 +46,24 @@ impl ServiceNode {
     }
 
     /// Starts, closes or kills the guests if the process has changed.
+    #[inline]
     fn follow_process(&mut self, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) {
-        let Some(guests) = &mut self.guests else { return };
+        let Some(guests) = &self.guests else { return };
         let new = if let Role::Server(server) = &self.role {
             server.process_state()
         } else {
             ProcessState::Running(0)
         };
-        let old = std::mem::replace(&mut guests.process, new);
-        if old == new {
-            return;
+        if guests.process != new {
+            self.change_process(new, plan, part, ctx);
         }
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn change_process(&mut self, new: ProcessState, plan: &Plan, part: &Part, ctx: &mut Ctx<'_>) {
+        let Some(guests) = &mut self.guests else { return };
+        let old = std::mem::replace(&mut guests.process, new);
         let (host, is_same) = (
             &mut guests.host,
             matches!((old, new), (ProcessState::Running(a), ProcessState::Stopping(b)) if a == b),

@@ -6,6 +6,9 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 use serde::Serialize;
 
+/// Level 7 makes a page 4% smaller, and takes four times as long.
+const LEVEL: u32 = 4;
+
 const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 /// Serializes `document` to JSON, gzips it and encodes it as base64. The output is deterministic.
@@ -13,7 +16,7 @@ pub(super) fn pack(document: &impl Serialize) -> String {
     // Serialize first and compress in one write, because the encoder clears a buffer on every call.
     let text = serde_json::to_vec(document).unwrap_or_default();
     assert!(!text.is_empty(), "a document can always be written: all keys are strings");
-    let mut zipped = GzEncoder::new(Vec::new(), Compression::new(7));
+    let mut zipped = GzEncoder::new(Vec::new(), Compression::new(LEVEL));
     let written = zipped.write_all(&text).and_then(|()| zipped.finish());
     // Writing to memory does not fail.
     base64(&written.unwrap_or_default())

@@ -38,7 +38,7 @@ pub(super) fn head_for(location: EngineLocation<'_>) -> String {
 pub(super) fn section(run: &Run<'_>, player: &Player<'_>) -> String {
     let section = html! {
         (PreEscaped(FRAME))
-        script type="text/plain" id="run" { (pack(&Document::of(run, player))) }
+        script type="text/plain" id="run" { (PreEscaped(pack(&Document::of(run, player)))) }
         @if let Some(source) = player.source { (source::scripts(run, source, player.engine)) }
         @for (_, module) in MODULES { script type="module" { (PreEscaped(module)) } }
     };

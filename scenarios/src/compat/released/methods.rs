@@ -35,6 +35,7 @@ pub trait Summarize: Serialize + DeserializeOwned + Send {
 struct Released<T>(T);
 
 impl<T: Summarize> campaigns::Summarize for Released<T> {
+    const READS_VALUES: bool = true;
     fn of(outcome: crate::runner::Outcome) -> Self {
         Released(T::of(outcome.into()))
     }

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sim_core::__private::Record;
+use sim_core::__private::{FxIndexMap, Record};
 use sim_core::{Rng, SimDuration};
 
 use super::coverage::{Coverage, Feature};
@@ -48,7 +48,7 @@ impl Corpus {
 
     /// Makes a run the entry of its features, where it is the first or the cheapest. An entry that runs were derived
     /// from also gives way to a dearer run, whose settings may allow what its own did not.
-    pub(super) fn add(&mut self, trial: Trial, record: &Record, features: &BTreeMap<Feature, Moment>) {
+    pub(super) fn add(&mut self, trial: Trial, record: &Record, features: &FxIndexMap<Feature, Moment>) {
         let (trial, cost) = (Arc::new(trial), RUN_EVENTS + record.events.max(self.events_min));
         // No fault can follow a moment after the fault phase.
         for (feature, moment) in features.iter().filter(|(_, moment)| moment.at < trial.scenario.run.duration)

@@ -25,7 +25,7 @@ use crate::format::schema::{CheckSpec, Scenario, Stop};
 use crate::format::validated::ValidScenario;
 use crate::runner::knobs::Knobs;
 use crate::runner::verdicts::program::ignorable;
-use crate::runner::{Outcome, panics, run_observed};
+use crate::runner::{Outcome, attempt_outlined, panics};
 
 /// Number of added faults and changes from which a run is not continued.
 const ADDED_MAX: usize = 12;
@@ -87,7 +87,7 @@ impl<'a> Hunter<'a> {
         }
         let mut watcher = Watcher::new(&base, SimDuration::ZERO, &[]);
         watcher.survey = Some(Survey::new(&base, seed));
-        let first = run_observed(&ValidScenario::bare(base.clone()), seed, &mut watcher);
+        let first = attempt_outlined(&ValidScenario::bare(base.clone()), seed, &mut watcher);
         base.run.limits.events = base.run.limits.events.or_else(|| event_limit(&base, &first));
         let mut aims = Aims::default();
         aims.observe(&watcher);

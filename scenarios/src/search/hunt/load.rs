@@ -12,7 +12,7 @@ use super::states::{Event, Watcher};
 use super::system::System;
 use crate::format::schema::{CheckSpec, Scenario};
 use crate::format::validated::ValidScenario;
-use crate::runner::run_observed;
+use crate::runner::attempt_outlined;
 
 /// Number of events in the smallest runs.
 pub(super) const EVENTS_MIN: f64 = 1000.0;
@@ -58,7 +58,7 @@ impl LoadCutter {
         let idle = if has_own_load {
             first.events
         } else {
-            run_observed(&ValidScenario::bare(idle), seed, &mut watcher).record.events
+            attempt_outlined(&ValidScenario::bare(idle), seed, &mut watcher).record.events
         };
         let firsts = watcher
             .events

@@ -13,13 +13,13 @@
 //! with sockets also has the groups of its node and its receivers. Bare packets and the frames of a traceback count for nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::{ControlFlow, Range};
+use std::ops::Range;
 
 use sim_core::__private::{
-    AnyNode, Effect, EngineNode, MachineEvent, NodeInput, ProcessEvent, SimEvent, Step, TaskEvent, TaskName,
-    content_hash,
+    EffectOutline, EventOutline, FxIndexMap, InputOutline, MachineEvent, Outliner, ProcessEvent, StepOutline,
+    TaskEvent, TaskName, content_hash,
 };
-use sim_core::{Fingerprint, Observer, Peer, Reply, SimDuration, Time, Violation};
+use sim_core::{Peer, SimDuration, Time};
 
 use super::coverage::Feature;
 use super::survey::Survey;
@@ -49,6 +49,27 @@ pub(super) enum Event {
     Syncs,
     /// The hash of a template.
     Logs(u64),
+}
+
+/// The variant of an event, with the address and the length of its name. It compares faster than the name.
+type Address = (u8, u64, usize);
+
+impl Event {
+    #[inline(always)]
+    fn address(self) -> Address {
+        let named = |variant, name: &str| (variant, name.as_ptr().addr() as u64, name.len());
+        match self {
+            Event::Becomes(name) => named(0, name),
+            Event::Mark(name) => named(1, name),
+            Event::Sends(name) => named(2, name),
+            Event::Receives(name) => named(3, name),
+            Event::Boots => (4, 0, 0),
+            Event::Crashes => (5, 0, 0),
+            Event::Answers => (6, 0, 0),
+            Event::Syncs => (7, 0, 0),
+            Event::Logs(hash) => (8, hash, 0),
+        }
+    }
 }
 
 /// The step in which a run first showed a feature.
@@ -90,7 +111,7 @@ struct NodeState {
 /// The observer of a hunt's runs.
 #[derive(Debug)]
 pub(super) struct Watcher {
-    pub(super) features: BTreeMap<Feature, Moment>,
+    pub(super) features: FxIndexMap<Feature, Moment>,
     pub(super) events: Vec<Tally>,
     /// Bit n is set if a node armed a timer of at least 2ⁿ and less than 2ⁿ⁺¹ nanoseconds.
     pub(super) timers: u64,
@@ -109,13 +130,15 @@ pub(super) struct Watcher {
     steps: u64,
     now: SimDuration,
     recent: Vec<Feature>,
+    /// A cache of positions in `events`, with a slot for each value of a byte.
+    recent_events: Vec<Option<(Address, usize)>>,
 }
 
 impl Watcher {
     /// `groups` has a hash of the group of each node, or is empty.
     pub(super) fn new(scenario: &Scenario, from: SimDuration, groups: &[u64]) -> Watcher {
         Watcher {
-            features: BTreeMap::new(),
+            features: FxIndexMap::default(),
             events: Vec::new(),
             timers: 0,
             templates: BTreeMap::new(),
@@ -128,6 +151,7 @@ impl Watcher {
             steps: 0,
             now: SimDuration::ZERO,
             recent: vec![0; RECENT],
+            recent_events: vec![None; 256],
         }
     }
 
@@ -146,6 +170,7 @@ impl Watcher {
         self.nodes.iter().filter_map(|node| node.role_name).collect()
     }
 
+    #[inline(always)]
     fn node(&mut self, node: Peer) -> &mut NodeState {
         if self.nodes.len() <= node.index() {
             self.nodes.resize(node.index() + 1, NodeState::default());
@@ -155,17 +180,16 @@ impl Watcher {
 
     /// Counts an event once per step, and returns its tally if this step had no such event before.
     fn count(&mut self, event: Event) -> Option<&Tally> {
-        let index = self.events.iter().position(|tally| tally.event == event).unwrap_or_else(|| {
-            self.events.push(Tally {
-                event,
-                count: 0,
-                in_phase: 0,
-                first: self.now,
-                hash: content_hash(&event),
-                step: u64::MAX,
-            });
-            self.events.len() - 1
-        });
+        let address = event.address();
+        let slot = (address.1.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 56) as usize ^ usize::from(address.0);
+        let index = match self.recent_events[slot] {
+            Some((known, index)) if known == address => index,
+            _ => {
+                let index = self.index_of(event);
+                self.recent_events[slot] = Some((address, index));
+                index
+            }
+        };
         let tally = &mut self.events[index];
         if tally.step == self.steps {
             return None;
@@ -175,11 +199,22 @@ impl Watcher {
         Some(tally)
     }
 
+    /// Returns the position of an event's tally, which it adds if the event is new.
+    #[cold]
+    fn index_of(&mut self, event: Event) -> usize {
+        self.events.iter().position(|tally| tally.event == event).unwrap_or_else(|| {
+            let (first, hash) = (self.now, content_hash(&event));
+            self.events.push(Tally { event, count: 0, in_phase: 0, first, hash, step: u64::MAX });
+            self.events.len() - 1
+        })
+    }
+
     /// Counts an event, and returns its share of the step's hash.
     fn hash_of(&mut self, event: Event) -> u64 {
         self.count(event).map_or(0, |tally| tally.hash)
     }
 
+    #[inline(always)]
     fn add(&mut self, parts: (u8, u64, u64), moment: Moment) {
         let feature = content_hash(&parts);
         let slot = &mut self.recent[(feature % RECENT as u64) as usize];
@@ -190,25 +225,23 @@ impl Watcher {
     }
 
     /// Applies a step's effects to `state`. Returns a hash of their kinds, and whether one is a role or a mark.
-    fn apply(&mut self, step: &Step<'_, AnyNode>, state: &mut NodeState, moment: Moment) -> (u64, bool) {
+    fn apply(&mut self, step: &StepOutline<'_>, state: &mut NodeState, moment: Moment) -> (u64, bool) {
         let (mut kinds, mut is_notable) = (0, false);
         let is_of_server = self.system == System::Servers && self.phase.start <= moment.at;
         for effect in step.effects {
-            match effect {
-                Effect::Send { message, .. } if self.system.is_bare(AnyNode::kind(message)) => {}
-                Effect::Send { to, message } => {
+            match *effect {
+                EffectOutline::Send { message, .. } if self.system.is_bare(message.kind) => {}
+                EffectOutline::Send { to, message } => {
                     let receiver = self.nodes.get(to.index()).map_or(0, |node| node.group);
-                    kinds ^= self.hash_of(Event::Sends(AnyNode::kind(message))).wrapping_mul(receiver | 1);
+                    kinds ^= self.hash_of(Event::Sends(message.kind)).wrapping_mul(receiver | 1);
                 }
-                Effect::Reply { reply: Reply::Done(_) | Reply::Told(..), .. } => {
-                    kinds ^= self.hash_of(Event::Answers);
-                }
-                Effect::Arm { after, .. } => self.timers |= 1 << after.0.max(1).ilog2(),
-                Effect::Sync(_) => {
+                EffectOutline::Reply { is_done: true, .. } => kinds ^= self.hash_of(Event::Answers),
+                EffectOutline::Arm { after } => self.timers |= 1 << after.0.max(1).ilog2(),
+                EffectOutline::Sync => {
                     state.is_syncing = true;
                     kinds ^= if is_of_server { self.hash_of(Event::Syncs) } else { 0 };
                 }
-                Effect::Log(line) if is_of_server && !is_continuation(line) => {
+                EffectOutline::Log(line) if is_of_server && !is_continuation(line) => {
                     let Some(&Tally { hash, count, .. }) =
                         self.event_of(line).and_then(|event| self.count(event))
                     else {
@@ -219,24 +252,24 @@ impl Watcher {
                     let others = self.others(step.node, |other| other.role ^ u64::from(other.is_running));
                     self.add((4, hash ^ state.role, others), moment);
                 }
-                Effect::Mark(name) => {
+                EffectOutline::Mark(name) => {
                     let Some(&Tally { hash, count, .. }) = self.count(Event::Mark(name)) else { continue };
                     (kinds, is_notable) = (kinds ^ hash, true);
                     self.add((0, hash, count.ilog2().into()), moment);
                 }
-                Effect::Machine(event) => {
-                    if let MachineEvent::Task(task, TaskEvent::Overtakes(delayed)) = &**event {
+                EffectOutline::Machine(event) => {
+                    if let MachineEvent::Task(task, TaskEvent::Overtakes(delayed)) = event {
                         let [first, second] = [task, delayed]
                             .map(|task| content_hash(&TaskName { number: 0, ..*task }.to_string()));
                         self.add((5, first, second), moment);
                     }
                 }
-                Effect::Status(status) => {
-                    let role = content_hash(status.role);
+                EffectOutline::Status { role: name, epoch } => {
+                    let role = content_hash(name);
                     if role != state.role {
-                        (kinds, is_notable) = (kinds ^ self.hash_of(Event::Becomes(status.role)), true);
+                        (kinds, is_notable) = (kinds ^ self.hash_of(Event::Becomes(name)), true);
                     }
-                    (state.role_name, state.role, state.epoch) = (Some(status.role), role, status.epoch);
+                    (state.role_name, state.role, state.epoch) = (Some(name), role, epoch);
                 }
                 _ => {}
             }
@@ -251,37 +284,30 @@ impl Watcher {
     }
 }
 
-impl Observer<AnyNode> for Watcher {
-    fn on_engine_event(
-        &mut self,
-        at: Time,
-        fingerprint: Fingerprint,
-        event: &SimEvent<'_, AnyNode>,
-    ) -> ControlFlow<Violation> {
+impl Outliner for Watcher {
+    fn event(&mut self, at: Time, event: EventOutline) {
         if let Some(survey) = &mut self.survey {
-            survey.on_engine_event(at, fingerprint, event)?;
+            survey.event(at, event);
         }
         self.now = SimDuration(at.0);
         match event {
-            SimEvent::Work { node, work } => {
+            EventOutline::Input { node, input } => {
                 self.steps += 1;
-                self.input = match work {
-                    NodeInput::Boot => self.hash_of(Event::Boots),
-                    NodeInput::Message { message, .. } if self.system.is_bare(AnyNode::kind(message)) => 5,
-                    NodeInput::Message { message, .. } => {
-                        self.hash_of(Event::Receives(AnyNode::kind(message)))
-                    }
-                    NodeInput::Timer(_) => 1,
-                    NodeInput::Request(_) => 2,
-                    NodeInput::Synced(..) => {
-                        self.node(*node).is_syncing = false;
+                self.input = match input {
+                    InputOutline::Boot => self.hash_of(Event::Boots),
+                    InputOutline::Message(message) if self.system.is_bare(message.kind) => 5,
+                    InputOutline::Message(message) => self.hash_of(Event::Receives(message.kind)),
+                    InputOutline::Timer => 1,
+                    InputOutline::Request => 2,
+                    InputOutline::Synced => {
+                        self.node(node).is_syncing = false;
                         3
                     }
-                    _ => 4,
+                    InputOutline::Other => 4,
                 };
             }
-            SimEvent::Life { node, life } => {
-                let state = self.node(*node);
+            EventOutline::Life { node, life } => {
+                let state = self.node(node);
                 state.is_running = matches!(life, ProcessEvent::Up | ProcessEvent::Resumed);
                 if matches!(life, ProcessEvent::Crashed | ProcessEvent::Halted) {
                     state.is_syncing = false;
@@ -290,22 +316,21 @@ impl Observer<AnyNode> for Watcher {
             }
             _ => {}
         }
-        ControlFlow::Continue(())
     }
 
-    fn on_engine_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn step(&mut self, step: &StepOutline<'_>) {
         if let Some(survey) = &mut self.survey {
-            survey.on_engine_step(step)?;
+            survey.step(step);
         }
         let moment = Moment { at: SimDuration(step.at.0), node: step.node };
         let before = *self.node(step.node);
-        let progress = step.states.get(step.node).map_or(before.progress, EngineNode::progress);
+        let progress = step.progress.unwrap_or(before.progress);
         let mut state = NodeState { progress, is_running: true, ..before };
         let (effects, is_notable) = self.apply(step, &mut state, moment);
         let changes = (order(state.epoch, before.epoch), order(progress, before.progress));
         if self.system.has_sockets() && effects == 0 && changes == (1, 1) {
             *self.node(step.node) = state;
-            return ControlFlow::Continue(());
+            return;
         }
         let hash = content_hash(&(before.role ^ before.group, self.input, effects, changes));
         state.last_step = hash;
@@ -320,7 +345,6 @@ impl Observer<AnyNode> for Watcher {
                 self.add((3, hash, self.others(step.node, role)), moment);
             }
         }
-        ControlFlow::Continue(())
     }
 }
 

@@ -1,10 +1,12 @@
 //! Learns from a run without added faults who talks to whom, who syncs, and when.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::ops::{ControlFlow, Range};
+use std::collections::BTreeSet;
+use std::ops::Range;
 
-use sim_core::__private::{AnyNode, Effect, EngineNode, NodeInput, Record, SimEvent, Step};
-use sim_core::{Fingerprint, Observer, Peer, Rng, SimDuration, Time, Violation};
+use sim_core::__private::{
+    EffectOutline, EventOutline, FxIndexMap, InputOutline, MessageOutline, Outliner, Record, StepOutline,
+};
+use sim_core::{Peer, Rng, SimDuration, Time};
 
 use super::draws::one_of;
 use super::system::{System, faults_from};
@@ -19,7 +21,7 @@ const SIZE_STEP: u32 = 8;
 pub(super) const CLIENTS: &str = "clients";
 
 /// Something that a node or a client does again and again. A rare one is as likely a target as a heartbeat.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Activity {
     Sends { to: Peer, kind: &'static str, size: u32 },
     Receives { kind: &'static str, size: u32 },
@@ -57,7 +59,7 @@ pub(super) struct Survey {
     system: System,
     /// The time in which faults may begin.
     phase: Range<SimDuration>,
-    activities: BTreeMap<(Peer, Activity), Occurrences>,
+    activities: FxIndexMap<(Peer, Activity), Occurrences>,
     /// The name and the group of each node.
     nodes: Vec<(String, String)>,
     rng: Rng,
@@ -69,7 +71,7 @@ impl Survey {
             seed,
             system: System::of(scenario),
             phase: faults_from(scenario)..scenario.run.duration,
-            activities: BTreeMap::new(),
+            activities: FxIndexMap::default(),
             nodes: Vec::new(),
             rng: Rng::from_key(seed),
         }
@@ -80,6 +82,7 @@ impl Survey {
         let nodes = (0..record.nodes.len() as u32).map(Peer::node);
         self.nodes = nodes.map(|node| (record.name_of(node), record.group_of(node).into())).collect();
         self.activities.retain(|_, occurrences| occurrences.in_phase > 0 && !record.nodes.is_empty());
+        self.activities.sort_unstable_keys();
     }
 
     pub(super) fn name(&self, peer: Peer) -> String {
@@ -146,47 +149,42 @@ impl Survey {
     }
 
     /// Returns the kind and the rough size of a message of the application.
-    fn class_of(&self, message: &<AnyNode as EngineNode>::Message) -> Option<(&'static str, u32)> {
-        let kind = AnyNode::kind(message);
-        let size = if self.system.is_stream(kind) { AnyNode::bytes(message).min(512) / SIZE_STEP } else { 0 };
+    fn class_of(&self, MessageOutline { kind, bytes }: MessageOutline) -> Option<(&'static str, u32)> {
+        let size = if self.system.is_stream(kind) { bytes.min(512) / SIZE_STEP } else { 0 };
         (!self.system.is_bare(kind)).then_some((kind, size))
     }
 }
 
-impl Observer<AnyNode> for Survey {
-    fn on_engine_event(
-        &mut self,
-        at: Time,
-        _: Fingerprint,
-        event: &SimEvent<'_, AnyNode>,
-    ) -> ControlFlow<Violation> {
+impl Outliner for Survey {
+    fn event(&mut self, at: Time, event: EventOutline) {
         match event {
-            SimEvent::Attempt { id, to } => {
-                self.note(id.client, Activity::Sends { to: *to, kind: "request", size: 0 }, at)
+            EventOutline::Attempt { client, to } => {
+                self.note(client, Activity::Sends { to, kind: "request", size: 0 }, at)
             }
-            SimEvent::Work { node, work: NodeInput::Message { message, .. } } => {
+            EventOutline::Input { node, input: InputOutline::Message(message) } => {
                 if let Some((kind, size)) = self.class_of(message) {
-                    self.note(*node, Activity::Receives { kind, size }, at);
+                    self.note(node, Activity::Receives { kind, size }, at);
                 }
             }
             _ => {}
         }
-        ControlFlow::Continue(())
     }
 
-    fn on_engine_step(&mut self, step: &Step<'_, AnyNode>) -> ControlFlow<Violation> {
+    fn step(&mut self, step: &StepOutline<'_>) {
         for effect in step.effects {
-            let activity = match effect {
-                Effect::Send { to, message } if *to != step.node => {
-                    self.class_of(message).map(|(kind, size)| Activity::Sends { to: *to, kind, size })
+            let activity = match *effect {
+                EffectOutline::Send { to, message } if to != step.node => {
+                    self.class_of(message).map(|(kind, size)| Activity::Sends { to, kind, size })
                 }
-                Effect::Sync(_) => Some(Activity::Syncs),
-                _ => effect.reply().map(|(id, _)| Activity::Sends { to: id.client, kind: "reply", size: 0 }),
+                EffectOutline::Sync => Some(Activity::Syncs),
+                EffectOutline::Reply { client, .. } => {
+                    Some(Activity::Sends { to: client, kind: "reply", size: 0 })
+                }
+                _ => None,
             };
             if let Some(activity) = activity {
                 self.note(step.node, activity, step.at);
             }
         }
-        ControlFlow::Continue(())
     }
 }

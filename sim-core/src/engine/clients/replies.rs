@@ -12,6 +12,7 @@ use crate::env::fingerprint::content_hash;
 use crate::nodes::{Reply, RequestId};
 use crate::policy::failures::FailureKind;
 use crate::records::history::{Answer, Outcome};
+use crate::records::shared_list::{LongLists, stand_in_of};
 use crate::types::peer::Peer;
 use crate::types::time::SimDuration;
 use crate::types::value::Value;
@@ -25,7 +26,12 @@ impl Core {
         observer: &mut AnyObserver<'_>,
     ) -> Flow {
         let &(id, ref reply, from, stated) = &self.replies[slot];
-        let content = content_hash(&(id, reply));
+        let content = match reply {
+            Reply::Done(Answer::Value(Value::List(items))) if self.long_lists != LongLists::Plain => {
+                hash_list_reply(id, reply, items)
+            }
+            _ => content_hash(&(id, reply)),
+        };
         let (_, reply, ..) = self.replies.take(slot);
         if self.network.blocks_arrival(from, id.client) {
             cold_path();
@@ -249,4 +255,10 @@ impl Core {
             self.schedule_client(at.max(self.now + SimDuration::ms(1)), client, action);
         }
     }
+}
+
+/// Hashes a reply with a long list as one with its stand-in, so that sharing does not change the fingerprint.
+#[inline(never)]
+fn hash_list_reply(id: RequestId, reply: &Reply, items: &[Value]) -> u64 {
+    content_hash(&(id, stand_in_of(items).map(Reply::value).as_ref().unwrap_or(reply)))
 }

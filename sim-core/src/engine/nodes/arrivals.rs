@@ -10,11 +10,13 @@ use crate::engine::nodes::dispatch::{EngineNode, NodeInput};
 use crate::engine::nodes::inbox::Task;
 use crate::engine::observer::{Observer, SimEvent};
 use crate::engine::slots::{Machine, Seq};
+use crate::engine::timers::{Queued, Stale};
 use crate::engine::{Core, Flow, Kind, World, expand_sync_id};
 use crate::env::disk::SyncResult;
 use crate::env::fingerprint::content_hash;
 use crate::env::network::DropReason;
 use crate::env::random::Purpose;
+use crate::observers::outline::InputOutline;
 use crate::policy::failures::FailureKind;
 use crate::types::peer::Peer;
 
@@ -47,7 +49,7 @@ impl<N: EngineNode> World<N> {
         self.core.hash_event(tie, Kind::Message, to, N::content(&self.messages[stored]));
         if self.core.plan.watches_messages || self.slots[to.index()].machine.is_some() {
             cold_path();
-            return finished(self.submit_message(tie, from, to, stored, observer));
+            return self.submit_message(tie, from, to, stored, observer);
         }
         self.deliver_message(from, to, stored, observer)
     }
@@ -61,21 +63,20 @@ impl<N: EngineNode> World<N> {
         to: Peer,
         stored: u32,
         observer: &mut O,
-    ) -> Flow {
-        let message = self.messages.take(stored);
+    ) -> Handled {
         if self.core.plan.watches_messages {
-            self.core.check_triggers(TriggerEvent::Receives(N::kind(&message)), to);
+            self.core.check_triggers(TriggerEvent::Receives(N::kind(&self.messages[stored])), to);
         }
+        if self.handles_at_once::<O>(to) {
+            return self.deliver_message(from, to, stored, observer);
+        }
+        let message = self.messages.take(stored);
         if self.slots[to.index()].hardware().is_some_and(|hardware| hardware.processor.paused > 0)
             && let Some(reply) = N::paused_reply(&message)
         {
             self.send_linked(to, from, reply, &mut Adapter::new(observer).erased())?;
         }
-        let input = NodeInput::Message { from, message };
-        if self.slots[to.index()].machine.is_none() {
-            return self.deliver(to, input, observer);
-        }
-        self.submit_task(to, (tie, Task::Input(input)), observer)
+        finished(self.submit_task(to, (tie, Task::Input(NodeInput::Message { from, message })), observer))
     }
 
     /// Drops an arriving message because a partition blocks it or the receiver is down.
@@ -156,19 +157,51 @@ impl<N: EngineNode> World<N> {
         arming: u32,
         observer: &mut O,
     ) -> Handled {
-        // Ignore a timer that was cancelled, re-armed, or armed before the last crash.
         let slot = &mut self.slots[node.index()];
         if slot.machine.is_some() {
             cold_path();
-            if slot.state.is_none() || !slot.timers.is_armed(arming) {
+            return finished(self.submit_timer(tie, node, arming, observer));
+        }
+        let timer = match slot.timers.fire(arming) {
+            Ok(timer) => timer,
+            Err(Stale::Gone) => return ControlFlow::Continue(None),
+            Err(Stale::Later) => {
+                self.requeue_timer(node, arming);
                 return ControlFlow::Continue(None);
             }
-            self.core.hash_event(tie, Kind::Timer, node, u64::from(arming));
-            return finished(self.submit_task(node, (tie, Task::Timer(arming)), observer));
-        }
-        let Some(timer) = slot.timers.fire(arming) else { return ControlFlow::Continue(None) };
+        };
         self.core.hash_event(tie, Kind::Timer, node, u64::from(arming));
-        self.deliver_as(node, timer, observer, NodeInput::Timer, N::handle_timer)
+        self.deliver_as(node, (timer, InputOutline::Timer), observer, NodeInput::Timer, N::handle_timer)
+    }
+
+    /// Hands over a timer that may wait for a processor.
+    #[inline(never)]
+    fn submit_timer<O: Observer<N>>(&mut self, tie: u64, node: Peer, arming: u32, observer: &mut O) -> Flow {
+        let slot = &self.slots[node.index()];
+        if slot.state.is_none() || !slot.timers.is_armed(arming) {
+            self.requeue_timer(node, arming);
+            return ControlFlow::Continue(());
+        }
+        self.core.hash_event(tie, Kind::Timer, node, u64::from(arming));
+        self.submit_task(node, (tie, Task::Timer(arming)), observer)
+    }
+
+    /// Handles the queue entry of a timer that was cancelled, set again, or set before the last crash. If the entry
+    /// stands for a later deadline, it moves there.
+    #[inline(never)]
+    fn requeue_timer(&mut self, node: Peer, arming: u32) {
+        if let Some(Queued { at, seq, arming }) = self.slots[node.index()].timers.advance_entry(arming) {
+            self.core.schedule_timer(at, (node, seq), arming);
+        }
+    }
+
+    /// Returns whether a node's handler runs without waiting for its CPU, so that an input needs no task. An observer
+    /// of details sees the tasks.
+    #[inline]
+    fn handles_at_once<O: Observer<N>>(&self, node: Peer) -> bool {
+        let Some(machine) = &self.slots[node.index()].machine else { return true };
+        let group = &self.core.groups[usize::from(self.core.cold_slots[node.index()].group)];
+        !O::WANTS_DETAILS && group.free && machine.is_idle()
     }
 
     pub(in crate::engine) fn synced<O: Observer<N>>(
@@ -205,7 +238,7 @@ impl<N: EngineNode> World<N> {
         self.core.hash_event(tie, Kind::Synced, node, content_hash(&(sync, result)));
         let to_work = |sync| NodeInput::Synced(sync, result);
         if plain {
-            self.deliver_as(node, sync, observer, to_work, |state, sync, ctx| {
+            self.deliver_as(node, (sync, InputOutline::Synced), observer, to_work, |state, sync, ctx| {
                 state.handle_synced(sync, result, ctx)
             })
         } else {

@@ -166,7 +166,7 @@ impl<N: EngineNode> World<N> {
             Task::Input(work) => work,
             Task::Timer(arming) => {
                 let fired = self.slots[node.index()].timers.fire(arming);
-                let Some(timer) = fired else { return ControlFlow::Continue(()) };
+                let Ok(timer) = fired else { return ControlFlow::Continue(()) };
                 NodeInput::Timer(timer)
             }
         };

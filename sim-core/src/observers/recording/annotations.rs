@@ -2,11 +2,13 @@
 //! message kinds and log entries.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use serde::Serialize;
 
 use super::Recording;
 use super::facts::Facts;
+use super::window::Used;
 use crate::records::Record;
 use crate::records::involved::Involved;
 use crate::records::terminology::{Terminology, conventions};
@@ -59,6 +61,19 @@ impl Annotations {
             violated_entries: involved.entries.clone(),
             facts: Facts::default(),
             rates: Vec::new(),
+        }
+    }
+
+    /// Returns the annotations of a range of events, which use `texts`.
+    pub(super) fn window(&self, events: Range<usize>, texts: &Used) -> Annotations {
+        let entry = |(new, old)| Some((new, self.entries.get(&(old as u32))?.clone()));
+        Annotations {
+            labels: self.labels.clone(),
+            requests: self.requests.clone(),
+            entries: (0..).zip(texts.iter()).filter_map(entry).collect(),
+            violated_entries: self.violated_entries.clone(),
+            facts: self.facts.window(events),
+            rates: self.rates.clone(),
         }
     }
 

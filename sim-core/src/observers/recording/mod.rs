@@ -6,9 +6,14 @@
 
 mod annotations;
 mod facts;
+mod parts;
 mod recorder;
+mod rows;
 mod series;
 mod snapshot;
+mod states;
+mod texts;
+mod window;
 
 use indexmap::IndexSet;
 use serde::Serialize;

@@ -1,8 +1,9 @@
 //! Time series of node state: for each field, the events at which its value changed.
 
-use std::collections::BTreeMap;
-
 use serde::Serialize;
+
+use super::parts::{PartId, Parts};
+use crate::collections::FxIndexMap;
 
 /// String table index that means the field is absent.
 const ABSENT: u32 = 0;
@@ -22,55 +23,82 @@ pub struct Track {
 /// Builder for the tracks of one node.
 #[derive(Debug, Default)]
 pub(super) struct Tracks {
-    tracks: BTreeMap<u32, (Track, u32)>,
-    /// The fields that the previous snapshot reported.
-    shown: Vec<u32>,
-    seen: Vec<u32>,
+    tracks: FxIndexMap<u32, OpenTrack>,
+    /// The indexes in `tracks` of the fields that the node has now.
+    shown: Vec<usize>,
+    /// Whether two parts of a snapshot have had the same field. Only a whole snapshot shows which of them is last.
+    pub(super) has_overlap: bool,
+}
+
+#[derive(Debug, Default)]
+struct OpenTrack {
+    track: Track,
+    /// The event of the last change.
+    changed: u32,
+    /// The part that has last set the field.
+    part: Option<PartId>,
+    /// Whether the snapshot in progress has set the field.
+    is_set: bool,
+    is_shown: bool,
+}
+
+impl OpenTrack {
+    fn change(&mut self, event: u32, value: u32) {
+        if self.track.value.last().copied().unwrap_or(ABSENT) != value {
+            self.track.at.push(event - self.changed);
+            self.track.value.push(value);
+            self.changed = event;
+        }
+    }
 }
 
 impl Tracks {
-    fn change(&mut self, field: u32, event: u32, value: u32) {
-        let (track, last) =
-            self.tracks.entry(field).or_insert_with(|| (Track { field, ..Track::default() }, 0));
-        if track.value.last().copied().unwrap_or(ABSENT) != value {
-            track.at.push(event - *last);
-            track.value.push(value);
-            *last = event;
+    pub(super) fn record(&mut self, field: u32, event: u32, value: u32, part: Option<PartId>, parts: &Parts) {
+        let entry = self.tracks.entry(field);
+        let index = entry.index();
+        let open = entry.or_default();
+        let has_owner = open.is_set || open.is_shown && open.part.is_some_and(|part| parts.is_shown(part));
+        self.has_overlap |= has_owner && open.part != part;
+        open.change(event, value);
+        (open.part, open.is_set) = (part, true);
+        if !std::mem::replace(&mut open.is_shown, true) {
+            self.shown.push(index);
         }
     }
 
-    pub(super) fn record(&mut self, field: u32, event: u32, value: u32) {
-        self.change(field, event, value);
-        self.seen.push(field);
-    }
-
-    /// Finishes a snapshot. Records as absent each field that the previous snapshot reported and this one did not.
-    pub(super) fn end_snapshot(&mut self, event: u32) {
-        let gone = std::mem::take(&mut self.shown);
-        for field in &gone {
-            if !self.seen.contains(field) {
-                self.change(*field, event, ABSENT);
+    /// Finishes a snapshot. Records as absent each field that it has neither set, nor kept as one of its `parts`.
+    pub(super) fn end_snapshot(&mut self, event: u32, parts: &Parts) {
+        self.shown.retain(|index| {
+            let open = &mut self.tracks[*index];
+            open.is_shown =
+                std::mem::take(&mut open.is_set) || open.part.is_some_and(|part| parts.is_shown(part));
+            if !open.is_shown {
+                open.change(event, ABSENT);
             }
-        }
-        self.shown = std::mem::replace(&mut self.seen, gone);
-        self.seen.clear();
+            open.is_shown
+        });
     }
 
     pub(super) fn finish(self) -> Vec<Track> {
-        self.tracks.into_values().map(|(track, _)| track).collect()
+        let mut tracks =
+            Vec::from_iter(self.tracks.into_iter().map(|(field, open)| Track { field, ..open.track }));
+        tracks.sort_unstable_by_key(|track| track.field);
+        tracks
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::Tracks;
+    use super::{Parts, Tracks};
 
     #[test]
     fn only_changes_are_kept() {
         let mut tracks = Tracks::default();
         for (event, values) in [(1, vec![(0, 5), (1, 7)]), (2, vec![(0, 5)]), (9, vec![(0, 6), (1, 7)])] {
-            values.iter().for_each(|(field, value)| tracks.record(*field, event, *value));
-            tracks.end_snapshot(event);
+            values
+                .iter()
+                .for_each(|(field, value)| tracks.record(*field, event, *value, None, &Parts::default()));
+            tracks.end_snapshot(event, &Parts::default());
         }
         let tracks = tracks.finish();
         assert_eq!((&tracks[0].at, &tracks[0].value), (&vec![1, 8], &vec![5, 6]));

@@ -1,9 +1,12 @@
 //! Snapshots of a node's state for display: a few named fields that the model reports after each step.
 
 use std::fmt::{self, Display, Write};
+use std::hash::Hash;
 
 use super::facts::Fact;
+use super::parts::{PartId, Parts};
 use crate::env::clock::Clock;
+use crate::env::fingerprint::content_hash;
 use crate::records::terminology::conventions;
 use crate::records::terminology::conventions::COMMITTED;
 use crate::types::time::Time;
@@ -27,6 +30,10 @@ pub struct StateSnapshot {
     is_short_run: bool,
     pub(super) facts: Vec<Fact>,
     compacted: u64,
+    /// The parts of the node's previous snapshot, if a recorder has them.
+    pub(super) parts: Option<Parts>,
+    /// The part that the model is filling.
+    part: Option<PartId>,
 }
 
 /// One field of a [`StateSnapshot`].
@@ -48,6 +55,7 @@ pub struct Field {
     pub is_headline: bool,
     /// The length of `value` without the check mark.
     content_bytes: usize,
+    pub(super) part: Option<PartId>,
 }
 
 /// The position and state of a log entry, for [`StateSnapshot::log_entry`].
@@ -138,7 +146,25 @@ impl StateSnapshot {
     /// Adds a fact as JSON. Models call `StateView::show`.
     #[doc(hidden)]
     pub fn fact(&mut self, kind: &'static str, key: String, json: String) {
-        self.facts.push(Fact { kind, key, json });
+        self.facts.push(Fact { kind, key, json, part: self.part });
+    }
+
+    /// Calls `fill`, unless the node's previous snapshot had a part with the same `inputs`. A recording then keeps that
+    /// part's fields and facts. They must depend on nothing but `inputs`, which begin with a name for the part.
+    #[doc(hidden)]
+    pub fn part(&mut self, inputs: impl Hash, fill: impl FnOnce(&mut StateSnapshot)) {
+        let outer = self.part;
+        if self.parts.is_none() || outer.is_some() || self.begin_part(content_hash(&inputs)) {
+            fill(self);
+            self.part = outer;
+        }
+    }
+
+    /// Returns whether the part with this hash is new.
+    #[inline]
+    fn begin_part(&mut self, hash: u64) -> bool {
+        self.part = self.parts.as_mut().and_then(|parts| parts.show(hash));
+        self.part.is_some()
     }
 
     /// Returns the indexes of the log entries that the model should report.
@@ -259,11 +285,20 @@ impl StateSnapshot {
         value: impl Display,
         is_headline: bool,
     ) -> &mut Field {
-        let mut text = TruncatingWriter(String::new());
+        let mut text = TruncatingWriter(String::with_capacity(32));
         // An error only means that the value was truncated.
         let _ = write!(text, "{value}");
         let (content_bytes, last) = (text.0.len(), self.fields.len());
-        self.fields.push(Field { name, item, value: text.0, is_headline, content_bytes, ..Field::default() });
+        let part = self.part;
+        self.fields.push(Field {
+            name,
+            item,
+            value: text.0,
+            is_headline,
+            content_bytes,
+            part,
+            ..Field::default()
+        });
         &mut self.fields[last]
     }
 }

@@ -4,9 +4,10 @@
 //! linked to the line that set it by its node and value, which together are unique. The lines of an operation are
 //! linked by their client process. The end of a fault is linked to its start.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use super::LineIds;
+use crate::collections::FxIndexMap;
 use crate::engine::nodes::dispatch::{EngineNode, NodeInput};
 use crate::engine::observer::{CausalLink, SimEvent};
 use crate::env::fingerprint::content_hash;
@@ -24,21 +25,21 @@ pub(crate) struct CauseTracker {
     /// The line that caused the current event.
     origin: Option<u64>,
     /// For each scheduled event's id, the line that scheduled it.
-    scheduled_by: BTreeMap<u64, u64>,
+    scheduled_by: FxIndexMap<u64, u64>,
     /// Id of the current event, until its line is emitted.
     event_id: Option<u64>,
-    /// The latest step's effects that have not been executed yet, each as its trace line and whether it sets a timer.
-    /// Timers are tracked in `timers`, not by event id.
+    /// The latest step's effects that have not been executed yet, each as its trace line and whether `scheduled_by`
+    /// omits its events. Timers are tracked in `timers`, not by event id.
     effects: VecDeque<(u64, bool)>,
-    is_arming: bool,
+    is_omitted: bool,
     /// The line of a pending `Halt` effect.
     halts: Option<u64>,
     /// The line that set each pending timer, by node and timer hash.
-    timers: BTreeMap<(Peer, u64), u64>,
+    timers: FxIndexMap<(Peer, u64), u64>,
     /// The latest line of each process's operation.
-    operations: BTreeMap<u32, u64>,
+    operations: FxIndexMap<u32, u64>,
     /// The line at which each active fault began, by plan entry and start time.
-    faults: BTreeMap<(usize, Time), u64>,
+    faults: FxIndexMap<(usize, Time), u64>,
 }
 
 impl CauseTracker {
@@ -51,11 +52,11 @@ impl CauseTracker {
     pub(crate) fn event<N: EngineNode>(&mut self, event: &SimEvent<'_, N>) -> LineIds {
         let next = self.lines + 1;
         if let Some(event_id) = self.event_id.take() {
-            self.scheduled_by.remove(&event_id);
+            self.scheduled_by.swap_remove(&event_id);
         }
         let (cause, operation) = match event {
             SimEvent::Work { node, work } => match work {
-                NodeInput::Timer(timer) => (self.timers.remove(&(*node, content_hash(timer))), None),
+                NodeInput::Timer(timer) => (self.timers.swap_remove(&(*node, content_hash(timer))), None),
                 NodeInput::Disconnect(_) => (self.origin, None),
                 NodeInput::Boot | NodeInput::Faster | NodeInput::Slower { .. } | NodeInput::Stop => {
                     (self.last, None)
@@ -72,14 +73,14 @@ impl CauseTracker {
             }
             SimEvent::Attempt { id, .. } => (self.operations.insert(id.process, next), None),
             SimEvent::Completed(entry) => {
-                let last_line = self.operations.remove(&entry.process);
+                let last_line = self.operations.swap_remove(&entry.process);
                 (entry.answered_by.and(self.origin).or(last_line), Some(entry.invoked_index))
             }
             SimEvent::Injected(fault) => {
                 self.faults.insert((fault.line, fault.at), next);
                 (self.origin, None)
             }
-            SimEvent::Ended(fault) => (self.faults.remove(&(fault.line, fault.at)), None),
+            SimEvent::Ended(fault) => (self.faults.swap_remove(&(fault.line, fault.at)), None),
             SimEvent::Life { .. } => (self.halts.take().or(self.last), None),
         };
         let head = self.line(cause, operation);
@@ -99,6 +100,16 @@ impl CauseTracker {
         head
     }
 
+    /// Like [`CauseTracker::effect`], for a line that nobody will ask for as the cause of a message or a timer.
+    pub(crate) fn pass_effect<M, T: std::hash::Hash>(&mut self, node: Peer, effect: &Effect<M, T>) {
+        if matches!(effect, Effect::Send { .. } | Effect::Arm { .. }) {
+            self.lines += 1;
+            self.effects.push_back((self.lines, true));
+        } else {
+            self.effect(node, effect);
+        }
+    }
+
     /// Returns the line that scheduled the most recently arrived event.
     pub(crate) fn origin(&self) -> Option<u64> {
         self.origin
@@ -107,17 +118,17 @@ impl CauseTracker {
     pub(crate) fn follow(&mut self, link: CausalLink) {
         match link {
             CausalLink::Effect => {
-                let (line, is_arming) = self.effects.pop_front().unzip();
-                (self.last, self.is_arming) = (line, is_arming == Some(true));
+                let (line, is_omitted) = self.effects.pop_front().unzip();
+                (self.last, self.is_omitted) = (line, is_omitted == Some(true));
             }
             CausalLink::SetsOut(event_id) => {
-                if let Some(last) = self.last.filter(|_| !self.is_arming) {
+                if let Some(last) = self.last.filter(|_| !self.is_omitted) {
                     self.scheduled_by.insert(event_id, last);
                 }
             }
             CausalLink::Arrives(event_id) => {
                 self.effects.clear();
-                (self.last, self.is_arming) = (None, false);
+                (self.last, self.is_omitted) = (None, false);
                 self.origin = self.scheduled_by.get(&event_id).copied();
                 // Keep the entry for now, because an event that waits for the CPU arrives a second time.
                 self.event_id = self.origin.and(Some(event_id));

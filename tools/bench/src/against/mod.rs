@@ -4,6 +4,7 @@
 mod commit;
 pub mod rows;
 mod table;
+mod waits;
 
 use std::path::Path;
 

@@ -3,12 +3,13 @@
 use std::path::{Path, PathBuf};
 use std::thread;
 
+use super::waits;
 use crate::binary::{Binary, Scenario};
 use crate::plan::{CASES, Case};
 use crate::worker;
 
 /// The library scenarios that `explore` runs.
-const EXPLORED: [&str; 10] = [
+const EXPLORED: [&str; 11] = [
     "raft/healthy",
     "quorum/strict",
     "swim/crash-detection",
@@ -19,10 +20,14 @@ const EXPLORED: [&str; 10] = [
     "log/idempotent-producer",
     "queue/prefetch",
     "tx/outbox",
+    "service/shop",
 ];
 
 /// The library scenarios that `run` runs.
 const RUN: [&str; 3] = ["service/m-m-1", "service/retry-storm", "gossip/million"];
+
+/// The library scenarios whose reports `run --out` writes.
+const REPORTED: [&str; 2] = ["raft/minority-partition", "service/shop"];
 
 /// A row of the table.
 #[derive(Clone, Copy, Debug)]
@@ -33,6 +38,10 @@ pub enum Row {
     Explore(&'static str),
     /// `run` on a library scenario.
     Run(&'static str),
+    /// `run --out` on a library scenario.
+    Report(&'static str),
+    /// The README's hunt, and then `shrink`.
+    Hunt,
     /// The speed of `explore raft/healthy` with two jobs over that with one, by the wall clock.
     Scaling,
 }
@@ -56,7 +65,8 @@ impl Row {
     /// Returns all rows, in table order.
     pub fn all() -> impl Iterator<Item = Row> {
         let workloads = CASES.into_iter().map(Row::Workload);
-        workloads.chain(EXPLORED.map(Row::Explore)).chain(RUN.map(Row::Run)).chain([Row::Scaling])
+        let runs = workloads.chain(EXPLORED.map(Row::Explore)).chain(RUN.map(Row::Run));
+        runs.chain(REPORTED.map(Row::Report)).chain([Row::Hunt, Row::Scaling])
     }
 
     /// Returns the name for `--only`.
@@ -65,6 +75,8 @@ impl Row {
         match self {
             Row::Workload(case) => case.name(),
             Row::Explore(name) | Row::Run(name) => name.into(),
+            Row::Report(name) => format!("report:{name}"),
+            Row::Hunt => "hunt".into(),
             Row::Scaling => "scaling".into(),
         }
     }
@@ -74,7 +86,10 @@ impl Row {
     pub fn scenario(self, tree: &Path) -> Option<Scenario> {
         match self {
             Row::Workload(case) => Scenario::of_workload(tree, case.workload, case.size),
-            Row::Explore(name) | Row::Run(name) => Some(Scenario::library(tree, name)),
+            Row::Explore(name) | Row::Run(name) | Row::Report(name) => Some(Scenario::library(tree, name)),
+            Row::Hunt => {
+                Some(Scenario { settings: waits::PLANTED_BUG, ..Scenario::library(tree, "raft/healthy") })
+            }
             Row::Scaling => Some(Scenario::library(tree, "raft/healthy")),
         }
     }
@@ -84,6 +99,7 @@ impl Row {
     pub fn unit(self) -> &'static str {
         match self {
             Row::Workload(Case { workload: "H" | "P" | "P-link", .. }) => "events/s",
+            Row::Hunt => "hunts/s",
             Row::Scaling => "2 jobs/1",
             _ => "runs/s",
         }
@@ -104,6 +120,7 @@ impl Prepared {
         let (today, earlier) = (binaries[0].run(&scenario, 1)?, binaries[1].run(&scenario, 1)?);
         let seeds = match row {
             Row::Run(_) => (seconds / today.1.cpu_s).ceil() as u64,
+            Row::Report(_) | Row::Hunt => 1,
             // A longer measurement hides the time in which one job waits for the other's last run.
             Row::Scaling => binaries[0].seeds_in(&scenario, 5.0 * seconds)?.next_multiple_of(2),
             _ => binaries[0].seeds_in(&scenario, seconds)?,
@@ -146,13 +163,20 @@ impl Prepared {
                 Ok(Reading { speed: measured.rate(), peak_kib: measured.peak_kib })
             }
             Prepared::Scenario { row, binaries, scenario, seeds } => {
-                measure_scenario(*row, &binaries[side], scenario, *seeds)
+                let folder = crate::home().join(format!("target/out-{side}"));
+                measure_scenario(*row, &binaries[side], scenario, *seeds, &folder)
             }
         }
     }
 }
 
-fn measure_scenario(row: Row, squall: &Binary, scenario: &Scenario, seeds: u64) -> Result<Reading, String> {
+fn measure_scenario(
+    row: Row,
+    squall: &Binary,
+    scenario: &Scenario,
+    seeds: u64,
+    folder: &Path,
+) -> Result<Reading, String> {
     let explore = |jobs| squall.explore(scenario, 1..1 + seeds, jobs).map(|(_, usage)| usage);
     match row {
         Row::Workload(_) | Row::Explore(_) => {
@@ -168,6 +192,8 @@ fn measure_scenario(row: Row, squall: &Binary, scenario: &Scenario, seeds: u64) 
             }
             Ok(Reading { speed: seeds as f64 / cpu_s, peak_kib })
         }
+        Row::Report(_) => waits::report(squall, scenario, folder),
+        Row::Hunt => waits::hunt_and_shrink(squall, scenario, folder),
         Row::Scaling => {
             let (one, two) = (explore(1)?, explore(2)?);
             Ok(Reading { speed: one.wall_s / two.wall_s, peak_kib: two.peak_kib })

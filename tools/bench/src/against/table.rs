@@ -73,7 +73,7 @@ impl Line {
             _ => String::new(),
         };
         Some(format!(
-            "  {:<24} {share:>5.2}  ({least:.2} to {greatest:.2}) {today:>9} {earlier:>9} {:<8} {mib_today:>9.1} \
+            "  {:<30} {share:>5.2}  ({least:.2} to {greatest:.2}) {today:>9} {earlier:>9} {:<8} {mib_today:>9.1} \
              {mib_earlier:>9.1}{events}\n",
             self.row, self.unit
         ))
@@ -97,7 +97,7 @@ impl Comparison {
             self.commit
         );
         text += &format!(
-            "  {:<24} {:<21} {:>9} {:>9} {:>18} {:>9}\n",
+            "  {:<30} {:<21} {:>9} {:>9} {:>18} {:>9}\n",
             "", "share", "today", "then", "MiB today", "MiB then"
         );
         text.extend(self.rows.iter().filter_map(Line::text));

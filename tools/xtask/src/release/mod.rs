@@ -3,6 +3,7 @@
 mod archive;
 pub mod crates;
 pub mod site;
+mod training;
 mod trial;
 pub mod wheel;
 
@@ -30,7 +31,14 @@ pub fn run(sh: &Shell, options: &Options) -> Result<()> {
     let runner = Runner::new(sh, target)?;
     engine::run(sh)?;
     let work = tempfile::tempdir()?;
-    let wheel = wheel::build_for(sh, target, &options.profile, work.path())?;
+    let profile = options.profile.as_str();
+    let flag = if target == Target::host()? && profile == "dist" {
+        Some(training::train(sh, target, profile, work.path())?)
+    } else {
+        println!("skipped: profile-guided optimisation requires this machine's target and the profile dist");
+        None
+    };
+    let wheel = wheel::build_for(sh, target, (profile, flag.as_deref()), work.path())?;
     let archive = archive::pack(sh, &runner, &wheel, work.path())?;
     trial::archive(&runner, &archive, trial::Examples::All)?;
     trial::wheel(&runner, &wheel)?;

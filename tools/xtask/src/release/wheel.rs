@@ -36,9 +36,14 @@ pub fn run(sh: &Shell) -> Result<()> {
     Ok(())
 }
 
-/// Builds the wheel of a release. On Linux, maturin verifies that it needs only glibc 2.17.
-pub fn build_for(sh: &Shell, target: Target, profile: &str, work: &Path) -> Result<PathBuf> {
-    let (sh, mut packages) = (&target.shell(sh)?, vec![MATURIN]);
+/// Builds the wheel of a release, with a profile and perhaps a flag for the compiler. On Linux, maturin verifies that it needs only glibc 2.17.
+pub fn build_for(
+    sh: &Shell,
+    target: Target,
+    (profile, flag): (&str, Option<&str>),
+    work: &Path,
+) -> Result<PathBuf> {
+    let (sh, mut packages) = (&target.shell_with(sh, flag)?, vec![MATURIN]);
     let mut options = vec!["--target", target.tuple(), "--profile", profile];
     if target.is_linux() {
         packages.push(ZIG);

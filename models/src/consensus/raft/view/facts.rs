@@ -21,12 +21,14 @@ impl RaftNode {
         self.show_configuration(view);
         let shown = if last <= WHOLE_LOG_MAX { 1..=last } else { ReplicatedLog::shown(last) };
         for entry in shown.filter_map(|index| self.log.get(index)) {
-            let label = match &entry.payload {
-                Payload::Noop => label(None),
-                Payload::Command(command) => label(Some(command)),
-                Payload::Membership(membership) => configuration_label(membership),
-            };
-            view.show(&ReplicatedEntry::new(entry.index, entry.term, label));
+            view.show_of(entry, || {
+                let label = match &entry.payload {
+                    Payload::Noop => label(None),
+                    Payload::Command(command) => label(Some(command)),
+                    Payload::Membership(membership) => configuration_label(membership),
+                };
+                ReplicatedEntry::new(entry.index, entry.term, label)
+            });
         }
         if let Some(candidate) = self.vote {
             view.show(&Vote::new(candidate, self.term));

@@ -11,7 +11,7 @@ use crate::interface::StateView;
 use crate::interface::facts::Fact;
 
 /// The latest configuration in a server's log. Servers are named by index.
-#[derive(Serialize)]
+#[derive(Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 struct Configuration {
     /// The index of its entry, or of the snapshot that holds it.
@@ -24,7 +24,7 @@ struct Configuration {
 }
 
 /// The administrator's commands, and the overrides that append one. The player fills in `{at}` and `{node}`.
-#[derive(Serialize)]
+#[derive(Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 struct MembershipControl {
     add: &'static str,
@@ -32,7 +32,7 @@ struct MembershipControl {
     commands: Vec<Command>,
 }
 
-#[derive(Serialize)]
+#[derive(Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 struct Command {
     at: u64,
@@ -40,7 +40,7 @@ struct Command {
     change: Option<(Verb, u32)>,
 }
 
-#[derive(Serialize)]
+#[derive(Hash, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "lowercase")]
 enum Verb {
@@ -60,7 +60,7 @@ impl RaftNode {
     pub(super) fn show_configuration(&self, view: &mut StateView<'_>) {
         let Some((index, membership)) = self.memberships.last() else { return };
         let indexes = |peers: &[Peer]| peers.iter().map(|peer| peer.index()).collect();
-        view.show(&Configuration {
+        view.show_of((index, membership), || Configuration {
             index: *index,
             voters: indexes(&membership.voters),
             outgoing: indexes(&membership.outgoing),
@@ -84,7 +84,7 @@ impl RaftNode {
                 _ => None,
             },
         };
-        view.show(&MembershipControl {
+        view.show_of((), || MembershipControl {
             add: r#"model.Raft.admin+=(at: "{at}", do: AddServer({node}))"#,
             remove: r#"model.Raft.admin+=(at: "{at}", do: RemoveServer({node}))"#,
             commands: raft.admin.iter().map(command).collect(),

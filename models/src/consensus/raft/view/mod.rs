@@ -146,26 +146,36 @@ impl RaftNode {
         let name = |peer: Option<Peer>| {
             peer.map_or_else(|| StateSnapshot::NOBODY.to_string(), |peer| peer.to_string())
         };
-        snapshot.put("role", self.role.name());
-        snapshot.put("term", self.term);
-        snapshot.headline("voted for", name(self.vote));
-        snapshot.put("follows", name(self.leader));
-        snapshot.put("committed", self.commit);
+        snapshot.part(("role", self.role.name(), self.term, self.vote, self.leader), |snapshot| {
+            snapshot.put("role", self.role.name());
+            snapshot.put("term", self.term);
+            snapshot.headline("voted for", name(self.vote));
+            snapshot.put("follows", name(self.leader));
+        });
+        snapshot.part(("committed", self.commit), |snapshot| snapshot.put("committed", self.commit));
         snapshot.set_compacted(self.log.base().index);
         let last = self.log.last().index;
         let from = (self.log.base().index + 1).max((last + 1).saturating_sub(ENTRIES_PER_STEP));
         let old: Vec<u64> = snapshot.entries().iter().copied().filter(|index| *index < from).collect();
         for entry in old.into_iter().chain(from..=last).filter_map(|index| self.log.get(index)) {
-            let shown = LogEntry::new(entry.index, entry.index <= self.commit).term(entry.term);
-            match &entry.payload {
-                Payload::Noop => snapshot.log_entry("log", shown, format_args!("t{} empty", entry.term)),
-                payload => snapshot.log_entry("log", shown, format_args!("t{} {payload}", entry.term)),
-            }
+            let is_committed = entry.index <= self.commit;
+            snapshot.part(("log", entry, is_committed), |snapshot| {
+                let shown = LogEntry::new(entry.index, is_committed).term(entry.term);
+                match &entry.payload {
+                    Payload::Noop => snapshot.log_entry("log", shown, format_args!("t{} empty", entry.term)),
+                    payload => snapshot.log_entry("log", shown, format_args!("t{} {payload}", entry.term)),
+                }
+            });
         }
         snapshot.agreement("membership", self.membership());
         let machine = self.machine();
-        for key in snapshot.keys().to_vec() {
-            snapshot.object(key, machine.get(key));
+        for index in 0..snapshot.keys().len() {
+            let key = snapshot.keys()[index];
+            match machine.get(key) {
+                // Hashing a long value takes longer than formatting its start.
+                long @ (sim_core::Value::Text(_) | sim_core::Value::List(_)) => snapshot.object(key, long),
+                value => snapshot.part(("value", key, value), |snapshot| snapshot.object(key, value)),
+            }
         }
     }
 

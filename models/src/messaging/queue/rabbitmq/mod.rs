@@ -196,7 +196,7 @@ impl Model for RabbitMq {
     built_in_model!();
 
     fn capabilities(&self) -> Capabilities<'_> {
-        Capabilities { clients: Some(self), ..Capabilities::default() }
+        Capabilities { clients: Some(self), shares_lists: true, ..Capabilities::default() }
     }
 }
 

@@ -43,17 +43,17 @@ impl Backlog {
             (None, Tie::No, None),
             "these fields are not stored"
         );
-        let (fields, mut mask) = (to_fields(number, call), 0);
-        for (index, (field, last)) in fields.iter().zip(&self.last_pushed).enumerate() {
-            mask |= u64::from(field != last) << index;
-        }
+        let fields = to_fields(number, call);
+        let differences: Fields =
+            std::array::from_fn(|index| fields[index].wrapping_sub(self.last_pushed[index]));
+        let mask = differences.iter().rfold(0, |mask, difference| mask << 1 | u64::from(*difference != 0));
         if self.blocks.back().is_none_or(|block| block.len() + CALL_BYTES_MAX > BLOCK_BYTES) {
             self.blocks.push_back(Vec::with_capacity(BLOCK_BYTES));
         }
         let block = self.blocks.back_mut().expect("a block with room");
         write_integer(block, mask);
         for index in set_bits(mask) {
-            let difference = fields[index].wrapping_sub(self.last_pushed[index]).cast_signed();
+            let difference = differences[index].cast_signed();
             write_integer(block, ((difference << 1) ^ (difference >> 63)).cast_unsigned());
         }
         (self.last_pushed, self.len) = (fields, self.len + 1);

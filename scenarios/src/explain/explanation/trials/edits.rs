@@ -98,13 +98,14 @@ impl Edit<'_> {
             }
             Edit::LaterClients => Pair::new(base, Time::ZERO, delay_clients),
             Edit::FileSystem(_, setting) => {
-                let text = base.to_brief_text();
                 let other =
-                    ValidScenario::parse("a trial", &text, std::slice::from_ref(setting)).ok()?.scenario;
+                    ValidScenario::parse("a trial", runner.base_text(), std::slice::from_ref(setting))
+                        .ok()?
+                        .scenario;
                 let changed = Scenario { model: other.model, runtime: other.runtime, ..base.clone() };
                 Pair { base, changed, from: Time::ZERO }
             }
-            Edit::Setting(setting) => Pair { changed: setting.apply(&base)?, base, from: Time::ZERO },
+            Edit::Setting(setting) => Pair { changed: setting.apply(runner)?, base, from: Time::ZERO },
         })
     }
 

@@ -1,5 +1,7 @@
 //! Repeats the failing run with changes, within the budget of a story.
 
+use std::cell::OnceCell;
+
 use sim_core::__private::{FaultKind, Record};
 
 use super::failure::{Failure, TrialResult};
@@ -25,6 +27,7 @@ pub struct Runner<'a> {
     pub run: &'a Index<'a>,
     /// The failing scenario, in which each fault has an id.
     pub base: Scenario,
+    base_text: OnceCell<String>,
     pub failure: Failure,
     pub spent: Budget,
     pub is_exhausted: bool,
@@ -54,8 +57,22 @@ impl<'a> Runner<'a> {
     ) -> Runner<'a> {
         let mut base = run.scenario.clone();
         pin_ids(&mut base.faults);
-        let spent = Budget::default();
-        Runner { run, base, failure, spent, is_exhausted: false, budget, goes_on, compared: Vec::new() }
+        Runner {
+            run,
+            base,
+            base_text: OnceCell::new(),
+            failure,
+            spent: Budget::default(),
+            is_exhausted: false,
+            budget,
+            goes_on,
+            compared: Vec::new(),
+        }
+    }
+
+    /// Returns the brief text of `base`, which takes longer to write than most runs take.
+    pub fn base_text(&self) -> &str {
+        self.base_text.get_or_init(|| self.base.to_brief_text())
     }
 
     pub fn has_budget(&self) -> bool {

@@ -50,8 +50,9 @@ pub enum Alteration {
 }
 
 impl SettingEdit {
-    pub(super) fn apply(&self, base: &Scenario) -> Option<Scenario> {
-        let mut text = base.to_brief_text();
+    pub(super) fn apply(&self, runner: &Runner<'_>) -> Option<Scenario> {
+        let base = &runner.base;
+        let mut text = runner.base_text().to_string();
         text.replace_range(self.range.clone(), &self.text);
         let changed = ValidScenario::parse("a trial", &text, &[]).ok()?;
         // A new warning means that the change does more than it says, such as ending the sharing of a policy.
@@ -70,7 +71,8 @@ impl SettingEdit {
 pub fn cures(trials: &mut Trials<'_>, nodes: &[&Party]) -> Vec<usize> {
     let run = trials.runner.run;
     let is_graph = run.has_calls() && !run.has_processes();
-    let mut edits = if trials.runner.has_budget() { all_edits(&trials.runner.base) } else { Vec::new() };
+    let mut edits =
+        if trials.runner.has_budget() { all_edits(trials.runner.base_text()) } else { Vec::new() };
     let declared = run.scenario.model.get().capabilities().safe_defaults;
     let is_declared = |path: &str| path.strip_prefix("model.").is_some_and(|field| declared.contains(&field));
     edits.retain(|edit| is_graph || edit.is_default() && is_declared(&edit.path));
@@ -103,7 +105,7 @@ pub fn cures(trials: &mut Trials<'_>, nodes: &[&Party]) -> Vec<usize> {
 /// Returns whether an edit ends the failure and still serves the clients. A system that rejects most requests has a low
 /// latency and loses nothing.
 fn is_remedy(runner: &mut Runner<'_>, edit: &SettingEdit) -> bool {
-    let Some(mut scenario) = edit.apply(&runner.base) else { return false };
+    let Some(mut scenario) = edit.apply(runner) else { return false };
     let original = runner.run.record;
     let served = |record: &Record| record.history.entries.iter().filter(|entry| entry.is_ok()).count();
     scenario.run.limits.events = Some(original.events.saturating_mul(GROWTH_MAX));
@@ -113,13 +115,12 @@ fn is_remedy(runner: &mut Runner<'_>, edit: &SettingEdit) -> bool {
     })
 }
 
-fn all_edits(base: &Scenario) -> Vec<SettingEdit> {
-    let text = base.to_brief_text();
+fn all_edits(text: &str) -> Vec<SettingEdit> {
     let mut edits = Vec::new();
-    if let Ok(document) = Document::parse(&text, "the scenario", Scenario::SHAPE, &[])
+    if let Ok(document) = Document::parse(text, "the scenario", Scenario::SHAPE, &[])
         && let Some(model) = document.root().field("model")
     {
-        collect(&text, model, "model", &mut edits);
+        collect(text, model, "model", &mut edits);
     }
     edits
 }

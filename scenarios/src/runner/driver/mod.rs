@@ -1,19 +1,22 @@
 //! Builds a scenario's `World` and runs it to the end.
 //!
-//! A run without an observer gets a `World` of its model's own node type, if the build has one. All other runs share
+//! A run without an observer of details gets a `World` of its model's own node type, if the build has one. All other runs share
 //! one `World` of type-erased nodes. Both produce the same events and fingerprint.
+
+mod long_lists;
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use checks::__private::lost_writes;
 use models::__private::{
-    Acknowledged, ClusterSample, Ending, Observed, Runnable, SampleKind, Scope, Setup, Simulation, StopAt,
-    StopTrigger, TypedRun,
+    Acknowledged, ClusterSample, Ending, Observed, Runnable, SampleKind, Scope, Setup, Simulation,
+    StopTrigger, TypedRun, Watch,
 };
 use models::SurvivingWrites;
 use sim_core::__private::{
-    AnyNode, Change, DynObserver, ErasedObserver, ProgressHandle, Record, Series, SimEvent, Trace, TraceLine,
+    AnyNode, Change, DynObserver, ErasedObserver, Outlined, Outliner, ProgressHandle, Record, Series,
+    SimEvent, Trace, TraceLine,
 };
 use sim_core::{Fingerprint, LateReplies, Measure, Observer, Peer, SimDuration, Time, Violation, World};
 
@@ -27,9 +30,28 @@ use crate::runner::runtime::{host, warmed};
 /// An optional observer of a run.
 pub(crate) type OptionalObserver<'a> = Option<&'a mut dyn DynObserver<AnyNode>>;
 
+/// What the caller of a run asks for, besides its scenario and seed.
+#[derive(Clone, Copy, Default)]
+struct Demands<'a> {
+    pulse: Option<&'a Arc<ProgressHandle>>,
+    /// Whether only verdicts and metrics are used, so that the history may have stand-ins for long lists.
+    is_summary: bool,
+}
+
+impl<'a> From<Option<&'a Arc<ProgressHandle>>> for Demands<'a> {
+    fn from(pulse: Option<&'a Arc<ProgressHandle>>) -> Demands<'a> {
+        Demands { pulse, is_summary: false }
+    }
+}
+
 /// Runs a scenario to the end. Other threads can follow its progress through `pulse`.
 pub(crate) fn run_to_end(scenario: &Scenario, seed: u64, pulse: Option<&Arc<ProgressHandle>>) -> Record {
     run_until_decided(scenario, seed, pulse, None)
+}
+
+/// Like [`run_to_end`], for a caller that uses no values of the history.
+pub(crate) fn run_for_summary(scenario: &Scenario, seed: u64, pulse: &Arc<ProgressHandle>) -> Record {
+    run_unobserved(scenario, seed, Demands { pulse: Some(pulse), is_summary: true }, None)
 }
 
 /// Like [`run_to_end`], but `early_end` may end the run sooner.
@@ -39,6 +61,15 @@ pub(crate) fn run_until_decided(
     pulse: Option<&Arc<ProgressHandle>>,
     early_end: Option<&EarlyEnd>,
 ) -> Record {
+    run_unobserved(scenario, seed, pulse.into(), early_end)
+}
+
+fn run_unobserved(
+    scenario: &Scenario,
+    seed: u64,
+    demands: Demands<'_>,
+    early_end: Option<&EarlyEnd>,
+) -> Record {
     let model = scenario.model.get();
     let looks = || {
         let mut looks = ReplicaSampler::of(scenario);
@@ -46,9 +77,27 @@ pub(crate) fn run_until_decided(
         looks
     };
     warmed(scenario, &mut || {
-        run_typed(scenario, seed, pulse, looks(), |run| model.runnable().run_typed(run))
-            .unwrap_or_else(|| run_erased(scenario, seed, pulse, (None, looks())))
+        run_typed(scenario, seed, demands, (stop_at(scenario), looks()), |run| {
+            model.runnable().run_typed(run)
+        })
+        .unwrap_or_else(|| run_erased(scenario, seed, demands, (None, looks())))
     })
+}
+
+/// Runs a scenario to the end, and reports its outline.
+pub(crate) fn run_outlined(
+    scenario: &Scenario,
+    seed: u64,
+    pulse: Option<&Arc<ProgressHandle>>,
+    outliner: &mut dyn Outliner,
+) -> Record {
+    let watchers = (stop_at(scenario).outlined(outliner), ReplicaSampler::of(scenario));
+    // A runtime reports the order of its tasks only to an observer.
+    let run = |run: TypedRun<'_, '_>| {
+        scenario.model.runtime().is_none().then(|| scenario.model.get().runnable().run_typed(run))?
+    };
+    run_typed(scenario, seed, pulse.into(), watchers, run)
+        .unwrap_or_else(|| drive_with_pulse(scenario, seed, pulse, Some(&mut Outlined(outliner))))
 }
 
 /// Runs a scenario to the end with type-erased nodes.
@@ -58,17 +107,17 @@ pub(crate) fn drive_with_pulse(
     pulse: Option<&Arc<ProgressHandle>>,
     observer: OptionalObserver<'_>,
 ) -> Record {
-    run_erased(scenario, seed, pulse, (observer, ReplicaSampler::of(scenario)))
+    run_erased(scenario, seed, pulse.into(), (observer, ReplicaSampler::of(scenario)))
 }
 
 fn run_erased(
     scenario: &Scenario,
     seed: u64,
-    pulse: Option<&Arc<ProgressHandle>>,
+    demands: Demands<'_>,
     (observer, mut looks): (OptionalObserver<'_>, ReplicaSampler),
 ) -> Record {
     let model = scenario.model.get();
-    let mut world = build_world(scenario, model, seed, pulse);
+    let mut world = build_world(scenario, model, seed, demands);
     advance(&mut world, scenario, model, seed, Time::NEVER, (observer, &mut looks));
     record(scenario, ending(scenario, model, world), looks)
 }
@@ -78,9 +127,9 @@ fn run_erased(
 fn run_typed(
     scenario: &Scenario,
     seed: u64,
-    pulse: Option<&Arc<ProgressHandle>>,
-    mut looks: ReplicaSampler,
-    run: impl FnOnce(TypedRun<'_>) -> Option<Ending>,
+    demands: Demands<'_>,
+    (watch, mut looks): (Watch<'_>, ReplicaSampler),
+    run: impl FnOnce(TypedRun<'_, '_>) -> Option<Ending>,
 ) -> Option<Record> {
     if !scenario.cluster.versions.is_empty() {
         return None;
@@ -88,8 +137,8 @@ fn run_typed(
     let model = scenario.model.get();
     let ending = run(TypedRun {
         cluster: &scenario.cluster.machines(),
-        setup: &|| setup(scenario, seed, pulse),
-        stop: stop_at(scenario),
+        setup: &|| setup(scenario, seed, demands),
+        watch,
         is_audited: scenario.is_audited(),
         checks_invariants: checks_invariants(scenario),
         drive: &mut |world| host((scenario, model), seed, false, &mut || looks.drive(world, end(scenario))),
@@ -118,7 +167,7 @@ pub(crate) fn drive_to(
     until: Time,
     watchers: (OptionalObserver<'_>, &mut ReplicaSampler),
 ) -> World<AnyNode> {
-    let mut world = build_world(scenario, model, seed, None);
+    let mut world = build_world(scenario, model, seed, Demands::default());
     advance(&mut world, scenario, model, seed, until, watchers);
     world
 }
@@ -148,7 +197,7 @@ pub(crate) fn drive_to_panic(
     until: Time,
     watchers: (OptionalObserver<'_>, &mut ReplicaSampler),
 ) -> (World<AnyNode>, Option<(Panic, Peer)>) {
-    let mut world = build_world(scenario, model, seed, None);
+    let mut world = build_world(scenario, model, seed, Demands::default());
     let panic = advance_to_panic(&mut world, scenario, model, seed, until, watchers);
     (world, panic)
 }
@@ -157,7 +206,7 @@ pub(crate) fn drive_to_panic(
 /// duplicated.
 pub(crate) fn run_with_message_log(scenario: &Scenario, seed: u64) -> (Record, Vec<Change>) {
     let model = scenario.model.get();
-    let mut world = build_world(scenario, model, seed, None);
+    let mut world = build_world(scenario, model, seed, Demands::default());
     world.note_messages();
     advance_to_panic(
         &mut world,
@@ -287,17 +336,12 @@ pub(crate) fn named_trace<F: FnMut(TraceLine)>(scenario: &Scenario, from: Time, 
 }
 
 /// Builds a scenario's `World` of type-erased nodes, ready to run.
-fn build_world(
-    scenario: &Scenario,
-    model: &dyn AnyModel,
-    seed: u64,
-    pulse: Option<&Arc<ProgressHandle>>,
-) -> World<AnyNode> {
+fn build_world(scenario: &Scenario, model: &dyn AnyModel, seed: u64, demands: Demands<'_>) -> World<AnyNode> {
     let groups = mixed_versions::groups(scenario, model);
-    setup(scenario, seed, pulse).build(groups)
+    setup(scenario, seed, demands).build(groups)
 }
 
-fn setup<'a>(scenario: &'a Scenario, seed: u64, pulse: Option<&Arc<ProgressHandle>>) -> Setup<'a> {
+fn setup<'a>(scenario: &'a Scenario, seed: u64, demands: Demands<'_>) -> Setup<'a> {
     let mut config = scenario.world_config(Vec::new(), seed);
     if scenario.model.get().discards_late_replies() {
         for group in &mut config.clients {
@@ -309,18 +353,19 @@ fn setup<'a>(scenario: &'a Scenario, seed: u64, pulse: Option<&Arc<ProgressHandl
         refiner: scenario.model.external().map(|external| external.refiner()),
         changes: &scenario.changes,
         limits: limits::of(scenario),
-        pulse: pulse.cloned(),
+        long_lists: long_lists::of(scenario, demands.is_summary),
+        pulse: demands.pulse.cloned(),
     }
 }
 
-fn stop_at(scenario: &Scenario) -> StopAt<'_> {
+fn stop_at(scenario: &Scenario) -> Watch<'_> {
     match &scenario.run.stop {
-        None => StopAt::NEVER,
-        Some(Stop::Mark(mark)) => StopAt::new(StopTrigger::Mark(mark), 1),
-        Some(Stop::Times(mark, times)) => StopAt::new(StopTrigger::Mark(mark), *times),
-        Some(Stop::All(mark)) => StopAt::new(StopTrigger::Mark(mark), u64::from(scenario.cluster.nodes)),
+        None => Watch::default(),
+        Some(Stop::Mark(mark)) => Watch::until(StopTrigger::Mark(mark), 1),
+        Some(Stop::Times(mark, times)) => Watch::until(StopTrigger::Mark(mark), *times),
+        Some(Stop::All(mark)) => Watch::until(StopTrigger::Mark(mark), u64::from(scenario.cluster.nodes)),
         Some(Stop::Becomes(role)) => {
-            StopAt::new(StopTrigger::Role(scenario.role_named(None, role).unwrap_or(role)), 1)
+            Watch::until(StopTrigger::Role(scenario.role_named(None, role).unwrap_or(role)), 1)
         }
     }
 }
@@ -373,7 +418,7 @@ fn record(scenario: &Scenario, ending: Ending, looks: ReplicaSampler) -> Record 
 #[cfg(test)]
 mod tests {
     use models::Model;
-    use sim_core::__private::Record;
+    use sim_core::__private::{EventOutline, Outlined, Outliner, Record, StepOutline};
     use sim_core::Time;
 
     use super::{drive, run_to_end, run_typed, run_with_message_log};
@@ -383,9 +428,13 @@ mod tests {
     /// Runs in the event loop that a release build has for `M`.
     fn typed<M: Model>(scenario: &Scenario) -> Record {
         let model: &M = scenario.model.settings().expect("the scenario's model");
-        run_typed(scenario, 7, None, super::ReplicaSampler::of(scenario), |run| {
-            Some(run.with_generic_loop(model))
-        })
+        run_typed(
+            scenario,
+            7,
+            None.into(),
+            (super::stop_at(scenario), super::ReplicaSampler::of(scenario)),
+            |run| Some(run.with_generic_loop(model)),
+        )
         .expect("one version")
     }
 
@@ -396,6 +445,34 @@ mod tests {
         let typed = typed::<models::Rumor>(scenario);
         assert!(typed.ended < Time::ZERO + scenario.run.schedule().stop_at, "the run stops early");
         assert_eq!(typed, drive(scenario, scenario.model.get(), 7, Time::NEVER, None));
+    }
+
+    /// Keeps all that it is told.
+    #[derive(Default)]
+    struct Outline(Vec<String>);
+
+    impl Outliner for Outline {
+        fn event(&mut self, at: Time, event: EventOutline) {
+            self.0.push(format!("{at} {event:?}"));
+        }
+
+        fn step(&mut self, step: &StepOutline<'_>) {
+            self.0.push(format!("{step:?}"));
+        }
+    }
+
+    #[test]
+    fn both_kinds_of_world_have_the_same_outline() {
+        let set = ["faults=swarm", "run.duration=4s", "clients[0].count=1"].map(String::from);
+        let loaded = load("raft/healthy", &set).unwrap_or_else(|reason| panic!("{reason}"));
+        let (scenario, mut typed, mut any) = (&loaded.scenario, Outline::default(), Outline::default());
+        let model: &models::Raft = scenario.model.settings().expect("the scenario's model");
+        let watchers = (super::stop_at(scenario).outlined(&mut typed), super::ReplicaSampler::of(scenario));
+        let record = run_typed(scenario, 7, None.into(), watchers, |run| Some(run.with_generic_loop(model)));
+        assert!(record.expect("one version").effective_faults().next().is_some());
+        drive(scenario, scenario.model.get(), 7, Time::NEVER, Some(&mut Outlined(&mut any)));
+        assert_eq!(typed.0.iter().zip(&any.0).find(|(typed, any)| typed != any), None);
+        assert!(typed.0.len() == any.0.len() && any.0.len() > 1_000);
     }
 
     /// An MTU that no message exceeds makes a link impaired, without changing any delivery.

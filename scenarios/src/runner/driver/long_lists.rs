@@ -1,0 +1,75 @@
+//! Decides whether a run may keep stand-ins for the long lists that its reads return.
+
+use sim_core::__private::{LongLists, OperationKind};
+
+use crate::format::schema::{CheckClass, CheckSpec, Scenario};
+
+/// Returns the treatment of long lists in a run. A summary has only verdicts and metrics.
+pub(super) fn of(scenario: &Scenario, is_summary: bool) -> LongLists {
+    if !scenario.model.get().capabilities().shares_lists {
+        LongLists::Plain
+    } else if is_summary && scenario.all_checks().all(needs_only_last_reads) && only_adds(scenario) {
+        LongLists::Shared
+    } else {
+        LongLists::Whole
+    }
+}
+
+fn needs_only_last_reads(check: &CheckSpec) -> bool {
+    use CheckClass::{Marks, Metric, Objective, Progress, State};
+    matches!(check, CheckSpec::Effects { .. })
+        || matches!(check.class(), State | Progress | Objective | Metric | Marks)
+}
+
+/// With other operations, some metrics look into each list. With these, they only compare lists.
+fn only_adds(scenario: &Scenario) -> bool {
+    let mut operations = scenario.clients.iter().flat_map(|clients| &clients.mix.operations);
+    operations
+        .all(|(kind, _)| matches!(kind, OperationKind::Read | OperationKind::Append | OperationKind::Enqueue))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use sim_core::Value;
+
+    use crate::resolve::load;
+    use crate::runner::{Outcome, RunOptions, run, run_for_summary};
+
+    /// Returns the number of items in all lists of the history.
+    fn items(outcome: &Outcome) -> usize {
+        let len = |value: Option<&Value>| if let Some(Value::List(items)) = value { items.len() } else { 0 };
+        outcome.record.history.entries.iter().map(|entry| len(entry.value())).sum()
+    }
+
+    /// Returns a summary and a whole run, with orders at a rate of 200 per second, which a client reads all the time.
+    fn both(name: &str, more: &[&str]) -> (Outcome, Outcome) {
+        let busy = ["clients[0].load=Open(rate: \"50/s\")", "clients[0].count=4", "clients[1].start=1s"];
+        let settings = Vec::from_iter(busy.iter().chain(more).map(ToString::to_string));
+        let loaded = load(name, &settings).unwrap_or_else(|reason| panic!("{reason}"));
+        (run_for_summary(&loaded, 3, &Arc::default()).0, run(&loaded, 3, &RunOptions::default()))
+    }
+
+    #[test]
+    fn a_summary_is_that_of_the_whole_run_without_its_lists() {
+        for name in [
+            "tx/outbox",
+            "tx/dual-write",
+            "tx/saga-compensates",
+            "product/rabbitmq",
+            "queue/visibility-timeout",
+        ] {
+            let (summary, whole) = both(name, &[]);
+            assert_eq!(summary.to_json(), whole.to_json(), "{name}");
+            assert!(items(&summary) * 4 < items(&whole), "{name}: {} of {}", items(&summary), items(&whole));
+        }
+    }
+
+    #[test]
+    fn a_check_that_reads_every_list_gets_them() {
+        let (summary, whole) =
+            both("tx/outbox", &["checks=[MonotonicReads]", "expect=Holds", "run.duration=12s"]);
+        assert_eq!(summary.record.history, whole.record.history);
+    }
+}

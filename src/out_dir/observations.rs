@@ -1,0 +1,49 @@
+//! Makes a run whose files will be written, so that they need no further run of its processes.
+
+use std::sync::Arc;
+
+#[cfg(feature = "programs")]
+use scenarios::__private::ServerEvidence;
+use scenarios::__private::recording::{WholeRecording, run_for_player};
+use scenarios::__private::{Outcome, PartialRun, ValidScenario};
+use sim_core::__private::ProgressHandle;
+
+/// The parts of a run's files that its record lacks. The default has none, so that each takes another run.
+#[derive(Default)]
+pub struct Observations {
+    pub(super) recording: WholeRecording,
+    #[cfg(feature = "programs")]
+    pub(super) evidence: Option<ServerEvidence>,
+}
+
+impl Observations {
+    /// Makes a run for all files.
+    pub fn for_files(
+        loaded: &ValidScenario,
+        seed: u64,
+        pulse: &Arc<ProgressHandle>,
+    ) -> (Outcome, Option<PartialRun>, Observations) {
+        #[cfg(feature = "programs")]
+        {
+            let ((outcome, part, recording), evidence) = ServerEvidence::run(loaded, seed, pulse);
+            (outcome, part, Observations { recording, evidence })
+        }
+        #[cfg(not(feature = "programs"))]
+        Observations::for_page(loaded, seed, pulse)
+    }
+
+    /// Makes a run for the page alone.
+    pub fn for_page(
+        loaded: &ValidScenario,
+        seed: u64,
+        pulse: &Arc<ProgressHandle>,
+    ) -> (Outcome, Option<PartialRun>, Observations) {
+        let (outcome, part, recording) = run_for_player(loaded, seed, pulse, None);
+        let observations = Observations {
+            recording,
+            #[cfg(feature = "programs")]
+            evidence: None,
+        };
+        (outcome, part, observations)
+    }
+}
