@@ -157,7 +157,7 @@ fn of_two_parts_with_the_same_field_the_last_counts() {
                 false => snapshot.put("field", value),
             };
             if node.number > 10 {
-                put("first", u64::from(node.number) + 1_000);
+                put("first", node.number + 1_000);
             }
             put("last", 7);
         };

@@ -119,6 +119,11 @@ pub fn write_run_for(
     // The runs of a story take long with real processes, and a server computes it on request.
     let is_story_deferred =
         matches!(engine, EngineLocation::Server(_)) && loaded.scenario.model.external().is_some();
+    #[cfg(feature = "programs")]
+    let observations = match engine {
+        EngineLocation::Server(_) => observations,
+        _ => observations.with_evidence(loaded, outcome.record.seed),
+    };
     let recording = Recorded::of(loaded, (&outcome, observations.recording), from, !is_story_deferred);
     #[cfg(feature = "programs")]
     if !matches!(engine, EngineLocation::Server(_)) {

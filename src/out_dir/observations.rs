@@ -32,6 +32,17 @@ impl Observations {
         Observations::for_page(loaded, seed, pulse)
     }
 
+    /// Repeats a run of servers that has left no evidence. The page then needs no further run.
+    #[cfg(feature = "programs")]
+    pub(super) fn with_evidence(self, loaded: &ValidScenario, seed: u64) -> Observations {
+        if self.evidence.is_some()
+            || !loaded.scenario.model.external().is_some_and(|model| model.has_servers())
+        {
+            return self;
+        }
+        Observations::for_files(loaded, seed, &Arc::default()).2
+    }
+
     /// Makes a run for the page alone.
     pub fn for_page(
         loaded: &ValidScenario,

@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use scenarios::__private::{Outcome, SERVER_REPORT_TITLE, ServerEvidence, ValidScenario};
 
@@ -12,7 +11,6 @@ use crate::cli::error::{CliError, cli_error};
 const README: &str = "README.txt";
 
 /// Returns the path of the report, if the run has servers. `story` is the explanation of its failure, or null.
-/// Without `evidence`, this repeats the run.
 pub fn write(
     loaded: &ValidScenario,
     outcome: &Outcome,
@@ -20,9 +18,7 @@ pub fn write(
     story: &serde_json::Value,
     dir: &Path,
 ) -> Result<Option<PathBuf>, CliError> {
-    if !loaded.scenario.model.external().is_some_and(|model| model.has_servers()) {
-        return Ok(None);
-    }
+    let Some(evidence) = evidence else { return Ok(None) };
     let (folder, draft) = (dir.join("servers"), dir.join(".servers.tmp"));
     let is_own = fs::metadata(folder.join(README)).is_ok_and(|file| file.len() > 0)
         && has_signature(&folder.join(README), SERVER_REPORT_TITLE);
@@ -32,11 +28,6 @@ pub fn write(
             folder.display()
         )));
     }
-    let Some(evidence) =
-        evidence.or_else(|| ServerEvidence::run(loaded, outcome.record.seed, &Arc::default()).1)
-    else {
-        return Ok(None);
-    };
     let causes = story["causes"].as_array().into_iter().flatten().filter_map(|cause| cause["text"].as_str());
     let _ = fs::remove_dir_all(&draft);
     evidence

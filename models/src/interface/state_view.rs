@@ -56,12 +56,15 @@ impl<'a> StateView<'a> {
 
     /// Shows a [fact](crate::facts) in the diagram of the player's lecture view.
     pub fn show<F: Fact>(&mut self, fact: &F) {
-        if self.fields.wants_facts() {
-            self.fields.part((F::KIND, fact), |fields| {
-                if let Ok(json) = serde_json::to_string(fact) {
-                    fields.fact(F::KIND, fact.key(), json);
-                }
-            });
+        let add = |fields: &mut StateSnapshot| {
+            if let Ok(json) = serde_json::to_string(fact) {
+                fields.fact(F::KIND, fact.key(), json);
+            }
+        };
+        match F::HASH {
+            _ if !self.fields.wants_facts() => {}
+            Some(hash) => self.fields.part((F::KIND, hash(fact)), add),
+            None => add(self.fields),
         }
     }
 

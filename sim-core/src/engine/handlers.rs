@@ -102,10 +102,14 @@ impl<N: EngineNode> World<N> {
             let message = self.messages.take(stored);
             return finished(self.deliver(to, NodeInput::Message { from, message }, observer));
         }
-        observer.before_any(self.core.now, || {
-            let input = InputOutline::Message(MessageOutline::of::<N>(&self.messages[stored]));
-            EventOutline::Input { node: to, input }
-        })?;
+        observer.before_any(
+            self.core.now,
+            #[inline(always)]
+            || {
+                let input = InputOutline::Message(MessageOutline::of::<N>(&self.messages[stored]));
+                EventOutline::Input { node: to, input }
+            },
+        )?;
         self.call_handler(to, |state, stores, ctx| {
             let state = state.as_mut().expect("a message arrives only at a node that is up");
             state.handle_message(from, stores.messages.take(stored), ctx);

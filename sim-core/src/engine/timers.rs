@@ -220,7 +220,7 @@ impl<T: Clone + Eq + Hash> Timers<T> {
     }
 
     /// Removes and returns the timer of the queue entry with this arming number, if that is its own entry.
-    #[inline]
+    #[inline(always)]
     pub(super) fn fire(&mut self, arming: u32) -> Result<T, Stale> {
         match self {
             Timers::One(one) => {
@@ -308,7 +308,7 @@ mod tests {
     fn armed(timers: &Timers<u8>) -> Vec<Armed<u8>> {
         match timers {
             Timers::One(one) => one.as_slice().to_vec(),
-            Timers::Many(list) => list.iter().map(|listed| listed.armed.clone()).collect(),
+            Timers::Many(list) => list.iter().map(|listed| listed.armed).collect(),
             Timers::Indexed(crowd) => {
                 let all = crowd.timers.iter();
                 all.map(|(timer, (due, arming))| Armed { timer: *timer, due: *due, arming: *arming })

@@ -126,7 +126,6 @@ impl Hasher for ContentHasher {
     fn finish(&self) -> u64 {
         self.state
     }
-    #[inline]
     fn write(&mut self, bytes: &[u8]) {
         let mut chunks = bytes.chunks_exact(8);
         for chunk in &mut chunks {

@@ -72,7 +72,7 @@ impl SharedList {
         })
     }
 
-    /// Returns a short value that is equal for equal lists, and only for those.
+    /// Returns a short value with the list's length and a 64-bit hash of its items.
     pub(crate) fn stand_in(&self) -> Value {
         stand_in(self.len(), self.digest())
     }

@@ -81,6 +81,10 @@ impl MetricDescriptor {
     /// Returns the part of `name` that stands for `<…>`, which is empty if there is none. Returns `None` if `name` does
     /// not match.
     pub(super) fn variable_part<'n>(&self, name: &'n str) -> Option<&'n str> {
+        // A lookup tries every descriptor, and the first letter rules out most.
+        if self.name.bytes().next().is_some_and(|first| first != b'<' && name.bytes().next() != Some(first)) {
+            return None;
+        }
         let Some((before, rest)) = self.name.split_once('<') else {
             return (self.name == name).then_some("");
         };

@@ -1,6 +1,7 @@
 //! Facts for the Paxos diagram, which single-decree Paxos and Multi-Paxos share. A single decree is instance 1.
 
 use serde::Serialize;
+use sim_core::__private::content_hash;
 use sim_core::Peer;
 
 use super::message::{Ballot, Instance};
@@ -105,10 +106,12 @@ impl Proposal {
 
 impl Fact for Acceptor {
     const KIND: &'static str = "acceptor";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 impl Fact for Accepted {
     const KIND: &'static str = "accepted proposal";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 
     fn key(&self) -> String {
         self.proposal.key()
@@ -117,6 +120,7 @@ impl Fact for Accepted {
 
 impl Fact for Issued {
     const KIND: &'static str = "issued proposal";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 
     fn key(&self) -> String {
         self.0.key()
@@ -125,10 +129,12 @@ impl Fact for Issued {
 
 impl Fact for Proposer {
     const KIND: &'static str = "proposer";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 impl Fact for Learner {
     const KIND: &'static str = "learner";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 #[cfg(test)]

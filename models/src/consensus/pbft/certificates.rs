@@ -72,14 +72,17 @@ struct Replies {
 
 impl Fact for Sizes<'_> {
     const KIND: &'static str = "byzantine sizes";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 impl Fact for Standing {
     const KIND: &'static str = "byzantine standing";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 impl Fact for Certificate {
     const KIND: &'static str = "byzantine certificate";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 
     fn key(&self) -> String {
         self.sequence.to_string()
@@ -88,6 +91,7 @@ impl Fact for Certificate {
 
 impl Fact for Replies {
     const KIND: &'static str = "byzantine replies";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 
     fn key(&self) -> String {
         self.request.to_string()

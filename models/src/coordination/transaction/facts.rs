@@ -2,6 +2,7 @@
 //! transaction manager, and a service is a resource manager.
 
 use serde::Serialize;
+use sim_core::__private::content_hash;
 use sim_core::{Key, Peer};
 
 use super::config::{InDoubt, Protocol};
@@ -81,10 +82,12 @@ struct Transaction {
 
 impl Fact for TransactionManager {
     const KIND: &'static str = "transaction manager";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 impl Fact for ResourceManager {
     const KIND: &'static str = "resource manager";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 impl Transaction {

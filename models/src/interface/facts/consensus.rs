@@ -1,6 +1,7 @@
 //! Facts for the consensus diagram: replicated logs, elections and Byzantine nodes.
 
 use serde::Serialize;
+use sim_core::__private::content_hash;
 use sim_core::{Peer, Time};
 
 use super::Fact;
@@ -247,10 +248,12 @@ impl Falsehood {
 
 impl Fact for ReplicatedLog {
     const KIND: &'static str = "replicated log";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 impl Fact for ReplicatedEntry {
     const KIND: &'static str = "replicated entry";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 
     fn key(&self) -> String {
         self.index.to_string()
@@ -259,6 +262,7 @@ impl Fact for ReplicatedEntry {
 
 impl Fact for Tally {
     const KIND: &'static str = "tally";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 
     fn key(&self) -> String {
         self.index.map_or_else(String::new, |index| index.to_string())
@@ -267,6 +271,7 @@ impl Fact for Tally {
 
 impl Fact for FollowerProgress {
     const KIND: &'static str = "follower progress";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 
     fn key(&self) -> String {
         self.follower.to_string()
@@ -275,22 +280,27 @@ impl Fact for FollowerProgress {
 
 impl Fact for ElectionTimer {
     const KIND: &'static str = "election timer";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 impl Fact for Vote {
     const KIND: &'static str = "vote";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 impl Fact for Refusal {
     const KIND: &'static str = "refusal";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 impl Fact for Byzantine {
     const KIND: &'static str = "byzantine";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 impl Fact for Falsehood {
     const KIND: &'static str = "falsehood";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 
     fn key(&self) -> String {
         self.receiver.to_string()

@@ -10,6 +10,7 @@
 //! learned it from that message's sender.
 
 use serde::{Serialize, Serializer};
+use sim_core::__private::content_hash;
 use sim_core::{Peer, SimDuration};
 
 use super::Fact;
@@ -180,26 +181,32 @@ impl Heartbeats {
 
 impl Fact for Knowledge {
     const KIND: &'static str = "gossip.knowledge";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 impl Fact for Rounds {
     const KIND: &'static str = "gossip.rounds";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 impl Fact for Digest {
     const KIND: &'static str = "gossip.digest";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 impl Fact for Beliefs {
     const KIND: &'static str = "gossip.beliefs";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 impl Fact for Probe {
     const KIND: &'static str = "gossip.probe";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 impl Fact for Heartbeats {
     const KIND: &'static str = "gossip.heartbeats";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 fn indexes(nodes: impl IntoIterator<Item = Peer>) -> Vec<u32> {

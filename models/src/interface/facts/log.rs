@@ -1,6 +1,7 @@
 //! Facts for the diagram of logs and queues.
 
 use serde::Serialize;
+use sim_core::__private::content_hash;
 use sim_core::Peer;
 
 use super::Fact;
@@ -46,6 +47,7 @@ impl PartitionReplica {
 
 impl Fact for PartitionReplica {
     const KIND: &'static str = "partition replica";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 
     fn key(&self) -> String {
         self.partition.to_string()
@@ -74,6 +76,7 @@ impl PartitionLeader {
 
 impl Fact for PartitionLeader {
     const KIND: &'static str = "partition leader";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 
     fn key(&self) -> String {
         self.partition.to_string()
@@ -106,6 +109,7 @@ impl ConsumerOffset {
 
 impl Fact for ConsumerOffset {
     const KIND: &'static str = "consumer offset";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 
     fn key(&self) -> String {
         format!("{} {}", self.partition, self.group.as_deref().unwrap_or_default())
@@ -156,4 +160,5 @@ impl HeldTasks {
 
 impl Fact for HeldTasks {
     const KIND: &'static str = "held tasks";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }

@@ -10,8 +10,6 @@ mod quorum;
 mod service;
 mod service_parts;
 
-use std::hash::Hash;
-
 use serde::Serialize;
 
 pub use consensus::{
@@ -25,10 +23,14 @@ pub use service::{Dependency, HeldAttempts, Instance, Occupancy, OpenAttempt};
 pub use service_parts::{HeldResource, PeriodicJob, TopicSubscription};
 
 /// A part of a node's state that the player can draw. The types of this module implement it.
-pub trait Fact: Hash + Serialize {
+pub trait Fact: Serialize {
     /// The name under which the player finds facts of this type.
     #[doc(hidden)]
     const KIND: &'static str;
+
+    /// Hashes all of a fact, so that a recording need not serialize an unchanged one again.
+    #[doc(hidden)]
+    const HASH: Option<fn(&Self) -> u64> = None;
 
     /// Tells the facts of this type at one node apart. Empty if a node shows at most one.
     #[doc(hidden)]

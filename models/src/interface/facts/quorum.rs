@@ -3,6 +3,7 @@
 use std::ops::RangeInclusive;
 
 use serde::Serialize;
+use sim_core::__private::content_hash;
 use sim_core::{Key, Peer, Value};
 
 use super::Fact;
@@ -128,6 +129,7 @@ impl ReplicaValue {
 
 impl Fact for ReplicaValue {
     const KIND: &'static str = "replica value";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 
     fn key(&self) -> String {
         let key = self.key.map(|key| key.to_string()).unwrap_or_default();
@@ -160,6 +162,7 @@ impl QuorumSizes {
 
 impl Fact for QuorumSizes {
     const KIND: &'static str = "quorum sizes";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 impl SizeControl {
@@ -238,6 +241,7 @@ impl QuorumRound {
 
 impl Fact for QuorumRound {
     const KIND: &'static str = "quorum round";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 
     fn key(&self) -> String {
         self.id.to_string()

@@ -1,7 +1,7 @@
 //! Facts for the diagram of services.
 
 use serde::Serialize;
-use sim_core::__private::{Layer, Stack, State as BreakerState};
+use sim_core::__private::{Layer, Stack, State as BreakerState, content_hash};
 use sim_core::{Peer, Time};
 
 use super::Fact;
@@ -82,6 +82,7 @@ impl<'a> Instance<'a> {
 
 impl Fact for Instance<'_> {
     const KIND: &'static str = "instance";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 /// The number of an instance's busy workers, and of the requests in its queue.
@@ -102,6 +103,7 @@ impl Occupancy {
 
 impl Fact for Occupancy {
     const KIND: &'static str = "occupancy";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 /// An edge of the call graph, from the node that shows the fact to another service.
@@ -192,6 +194,7 @@ impl<'a> Dependency<'a> {
 
 impl Fact for Dependency<'_> {
     const KIND: &'static str = "dependency";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 
     fn key(&self) -> String {
         self.index.to_string()
@@ -221,6 +224,7 @@ impl OpenAttempt {
 
 impl Fact for OpenAttempt {
     const KIND: &'static str = "open attempt";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 
     fn key(&self) -> String {
         self.id.clone()
@@ -247,4 +251,5 @@ impl HeldAttempts {
 
 impl Fact for HeldAttempts {
     const KIND: &'static str = "held attempts";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }

@@ -1,6 +1,7 @@
 //! Facts for the rows on a service's card in the diagram of services: pools, locks, subscriptions and jobs.
 
 use serde::Serialize;
+use sim_core::__private::content_hash;
 use sim_core::SimDuration;
 
 use super::Fact;
@@ -52,6 +53,7 @@ impl<'a> HeldResource<'a> {
 
 impl Fact for HeldResource<'_> {
     const KIND: &'static str = "held resource";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 
     fn key(&self) -> String {
         self.name.into()
@@ -84,6 +86,7 @@ impl<'a> TopicSubscription<'a> {
 
 impl Fact for TopicSubscription<'_> {
     const KIND: &'static str = "subscription";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 
     fn key(&self) -> String {
         self.name.into()
@@ -109,6 +112,7 @@ impl<'a> PeriodicJob<'a> {
 
 impl Fact for PeriodicJob<'_> {
     const KIND: &'static str = "periodic job";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 
     fn key(&self) -> String {
         self.name.into()

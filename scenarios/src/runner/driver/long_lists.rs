@@ -67,6 +67,17 @@ mod tests {
     }
 
     #[test]
+    fn the_first_success_has_its_list() {
+        let unanswered = ["clients[0].retry.timeout=100us", "clients[1].start=11s", "run.duration=21s"];
+        let first = |outcome: &Outcome| {
+            outcome.record.history.entries.iter().find_map(|entry| entry.value().cloned())
+        };
+        let (summary, whole) = both("tx/outbox", &unanswered);
+        assert!(matches!(first(&whole), Some(Value::List(items)) if items.len() > 1_024));
+        assert_eq!(first(&summary), first(&whole));
+    }
+
+    #[test]
     fn a_check_that_reads_every_list_gets_them() {
         let (summary, whole) =
             both("tx/outbox", &["checks=[MonotonicReads]", "expect=Holds", "run.duration=12s"]);

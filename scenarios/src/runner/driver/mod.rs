@@ -280,7 +280,7 @@ fn advance(
         drive(invariants.as_mut().map(|checker| &mut **checker as _));
     } else {
         let invariants = invariants.as_mut().map(|checker| ErasedObserver(&mut **checker));
-        drive(Some(&mut (observer.map(ErasedObserver), (invariants, stop_at(scenario)))));
+        drive(Some(&mut (observer.map(ErasedObserver), (stop_at(scenario), invariants))));
     }
 }
 

@@ -257,12 +257,10 @@ impl Watcher {
                     (kinds, is_notable) = (kinds ^ hash, true);
                     self.add((0, hash, count.ilog2().into()), moment);
                 }
-                EffectOutline::Machine(event) => {
-                    if let MachineEvent::Task(task, TaskEvent::Overtakes(delayed)) = event {
-                        let [first, second] = [task, delayed]
-                            .map(|task| content_hash(&TaskName { number: 0, ..*task }.to_string()));
-                        self.add((5, first, second), moment);
-                    }
+                EffectOutline::Machine(MachineEvent::Task(task, TaskEvent::Overtakes(delayed))) => {
+                    let [first, second] = [task, delayed]
+                        .map(|task| content_hash(&TaskName { number: 0, ..*task }.to_string()));
+                    self.add((5, first, second), moment);
                 }
                 EffectOutline::Status { role: name, epoch } => {
                     let role = content_hash(name);

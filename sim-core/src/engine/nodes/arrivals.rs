@@ -49,7 +49,7 @@ impl<N: EngineNode> World<N> {
         self.core.hash_event(tie, Kind::Message, to, N::content(&self.messages[stored]));
         if self.core.plan.watches_messages || self.slots[to.index()].machine.is_some() {
             cold_path();
-            return self.submit_message(tie, from, to, stored, observer);
+            return finished(self.submit_message(tie, from, to, stored, observer));
         }
         self.deliver_message(from, to, stored, observer)
     }
@@ -63,20 +63,21 @@ impl<N: EngineNode> World<N> {
         to: Peer,
         stored: u32,
         observer: &mut O,
-    ) -> Handled {
+    ) -> Flow {
         if self.core.plan.watches_messages {
             self.core.check_triggers(TriggerEvent::Receives(N::kind(&self.messages[stored])), to);
         }
-        if self.handles_at_once::<O>(to) {
-            return self.deliver_message(from, to, stored, observer);
-        }
         let message = self.messages.take(stored);
+        // An observer of details is told of a task's start.
+        if self.slots[to.index()].machine.is_none() || !O::WANTS_DETAILS && self.has_idle_free_cpu(to) {
+            return self.deliver(to, NodeInput::Message { from, message }, observer);
+        }
         if self.slots[to.index()].hardware().is_some_and(|hardware| hardware.processor.paused > 0)
             && let Some(reply) = N::paused_reply(&message)
         {
             self.send_linked(to, from, reply, &mut Adapter::new(observer).erased())?;
         }
-        finished(self.submit_task(to, (tie, Task::Input(NodeInput::Message { from, message })), observer))
+        self.submit_task(to, (tie, Task::Input(NodeInput::Message { from, message })), observer)
     }
 
     /// Drops an arriving message because a partition blocks it or the receiver is down.
@@ -195,13 +196,11 @@ impl<N: EngineNode> World<N> {
         }
     }
 
-    /// Returns whether a node's handler runs without waiting for its CPU, so that an input needs no task. An observer
-    /// of details sees the tasks.
+    /// Returns whether a node's CPU would run a task at once.
     #[inline]
-    fn handles_at_once<O: Observer<N>>(&self, node: Peer) -> bool {
-        let Some(machine) = &self.slots[node.index()].machine else { return true };
+    fn has_idle_free_cpu(&self, node: Peer) -> bool {
         let group = &self.core.groups[usize::from(self.core.cold_slots[node.index()].group)];
-        !O::WANTS_DETAILS && group.free && machine.is_idle()
+        group.free && self.slots[node.index()].machine.as_ref().is_some_and(|machine| machine.is_idle())
     }
 
     pub(in crate::engine) fn synced<O: Observer<N>>(

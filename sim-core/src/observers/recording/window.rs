@@ -32,8 +32,8 @@ impl Used {
 }
 
 impl Recording {
-    /// Returns what a recorder of `range` would have recorded. `self` must begin with the run. Returns `None` if it
-    /// ends too early.
+    /// Returns the events and states that a recorder of `range` would have. `self` must begin with the run, and
+    /// `range.until` must be the run's end. Returns `None` if `self` ends too early.
     #[doc(hidden)]
     #[must_use]
     pub fn window(
@@ -91,7 +91,7 @@ impl Events {
             window.word.push(texts.index(self.word[event]));
             window.text.push(texts.index(self.text[event]));
             window.number.push(self.number[event]);
-            let has_arrived = self.arrived[event].saturating_sub(1) <= until.0 - times[event];
+            let has_arrived = self.arrived[event].saturating_sub(1) <= until.0.saturating_sub(times[event]);
             window.arrived.push(if has_arrived { self.arrived[event] } else { 0 });
         }
         window

@@ -32,13 +32,14 @@ pub fn run(sh: &Shell, options: &Options) -> Result<()> {
     engine::run(sh)?;
     let work = tempfile::tempdir()?;
     let profile = options.profile.as_str();
-    let flag = if target == Target::host()? && profile == "dist" {
+    let counts = if target == Target::host()? && profile == "dist" {
         Some(training::train(sh, target, profile, work.path())?)
     } else {
         println!("skipped: profile-guided optimisation requires this machine's target and the profile dist");
         None
     };
-    let wheel = wheel::build_for(sh, target, (profile, flag.as_deref()), work.path())?;
+    let guidance = counts.as_deref().map_or(wheel::Guidance::None, wheel::Guidance::Guided);
+    let wheel = wheel::build_for(sh, target, (profile, guidance), work.path())?;
     let archive = archive::pack(sh, &runner, &wheel, work.path())?;
     trial::archive(&runner, &archive, trial::Examples::All)?;
     trial::wheel(&runner, &wheel)?;

@@ -5,20 +5,20 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 use xshell::{Shell, cmd};
 
-use super::{archive, wheel};
+use super::archive;
+use super::wheel::{self, Guidance};
 use crate::platforms::target::Target;
 use crate::project::{self, RUN_COMMAND, root};
 
 /// Limits each run, so that no scenario outweighs the others.
 const EVENTS_MAX: &str = "1000000";
 
-/// Returns the compiler's flag for a build that is optimised for the library's scenarios.
-pub fn train(sh: &Shell, target: Target, profile: &str, work: &Path) -> Result<String> {
+/// Returns a file with the counts of the library's scenarios.
+pub fn train(sh: &Shell, target: Target, profile: &str, work: &Path) -> Result<PathBuf> {
     let (profdata, work) = (llvm_profdata(sh, target)?, sh.create_dir(work.join("training"))?);
     // Any other difference between the two builds would rename the functions.
     let counts = work.join("counts");
-    let flag = format!("-Cprofile-generate={}", counts.display());
-    let wheel = wheel::build_for(sh, target, (profile, Some(&flag)), &work)?;
+    let wheel = wheel::build_for(sh, target, (profile, Guidance::Counting(&counts)), &work)?;
     let squall = archive::unpack_binary(sh, target, &wheel, &work)?;
     let _folder = sh.push_dir(&work);
     let run = |arguments: &[&str]| -> Result<()> {
@@ -36,7 +36,7 @@ pub fn train(sh: &Shell, target: Target, profile: &str, work: &Path) -> Result<S
     }
     let merged = work.join("squall.profdata");
     cmd!(sh, "{profdata} merge --output {merged} {counts}").run()?;
-    Ok(format!("-Cprofile-use={}", merged.display()))
+    Ok(merged)
 }
 
 /// Returns the tool that merges counts. Its LLVM must be the compiler's, because the format of counts changes.

@@ -1,6 +1,7 @@
 //! Facts about the membership: a server's configuration, and the overrides with which a viewer changes it.
 
 use serde::Serialize;
+use sim_core::__private::content_hash;
 use sim_core::Peer;
 
 use crate::consensus::diagram::FOLLOWERS_SHOWN;
@@ -50,10 +51,12 @@ enum Verb {
 
 impl Fact for Configuration {
     const KIND: &'static str = "configuration";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 impl Fact for MembershipControl {
     const KIND: &'static str = "membership control";
+    const HASH: Option<fn(&Self) -> u64> = Some(content_hash);
 }
 
 impl RaftNode {

@@ -270,7 +270,7 @@ impl Jobs {
     }
 
     /// Removes a job. Its fields stay readable until the slot is reused.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn remove(&mut self, slot: u32, now: Time) -> &Job {
         let job = &mut self.list[slot as usize];
         (job.live, job.ended) = (false, now);
