@@ -11,7 +11,6 @@ use crate::engine::slots::Hardware;
 use crate::engine::{Flow, World};
 use crate::nodes::context::Conditions;
 use crate::nodes::{Context, Request};
-use crate::observers::outline::{EventOutline, InputOutline, MessageOutline};
 use crate::records::Violation;
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
@@ -33,6 +32,16 @@ pub(super) type Handled = ControlFlow<Violation, Option<Peer>>;
 #[inline(always)]
 pub(super) fn finished(flow: Flow) -> Handled {
     flow.map_continue(|()| None)
+}
+
+/// Returns whether the observer needs each input as a `NodeInput`.
+#[inline(always)]
+fn sees_inputs<N: EngineNode, O: Observer<N>>(observer: &O) -> bool {
+    if !O::WANTS_DETAILS && observer.is_listening() {
+        cold_path();
+        return true;
+    }
+    O::WANTS_DETAILS
 }
 
 impl<N: EngineNode> World<N> {
@@ -76,15 +85,14 @@ impl<N: EngineNode> World<N> {
     pub(super) fn deliver_as<O: Observer<N>, I>(
         &mut self,
         node: Peer,
-        (input, outline): (I, InputOutline),
+        input: I,
         observer: &mut O,
         to_work: impl FnOnce(I) -> NodeInput<N>,
         handler: impl FnOnce(&mut N, I, &mut ContextOf<'_, N>),
     ) -> Handled {
-        if O::WANTS_DETAILS {
+        if sees_inputs(observer) {
             return finished(self.deliver(node, to_work(input), observer));
         }
-        observer.before_any(self.core.now, || EventOutline::Input { node, input: outline })?;
         self.call_if_up(node, input, handler);
         ControlFlow::Continue(Some(node))
     }
@@ -98,18 +106,10 @@ impl<N: EngineNode> World<N> {
         stored: u32,
         observer: &mut O,
     ) -> Handled {
-        if O::WANTS_DETAILS {
+        if sees_inputs(observer) {
             let message = self.messages.take(stored);
             return finished(self.deliver(to, NodeInput::Message { from, message }, observer));
         }
-        observer.before_any(
-            self.core.now,
-            #[inline(always)]
-            || {
-                let input = InputOutline::Message(MessageOutline::of::<N>(&self.messages[stored]));
-                EventOutline::Input { node: to, input }
-            },
-        )?;
         self.call_handler(to, |state, stores, ctx| {
             let state = state.as_mut().expect("a message arrives only at a node that is up");
             state.handle_message(from, stores.messages.take(stored), ctx);
@@ -125,12 +125,10 @@ impl<N: EngineNode> World<N> {
         stored: u32,
         observer: &mut O,
     ) -> Handled {
-        if O::WANTS_DETAILS {
+        if sees_inputs(observer) {
             let request = self.core.requests.take(stored);
             return finished(self.deliver(to, NodeInput::Request(request), observer));
         }
-        observer
-            .before_any(self.core.now, || EventOutline::Input { node: to, input: InputOutline::Request })?;
         let prepare = self.request_preparation(&self.core.requests[stored]);
         self.call_handler(to, |state, stores, ctx| {
             let state = state.as_mut().expect("a request arrives only at a node that is up");

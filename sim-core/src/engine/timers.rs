@@ -244,7 +244,11 @@ impl<T: Clone + Eq + Hash> Timers<T> {
     pub(super) fn disarm(&mut self, timer: T) {
         match self {
             Timers::One(one) => drop(one.take_if(|armed| armed.timer == timer)),
-            Timers::Many(list) => list.retain(|listed| listed.armed.timer != timer),
+            Timers::Many(list) => match list.iter().position(|listed| listed.armed.timer == timer) {
+                Some(index) if index + 1 < list.len() => drop(list.remove(index)),
+                Some(_) => drop(list.pop()),
+                None => {}
+            },
             Timers::Indexed(crowd) => crowd.disarm(timer),
         }
     }

@@ -103,7 +103,7 @@ impl InputOutline {
 
 impl MessageOutline {
     #[inline(never)]
-    pub(crate) fn of<N: EngineNode>(message: &N::Message) -> MessageOutline {
+    fn of<N: EngineNode>(message: &N::Message) -> MessageOutline {
         MessageOutline { kind: N::kind(message), bytes: N::bytes(message) }
     }
 }

@@ -16,7 +16,6 @@ use crate::env::disk::SyncResult;
 use crate::env::fingerprint::content_hash;
 use crate::env::network::DropReason;
 use crate::env::random::Purpose;
-use crate::observers::outline::InputOutline;
 use crate::policy::failures::FailureKind;
 use crate::types::peer::Peer;
 
@@ -172,7 +171,7 @@ impl<N: EngineNode> World<N> {
             }
         };
         self.core.hash_event(tie, Kind::Timer, node, u64::from(arming));
-        self.deliver_as(node, (timer, InputOutline::Timer), observer, NodeInput::Timer, N::handle_timer)
+        self.deliver_as(node, timer, observer, NodeInput::Timer, N::handle_timer)
     }
 
     /// Hands over a timer that may wait for a processor.
@@ -237,7 +236,7 @@ impl<N: EngineNode> World<N> {
         self.core.hash_event(tie, Kind::Synced, node, content_hash(&(sync, result)));
         let to_work = |sync| NodeInput::Synced(sync, result);
         if plain {
-            self.deliver_as(node, (sync, InputOutline::Synced), observer, to_work, |state, sync, ctx| {
+            self.deliver_as(node, sync, observer, to_work, |state, sync, ctx| {
                 state.handle_synced(sync, result, ctx)
             })
         } else {
