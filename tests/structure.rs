@@ -187,7 +187,7 @@ fn source_modules_are_private() {
 
 /// The files that declare a released trait, function or field, and convert its values.
 const ENTRY_POINTS: [&str; 10] = [
-    "sim-core/src/engine/observer.rs",
+    "sim-core/src/engine/observer/mod.rs",
     "sim-core/src/engine/nodes/dispatch.rs",
     "sim-core/src/engine/nodes/any_node.rs",
     "models/src/interface/mod.rs",

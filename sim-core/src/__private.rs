@@ -11,6 +11,9 @@ pub use crate::engine::WorldConfig;
 pub use crate::engine::limits::{Limits, ProgressHandle};
 pub use crate::engine::nodes::any_node::{AnyConfig, AnyMessage, AnyNode, AnyTimer, TypedObserver};
 pub use crate::engine::nodes::dispatch::{EngineNode, NodeInput};
+pub use crate::engine::observer::outline::{
+    EffectOutline, EventOutline, InputOutline, MessageOutline, Outlined, Outliner, StepOutline,
+};
 pub use crate::engine::observer::{CausalLink, DynObserver, ErasedObserver, SimEvent, Step};
 pub use crate::env::cpu::Overflow;
 pub use crate::env::disk::LazyBytes;
@@ -29,9 +32,6 @@ pub use crate::nodes::machine::{DelegatedFault, LostChange, MachineEvent};
 pub use crate::nodes::tasks::{Command, TaskDelay, TaskEvent, TaskName, TaskOrigin, source_line};
 pub use crate::nodes::test_harness::{Effects, NodeHarness};
 pub use crate::nodes::{Effect, ScheduledWork, Status};
-pub use crate::observers::outline::{
-    EffectOutline, EventOutline, InputOutline, MessageOutline, Outlined, Outliner, StepOutline,
-};
 pub use crate::observers::recording::{
     Annotations, Field, NODES_MAX, Recorder, Recording, RecordingRange, StateSnapshot,
 };

@@ -126,8 +126,10 @@ fn spelled(recording: &Recording) -> Vec<String> {
     );
     for (node, tracks) in recording.nodes.iter().enumerate() {
         others.extend(tracks.iter().map(|track| {
-            let values = Vec::from_iter(track.value.iter().copied().map(text));
-            format!("{node} {:?} {:?} {values:?}", recording.fields[track.field as usize], track.at)
+            // A window also knows the value that its first event has changed.
+            let first = track.at.iter().take_while(|gap| **gap == 0).count().saturating_sub(1);
+            let values = Vec::from_iter(track.value[first..].iter().copied().map(text));
+            format!("{node} {:?} {:?} {values:?}", recording.fields[track.field as usize], &track.at[first..])
         }));
     }
     others.sort();

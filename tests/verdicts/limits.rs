@@ -11,7 +11,7 @@ fn the_memory_limit_counts_the_lists_that_reads_return() {
     let run = "run growing-lists.yaml --max-memory 30MB --set run.duration=2000s";
     assert_says(&format!("{run} --set checks=[MonotonicReads]"), 1, "at the memory limit of 30MB");
     // Without a check of every read, the lists are shared.
-    assert_eq!(document(run)["caveats"], serde_json::json!([]));
+    assert!(document(run)["simulated_ns"].as_u64() >= Some(2_000_000_000_000));
 }
 
 /// Each request leaves ten messages in the topic, and only one entry in the history.

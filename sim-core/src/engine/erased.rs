@@ -10,11 +10,11 @@ use crate::engine::injection::byzantine::{ByzantineNode, Liar};
 use crate::engine::nodes::any_node::AnyNode;
 use crate::engine::nodes::dispatch::{EngineNode, NodeInput};
 use crate::engine::nodes::inbox::Task;
+use crate::engine::observer::outline::EventOutline;
 use crate::engine::observer::{CausalLink, Observer, SimEvent};
 use crate::engine::slots::AnySlots;
 use crate::engine::{Flow, World};
 use crate::env::fingerprint::Fingerprint;
-use crate::observers::outline::EventOutline;
 use crate::types::peer::Peer;
 use crate::types::time::{SimDuration, Time};
 

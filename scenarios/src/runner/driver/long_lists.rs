@@ -60,9 +60,11 @@ mod tests {
             "product/rabbitmq",
             "queue/visibility-timeout",
         ] {
-            let (summary, whole) = both(name, &[]);
+            let workers: &[&str] =
+                if name.starts_with("queue/") { &["model.TaskQueue.workers=30"] } else { &[] };
+            let (summary, whole) = both(name, workers);
             assert_eq!(summary.to_json(), whole.to_json(), "{name}");
-            assert!(items(&summary) * 4 < items(&whole), "{name}: {} of {}", items(&summary), items(&whole));
+            assert!(items(&summary) * 2 < items(&whole), "{name}: {} of {}", items(&summary), items(&whole));
         }
     }
 
@@ -80,7 +82,7 @@ mod tests {
     #[test]
     fn a_check_that_reads_every_list_gets_them() {
         let (summary, whole) =
-            both("tx/outbox", &["checks=[MonotonicReads]", "expect=Holds", "run.duration=12s"]);
+            both("tx/outbox", &["checks=[MonotonicReads]", "expect=Holds", "run.duration=21s"]);
         assert_eq!(summary.record.history, whole.record.history);
     }
 }

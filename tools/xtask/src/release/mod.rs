@@ -33,7 +33,7 @@ pub fn run(sh: &Shell, options: &Options) -> Result<()> {
     let work = tempfile::tempdir()?;
     let profile = options.profile.as_str();
     let counts = if target == Target::host()? && profile == "dist" {
-        Some(training::train(sh, target, profile, work.path())?)
+        Some(training::train(sh, target, profile)?)
     } else {
         println!("skipped: profile-guided optimisation requires this machine's target and the profile dist");
         None

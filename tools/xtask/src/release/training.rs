@@ -14,8 +14,11 @@ use crate::project::{self, RUN_COMMAND, root};
 const EVENTS_MAX: &str = "1000000";
 
 /// Returns a file with the counts of the library's scenarios.
-pub fn train(sh: &Shell, target: Target, profile: &str, work: &Path) -> Result<PathBuf> {
-    let (profdata, work) = (llvm_profdata(sh, target)?, sh.create_dir(work.join("training"))?);
+pub fn train(sh: &Shell, target: Target, profile: &str) -> Result<PathBuf> {
+    // The folder's path is in the compiler's flags. With another path, Cargo would compile everything again.
+    let (profdata, work) = (llvm_profdata(sh, target)?, project::target_dir(sh, "target").join("training"));
+    sh.remove_path(&work)?;
+    sh.create_dir(&work)?;
     // Any other difference between the two builds would rename the functions.
     let counts = work.join("counts");
     let wheel = wheel::build_for(sh, target, (profile, Guidance::Counting(&counts)), &work)?;
@@ -27,7 +30,10 @@ pub fn train(sh: &Shell, target: Target, profile: &str, work: &Path) -> Result<P
         ensure!(matches!(output.status.code(), Some(0 | 1)), "squall {}: {errors}", arguments.join(" "));
         Ok(())
     };
-    for scenario in project::files_below(&root().join("scenarios/library"), "ron")? {
+    let library = root().join("scenarios/library");
+    // Real servers need their programs, which take most of their time.
+    let is_model = |file: &PathBuf| !file.starts_with(library.join("server"));
+    for scenario in project::files_below(&library, "ron")?.into_iter().filter(is_model) {
         run(&["run", &scenario.to_string_lossy(), "--max-events", EVENTS_MAX])?;
     }
     for start in [RUN_COMMAND, "squall hunt"] {

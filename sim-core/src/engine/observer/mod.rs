@@ -4,15 +4,17 @@
 //! optional with `Option`. [`ErasedObserver`] uses dynamic dispatch, so that observers can share one compiled event
 //! loop.
 
+pub(crate) mod outline;
+
 use std::ops::ControlFlow;
 
 use crate::compat::released as compat;
 use crate::engine::States;
 use crate::engine::nodes::dispatch::{EngineNode, NodeInput};
+use crate::engine::observer::outline::EventOutline;
 use crate::env::fingerprint::Fingerprint;
 use crate::env::network::DropReason;
 use crate::nodes::{Effect, RequestId};
-use crate::observers::outline::EventOutline;
 use crate::records::history::Entry;
 use crate::records::involved::Involved;
 use crate::records::{Injection, ProcessEvent, Violation};
