@@ -53,24 +53,13 @@ impl Target {
 
     /// Returns a shell in which Cargo can compile for this target.
     pub fn shell(self, sh: &Shell) -> Result<Shell> {
-        self.shell_with(sh, None)
-    }
-
-    /// Like [`Target::shell`], with an optional flag for the compiler.
-    pub fn shell_with(self, sh: &Shell, flag: Option<&str>) -> Result<Shell> {
         let (sh, tuple) = (sh.clone(), self.tuple());
-        let mut flags = Vec::from_iter(flag.map(String::from));
         if !project::add_target(&sh, tuple) {
             let missing = || format!("no standard library for {tuple}; run: rustup target add {tuple}");
-            flags
-                .extend(["--sysroot".into(), self.sysroot(&sh).with_context(missing)?.display().to_string()]);
-        }
-        if !flags.is_empty() {
+            let sysroot = self.sysroot(&sh).with_context(missing)?;
             // These replace the flags of .cargo/config.toml.
-            sh.set_var(
-                "CARGO_ENCODED_RUSTFLAGS",
-                format!("--cfg\x1ftokio_unstable\x1f{}", flags.join("\x1f")),
-            );
+            let flags = format!("--cfg\x1ftokio_unstable\x1f--sysroot\x1f{}", sysroot.display());
+            sh.set_var("CARGO_ENCODED_RUSTFLAGS", flags);
         }
         Ok(sh)
     }

@@ -3,7 +3,6 @@
 mod archive;
 pub mod crates;
 pub mod site;
-mod training;
 mod trial;
 pub mod wheel;
 
@@ -31,15 +30,7 @@ pub fn run(sh: &Shell, options: &Options) -> Result<()> {
     let runner = Runner::new(sh, target)?;
     engine::run(sh)?;
     let work = tempfile::tempdir()?;
-    let profile = options.profile.as_str();
-    let counts = if target == Target::host()? && profile == "dist" {
-        Some(training::train(sh, target, profile)?)
-    } else {
-        println!("skipped: profile-guided optimisation requires this machine's target and the profile dist");
-        None
-    };
-    let guidance = counts.as_deref().map_or(wheel::Guidance::None, wheel::Guidance::Guided);
-    let wheel = wheel::build_for(sh, target, (profile, guidance), work.path())?;
+    let wheel = wheel::build_for(sh, target, &options.profile, work.path())?;
     let archive = archive::pack(sh, &runner, &wheel, work.path())?;
     trial::archive(&runner, &archive, trial::Examples::All)?;
     trial::wheel(&runner, &wheel)?;

@@ -36,39 +36,13 @@ pub fn run(sh: &Shell) -> Result<()> {
     Ok(())
 }
 
-/// The part that a build has in profile-guided optimisation.
-#[derive(Clone, Copy)]
-pub enum Guidance<'a> {
-    None,
-    /// The binary writes its counts into this folder.
-    Counting(&'a Path),
-    /// The compiler reads this file of merged counts.
-    Guided(&'a Path),
-}
-
 /// Builds the wheel of a release. On Linux, maturin verifies that it needs only glibc 2.17.
-pub fn build_for(
-    sh: &Shell,
-    target: Target,
-    (profile, guidance): (&str, Guidance<'_>),
-    work: &Path,
-) -> Result<PathBuf> {
-    let flag = match guidance {
-        Guidance::None => None,
-        Guidance::Counting(folder) => Some(format!("-Cprofile-generate={}", folder.display())),
-        Guidance::Guided(file) => Some(format!("-Cprofile-use={}", file.display())),
-    };
-    let (sh, mut packages) = (&target.shell_with(sh, flag.as_deref())?, vec![MATURIN]);
+pub fn build_for(sh: &Shell, target: Target, profile: &str, work: &Path) -> Result<PathBuf> {
+    let (sh, mut packages) = (&target.shell(sh)?, vec![MATURIN]);
     let mut options = vec!["--target", target.tuple(), "--profile", profile];
     if target.is_linux() {
         packages.push(ZIG);
-        // Zig cannot link the code that counts, and that binary stays on this machine.
-        let is_counting = matches!(guidance, Guidance::Counting(_));
-        options.extend(if is_counting {
-            &["--compatibility", "linux"][..]
-        } else {
-            &["--zig", "--compatibility", "manylinux2014"]
-        });
+        options.extend(["--zig", "--compatibility", "manylinux2014"]);
     }
     // With the linker in another folder, Cargo would compile everything again.
     let programs =
