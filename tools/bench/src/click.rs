@@ -49,7 +49,7 @@ fn click(tree: &Path, (duration, from): (u64, u64)) -> Result<f64, String> {
     writeln!(pipe, "{request}").map_err(|error| error.to_string())?;
     let mut squall = Command::new(tree.join("target/debug/squall"));
     let finished = child::run_with(squall.args(["play", "--answer-request"]), input.into())?;
-    if !finished.stdout.starts_with(r#"{"about""#) {
+    if !finished.stdout.trim_start().starts_with(r#"{"about""#) {
         return Err(format!("no run: {:.200} {}", finished.stdout, finished.complaint()));
     }
     Ok(finished.usage.cpu_s)
